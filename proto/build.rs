@@ -21,6 +21,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "onsale/cluster/v1/actor.proto",
         "onsale/cluster/v1/move.proto",
         "onsale/cluster/v1/peer.proto",
+        "onsale/cluster/v1/upload.proto",
         "onsale/cluster/v1/vault.proto",
         "onsale/log/v1/audit.proto",
         "onsale/log/v1/backup.proto",

@@ -61,6 +61,18 @@ pub trait Disk: Send + Sync + 'static {
     async fn list(&self) -> io::Result<Vec<String>>;
     /// Makes creations, renames and removals durable.
     async fn sync_dir(&self) -> io::Result<()>;
+
+    /// Opens the directory for uploads that belongs to this snapshot directory. Without one, they share this one.
+    #[doc(hidden)]
+    fn uploads(&self) -> io::Result<Option<Arc<dyn Disk>>> {
+        Ok(None)
+    }
+
+    /// Returns the free space, if it is known.
+    #[doc(hidden)]
+    fn available_bytes(&self) -> Option<u64> {
+        None
+    }
 }
 
 /// Returns whether a call failed for lack of space. Nothing is damaged then, and the call can be retried later.

@@ -36,6 +36,8 @@ pub const SCHEDULES: Level = 3;
 #[doc(hidden)]
 pub const OPEN_ENDED_EVENTS: Level = 4;
 #[doc(hidden)]
+pub const UPLOAD_FILES: Level = 4;
+#[doc(hidden)]
 pub const ORGANISERS: Level = 4;
 
 /// Returns the first release that supports `level`, which must not exceed [`HIGHEST`].

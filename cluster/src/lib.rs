@@ -3,6 +3,7 @@
 //! ```text
 //!   node  the `Cluster` handle: startup, monitoring, reconciliation, shutdown
 //!    ├── map        the root group's state (pure)      ── placement  assigns replicas to nodes (pure)
+//!    ├── uploads    the files of the pictures that the map lists
 //!    ├── replica    one group's replica: openraft, batching, read barriers, leadership
 //!    │     ├── network   streams between peers, snapshot transfer
 //!    │     ├── snapshot  snapshot files
@@ -41,6 +42,8 @@ pub mod seeded;
 mod snapshot;
 pub mod socket;
 pub mod types;
+#[doc(hidden)]
+pub mod uploads;
 mod wire;
 
 pub use config::{Config, Founder};

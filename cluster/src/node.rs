@@ -30,6 +30,7 @@ mod standby;
 mod start;
 mod takeover;
 mod takeover_steps;
+mod uploads;
 mod usage;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -96,6 +97,7 @@ pub(crate) struct Node {
     components: Components,
     log: Log,
     snapshots: SnapshotStore,
+    uploads: uploads::UploadState,
     purge_delays: history::PurgeDelays,
     replicas: Arc<Replicas>,
     peers: Arc<Peers>,

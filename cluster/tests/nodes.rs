@@ -20,4 +20,5 @@ mod sites;
 mod snapshots;
 mod too_large;
 mod toy;
+mod uploads;
 mod watchdog;

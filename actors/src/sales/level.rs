@@ -15,6 +15,7 @@ const _: () = {
     assert!(level::MOVES == Feature::Moves.level());
     assert!(level::SITES == Feature::Sites.level());
     assert!(level::SCHEDULES == Feature::Schedules.level());
+    assert!(level::UPLOAD_FILES == Feature::UploadFiles.level());
     assert!(level::OPEN_ENDED_EVENTS == Feature::OpenEndedEvents.level());
     assert!(level::ORGANISERS == Feature::Organisers.level());
     assert!(domain::ids::SaleId(cluster::map::Map::ORGANISER_IDS.start).is_organiser());

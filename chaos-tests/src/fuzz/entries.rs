@@ -279,6 +279,9 @@ fn changes() -> Vec<Change> {
             sale_id: 9,
             test_mode: false,
         }),
+        Change::PutUploadSettings(log::UploadSettings::default()),
+        Change::PinUploads(log::PinUploads::default()),
+        Change::FreeUploads(log::FreeUploads { now_ms: 1 }),
         Change::RemoveUpload(log::RemoveUpload {
             id: "01".to_owned(),
         }),

@@ -23,7 +23,7 @@ const LOCK: &str = "lock";
 pub struct DirectoryDisk {
     path: PathBuf,
     /// The lock is held for as long as this file is open.
-    _lock: fs::File,
+    _lock: Arc<fs::File>,
     /// The handle that `sync_dir` syncs.
     dir: fs::File,
 }
@@ -40,7 +40,7 @@ impl DirectoryDisk {
         rustix::fs::flock(&lock, FlockOperation::NonBlockingLockExclusive)?;
         Ok(DirectoryDisk {
             path: path.to_owned(),
-            _lock: lock,
+            _lock: Arc::new(lock),
             dir: fs::File::open(path)?,
         })
     }
@@ -121,6 +121,25 @@ impl Disk for DirectoryDisk {
 
     async fn sync_dir(&self) -> io::Result<()> {
         Ok(rustix::fs::fsync(&self.dir)?)
+    }
+
+    fn uploads(&self) -> io::Result<Option<Arc<dyn Disk>>> {
+        // In another layout than that of `production`, the parent may not belong to this node.
+        if !self.path.ends_with("snapshots") {
+            return Ok(None);
+        }
+        let path = self.path.with_file_name(crate::uploads::DIRECTORY);
+        create_dir_durably(&path)?;
+        Ok(Some(Arc::new(DirectoryDisk {
+            dir: fs::File::open(&path)?,
+            _lock: self._lock.clone(),
+            path,
+        })))
+    }
+
+    fn available_bytes(&self) -> Option<u64> {
+        let stats = rustix::fs::fstatvfs(&self.dir).ok()?;
+        Some(stats.f_bavail.saturating_mul(stats.f_frsize))
     }
 }
 

@@ -17,6 +17,7 @@ impl Eq for Listing {}
 impl Map {
     /// Stores a listing, and copies its time zone to the sale.
     pub(super) fn change_listing(&mut self, put: &pb::PutListing) -> Result<(), MapRejection> {
+        self.note_listing_uploads(put)?;
         if self.log_level() >= level::SCHEDULES
             && !put.zone.is_empty()
             && let Some(sale) = self.sales.get_mut(&put.sale_id)

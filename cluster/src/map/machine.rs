@@ -86,6 +86,8 @@ impl SharedMap {
             for change in &changes {
                 let _same_outcome = map.apply(change);
             }
+            // The replay has made its own copies of new uploads.
+            map.uploads = self.map().uploads.clone();
             return map;
         }
         Map::clone(&self.map())

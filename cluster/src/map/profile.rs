@@ -19,6 +19,12 @@ impl Map {
         self.profiles.get(organiser).map(|profile| &*profile.0)
     }
 
+    pub(super) fn change_profile(&mut self, put: &PutProfile) -> Result<(), MapRejection> {
+        self.put_profile(put)?;
+        self.note_upload_shown(&put.logo_id);
+        Ok(())
+    }
+
     pub(super) fn put_profile(&mut self, put: &PutProfile) -> Result<(), MapRejection> {
         let owner = self.upload(&put.logo_id).map(|logo| &logo.organiser);
         if !put.logo_id.is_empty() && owner != Some(&put.organiser) {

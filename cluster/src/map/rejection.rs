@@ -43,9 +43,7 @@ pub enum MapRejection {
         "the upload is the organiser's logo or an event's picture: change the profile or listing first"
     )]
     UploadInUse,
-    #[error(
-        "uploads are limited to 32 MiB for an organiser and 128 MiB for the cluster: delete some first"
-    )]
+    #[error("the quota for uploads is used up: delete some first, or ask an operator to raise it")]
     UploadQuotaExceeded,
     #[error(
         "somebody saved or deleted this hall after you opened it: save yours as a copy, or reload it"

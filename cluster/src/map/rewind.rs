@@ -68,6 +68,7 @@ impl Map {
         // Anything that is kept needs the log level at which it was written.
         self.raised_to = self.raised_to.max(later.raised_to);
         let has_user_roles = self.log_level() >= level::SCHEDULES;
+        let used_uploads = BTreeSet::from_iter(self.uploads_in_use().into_iter().map(String::from));
         let Map {
             // Replaced: the restored cluster has new members, its own record of forced takeovers (`seizure`), and a new
             // key to sign waiting-room passes.
@@ -164,10 +165,7 @@ impl Map {
         }
         report.rewind_keys(keys, later, has_user_roles);
         report.rewind_flags(releases, later);
-        let media = listings.values().flat_map(|listing| &listing.0.media);
-        let logos = profiles.values().map(|profile| &profile.0.logo_id);
-        let used = media.map(|medium| &medium.upload_id).chain(logos);
-        report.rewind_uploads(uploads, later, &used.collect());
+        report.rewind_uploads(uploads, later, &used_uploads);
 
         // `stays` assigns sales to Raft groups, and `traces` lists the groups that must still erase an old copy of a
         // sale. A new data directory has no such copy.
@@ -412,8 +410,12 @@ impl RewindReport {
     }
 
     /// Uploads are public, so a deleted one comes back only if something restored shows it.
-    fn rewind_uploads(&mut self, uploads: &mut Uploads, later: &Map, used: &BTreeSet<&String>) {
+    fn rewind_uploads(&mut self, uploads: &mut Uploads, later: &Map, used: &BTreeSet<String>) {
         let before = std::mem::replace(uploads, later.uploads.clone());
+        if before.settings != uploads.settings {
+            self.notes.push("kept: upload settings".into());
+        }
+        uploads.pins.extend(before.pins.clone());
         for upload in before.iter().filter(|it| later.upload(&it.id).is_none()) {
             if used.contains(&upload.id) {
                 uploads.insert(upload);

@@ -122,6 +122,8 @@ impl Map {
             mail_servers: mail_servers.values().cloned().collect(),
             brakes: brakes.values().cloned().collect(),
             releases: releases.values().cloned().collect(),
+            upload_settings: self.uploads.settings,
+            upload_pins: self.uploads.pins.values().cloned().collect(),
             uploads,
             halls,
             tills,
@@ -161,6 +163,8 @@ impl Map {
             releases,
             listings,
             uploads,
+            upload_settings,
+            upload_pins,
             halls,
             tills,
             profiles,
@@ -251,6 +255,10 @@ impl Map {
         }
         for put in &halls {
             map.halls.insert(put);
+        }
+        map.uploads.settings = upload_settings;
+        for pin in upload_pins {
+            map.uploads.pins.insert(pin.series_id, pin);
         }
         for put in &uploads {
             map.uploads.insert(put);

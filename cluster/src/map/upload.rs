@@ -1,6 +1,9 @@
-//! Uploaded logos and pictures. The node that proposes one checks its content; the map enforces the quotas.
+//! The directory of uploaded pictures, and their quotas. The node that proposes an upload checks its content.
 //!
-//! Versions of the map share the files and the digest uses their checksums, so only a snapshot reads their bytes.
+//! From `level::UPLOAD_FILES` on, an entry only describes a file: see `crate::uploads`. Older entries contain the
+//! picture, until they are migrated.
+
+mod usage;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,14 +11,21 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use prost::Message as _;
-use proto::log::v1::{PutUpload, RemoveUpload};
+use proto::log::v1::{PinUploads, PutUpload, RemoveUpload, UploadSettings};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::{Map, MapRejection};
+use crate::level;
+use crate::uploads::{is_file, is_id};
 
 /// All uploads of the cluster, by ID.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct Uploads(Arc<BTreeMap<Arc<str>, Stored>>);
+pub struct Uploads {
+    entries: Arc<BTreeMap<Arc<str>, Stored>>,
+    pub(super) settings: Option<UploadSettings>,
+    /// By series.
+    pub(super) pins: BTreeMap<u64, PinUploads>,
+}
 
 #[derive(Clone, PartialEq, Eq)]
 struct Stored {
@@ -25,20 +35,35 @@ struct Stored {
 
 impl fmt::Debug for Uploads {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_set().entries(self.0.keys()).finish()
+        f.debug_set().entries(self.entries.keys()).finish()
     }
 }
 
-// Every replica must apply the same limits, so changing one needs a new log level.
+// Every replica must apply the same limits and defaults, so changing one needs a new log level.
 impl Uploads {
     pub const FILE_BYTES_MAX: usize = 1 << 20;
+    /// An organiser's quota below log level 4.
     pub const ORGANISER_BYTES_MAX: usize = 32 << 20;
+    /// The cluster's quota below log level 4.
     pub const CLUSTER_BYTES_MAX: usize = 128 << 20;
     /// A smaller file counts as this size, which bounds the number of files.
     const COUNTED_BYTES_MIN: usize = 32 << 10;
+    const DEFAULT_SETTINGS: UploadSettings = UploadSettings {
+        organiser_mib: 2 << 10,
+        cluster_mib: 10 << 10,
+        keep_unused_hours: 24,
+        // A partner's own shop can show an upload that nothing here refers to.
+        free_never_shown: false,
+    };
 
     pub fn iter(&self) -> impl Iterator<Item = &PutUpload> {
-        self.0.values().map(|stored| &*stored.upload)
+        self.entries.values().map(|stored| &*stored.upload)
+    }
+
+    /// Returns the uploads whose pictures are in files.
+    #[doc(hidden)]
+    pub fn files(&self) -> impl Iterator<Item = &PutUpload> {
+        self.iter().filter(|upload| is_file(upload))
     }
 
     /// Returns the quota used by an organiser, or by the whole cluster for `None`.
@@ -49,7 +74,16 @@ impl Uploads {
             .sum()
     }
 
-    /// Checks that a new file fits the limits.
+    /// Returns the most that any one organiser uses.
+    pub(crate) fn largest_usage(&self) -> usize {
+        let mut used = BTreeMap::<&str, usize>::new();
+        for upload in self.iter() {
+            *used.entry(&upload.organiser).or_default() += counted_bytes(upload);
+        }
+        used.into_values().max().unwrap_or(0)
+    }
+
+    /// Checks that a new file fits the limits that apply below log level 4.
     pub fn check(&self, put: &PutUpload) -> Result<(), MapRejection> {
         let usage = |organiser| self.used_bytes(organiser) + counted_bytes(put);
         if put.id.is_empty() || put.content.len() > Self::FILE_BYTES_MAX {
@@ -72,38 +106,132 @@ impl Uploads {
                 ..put.clone()
             }),
         };
-        Arc::make_mut(&mut self.0).insert(put.id.as_str().into(), stored);
+        Arc::make_mut(&mut self.entries).insert(put.id.as_str().into(), stored);
+    }
+
+    /// Changes an upload, if it exists.
+    fn update(&mut self, id: &str, change: impl FnOnce(&mut PutUpload)) {
+        if let Some(stored) = self.entries.get(id) {
+            let mut upload = PutUpload::clone(&stored.upload);
+            change(&mut upload);
+            if upload != *stored.upload {
+                self.insert(&upload);
+            }
+        }
+    }
+
+    fn remove(&mut self, id: &str) {
+        Arc::make_mut(&mut self.entries).remove(id);
     }
 }
 
 fn counted_bytes(upload: &PutUpload) -> usize {
-    upload.content.len().max(Uploads::COUNTED_BYTES_MIN)
+    crate::uploads::size(upload).max(Uploads::COUNTED_BYTES_MIN)
 }
 
 impl Map {
+    /// Returns an upload. From log level 4 on, its `content` is empty: use `Cluster::read_upload`.
     pub fn upload(&self, id: &str) -> Option<&PutUpload> {
-        self.uploads.0.get(id).map(|stored| &*stored.upload)
+        self.uploads.entries.get(id).map(|stored| &*stored.upload)
     }
 
-    /// IDs are derived from the content, so a repeated upload changes nothing.
+    pub(crate) fn has_upload_files(&self) -> bool {
+        self.log_level() >= level::UPLOAD_FILES
+    }
+
+    #[doc(hidden)]
+    pub fn upload_settings(&self) -> UploadSettings {
+        if self.has_upload_files() {
+            return self.uploads.settings.unwrap_or(Uploads::DEFAULT_SETTINGS);
+        }
+        UploadSettings {
+            organiser_mib: (Uploads::ORGANISER_BYTES_MAX >> 20) as u32,
+            cluster_mib: (Uploads::CLUSTER_BYTES_MAX >> 20) as u32,
+            ..Uploads::DEFAULT_SETTINGS
+        }
+    }
+
+    /// Returns the quota of an organiser, or of the whole cluster for `None`.
+    #[doc(hidden)]
+    pub fn upload_quota_bytes(&self, organiser: Option<&str>) -> usize {
+        let settings = self.upload_settings();
+        (organiser.map_or(settings.cluster_mib, |_| settings.organiser_mib) as usize) << 20
+    }
+
+    /// Checks that an upload is valid and fits the quotas. Returns the organiser's replaced pictures that have to be
+    /// freed early to make room for it.
+    #[doc(hidden)]
+    pub fn check_upload(&self, put: &PutUpload) -> Result<Vec<String>, MapRejection> {
+        let mut freed = Vec::new();
+        if self.upload(&put.id).is_some() {
+            return Ok(freed);
+        }
+        if is_file(put) && !(self.has_upload_files() && is_id(&put.id) && put.content.is_empty()) {
+            return Err(MapRejection::BadValue);
+        }
+        if !self.has_upload_files() {
+            return self.uploads.check(put).map(|()| freed);
+        }
+        if put.id.is_empty() || crate::uploads::size(put) > Uploads::FILE_BYTES_MAX {
+            return Err(MapRejection::BadValue);
+        }
+        let excess_of = |organiser| {
+            let used = self.uploads.used_bytes(organiser) + counted_bytes(put);
+            used.saturating_sub(self.upload_quota_bytes(organiser))
+        };
+        let mut excess = excess_of(Some(put.organiser.as_str())).max(excess_of(None));
+        if excess == 0 {
+            return Ok(freed);
+        }
+        for upload in self.replaced_uploads(&put.organiser) {
+            freed.push(upload.id.clone());
+            excess = excess.saturating_sub(counted_bytes(upload));
+            if excess == 0 {
+                return Ok(freed);
+            }
+        }
+        Err(MapRejection::UploadQuotaExceeded)
+    }
+
+    /// IDs are derived from the content, so a repeated upload adds nothing.
     pub(super) fn put_upload(&mut self, put: &PutUpload) -> Result<(), MapRejection> {
+        for id in self.check_upload(put)? {
+            self.uploads.remove(&id);
+        }
         if self.upload(&put.id).is_none() {
-            self.uploads.check(put)?;
             self.uploads.insert(put);
+        } else if !self.uploads_in_use().contains(put.id.as_str()) {
+            // The caller is about to use it, so it must not be freed as a replaced picture.
+            self.uploads.update(&put.id, |upload| {
+                (upload.was_shown, upload.unused_since_ms) = (false, 0);
+            });
         }
         Ok(())
     }
 
+    /// Ignores an upload that was deleted or migrated in the meantime.
+    pub(super) fn move_upload_to_file(&mut self, put: &PutUpload) -> Result<(), MapRejection> {
+        if !self.has_upload_files() || !is_id(&put.id) {
+            return Err(MapRejection::BadValue);
+        }
+        self.uploads.update(&put.id, |upload| {
+            *upload = crate::uploads::file_entry(upload)
+        });
+        Ok(())
+    }
+
     pub(super) fn remove_upload(&mut self, remove: &RemoveUpload) -> Result<(), MapRejection> {
-        let upload = self.upload(&remove.id).ok_or(MapRejection::UnknownUpload)?;
-        let profile = self.profile(&upload.organiser);
-        let is_listed = (self.listings.values())
-            .flat_map(|listing| &listing.0.media)
-            .any(|medium| medium.upload_id == remove.id);
-        if is_listed || profile.is_some_and(|profile| profile.logo_id == remove.id) {
+        self.upload(&remove.id).ok_or(MapRejection::UnknownUpload)?;
+        if self.uploads_in_use().contains(remove.id.as_str()) {
             return Err(MapRejection::UploadInUse);
         }
-        Arc::make_mut(&mut self.uploads.0).remove(remove.id.as_str());
+        self.uploads.remove(&remove.id);
+        Ok(())
+    }
+
+    /// A lower quota deletes nothing. It only refuses new uploads.
+    pub(super) fn put_upload_settings(&mut self, put: &UploadSettings) -> Result<(), MapRejection> {
+        self.uploads.settings = Some(*put);
         Ok(())
     }
 
@@ -111,88 +239,11 @@ impl Map {
     pub(super) fn digest(&self) -> u64 {
         let seed = self.halls.digest(xxh3_64(&self.encode_without_uploads()));
         let seed = self.tills.digest(seed);
-        self.uploads.0.values().fold(seed, |digest, stored| {
+        self.uploads.entries.values().fold(seed, |digest, stored| {
             xxh3_64_with_seed(&stored.checksum.to_le_bytes(), digest)
         })
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use proto::log::v1::PutProfile;
-    use proto::log::v1::map_change::Change;
-
-    use super::*;
-
-    fn put(id: &str, organiser: &str, content: Vec<u8>) -> Change {
-        Change::PutUpload(PutUpload {
-            id: id.into(),
-            organiser: organiser.into(),
-            content: content.into(),
-            ..PutUpload::default()
-        })
-    }
-
-    fn remove(id: &str) -> Change {
-        Change::RemoveUpload(RemoveUpload { id: id.into() })
-    }
-
-    #[test]
-    fn quotas_bound_a_file_an_organiser_and_the_cluster() {
-        let mut map = Map::default();
-        let too_large = put("x", "a", vec![0; Uploads::FILE_BYTES_MAX + 1]);
-        assert_eq!(map.apply(&too_large), Err(MapRejection::BadValue));
-        let full = Err(MapRejection::UploadQuotaExceeded);
-        // Each tiny file counts as 32 KiB, so 1,024 of them fill an organiser's quota, and four organisers fill the
-        // cluster's.
-        for organiser in ["a", "b", "c", "d"] {
-            for number in 0..1024 {
-                map.apply(&put(&format!("{organiser}{number}"), organiser, vec![1]))
-                    .unwrap();
-            }
-            assert_eq!(map.apply(&put("x", organiser, vec![1])), full);
-        }
-        assert_eq!(map.apply(&put("x", "e", vec![1])), full);
-        assert_eq!(map.apply(&put("a0", "a", vec![1])), Ok(()), "a retry");
-        map.apply(&remove("a0")).unwrap();
-        assert_eq!(map.apply(&put("x", "e", vec![0; 40_000])), full);
-        assert_eq!(map.apply(&put("x", "e", vec![1])), Ok(()));
-    }
-
-    #[test]
-    fn copies_share_the_files_and_the_digest_covers_them() {
-        let [map, other] = [1, 2].map(|byte| {
-            let mut map = Map::default();
-            assert_eq!(map.digest(), xxh3_64(&map.encode()));
-            map.apply(&put("x", "a", vec![byte; 100])).unwrap();
-            map
-        });
-        assert_ne!(map.digest(), other.digest());
-        assert_eq!(Map::decode(map.encode()).unwrap().digest(), map.digest());
-        assert!(Arc::ptr_eq(&map.clone().uploads.0, &map.uploads.0));
-    }
-
-    #[test]
-    fn logo_is_an_upload_of_the_same_organiser_while_it_is_used() {
-        let profile = |organiser: &str, logo_id: &str| {
-            Change::PutProfile(PutProfile {
-                organiser: organiser.into(),
-                logo_id: logo_id.into(),
-                ..PutProfile::default()
-            })
-        };
-        let mut map = Map::default();
-        map.apply(&put("x", "a", vec![1])).unwrap();
-        assert_eq!(
-            map.apply(&profile("b", "x")),
-            Err(MapRejection::UnknownUpload)
-        );
-        map.apply(&profile("a", "x")).unwrap();
-        assert_eq!(Map::decode(map.encode()).unwrap(), map);
-        assert_eq!(map.apply(&remove("x")), Err(MapRejection::UploadInUse));
-        map.apply(&profile("a", "")).unwrap();
-        assert_eq!(map.profile("a"), None);
-        map.apply(&remove("x")).unwrap();
-        assert_eq!(map.apply(&remove("x")), Err(MapRejection::UnknownUpload));
-    }
-}
+mod tests;

@@ -147,6 +147,7 @@ impl Cluster {
         }
         inner.check_removable(&self.map(), node)?;
         inner.wait_until_unused(node).await?;
+        inner.wait_for_upload_copies(node).await?;
         let remove = RemoveNode { node_id: node };
         self.change_map(Change::RemoveNode(remove)).await?;
         Ok(())

@@ -232,6 +232,9 @@ impl Node {
         let contents = {
             let mut state = completeness.lock();
             for (group, replica) in self.replicas.all() {
+                if group == ROOT_GROUP && self.is_behind_on_uploads() {
+                    continue;
+                }
                 let progress = state.groups.entry(group).or_default();
                 progress.advance(replica.status().applied, latest.get(&group).copied());
             }

@@ -217,6 +217,7 @@ async fn start_inner<R: AsyncRuntime>(
     };
     let (stop, stopped) = watch::channel(false);
     let node = Arc::new(Node {
+        uploads: super::uploads::UploadState::start(&components, registry)?,
         config,
         dir,
         is_restored,
@@ -310,6 +311,7 @@ impl Node {
             .initial_stream_window_size(4 << 20)
             .initial_connection_window_size(16 << 20)
             .add_routes(services)
+            .add_service(super::uploads::server::UploadServer::service(self))
             .add_service(service);
         let serving = async move {
             tokio::select! {
@@ -337,6 +339,7 @@ impl Node {
         self.track_task(self.components.spawn(self.clone().level_loop()));
         self.track_task(self.components.spawn(self.clone().maintenance_loop()));
         self.track_task(self.components.spawn(self.clone().scrub_loop()));
+        self.track_task(self.components.spawn(self.clone().upload_loop()));
     }
 
     async fn stop(self: Arc<Self>) {

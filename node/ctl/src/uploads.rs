@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::Subcommand;
 use onsale_api::profile::OrganiserQuery;
-use onsale_api::uploads::{UploadList, UploadQuery, UploadedPicture};
+use onsale_api::uploads::{UploadList, UploadQuery, UploadSettings, UploadedPicture};
 use tickets::picture::Picture;
 
 use crate::client::Client;
@@ -41,6 +41,21 @@ pub enum Verb {
         #[arg(value_parser = upload_id)]
         id: String,
     },
+    /// Show or change the quotas, and how long unused uploads are kept.
+    Settings {
+        /// The quota of each organiser.
+        #[arg(long, value_name = "MIB")]
+        organiser_mib: Option<u32>,
+        /// The quota of all organisers together. Every node needs this much disk space.
+        #[arg(long, value_name = "MIB")]
+        cluster_mib: Option<u32>,
+        /// How long a picture is kept once nothing shows it.
+        #[arg(long, value_name = "HOURS")]
+        keep_unused_hours: Option<u32>,
+        /// Whether pictures that no listing or profile has ever shown are freed too.
+        #[arg(long, value_name = "BOOL")]
+        free_never_shown: Option<bool>,
+    },
 }
 
 pub fn upload_id(text: &str) -> Result<String, &'static str> {
@@ -71,7 +86,41 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
             client.call("DELETE", &format!("/v1/uploads/{id}"), &())?;
             Ok(Output::done("upload deleted"))
         }
+        Verb::Settings {
+            organiser_mib,
+            cluster_mib,
+            keep_unused_hours,
+            free_never_shown,
+        } => {
+            let change = UploadSettings {
+                organiser_mib,
+                cluster_mib,
+                keep_unused_hours,
+                free_never_shown,
+            };
+            settings(client, &change)
+        }
     }
+}
+
+fn settings(client: &Client, change: &UploadSettings) -> anyhow::Result<Output> {
+    let settings: UploadSettings = if *change == UploadSettings::default() {
+        client.get("/v1/upload-settings")?
+    } else {
+        client.patch("/v1/upload-settings", change)?
+    };
+    let freed = if settings.free_never_shown == Some(true) {
+        "all unused pictures"
+    } else {
+        "pictures that are no longer shown"
+    };
+    let text = format!(
+        "quota: {} MiB for each organiser, {} MiB for the cluster\nfreed after {} h: {freed}",
+        settings.organiser_mib.unwrap_or_default(),
+        settings.cluster_mib.unwrap_or_default(),
+        settings.keep_unused_hours.unwrap_or_default(),
+    );
+    Output::new(&settings, text)
 }
 
 /// Reads a file that must be a picture.

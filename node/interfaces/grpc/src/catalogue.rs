@@ -79,7 +79,8 @@ impl CatalogueService for Catalogue {
         &self,
         request: Request<GetUploadRequest>,
     ) -> Result<Response<GetUploadResponse>, Status> {
-        crate::profile::upload(&self.port, &request).map(Response::new)
+        let upload = crate::profile::upload(&self.port, &request).await;
+        upload.map(Response::new)
     }
 
     async fn list_events(

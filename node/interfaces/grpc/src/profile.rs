@@ -1,4 +1,4 @@
-//! `GetProfile` and `GetUpload`: an event's organiser and its pictures, from this node's copy of the cluster map.
+//! `GetProfile` and `GetUpload`: an event's organiser and its pictures. Neither needs a leader.
 
 use std::sync::Arc;
 
@@ -37,7 +37,7 @@ pub fn get(
     })
 }
 
-pub fn upload(
+pub async fn upload(
     port: &Port,
     request: &Request<GetUploadRequest>,
 ) -> Result<GetUploadResponse, Status> {
@@ -50,11 +50,14 @@ pub fn upload(
         .upload(&upload_id.to_ascii_lowercase())
         .filter(|upload| upload.organiser == organiser);
     let upload = upload.ok_or_else(status::unknown_upload)?;
+    let cluster = port.router().cluster().cloned();
+    let cluster = cluster.ok_or_else(status::unknown_upload)?;
+    let content = cluster.read_upload(upload).await;
     Ok(GetUploadResponse {
         media_type: upload.media_type.clone(),
         width: upload.width,
         height: upload.height,
-        content: upload.content.clone(),
+        content: content.ok_or_else(status::missing_upload)?,
     })
 }
 

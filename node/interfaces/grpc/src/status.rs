@@ -405,6 +405,12 @@ pub fn internal(message: &str) -> Status {
     status(Code::Internal, "INTERNAL", message, None)
 }
 
+/// Reports that no reachable node has an intact copy of a picture.
+pub(crate) fn missing_upload() -> Status {
+    let message = "no reachable node has an intact copy of this picture. Try again later";
+    status(Code::Internal, "INTERNAL", message, None)
+}
+
 pub fn unknown_upload() -> Status {
     let message = "the event's organiser has no upload with this ID";
     status(Code::NotFound, "UNKNOWN_UPLOAD", message, None)

@@ -3,10 +3,12 @@
 use actix_web::HttpResponse;
 use actix_web::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, X_CONTENT_TYPE_OPTIONS};
 use onsale_api::profile::OrganiserQuery;
-use onsale_api::uploads::{UploadList, UploadQuery, UploadedPicture};
+use onsale_api::uploads::{
+    UnusedUploads, UploadList, UploadQuery, UploadSettings, UploadedPicture,
+};
 use onsale_auth::role::Right::*;
 
-use crate::call::{Call, Response};
+use crate::call::{Call, Handled, Response};
 use crate::policy::needs;
 use crate::route_table::RouteTable;
 
@@ -22,12 +24,38 @@ pub fn routes(routes: &mut RouteTable) {
         .file_response("image/png").file_response("image/jpeg").file_response("image/webp")
         .summary("Returns an uploaded picture.");
     routes.delete("/v1/uploads/{upload_id}", needs(ManageEvents).organiser_scoped(), remove)
-        .summary("Deletes an uploaded picture, unless it is a profile's logo.");
+        .summary("Deletes an uploaded picture, unless it is in use.");
+    routes.get("/v1/unused-uploads", needs(ReadEvents).organiser_scoped(), list_unused)
+        .query::<OrganiserQuery>().response::<UnusedUploads>()
+        .summary("Lists the uploads that nothing shows, and when they will be freed.");
+    routes.get("/v1/upload-settings", needs(ReadNodes), settings)
+        .response::<UploadSettings>()
+        .summary("Returns the quotas for uploads, and how long unused ones are kept.");
+    routes.patch("/v1/upload-settings", needs(ManageNodes), change_settings)
+        .body::<UploadSettings>().response::<UploadSettings>()
+        .summary("Changes the quotas for uploads, or how long unused ones are kept.");
 }
 
 async fn list(call: Call) -> Response {
     let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
     call.reply(move |admin| async move { admin.list_uploads(query.organiser, &caller) })
+        .await
+}
+
+async fn list_unused(call: Call) -> Response {
+    let (query, caller) = (call.query::<OrganiserQuery>()?, call.caller()?);
+    call.reply(move |admin| async move { admin.list_unused_uploads(query.organiser, &caller) })
+        .await
+}
+
+async fn settings(call: Call) -> Response {
+    call.reply(move |admin| async move { Ok(admin.upload_settings()) })
+        .await
+}
+
+async fn change_settings(call: Call) -> Response {
+    let change = call.json::<UploadSettings>()?;
+    call.reply(move |admin| async move { admin.change_upload_settings(change).await })
         .await
 }
 
@@ -40,7 +68,12 @@ async fn add(call: Call) -> Response {
 
 async fn download(call: Call) -> Response {
     let admin = &call.app.admin;
-    let upload = admin.read_upload(call.param("upload_id"), &call.caller()?)?;
+    let entry = admin.find_upload(call.param("upload_id"), &call.caller()?)?;
+    let load = call.run(move |admin| async move { admin.load_upload(entry).await });
+    let upload = match load.await? {
+        Handled::Local(upload) => upload,
+        Handled::Remote(response) => return Ok(response),
+    };
     Ok(HttpResponse::Ok()
         .content_type(upload.media_type)
         .insert_header((CACHE_CONTROL, "private, max-age=86400, immutable"))

@@ -235,7 +235,10 @@ impl Admin {
         let cluster = &self.parts.cluster;
         Health {
             node_id: cluster.node_id(),
-            is_ready: !*self.parts.leaving.borrow() && cluster.ready() && !self.awaits_clock(),
+            is_ready: !*self.parts.leaving.borrow()
+                && cluster.ready()
+                && cluster.has_copied_uploads()
+                && !self.awaits_clock(),
             stranger: cluster.exclusion().map(|reason| reason.to_string()),
             stopped_groups: cluster.stopped_groups(),
             disputed_groups: cluster.disputed_groups(),

@@ -229,6 +229,8 @@ pub(crate) fn rejected(rejection: MapRejection) -> Problem {
         MapRejection::HallChanged => "plan.changed",
         MapRejection::HallQuotaExceeded => "plan.quota",
         MapRejection::PaymentPlatformInUse => "accounts.platform",
+        MapRejection::UploadQuotaExceeded => "upload.quota",
+        MapRejection::UploadInUse => "upload.used",
         MapRejection::TillClosed => "till.closed",
         MapRejection::TillLimitReached => "till.limit",
         MapRejection::TillAlreadyOpen => "till.name",

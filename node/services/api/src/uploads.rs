@@ -38,6 +38,37 @@ pub struct UploadList {
     pub quota_bytes: usize,
 }
 
+#[doc(hidden)]
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct UnusedUploads {
+    pub uploads: Vec<UnusedUpload>,
+}
+
+/// An upload that no listing, series or profile refers to.
+#[doc(hidden)]
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct UnusedUpload {
+    pub upload_id: String,
+    /// When it will be deleted automatically, if at all.
+    pub freed_at: Option<String>,
+}
+
+/// A response has all fields. A request changes only those that it has.
+#[doc(hidden)]
+#[derive(Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct UploadSettings {
+    /// The quota of each organiser.
+    pub organiser_mib: Option<u32>,
+    /// The quota of all organisers together. Every node needs this much disk space.
+    pub cluster_mib: Option<u32>,
+    /// How long a picture is kept once nothing shows it. At least 1.
+    #[schemars(range(min = 1))]
+    pub keep_unused_hours: Option<u32>,
+    /// Whether pictures that no listing or profile has ever shown are freed too.
+    pub free_never_shown: Option<bool>,
+}
+
 impl From<&PutUpload> for UploadedPicture {
     fn from(stored: &PutUpload) -> UploadedPicture {
         UploadedPicture {
@@ -47,7 +78,7 @@ impl From<&PutUpload> for UploadedPicture {
             media_type: stored.media_type.clone(),
             width: stored.width,
             height: stored.height,
-            bytes: stored.content.len(),
+            bytes: stored.content.len().max(stored.file_bytes as usize),
         }
     }
 }

@@ -13,6 +13,7 @@ pub struct Profile {
     pub website: String,
     pub address: String,
     pub vat_number: String,
+    /// From log level 4 on, `Cluster::read_upload` returns its content.
     pub logo: Option<PutUpload>,
     texts: Vec<ProfileText>,
 }

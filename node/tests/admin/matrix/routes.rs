@@ -88,7 +88,7 @@ impl Row for Route {
             (_, "/v1/holds/{hold_id}") => Some("404 UNKNOWN_HOLD"),
             (_, path) if path.contains("{key_id}") => Some("404 UNKNOWN_KEY"),
             ("POST", "/v1/team") | (_, "/v1/identity-provider") => Some("403 FORBIDDEN"),
-            (_, "/v1/profile" | "/v1/uploads") => Some("403 FORBIDDEN"),
+            (_, "/v1/profile" | "/v1/uploads" | "/v1/unused-uploads") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/tills/") => Some("404 UNKNOWN_TILL"),
             (_, path) if path.starts_with("/v1/halls/") => Some("404 UNKNOWN_HALL"),
             (_, "/v1/mail-server" | "/v1/mail-server/test") => Some("403 FORBIDDEN"),
@@ -285,7 +285,7 @@ impl Route {
             (_, "/v1/mail-server" | "/v1/mail-server/test") => "?organiser=Opera",
             ("GET", "/changes") => "?from=0",
             (_, "/v1/identity-provider") => "?organiser=Opera",
-            (_, "/v1/profile" | "/v1/uploads") => "?organiser=Opera",
+            (_, "/v1/profile" | "/v1/uploads" | "/v1/unused-uploads") => "?organiser=Opera",
             _ => "",
         };
         parts.collect::<Vec<_>>().join("/") + query
@@ -465,6 +465,7 @@ impl Route {
             (_, "/payments/{order_id}/record-refund") => json!({ "method": "bank" }),
             (_, "/payments/{order_id}/refund") => json!({ "charge": "ch_1" }),
             (_, "/v1/partners") => json!({ "name": "Shop" }),
+            ("PATCH", "/v1/upload-settings") => json!({ "organiser_mib": 500 }),
             (_, "/v1/profile") => {
                 json!({ "name": "City Opera", "texts": { "en": { "message": "Welcome" } } })
             }

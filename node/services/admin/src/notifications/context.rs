@@ -93,6 +93,15 @@ impl RenderContext {
         }
     }
 
+    /// Reads the logo's file, which blocks. Tickets are sent without a logo that is being repaired.
+    pub fn with_logo(mut self, cluster: Option<&cluster::Cluster>) -> RenderContext {
+        self.profile.logo = self.profile.logo.take().and_then(|mut logo| {
+            logo.content = cluster?.read_local_upload(&logo)?;
+            Some(logo)
+        });
+        self
+    }
+
     /// Names a seat, such as `Stalls, Row 6, Seat 18`. For a trip, the section names the first and the last stop.
     pub fn seat_label(&self, ticket: &Ticket, language: &str) -> String {
         let (section, first) = (ticket.place.section, ticket.place.seat);

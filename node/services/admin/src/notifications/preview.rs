@@ -136,10 +136,12 @@ impl Admin {
         let decryptor = self.decryptor(event_id);
         let resources = Arc::clone(self.dispatcher().resources());
         let own_shop = self.dispatcher().own_shop.clone();
+        let cluster = self.parts.cluster.clone();
         let router = Arc::clone(self.router());
         let render = move || -> Result<Vec<T>, Problem> {
             let _permit = permit;
             let context = RenderContext::new(&resources, &map, &event, facts, seats);
+            let context = context.with_logo(Some(&cluster));
             let destination = DestinationConfig {
                 carries: PayloadKind::Mail,
                 ..Default::default()

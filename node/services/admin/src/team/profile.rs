@@ -22,11 +22,12 @@ impl Admin {
     ) -> Answer<Profile> {
         let put = profile.into_stored(organiser(owner, caller)?.unwrap_or_default())?;
         if !put.logo_id.is_empty() {
-            let logo = self.read_upload(&put.logo_id, caller).ok();
+            let logo = self.find_upload(&put.logo_id, caller).ok();
             let logo = logo.filter(|logo| logo.organiser == put.organiser).ok_or_else(|| {
                 let reason = "logo_id: this organiser has no such upload. Upload the picture for it first";
                 Problem::new(Reason::UnknownUpload, reason)
             })?;
+            let logo = self.load_upload(logo).await?;
             let decoded = self
                 .parse_for(&put.organiser, move || Logo::decode(&logo.content))
                 .await?;

@@ -1,16 +1,18 @@
-//! Uploads: logos and pictures, which belong to an organiser and are stored in the cluster map.
+//! Uploads: logos and pictures, which belong to an organiser, and the settings that limit them.
 
 use bytes::Bytes;
 use cluster::author;
-use cluster::map::{MapRejection, Uploads};
+use cluster::map::MapRejection;
+use cluster::uploads::UploadFailure;
 use domain::Feature;
 use onsale_api::operation::{Answer, Operator};
-use onsale_api::problem::Problem;
-use onsale_api::requests;
-use onsale_api::uploads::{UploadList, UploadQuery, UploadedPicture};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::uploads::{
+    UnusedUpload, UnusedUploads, UploadList, UploadQuery, UploadSettings, UploadedPicture,
+};
+use onsale_api::{requests, timestamp};
 use proto::log::v1::map_change::Change;
-use proto::log::v1::{PutUpload, RemoveUpload};
-use sha2::{Digest as _, Sha256};
+use proto::log::v1::{self as log, PutUpload, RemoveUpload};
 use tickets::picture::Picture;
 
 use crate::refusals::{map_change_failed, rejected};
@@ -29,18 +31,16 @@ impl Admin {
         let put = self
             .parse_for(&owner, move || upload_record(organiser, name, content))
             .await??;
-        let map = self.map();
-        let uploaded = match map.upload(&put.id) {
-            Some(existing) => UploadedPicture::from(existing),
-            None => {
-                // The map enforces the quota, but checking it here keeps an oversized file out of every node's log.
-                map.uploads.check(&put).map_err(rejected)?;
-                UploadedPicture::from(&put)
+        self.require_feature(Feature::Branding)?;
+        let uploaded = UploadedPicture::from(self.map().upload(&put.id).unwrap_or(&put));
+        match author::with_organiser(&owner, self.parts.cluster.put_upload(put)).await {
+            Ok(()) => Ok(uploaded),
+            Err(UploadFailure::Map(failure)) => Err(map_change_failed(failure)),
+            Err(UploadFailure::NoQuorum(reason)) => {
+                let detail = units::message!("upload.quorum", reason);
+                Err(Problem::new(Reason::NotReady, detail).into())
             }
-        };
-        self.change_for_organiser(&owner, Change::PutUpload(put))
-            .await?;
-        Ok(uploaded)
+        }
     }
 
     pub fn list_uploads(&self, filter: Option<String>, caller: &Operator) -> Answer<UploadList> {
@@ -53,12 +53,77 @@ impl Admin {
         Ok(UploadList {
             uploads,
             used_bytes: map.uploads.used_bytes(owner),
-            quota_bytes: owner.map_or(Uploads::CLUSTER_BYTES_MAX, |_| Uploads::ORGANISER_BYTES_MAX),
+            quota_bytes: map.upload_quota_bytes(owner),
         })
     }
 
-    /// Returns an upload. Another organiser's upload is reported as not found.
+    #[doc(hidden)]
+    pub fn list_unused_uploads(
+        &self,
+        filter: Option<String>,
+        caller: &Operator,
+    ) -> Answer<UnusedUploads> {
+        let (owner, map) = (organiser(filter, caller)?, self.map());
+        let used = map.uploads_in_use();
+        let unused = map.uploads.iter().filter(|upload| {
+            owner.as_ref().is_none_or(|own| *own == upload.organiser)
+                && !used.contains(upload.id.as_str())
+        });
+        let format = |ms: u64| timestamp::format(ms.min(domain::sale::TIME_MAX_MS) as i64);
+        let uploads = unused.map(|upload| UnusedUpload {
+            upload_id: upload.id.clone(),
+            freed_at: map.upload_freed_at_ms(upload).map(format),
+        });
+        Ok(UnusedUploads {
+            uploads: uploads.collect(),
+        })
+    }
+
+    #[doc(hidden)]
+    pub fn upload_settings(&self) -> UploadSettings {
+        let stored = self.map().upload_settings();
+        UploadSettings {
+            organiser_mib: Some(stored.organiser_mib),
+            cluster_mib: Some(stored.cluster_mib),
+            keep_unused_hours: Some(stored.keep_unused_hours),
+            free_never_shown: Some(stored.free_never_shown),
+        }
+    }
+
+    #[doc(hidden)]
+    pub async fn change_upload_settings(&self, change: UploadSettings) -> Answer<UploadSettings> {
+        self.require_feature(Feature::UploadFiles)?;
+        if change.keep_unused_hours == Some(0) {
+            return Err(Problem::bad_request("keep_unused_hours: must be at least 1").into());
+        }
+        let old = self.map().upload_settings();
+        let put = log::UploadSettings {
+            organiser_mib: change.organiser_mib.unwrap_or(old.organiser_mib),
+            cluster_mib: change.cluster_mib.unwrap_or(old.cluster_mib),
+            keep_unused_hours: change.keep_unused_hours.unwrap_or(old.keep_unused_hours),
+            free_never_shown: change.free_never_shown.unwrap_or(old.free_never_shown),
+        };
+        self.change_map(Change::PutUploadSettings(put)).await?;
+        Ok(self.upload_settings())
+    }
+
+    /// Returns an upload with its content, and blocks while it reads this node's file.
     pub fn read_upload(&self, id: &str, caller: &Operator) -> Result<PutUpload, Problem> {
+        let upload = self.find_upload(id, caller)?;
+        let content = self.parts.cluster.read_local_upload(&upload);
+        with_content(upload, content)
+    }
+
+    /// Adds the content to an upload's entry, from another node if necessary.
+    #[doc(hidden)]
+    pub async fn load_upload(&self, upload: PutUpload) -> Answer<PutUpload> {
+        let content = self.parts.cluster.read_upload(&upload).await;
+        Ok(with_content(upload, content)?)
+    }
+
+    /// Returns an upload's entry. Another organiser's upload is reported as not found.
+    #[doc(hidden)]
+    pub fn find_upload(&self, id: &str, caller: &Operator) -> Result<PutUpload, Problem> {
         let map = self.map();
         let upload = map
             .upload(&id.to_ascii_lowercase())
@@ -69,7 +134,7 @@ impl Admin {
     }
 
     pub async fn remove_upload(&self, id: &str, caller: &Operator) -> Answer<()> {
-        let PutUpload { id, organiser, .. } = self.read_upload(id, caller)?;
+        let PutUpload { id, organiser, .. } = self.find_upload(id, caller)?;
         self.change_for_organiser(&organiser, Change::RemoveUpload(RemoveUpload { id }))
             .await
     }
@@ -82,6 +147,16 @@ impl Admin {
     }
 }
 
+fn with_content(upload: PutUpload, content: Option<Bytes>) -> Result<PutUpload, Problem> {
+    let missing = || Problem::new(Reason::NotReady, units::message!("upload.missing"));
+    let content = content.ok_or_else(missing)?;
+    Ok(PutUpload {
+        content,
+        file_bytes: 0,
+        ..upload
+    })
+}
+
 /// Validates a picture and builds its record. The ID is a hash, so uploading the same picture again stores no second
 /// copy.
 fn upload_record(organiser: String, name: String, content: Bytes) -> Result<PutUpload, Problem> {
@@ -91,17 +166,14 @@ fn upload_record(organiser: String, name: String, content: Bytes) -> Result<PutU
     }
     let picture =
         Picture::identify(&content).map_err(|error| Problem::bad_request(error.to_string()))?;
-    let hash = Sha256::new()
-        .chain_update(Sha256::digest(&organiser))
-        .chain_update(&content)
-        .finalize();
     Ok(PutUpload {
-        id: hex::encode(&hash[..16]),
+        id: cluster::uploads::id_of(&organiser, &content),
         organiser,
         name,
         media_type: picture.media_type.to_owned(),
         width: picture.width,
         height: picture.height,
         content,
+        ..PutUpload::default()
     })
 }

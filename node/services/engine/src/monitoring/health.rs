@@ -54,7 +54,8 @@ impl Health {
     }
 
     fn refresh(&self) {
-        let ready = !*self.leaving.borrow() && self.cluster.ready();
+        let ready =
+            !*self.leaving.borrow() && self.cluster.ready() && self.cluster.has_copied_uploads();
         self.ready.set(ready.into());
         self.stopped.set(self.cluster.stopped_groups().len() as i64);
         self.disputed

@@ -150,9 +150,11 @@ impl<'a> Session<'a> {
         let event = map.sales.get(&event_id).cloned().context(NO_EVENT)?;
         let (names, layout) = (self.dispatcher.names.clone(), self.sale.layout().await?);
         let resources = Arc::clone(&self.dispatcher.resources);
+        let cluster = router.cluster().cloned();
         let context: MakeContext = Box::new(move || {
             let seats = names.map(&layout)?;
-            Ok(RenderContext::new(&resources, &map, &event, facts, seats))
+            let context = RenderContext::new(&resources, &map, &event, facts, seats);
+            Ok(context.with_logo(cluster.as_ref()))
         });
         Ok(Some(Arc::new(EventState {
             sale: self.sale.clone(),

@@ -50,6 +50,7 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         | FreeCheckout | SlowPayments | GoodwillRefunds | QuotedDeals | OrderHistory | OrderDetails | ContactDetails
         | EmailChanges => vec![],
         // Existing events and price lists keep their behaviour.
+        UploadFiles => vec![],
         PlanDrawings | CorrectedPrices | DefaultEmails | OpenEndedEvents => vec![],
 
         Schedules => vec![

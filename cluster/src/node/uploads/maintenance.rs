@@ -1,0 +1,153 @@
+//! Keeps this node's files of uploads in step with the map: verifies them, fetches missing ones and deletes unlisted
+//! ones. The root leader also migrates pictures out of the map, and frees unused ones.
+//!
+//! Each round derives its work from the map and the directory, so a crash loses nothing.
+
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use proto::log::v1::map_change::Change;
+use proto::log::v1::{FreeUploads, PutUpload};
+use tokio::time::sleep;
+
+use crate::map::Map;
+use crate::node::{Cluster, Node};
+use crate::types::ROOT_GROUP;
+use crate::uploads::{UploadFailure, file_entry, is_file, is_intact};
+
+/// Once in this many rounds, the directory is listed and failed work is retried.
+const FULL_ROUND: usize = 10;
+
+#[derive(Default)]
+struct Progress {
+    round: usize,
+    /// The map's version in the last round.
+    version: u64,
+    /// The number of files that the last round could not get.
+    missing: usize,
+    /// The root group's snapshot may still contain pictures.
+    has_seen_content: bool,
+}
+
+impl Node {
+    pub(in crate::node) async fn upload_loop(self: Arc<Self>) {
+        let (cluster, mut progress) = (
+            Cluster {
+                inner: self.clone(),
+            },
+            Progress::default(),
+        );
+        loop {
+            if self.has_current_map() && cluster.is_member() {
+                if let Err(error) = self.maintain_uploads(&cluster, &mut progress).await {
+                    // Otherwise a fault that affects only pictures would keep the node from becoming ready.
+                    self.uploads.has_copied.store(true, Ordering::Release);
+                    tracing::warn!(%error, "cannot update the files of uploads: check the disk");
+                }
+                progress.round += 1;
+                sleep(self.gossip_period()).await;
+            } else {
+                self.uploads.files.postpone_deletions();
+                sleep(self.config.heartbeat()).await;
+            }
+        }
+    }
+
+    async fn maintain_uploads(&self, cluster: &Cluster, progress: &mut Progress) -> io::Result<()> {
+        let (map, files) = (self.shared_map.map(), &self.uploads.files);
+        let is_full_round = progress.round.is_multiple_of(FULL_ROUND);
+        let is_due =
+            std::mem::replace(&mut progress.version, map.version) != map.version || is_full_round;
+        if is_due {
+            files.metrics().observe_quotas(&map);
+        }
+        let count = map.uploads.files().count();
+        let has_content = map.uploads.iter().count() > count;
+        if std::mem::replace(&mut progress.has_seen_content, has_content) && !has_content {
+            // If this fails, the next regular snapshot drops the pictures.
+            cluster.snapshot(ROOT_GROUP).await.ok();
+        }
+        if !map.has_upload_files() {
+            self.uploads.has_copied.store(true, Ordering::Release);
+            return Ok(());
+        }
+        // An outdated map may lack the entry of a file that was acknowledged.
+        if cluster.is_stale(ROOT_GROUP) || self.leader(ROOT_GROUP).is_none() {
+            files.postpone_deletions();
+        }
+        if is_due
+            && self.leads_root()
+            && let Err(error) = self.lead_uploads(&map).await
+        {
+            tracing::warn!(%error, "cannot migrate or free uploads yet");
+        }
+        if is_full_round {
+            files.rescan().await?;
+            files
+                .delete_unlisted(self.shared_map.map(), self.upload_grace())
+                .await?;
+        }
+        // Reading one file in each round finds damage in pictures that nobody requests.
+        let next = map.uploads.files().nth(progress.round % count.max(1));
+        if let Some(upload) = next {
+            files.read(upload).await;
+        }
+        let mut missing = Vec::from_iter(map.uploads.files().filter(|it| !files.has(&it.id)));
+        files.metrics().missing.set(missing.len() as i64);
+        let is_new = std::mem::replace(&mut progress.missing, missing.len()) != missing.len();
+        if is_due || is_new {
+            let result = self.copy_uploads(&mut missing).await;
+            self.uploads.is_copying.store(false, Ordering::Release);
+            result?;
+            progress.missing = missing.len();
+            if is_new && let Some(upload) = missing.first() {
+                tracing::warn!(
+                    count = missing.len(),
+                    first = upload.id,
+                    "no reachable node has the files of some uploads"
+                );
+            }
+        }
+        self.uploads.has_copied.store(true, Ordering::Release);
+        Ok(())
+    }
+
+    /// Fetches files until a pass gets no further, and leaves the others in `missing`.
+    async fn copy_uploads(&self, missing: &mut Vec<&PutUpload>) -> io::Result<()> {
+        while !missing.is_empty() {
+            let (count, mut sources) = (missing.len(), self.upload_sources());
+            for upload in std::mem::take(missing) {
+                if let Some(content) = self.fetch_upload(upload, &mut sources).await {
+                    self.uploads.is_copying.store(true, Ordering::Release);
+                    self.write_upload(upload, content).await?;
+                    self.uploads.files.metrics().missing.dec();
+                } else {
+                    missing.push(upload);
+                }
+            }
+            if missing.len() == count {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    async fn lead_uploads(&self, map: &Map) -> Result<(), UploadFailure> {
+        let clock = &self.components.wall;
+        let now_ms = clock.confirmed_ms();
+        if clock.is_confirmed() && map.has_uploads_to_free(now_ms) {
+            self.change_map(Change::FreeUploads(FreeUploads { now_ms }))
+                .await?;
+        }
+        let old = Vec::from_iter(map.uploads.iter().filter(|upload| !is_file(upload)));
+        for upload in old {
+            // A program that embeds the cluster may have chosen an ID that is not the hash.
+            if !upload.content.is_empty() && is_intact(upload, &upload.content) {
+                self.store_upload(upload, Change::MoveUploadToFile(file_entry(upload)))
+                    .await?;
+            }
+        }
+        Ok(())
+    }
+}
