@@ -64,6 +64,7 @@ pub fn drill_with(
         let (restored, elapsed) = (restored.await, start.elapsed());
         // Verify the backup and request repairs even if the restore has failed.
         let verdict = verify(&backup).await?;
+        crate::uploads::request_repairs(&backup.store, &verdict.holes)?;
         for group in &verdict.repairs {
             let name = format!("{}/{group}", layout::REPAIRS);
             backup.store.put(&name, Bytes::new())?;

@@ -6,6 +6,8 @@
 //! heads/NODE                      a BackupHead: the node's latest mark for each group; replaced in every round
 //! drill                           a BackupDrill: the last one that succeeded
 //! repairs/G                       empty: a drill has found damage that a new snapshot of the group would repair
+//! repairs/ID                      empty: a drill has found this picture damaged or missing
+//! uploads/ID                      an uploaded picture
 //! diverged                        why nothing more is written here: the cluster went back to older data
 //! group-G/log-FIRST-LAST-AS_OF    a BackupChunk; a merged one contains others for a while
 //! group-G/snapshot-INDEX-AT       a node's snapshot file, which existed at that time
@@ -29,6 +31,7 @@ pub const HEADS: &str = "heads";
 pub const DRILL: &str = "drill";
 pub const REPAIRS: &str = "repairs";
 pub const DIVERGED: &str = "diverged";
+pub const UPLOADS: &str = "uploads";
 
 const MAGIC: &[u8; 8] = b"ONSALEB1";
 const HEADER_BYTES: usize = 16;

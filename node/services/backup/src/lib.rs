@@ -14,6 +14,7 @@
 //!                       └─ target          the new data directory
 //! in_place                a restore on the nodes of the backed-up cluster
 //! reader ───── history, entries, read_ahead   a group's restore points and its log
+//! uploads                 the pictures, which are objects beside the logs
 //! layout, store           the names and bytes of the objects; a directory or a bucket
 //! ```
 //!
@@ -52,6 +53,7 @@ mod store;
 mod target;
 #[cfg(test)]
 mod tests;
+mod uploads;
 pub mod verify;
 
 use cluster::components::WallClock as _;

@@ -159,6 +159,10 @@ pub(crate) async fn restore_into(
         complete_ms,
     );
 
+    let lost = target.write_uploads(&backup.store, &state.map);
+    let lost = lost.with_context(|| format!("cannot create {}", dir.display()))?;
+    report.notes.extend(lost);
+
     // Write the directory. Its logs begin after the highest index in the backup.
     let ends = backup.groups.values().map(|history| history.end());
     let states = state.groups.into_iter();

@@ -10,6 +10,7 @@
 
 mod maintenance;
 mod shipper;
+mod uploads;
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -72,6 +73,7 @@ pub(crate) struct Shared {
     behind_since: Mutex<Option<Instant>>,
     /// The groups whose backup needs a new snapshot.
     repairs: Mutex<BTreeSet<GroupId>>,
+    stored_uploads: Mutex<uploads::StoredUploads>,
     /// This cluster's logs contradict the backup.
     is_diverged: AtomicBool,
     is_stopping: AtomicBool,
@@ -103,6 +105,7 @@ impl Shipping {
             last_drill_ms: AtomicU64::new(now_ms()),
             behind_since: Mutex::default(),
             repairs: Mutex::default(),
+            stored_uploads: Mutex::default(),
             is_diverged: AtomicBool::new(false),
             is_stopping: AtomicBool::new(false),
         });

@@ -8,14 +8,19 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use cluster::disk::folder::DirectoryDisk;
+use cluster::map::Map;
 use cluster::restore::{Contents, write_data_dir};
 use cluster::types::NodeId;
 use onsale_api::gap::Gap;
 
+use crate::Store;
 use crate::gap::GAP_FILE;
 
 /// The marker directory. The data is built inside it, and moved up when it is complete.
 const UNFINISHED: &str = "restoring";
+
+/// The directories that are built there. A node refuses snapshots without a log, so the log is moved last.
+const PARTS: [&str; 3] = [cluster::uploads::DIRECTORY, "snapshots", "log"];
 
 /// The file that lists the nodes to promote when they join.
 pub const REJOINING: &str = "rejoining";
@@ -25,6 +30,7 @@ pub const DATA_FILES: &[&str] = &[
     // Written from the backup. `cluster::restore::Note` declares the small files beside the snapshots.
     "log",
     "snapshots",
+    cluster::uploads::DIRECTORY,
     GAP_FILE,
     REJOINING,
     // Rebuilt from the restored state.
@@ -122,7 +128,17 @@ impl Target {
         Ok(Some(old_dir))
     }
 
-    /// Writes the restored data. Returns where the old data was moved, if there was any.
+    /// Writes the pictures, which is the first step. Returns a note for each one that is lost.
+    pub fn write_uploads(&self, store: &Store, map: &Map) -> anyhow::Result<Vec<String>> {
+        let unfinished = self.dir.join(UNFINISHED);
+        // An interrupted restore may have left parts behind.
+        for part in fs::read_dir(&unfinished)? {
+            fs::remove_dir_all(part?.path())?;
+        }
+        crate::uploads::restore(store, map, &self.dir, &unfinished)
+    }
+
+    /// Writes the remaining data. Returns where the old data was moved, if there was any.
     pub async fn write(
         self,
         contents: Contents,
@@ -131,10 +147,6 @@ impl Target {
         rejoining: &[NodeId],
     ) -> anyhow::Result<Option<PathBuf>> {
         let (dir, unfinished) = (&self.dir, self.dir.join(UNFINISHED));
-        // An interrupted restore may have left parts behind.
-        for part in fs::read_dir(&unfinished)? {
-            fs::remove_dir_all(part?.path())?;
-        }
         let log = cluster::log::Config {
             segment_bytes: segment_mib << 20,
             ..Default::default()
@@ -157,8 +169,7 @@ impl Target {
         if fs::metadata(dir.join(GAP_FILE))?.uid() == 0 {
             chown_to_owner(dir)?;
         }
-        // A node refuses snapshots without a log, so the log comes last.
-        for part in ["snapshots", "log"] {
+        for part in PARTS {
             fs::rename(unfinished.join(part), dir.join(part))?;
             fs::File::open(dir)?.sync_all()?;
         }
@@ -183,7 +194,7 @@ fn chown_to_owner(dir: &Path) -> io::Result<()> {
         return Ok(());
     };
     let mut paths = vec![dir.to_owned(), dir.join(GAP_FILE), dir.join(REJOINING)];
-    for part in ["snapshots", "log"].map(|part| dir.join(UNFINISHED).join(part)) {
+    for part in PARTS.map(|part| dir.join(UNFINISHED).join(part)) {
         for item in fs::read_dir(&part)? {
             paths.push(item?.path());
         }

@@ -13,6 +13,7 @@ mod merging;
 pub mod mock_store;
 mod premature;
 mod rewind;
+mod uploads;
 
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt as _;

@@ -44,6 +44,7 @@ pub async fn verify(backup: &Backup) -> anyhow::Result<Verdict> {
         }
     }
     verdict.holes.extend(backup.damage());
+    verdict.holes.extend(crate::uploads::verify(&backup)?);
     match backup.restore_points() {
         Ok(spans) => verdict.spans = spans,
         Err(error) if verdict.holes.is_empty() => return Err(error),

@@ -1,6 +1,6 @@
 //! Uploads and profiles survive the loss of the cluster.
 
-use super::{SpareNode, assert_contains, backup_config, ctl, path_str, until_backed_up};
+use super::*;
 
 #[test]
 fn uploads_and_profiles_are_restored() {
@@ -42,4 +42,65 @@ fn uploads_and_profiles_are_restored() {
         list.contains("logo.png") && !list.contains("poster.png"),
         "{list}"
     );
+}
+
+#[test]
+fn encrypted_backup_repairs_pictures_and_restores_a_deleted_one() {
+    let directory = tempfile::tempdir().unwrap();
+    let [backup, key, logo, copy] =
+        ["backup", "key", "logo.png", "copy"].map(|name| directory.path().join(name));
+    let picture = tickets::png("logo").unwrap();
+    std::fs::write(&logo, &picture).unwrap();
+    std::fs::write(&key, "5a".repeat(32)).unwrap();
+    let mut config = backup_config(&backup);
+    (config.backup.key_file, config.backup.every_ms) = (key, 50);
+    let mut local = crate::support::nodes::start(1, config.clone());
+    let node_file = local.folder().join("node-1.toml");
+    let check = |command| onsale(&[command, "--config", path_str(&node_file)]);
+    ctl(&local, &["profile", "set", "--logo", path_str(&logo)]).unwrap();
+    let id = cluster::uploads::id_of("", &picture);
+    until_backed_up(&config);
+    let object = backup.join("uploads").join(&id);
+    assert!(
+        !std::fs::read(&object)
+            .unwrap()
+            .windows(4)
+            .any(|it| it == b"IHDR")
+    );
+
+    // The only node gets its file back from the backup, and the backup from the node.
+    let data_dir = Config::read(&node_file).unwrap().node.data_dir;
+    std::fs::remove_dir_all(data_dir.join("uploads")).unwrap();
+    let download = ["uploads", "download", &id, path_str(&copy)];
+    until("the file is back", || ctl(&local, &download).ok());
+    std::fs::write(&object, "damaged").unwrap();
+    assert_err(check("verify-backup"), "damaged");
+    assert_ok(check("backup-drill"), &id);
+    until("the object is repaired", || check("verify-backup").ok());
+
+    let at_ms = restore_point();
+    ctl(&local, &["profile", "set", "--no-logo"]).unwrap();
+    assert_eq!(
+        get(&local, "/v1/unused-uploads")["uploads"][0]["upload_id"],
+        id
+    );
+    ctl(&local, &["uploads", "remove", &id]).unwrap();
+    ctl(&local, &["uploads", "settings", "--organiser-mib", "0"]).unwrap();
+    assert_err(ctl(&local, &["uploads", "add", path_str(&logo)]), "quota");
+    until_backed_up(&config);
+    local.kill(0);
+
+    let spare = SpareNode::replacing(&local);
+    assert_ok(
+        spare.restore(path_str(&backup), Some(at_ms)),
+        "undone: deletion of upload",
+    );
+    let restored = spare.start();
+    ctl(&restored, &download).unwrap();
+    assert!(std::fs::read(&copy).unwrap() == picture);
+    assert_ok(ctl(&restored, &["uploads", "settings"]), "quota: 0 MiB");
+    assert_eq!(get(&restored, "/v1/unused-uploads")["uploads"], json!([]));
+    // No entry in the restored cluster's log mentions the picture.
+    let object = Path::new(&spare.config.backup.to).join("uploads").join(&id);
+    until("the new backup has it", || object.exists().then_some(()));
 }

@@ -56,6 +56,7 @@ pub fn run(shared: &Shared) {
             shared.metrics.retention_failing.set(has_failed.into());
             errors.record(shared, outcome);
         }
+        errors.record(shared, shared.repair_uploads());
         if !led_groups.is_empty() {
             errors.record(shared, run_pass(shared, &led_groups, &mut groups));
         }
@@ -68,6 +69,7 @@ fn prune(shared: &Shared) -> anyhow::Result<()> {
     let backup = Backup::of(shared.store.clone())?;
     shared.verify_claim(&claim)?;
     let deleted = retention::enforce(&backup, shared.now_ms().saturating_sub(shared.keep_ms))?;
+    let deleted = deleted + shared.prune_uploads()?;
     if deleted > 0 {
         tracing::info!(target: LOG_TARGET, deleted, "deleted expired backup objects");
     }

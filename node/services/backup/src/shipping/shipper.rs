@@ -15,7 +15,7 @@ use anyhow::{Context as _, bail};
 use cluster::GroupStatus;
 use cluster::machine::Committed;
 use cluster::node::LogPiece;
-use cluster::types::GroupId;
+use cluster::types::{GroupId, ROOT_GROUP};
 use proto::log::v1::{BackupChunk, BackupDigest, BackupEntry, BackupMark};
 
 use super::{Shared, lock};
@@ -85,6 +85,9 @@ impl Shipper {
     }
 
     fn ship(&mut self, claim: &Claim, cursor: &mut Cursor, is_leader: bool) -> anyhow::Result<()> {
+        if self.group == ROOT_GROUP {
+            self.shared.ship_missing_uploads(claim)?;
+        }
         let start = Instant::now();
         let proof = is_leader.then(|| self.prove()).flatten();
         self.ship_log(claim, cursor, proof)?;
@@ -251,6 +254,9 @@ impl Shipper {
         last_term: u64,
         entries: Vec<Committed>,
     ) -> anyhow::Result<u64> {
+        if self.group == ROOT_GROUP {
+            self.shared.ship_added_uploads(claim, &entries)?;
+        }
         let Shared { cluster, .. } = &*self.shared;
         let digests = cluster.digests_from(self.group, chunk.first.saturating_sub(1));
         let digests = digests.range(..=chunk.last);
