@@ -1,8 +1,22 @@
 //! An event's pictures and videos. Only uploads are displayed: anything hosted elsewhere is a link, so that a visit
 //! sends no request to a third party.
 
+use crate::cache::{Cache, Value};
 use crate::offer::picture_path;
 use crate::prelude::*;
+
+/// Enough for the pictures of the events that are in demand. The engine reads the others from its disk.
+const CACHE_BYTES: usize = 4 << 20;
+const TTL: Duration = Duration::from_secs(300);
+
+/// Pictures have their own cache, so that a crawler cannot evict offers and seat maps with them.
+struct Pictures(Cache);
+
+impl Default for Pictures {
+    fn default() -> Pictures {
+        Pictures(Cache::new(CACHE_BYTES))
+    }
+}
 
 pub async fn picture(cx: Context) -> Reply {
     let upload_id = cx.param("upload").to_owned();
@@ -19,15 +33,21 @@ pub async fn picture(cx: Context) -> Reply {
             upload_id,
         };
         match cx.call(request).await {
-            Ok(file) => {
+            Ok(mut file) => {
+                // A slice would keep the connection's larger buffer in memory.
+                file.content = file.content.to_vec().into();
                 let bytes = file.content.len();
-                Ok((file, bytes))
+                Ok((Arc::new(file) as Value, bytes))
             }
             Err(refusal) if refusal.is_unavailable() => Err(Error::Refused(refusal)),
             Err(_) => Err(Error::NotFound),
         }
     };
-    let file = cx.get_or_load(key, Duration::from_secs(300), load).await?;
+    let pictures = cx.state::<Pictures>();
+    let value = pictures.0.get(&key, TTL, Box::pin(load)).await?;
+    let file: &api::GetUploadResponse = value
+        .downcast_ref()
+        .expect("this cache holds only pictures");
     Ok(Response::new(&file.media_type, file.content.clone()).immutable())
 }
 
