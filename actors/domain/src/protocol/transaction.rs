@@ -113,9 +113,15 @@ impl Transaction {
     }
 
     /// Returns the update that reports its status. A sole participant votes with the plan, to which it may have added.
+    /// The commit returns that plan, in case the participant has lost it and voted again.
     fn report(&self) -> Update {
         let (plan, status) = (Arc::clone(&self.plan), self.status);
-        if status == Status::Prepared && plan.participants == [self.actor] {
+        let with_plan = if self.is_coordinator() {
+            Status::Committed
+        } else {
+            Status::Prepared
+        };
+        if status == with_plan && plan.participants.len() == 1 {
             Update::Recap { plan, status }
         } else {
             Update::Status { status }
@@ -285,7 +291,8 @@ impl Sale {
             _ => return self.repair_part(id, record, status, changes),
         }
         record.status = status;
-        self.announce_status(id, record, Update::Status { status }, changes);
+        let update = record.report();
+        self.announce_status(id, record, update, changes);
     }
 
     /// Sends an update from the coordinator to all participants, or from a participant to the coordinator.

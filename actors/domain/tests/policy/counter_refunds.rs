@@ -4,6 +4,8 @@
 //! is its index within its order, and an empty list of places means all tickets. `owed` is the refund that is due to an
 //! order's card.
 
+mod other_date;
+
 use std::sync::Arc;
 
 use domain::Money;
