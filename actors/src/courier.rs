@@ -24,6 +24,12 @@ use crate::sale::SaleHandle;
 /// A client for the leader of any actor, on this node or another.
 #[async_trait]
 pub trait SaleClient: Send + Sync {
+    /// Works like `ask`, and also returns the number of seats in the answer, if the client knows it.
+    #[doc(hidden)]
+    async fn ask_for_seats(&self, event: SaleId, command: &Service) -> (StepReply, Option<u32>) {
+        (self.ask(event, command).await, None)
+    }
+
     /// Sends a command and returns its answer within a few seconds.
     async fn ask(&self, event: SaleId, command: &Service) -> StepReply;
 }
@@ -43,19 +49,22 @@ const JOBS_MAX: usize = 256;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Key {
     Expiry,
+    Import,
     Peer(SaleId),
     Legacy(legacy::Key),
 }
 
 enum Job {
     Expire,
+    Import(Box<Service>),
     Deliver(Batch),
     Legacy(Box<legacy::Job>),
 }
 
 #[inline]
 pub(crate) fn is_needed(sale: &Sale) -> bool {
-    !sale.protocol().is_idle() || legacy::is_needed(sale)
+    let has_import = sale.after_sale_header().imports.current.is_some();
+    has_import || !sale.protocol().is_idle() || legacy::is_needed(sale)
 }
 
 /// Delivers a batch and acknowledges it. Returns whether both succeeded.
@@ -76,6 +85,7 @@ pub async fn deliver(actors: &dyn SaleClient, batch: &Batch) -> bool {
 fn due_jobs(sale: &Sale, actor: SaleId, now_ms: u64, busy: &[Key], last: Key) -> Vec<(Key, Job)> {
     let protocol = sale.protocol();
     let mut keys = Vec::from_iter(protocol.overdue(now_ms).next().map(|_| Key::Expiry));
+    keys.push(Key::Import);
     keys.extend(protocol.outgoing.keys().copied().map(Key::Peer));
     keys.extend(legacy::keys(sale).map(Key::Legacy));
     keys.retain(|key| busy.binary_search(key).is_err());
@@ -83,6 +93,7 @@ fn due_jobs(sale: &Sale, actor: SaleId, now_ms: u64, busy: &[Key], last: Key) ->
     let jobs = keys.into_iter().filter_map(|key| {
         let job = match key {
             Key::Expiry => Job::Expire,
+            Key::Import => Job::Import(Box::new(sale.import_command_due(now_ms)?)),
             Key::Peer(peer) => Job::Deliver(sale.next_batch(actor, peer)),
             Key::Legacy(key) => Job::Legacy(Box::new(legacy::job(sale, key, now_ms)?)),
         };
@@ -94,6 +105,7 @@ fn due_jobs(sale: &Sale, actor: SaleId, now_ms: u64, busy: &[Key], last: Key) ->
 async fn perform(actors: Arc<dyn SaleClient>, actor: SaleId, job: Job) {
     let has_advanced = match job {
         Job::Expire => actors.ask(actor, &Service::ExpireTransactions).await == StepReply::Done,
+        Job::Import(command) => actors.ask(actor, &command).await == StepReply::Done,
         Job::Deliver(batch) => deliver(&*actors, &batch).await,
         Job::Legacy(job) => job.perform(&*actors).await,
     };

@@ -1,9 +1,10 @@
 //! The courier's jobs for work that began before log level 4, when each feature had a protocol of its own.
 
 use domain::Sale;
-use domain::command::Service;
-use domain::ids::OrderId;
-use domain::import::{Import, Step};
+use domain::after_sale::TradeIn;
+use domain::command::{RebookStep, Service};
+use domain::ids::{OrderId, SaleId};
+use domain::import::{Import, NO_HOME, Step};
 use domain::rejection::Rejection;
 use domain::season::{SeasonStep, StepReply};
 use futures::future::join_all;
@@ -12,30 +13,42 @@ use super::SaleClient;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Key {
+    Exchange(OrderId),
     Import,
     Season(OrderId),
 }
 
 pub(super) enum Job {
+    Exchange(SaleId, Box<TradeIn>),
     Import(Import, Step),
     Season { step: Box<SeasonStep>, now_ms: u64 },
 }
 
 #[inline]
 pub(super) fn is_needed(sale: &Sale) -> bool {
-    sale.has_seasons_due() || sale.after_sale_header().imports.current.is_some()
+    sale.has_seasons_due() || !sale.after_sale_header().rebookings.is_empty()
 }
 
 pub(super) fn keys(sale: &Sale) -> impl Iterator<Item = Key> {
+    let rebookings = sale.after_sale_header().rebookings.iter();
     sale.seasons_due(OrderId(0))
         .map(Key::Season)
+        .chain(rebookings.map(|it| Key::Exchange(it.trade_in.new_order)))
         .chain([Key::Import])
 }
 
 pub(super) fn job(sale: &Sale, key: Key, now_ms: u64) -> Option<Job> {
     Some(match key {
+        Key::Exchange(order) => {
+            let mut pending = sale.after_sale_header().rebookings.iter();
+            let rebooking = pending.find(|it| it.trade_in.new_order == order)?;
+            Job::Exchange(rebooking.old_event, Box::new(rebooking.trade_in.clone()))
+        }
         Key::Import => {
             let import = sale.after_sale_header().imports.current.as_ref()?;
+            if import.home == NO_HOME || import.is_committed.is_some() {
+                return None;
+            }
             // Copy the import without its large batches, which the step does not need.
             let batches = Vec::new();
             Job::Import(Import { batches, ..*import }, import.step_due(now_ms)?)
@@ -51,6 +64,9 @@ impl Job {
     /// Returns whether the work has advanced.
     pub(super) async fn perform(self, events: &dyn SaleClient) -> bool {
         match self {
+            Job::Exchange(old_event, trade_in) => {
+                finish_exchange(events, old_event, trade_in).await
+            }
             Job::Import(import, step) => take_import_step(events, &import, step).await,
             Job::Season { step, now_ms } => take_season_step(events, &step, now_ms).await,
         }
@@ -66,6 +82,28 @@ pub async fn take_season_step(events: &dyn SaleClient, step: &SeasonStep, now_ms
         Some(conclusion) => events.ask(step.home, &conclusion).await == StepReply::Done,
         None => false,
     }
+}
+
+/// Has the old event decide an exchange, and records the decision in the new one. Returns whether that succeeded. The
+/// clerk's request may take the same steps at the same time.
+async fn finish_exchange(
+    events: &dyn SaleClient,
+    old_event: SaleId,
+    trade_in: Box<TradeIn>,
+) -> bool {
+    let (new_event, order) = (trade_in.new_event, trade_in.new_order);
+    let step = Box::new(RebookStep::Decide { trade_in });
+    let is_agreed = match events
+        .ask_for_seats(old_event, &Service::Rebook { step })
+        .await
+    {
+        (StepReply::Done, Some(seats)) => seats > 0,
+        // The tickets of a deleted event are gone, so the buyer keeps the new ones.
+        (StepReply::Gone, _) => true,
+        _ => return false,
+    };
+    let step = Box::new(RebookStep::Finish { order, is_agreed });
+    events.ask(new_event, &Service::Rebook { step }).await == StepReply::Done
 }
 
 /// Takes a step that is due, and returns whether the import has advanced.

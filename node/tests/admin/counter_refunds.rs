@@ -229,25 +229,14 @@ fn interrupt_exchanges(node: &mut TestNode) -> [u64; 2] {
 
 #[test]
 fn node_finishes_date_exchanges_that_a_crash_interrupted() {
-    // The periodic retention task also finishes interrupted exchanges, so hold it off at first.
     let mut node = TestNode::start_with(|config| config.privacy.retention_every_s = 86_400);
-    let tickets = |node: &TestNode, events| sold(node, events).iter().sum::<u64>();
-    // An exchange sells the new seat before it cancels the old one. Repeat until a crash falls between the two.
-    let interrupted = (0..30).find_map(|_| {
-        let events = interrupt_exchanges(&mut node);
-        assert!(tickets(&node, events) >= EXCHANGES, "a buyer has no seat");
-        (tickets(&node, events) > EXCHANGES).then_some(events)
+    let events = interrupt_exchanges(&mut node);
+    until("the couriers have finished", || {
+        let work = node.call("GET", "/v1/transactions", "").json();
+        (work["pending"] == json!([]) && work["unreachable_actors"] == json!([])).then_some(())
     });
-    let events = interrupted.expect("no crash left a buyer with both seats");
-    let [_, moved] = sold(&node, events);
-
-    node.local
-        .reconfigure(0, |config| config.privacy.retention_every_s = 1)
-        .unwrap();
-    kill_and_restart(&mut node);
-    until("the old tickets are cancelled", || {
-        (sold(&node, events) == [EXCHANGES - moved, moved]).then_some(())
-    });
+    let [left, moved] = sold(&node, events);
+    assert_eq!(left + moved, EXCHANGES);
     // The cash takings are the original sales, plus one fee for each completed exchange.
     let totals =
         events.map(|event| node.get(&format!("/v1/events/{event}/takings"))["totals"].take());

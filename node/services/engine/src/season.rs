@@ -45,6 +45,10 @@ impl SaleClient for OtherEvents {
     /// Submits a command to an event. `Nothing` means that the outcome is unknown, and `Gone` that the event was
     /// deleted.
     async fn ask(&self, event: SaleId, command: &Service) -> StepReply {
+        self.ask_for_seats(event, command).await.0
+    }
+
+    async fn ask_for_seats(&self, event: SaleId, command: &Service) -> (StepReply, Option<u32>) {
         // The node itself sends this command, so it has no partner, channel or idempotency key.
         let request = Request {
             partner: PartnerId(0),
@@ -56,20 +60,21 @@ impl SaleClient for OtherEvents {
         let mut records = Vec::new();
         let (Some(access), Ok(())) = (self.0.upgrade(), record::encode(&request, &mut records))
         else {
-            return StepReply::Nothing;
+            return (StepReply::Nothing, None);
         };
         let deadline = Instant::now() + TIMEOUT;
         let (calls, reply) = Calls::one(records.into(), deadline);
         access.gateway.submit(event, calls);
-        match reply.wait_until(deadline).await {
-            Answer::Done { .. } => StepReply::Done,
+        let reply = match reply.wait_until(deadline).await {
+            Answer::Done { done, .. } => return (StepReply::Done, Some(done.seats.seats())),
             Answer::Rejected { rejection, .. } => StepReply::Refused(rejection),
             Answer::Failed {
                 reason: FailureReason::UnknownEvent,
                 ..
             } if access.is_deleted(event).await => StepReply::Gone,
             Answer::Failed { .. } | Answer::Unknown => StepReply::Nothing,
-        }
+        };
+        (reply, None)
     }
 }
 

@@ -1,10 +1,10 @@
-//! Coordinates the two-phase commit of an import, as defined in `domain::import`.
+//! Streams an import to its events, and starts the transaction that decides it, as defined in `domain::import`. If this
+//! node stops, the sales finish or roll back the import themselves.
 //!
-//! Items are staged in every event, and the *home* event, which has the lowest ID, records the decision. If this node
-//! stops, the sales finish or roll back the import themselves.
-//!
-//! [`Step::Begin`] can be repeated, and fails once an event has aborted, so it also serves as the heartbeat and as the
-//! request for a vote. In a [`StepReply`], `Nothing` means that no answer came, and `Gone` that the event was deleted.
+//! [`Step::Begin`] can be repeated, and fails once an event has aborted, so it also serves as the heartbeat. In a
+//! [`StepReply`], `Nothing` means that no answer came, and `Gone` that the event was deleted.
+
+mod legacy;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,11 +13,11 @@ use std::vec::IntoIter;
 use actors::season_coordinator::SaleClient;
 use domain::command::Service;
 use domain::ids::SaleId;
-use domain::import::{Item, Step};
+use domain::import::{Item, Manifest, NO_HOME, StagedPart, Step};
 use domain::rejection::Rejection;
 use domain::season::StepReply;
 use domain::stored::Stored as _;
-use futures::future::join_all;
+use futures::future::{join_all, try_join_all};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::problem::Problem;
 use tokio::time::{Instant, sleep};
@@ -32,119 +32,158 @@ const HEARTBEAT: Duration = Duration::from_secs(2);
 /// How long a step is retried. This is long enough for a leader election.
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 const BACK_OFF: Duration = Duration::from_millis(100);
+/// The most orders that a manifest names, in each event and in all.
+const NAMED_PER_EVENT_MAX: usize = 20;
+const NAMED_MAX: usize = 1_000;
 
-struct Coordinator<'a> {
+struct Importer<'a> {
     events: &'a dyn SaleClient,
+    event_ids: Vec<SaleId>,
     id: u128,
-    home: u64,
+    home: SaleId,
 }
 
 impl Changes {
-    /// Returns each event with the command that starts the import there. Send them in this order, before `commit`.
-    pub fn start_commands(&self, id: u128) -> Vec<(u64, Service)> {
-        let home = self.home();
+    /// Returns each event with the command that starts the import there. Send them in this order, before `submit`.
+    #[doc(hidden)]
+    pub fn begin_commands(&self, id: u128) -> Vec<(u64, Service)> {
+        self.begin_with_home(id, NO_HOME)
+    }
+
+    fn begin_with_home(&self, id: u128, home: SaleId) -> Vec<(u64, Service)> {
         Vec::from_iter(self.by_event.keys().map(|event_id| {
-            let step = begin(*event_id, home);
+            let event = SaleId(*event_id);
+            let step = Step::Begin { event, home };
             (*event_id, Service::Import { id, step })
         }))
     }
 
-    fn home(&self) -> u64 {
-        self.by_event.keys().next().copied().unwrap_or_default()
+    fn first_event(&self) -> SaleId {
+        SaleId(self.by_event.keys().next().copied().unwrap_or_default())
     }
 
     /// Aborts an import that could not be started in all its events.
-    pub async fn abort(self, events: &dyn SaleClient, id: u128) {
-        let home = self.home();
-        let coordinator = Coordinator { events, id, home };
-        let event_ids = self.by_event.into_keys().collect();
-        coordinator.announce(event_ids, false).await;
+    #[doc(hidden)]
+    pub async fn withdraw(self, events: &dyn SaleClient, id: u128) {
+        let importer = Importer::new(&self, events, id, NO_HOME);
+        importer.broadcast(&Service::AbortImport { id }).await;
     }
 
-    /// Stages all items and records the commit decision. The sales' leaders then apply the import.
-    pub async fn commit(self, events: &dyn SaleClient, id: u128) -> Result<(), Problem> {
-        let home = self.home();
-        let coordinator = Coordinator { events, id, home };
-        let (event_ids, mut stages) = (Vec::from_iter(self.by_event.keys().copied()), Vec::new());
-        for (event_id, planned) in self.by_event {
-            stages.push(coordinator.stage(event_id, planned, self.seller.clone()));
-        }
-        let staging = stream::iter(stages)
-            .buffer_unordered(CONCURRENT_EVENTS)
-            .try_collect::<()>();
-        let staged = tokio::select! {
-            staged = staging => staged,
-            aborted = coordinator.keep_alive() => aborted,
-        };
-        let decision = match staged {
-            Ok(()) => {
-                coordinator
-                    .send(coordinator.home, Step::Decide { is_committed: true })
+    /// Stages all items and begins the transaction. Each event then records the outcome.
+    #[doc(hidden)]
+    pub async fn submit(self, events: &dyn SaleClient, id: u128) -> Result<(), Problem> {
+        let (importer, coordinator) = (
+            Importer::new(&self, events, id, NO_HOME),
+            self.first_event(),
+        );
+        let reply = match importer.stage_all(self).await {
+            Ok(mut parts) => {
+                parts.sort_by_key(|part| part.event);
+                let manifest = Box::new(Manifest { id, parts });
+                importer
+                    .send(coordinator, &Service::CommitImport { manifest })
                     .await
             }
             Err(rejection) => StepReply::Refused(rejection),
         };
-        let result = match decision {
+        match reply {
             StepReply::Done => Ok(()),
-            StepReply::Refused(rejection) => Err(Problem::rejected(rejection)),
-            // The home event may have committed, so neither decision can be announced.
-            StepReply::Gone | StepReply::Nothing => return Err(Problem::unknown_outcome()),
-        };
-        coordinator.announce(event_ids, result.is_ok()).await;
-        result
-    }
-
-    #[deprecated = "renamed to `start_commands`"]
-    pub fn beginnings(&self, id: u128) -> Vec<(u64, Service)> {
-        self.start_commands(id)
+            StepReply::Refused(rejection) => {
+                importer.broadcast(&Service::AbortImport { id }).await;
+                Err(Problem::rejected(rejection))
+            }
+            StepReply::Gone | StepReply::Nothing => Err(Problem::unknown_outcome()),
+        }
     }
 }
 
-fn begin(event_id: u64, home: u64) -> Step {
-    Step::Begin {
-        event: SaleId(event_id),
-        home: SaleId(home),
+impl<'a> Importer<'a> {
+    fn new(changes: &Changes, events: &'a dyn SaleClient, id: u128, home: SaleId) -> Self {
+        let event_ids = changes.by_event.keys().copied().map(SaleId).collect();
+        Importer {
+            events,
+            event_ids,
+            id,
+            home,
+        }
     }
-}
 
-impl Coordinator<'_> {
-    async fn send(&self, event_id: u64, step: Step) -> StepReply {
-        let command = Service::Import { id: self.id, step };
+    async fn send(&self, event: SaleId, command: &Service) -> StepReply {
         let deadline = Instant::now() + STEP_TIMEOUT;
         loop {
-            match self.events.ask(SaleId(event_id), &command).await {
+            match self.events.ask(event, command).await {
                 StepReply::Nothing if Instant::now() < deadline => sleep(BACK_OFF).await,
                 reply => return reply,
             }
         }
     }
 
-    async fn require(&self, event_id: u64, step: Step) -> Result<(), Rejection> {
-        match self.send(event_id, step).await {
+    async fn require(&self, event: SaleId, step: Step) -> Result<(), Rejection> {
+        match self
+            .send(event, &Service::Import { id: self.id, step })
+            .await
+        {
             StepReply::Done => Ok(()),
             StepReply::Refused(rejection) => Err(rejection),
             StepReply::Gone | StepReply::Nothing => Err(Rejection::ImportAborted),
         }
     }
 
-    /// Sends heartbeats to the home event. Returns only if it has aborted the import or is unreachable.
-    async fn keep_alive(&self) -> Result<(), Rejection> {
+    async fn heartbeat(&self, event: SaleId) -> Result<(), Rejection> {
+        let home = self.home;
+        self.require(event, Step::Begin { event, home }).await
+    }
+
+    /// Sends heartbeats to an event. Returns only if it has aborted the import or is unreachable.
+    async fn keep_alive(&self, event: SaleId) -> Result<(), Rejection> {
         loop {
             sleep(HEARTBEAT).await;
-            self.require(self.home, begin(self.home, self.home)).await?;
+            self.heartbeat(event).await?;
         }
     }
 
-    /// Sends an event's items, and returns its vote. The next batch is encrypted while the previous one is in flight.
+    async fn stage_all(&self, changes: Changes) -> Result<Vec<StagedPart>, Rejection> {
+        let (mut stages, mut heartbeats) = (Vec::new(), Vec::new());
+        for (event_id, planned) in changes.by_event {
+            let event = SaleId(event_id);
+            stages.push(self.stage(event, planned, changes.seller.clone()));
+            // If the import has a home, only that event times out.
+            if [NO_HOME, event].contains(&self.home) {
+                heartbeats.push(self.keep_alive(event));
+            }
+        }
+        let staging = stream::iter(stages)
+            .buffer_unordered(CONCURRENT_EVENTS)
+            .try_collect::<Vec<_>>();
+        tokio::select! {
+            staged = staging => staged,
+            Err(rejection) = try_join_all(heartbeats) => Err(rejection),
+        }
+    }
+
+    /// Stages an event's items. The next batch is encrypted while the previous one is in flight.
     async fn stage(
         &self,
-        event_id: u64,
+        event: SaleId,
         planned: Vec<PlannedItem>,
         seller: Seller,
-    ) -> Result<(), Rejection> {
+    ) -> Result<StagedPart, Rejection> {
+        let named = NAMED_PER_EVENT_MAX.min(NAMED_MAX / self.event_ids.len());
+        let mut part = StagedPart {
+            event,
+            batches: 0,
+            orders: planned
+                .iter()
+                .filter_map(|it| match &it.item {
+                    Item::Order { order } => Some(order.id),
+                    _ => None,
+                })
+                .take(named)
+                .collect(),
+        };
         let encrypt = |mut rest: IntoIter<PlannedItem>| {
             let seller = seller.clone();
-            tokio::task::spawn_blocking(move || (next_batch(&mut rest, event_id, &seller), rest))
+            tokio::task::spawn_blocking(move || (next_batch(&mut rest, event.0, &seller), rest))
         };
         let mut next = encrypt(planned.into_iter());
         for batch in 0.. {
@@ -154,19 +193,21 @@ impl Coordinator<'_> {
                 break;
             }
             next = encrypt(rest);
-            self.require(event_id, Step::Stage { batch, items }).await?;
+            self.require(event, Step::Stage { batch, items }).await?;
+            part.batches += 1;
         }
-        self.require(event_id, begin(event_id, self.home)).await
+        // A batch that could not be staged makes the next step fail.
+        self.heartbeat(event).await?;
+        Ok(part)
     }
 
-    /// Sends the decision to the events, without retries. An event that misses it asks the home event.
-    async fn announce(&self, event_ids: Vec<u64>, is_committed: bool) {
-        let command = Service::Import {
-            id: self.id,
-            step: Step::Decide { is_committed },
-        };
-        let send = |event_id| self.events.ask(SaleId(event_id), &command);
-        let requests = Vec::from_iter(event_ids.into_iter().map(send));
+    /// Sends a command to all events, without retries.
+    async fn broadcast(&self, command: &Service) {
+        let requests = Vec::from_iter(
+            self.event_ids
+                .iter()
+                .map(|it| self.events.ask(*it, command)),
+        );
         join_all(requests).await;
     }
 }

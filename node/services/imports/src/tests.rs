@@ -10,11 +10,12 @@ use std::sync::{Arc, Mutex};
 use actors::codec::command::Scratch;
 use actors::codec::record;
 use actors::codec::snapshot::chapters;
+use actors::courier::deliver;
 use actors::import_worker::take_step;
 use actors::season_coordinator::SaleClient;
 use domain::command::{Command, Request, Service};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use domain::import::ABORT_AFTER_MS;
+use domain::import::{ABORT_AFTER_MS, NO_HOME};
 use domain::outcome::Outcome;
 use domain::price::List;
 use domain::rejection::Rejection;
@@ -40,6 +41,8 @@ struct Theatre {
     map: Arc<SeatMap>,
     /// Signals that the importing node has crashed.
     died: Notify,
+    /// Whether imports are decided as they were before log level 4.
+    is_legacy: bool,
 }
 
 struct State {
@@ -76,7 +79,8 @@ impl State {
         let outcome = sale.apply(self.now_ms, &request, &mut Vec::new());
         assert_eq!(domain::invariants::check(sale), []);
         // Simulate a failover after each command, to a leader that has only a snapshot.
-        *sale = Sale::restore(chapters::read(&chapters::write(&sale.export())).unwrap()).unwrap();
+        *sale = Sale::from_state(chapters::decode(&chapters::encode(&sale.actor_state())).unwrap())
+            .unwrap();
         match outcome {
             Outcome::Done(_) => Ok(()),
             Outcome::Rejected(rejection) => Err(rejection),
@@ -140,6 +144,7 @@ impl Theatre {
             state: Mutex::new(state),
             map: Arc::new(hall.seat_map),
             died: Notify::new(),
+            is_legacy: false,
         }
     }
 
@@ -186,16 +191,47 @@ impl Theatre {
         check(file, events, seller).unwrap()
     }
 
+    /// Does what the sales' leaders would. The event that decides runs last, so the others first find it undecided.
+    async fn run_couriers(&self) {
+        for event in [2, 1, 0].repeat(5) {
+            let (sale, id) = (self.sale(event), SaleId(event as u64 + 1));
+            let now_ms = self.with(|state| state.now_ms);
+            for batch in sale.deliveries(id) {
+                assert!(deliver(self, &batch).await);
+            }
+            if let Some(command) = sale.import_command_due(now_ms) {
+                self.ask(id, &command).await;
+            } else if let Some(import) = &sale.after_sale_header().imports.current
+                && import.home != NO_HOME
+            {
+                take_step(self, import, import.step_due(now_ms).unwrap()).await;
+            }
+        }
+    }
+
     /// Returns the number of new and of existing entries, unless the import was aborted or its node died.
     async fn import(&self, query: Value, file: &str) -> Option<(usize, usize)> {
         let (report, changes) = self.preview(query, file);
         report.must_be_clean().unwrap();
         let id = self.with(|state| u128::from(state.now_ms));
         let importing = async {
-            for (event_id, begin) in changes.start_commands(id) {
+            let commands = if self.is_legacy {
+                changes.start_commands(id)
+            } else {
+                changes.begin_commands(id)
+            };
+            for (event_id, begin) in commands {
                 assert_eq!(self.ask(SaleId(event_id), &begin).await, StepReply::Done);
             }
-            report.added == 0 || changes.commit(self, id).await.is_ok()
+            if report.added == 0 {
+                true
+            } else if self.is_legacy {
+                changes.commit(self, id).await.is_ok()
+            } else {
+                let result = changes.submit(self, id).await;
+                self.run_couriers().await;
+                result.is_ok() && self.sale(0).after_sale_header().imports.outcome(id) == Some(true)
+            }
         };
         let is_done = tokio::select! {
             is_done = importing => is_done,
@@ -205,13 +241,7 @@ impl Theatre {
         self.with(|state| {
             (state.interruption, state.now_ms) = (None, state.now_ms + ABORT_AFTER_MS)
         });
-        // The home event, which records the decision, runs last. The others therefore first find it undecided.
-        for event in [2, 1, 0].repeat(5) {
-            if let Some(import) = self.sale(event).after_sale_header().imports.current.clone() {
-                let now_ms = self.with(|state| state.now_ms);
-                take_step(self, &import, import.step_due(now_ms).unwrap()).await;
-            }
-        }
+        self.run_couriers().await;
         assert!((0..3).all(|event| self.sale(event).check_no_import().is_ok()));
         is_done.then_some((report.added, report.existing))
     }

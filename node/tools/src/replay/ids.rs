@@ -38,6 +38,7 @@ pub fn order_of(command: &Command<'_>) -> Option<OrderId> {
             Service::MakeDeal { ask: args } => Some(args.order),
             Service::RefundAtCounter { ask: args } => Some(args.order),
             Service::ExchangeAtCounter { ask: args } => Some(args.new_order),
+            Service::StageExchange { exchange, .. } => Some(exchange.trade_in.new_order),
             Service::ReturnTickets { order, .. }
             | Service::TakeBack { order, .. }
             | Service::NoteReversal { order, .. }

@@ -1,17 +1,19 @@
-//! Exchanges tickets at the counter. Other seats in the same event take one command. Another event takes three steps:
-//! the new event sells the tickets, the old one accepts or declines the trade-in, and the new one records that
-//! decision. Such an exchange between events is called a *rebooking*.
+//! Exchanges tickets at the counter. Other seats in the same event take one command. An exchange for another event,
+//! called a *rebooking*, is the transaction of `domain::exchange`.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use domain::after_sale::{Rebooking, TradeIn};
 use domain::command::{self, PaymentReference, RebookStep, Service};
+use domain::exchange::Exchange;
 use domain::ids::{HoldId, IdempotencyKey, OrderId, SaleId};
 use domain::outcome::SeatRun;
 use domain::price::{AMOUNT_MAX, TICKETS_MAX};
+use domain::protocol::Status;
 use domain::rejection::Rejection;
 use domain::vault::Envelope;
-use domain::{Money, Sale};
+use domain::{Feature, Money, Sale};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{self, Span};
@@ -30,6 +32,9 @@ use crate::{Admin, retry_with_same_key, seller, with_seat_name};
 
 /// The most tickets that move to another event at once. Their holders have to fit into one command.
 const REBOOKED_MAX: usize = 50;
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// How often a request looks for the outcome of its transaction. The transaction continues without it.
+const POLLS_MAX: u32 = 1_000;
 
 /// Specify either `seats` or `other_event`.
 #[derive(Default, Deserialize, JsonSchema)]
@@ -251,41 +256,63 @@ async fn rebook(
 ) -> Answer<u64> {
     let (order, new_order) = (command.order, command.new_order);
     let key = IdempotencyKey(new_order.0);
-    let (new_event, is_agreed) = match begin(admin, caller, event_id, other, command).await {
-        Ok(trade_in) => {
-            let decision = admin.decide_rebooking(event_id, trade_in).await;
-            (other.event_id, decision.map_err(retry_with_same_key(key))?)
+    // If this is a retry, `begin` fails, and the earlier attempt has the outcome.
+    let begun = begin(admin, caller, event_id, other, command).await;
+    for _ in 0..POLLS_MAX {
+        let read = admin.query(event_id, move |sale, _| {
+            (
+                sale.exchange_transaction(order, new_order).cloned(),
+                sale.rebooked(order, new_order),
+            )
+        });
+        let (transaction, decision) = read.await.map_err(retry_with_same_key(key))?;
+        let Some(transaction) = transaction else {
+            let Some(decision) = decision else {
+                begun?;
+                break;
+            };
+            // An exchange from before log level 4 still needs its last step.
+            let (new_event, is_agreed) = (decision.event.0, decision.reversal.is_some());
+            admin
+                .finish_rebooking(new_event, new_order, is_agreed)
+                .await
+                .map_err(retry_with_same_key(key))?;
+            return if is_agreed {
+                Ok(new_event)
+            } else {
+                Err(not_exchanged(true))
+            };
+        };
+        // Wait for the new event too, so that the clerk finds the new order there, or has the cart back.
+        match (transaction.status, &transaction.plan.participants[..]) {
+            _ if !transaction.waiting.is_empty() => tokio::time::sleep(POLL_INTERVAL).await,
+            (Status::Committed, [new_event]) => return Ok(new_event.0),
+            (Status::Aborted { refusal } | Status::Reversed { refusal }, _) => {
+                return Err(not_exchanged(refusal.event.0 == event_id));
+            }
+            _ => break,
         }
-        // If this is a retry, `begin` fails because the old tickets or the hold are gone. Use the earlier decision if
-        // there is one.
-        Err(refusal) => {
-            let decision = admin
-                .query(event_id, move |sale, _| sale.rebooked(order, new_order))
-                .await;
-            let decision = decision.map_err(retry_with_same_key(key))?.ok_or(refusal)?;
-            // The old event has reversed its tickets if, and only if, it accepted the trade-in.
-            (decision.event.0, decision.reversal.is_some())
-        }
-    };
-    admin
-        .finish_rebooking(new_event, new_order, is_agreed)
-        .await
-        .map_err(retry_with_same_key(key))?;
-    if !is_agreed {
-        let reason = message!("refund.undone");
-        return Err(Problem::new(Reason::Conflict, reason).into());
     }
-    Ok(new_event)
+    Err(retry_with_same_key(key)(()).into())
 }
 
-/// Sells the new tickets, and returns the trade-in that the old event has to accept or decline.
+fn not_exchanged(has_old_event_refused: bool) -> Refusal {
+    let reason = if has_old_event_refused {
+        message!("refund.undone")
+    } else {
+        message!("refund.unsold")
+    };
+    Problem::new(Reason::Conflict, reason).into()
+}
+
+/// Begins the transaction. Before log level 4, sells the new tickets and has the old event decide.
 async fn begin(
     admin: &Admin,
     caller: &Operator,
     event_id: u64,
     other: &OtherEvent,
     command: command::CounterExchange,
-) -> Answer<TradeIn> {
+) -> Answer<()> {
     let hold = HoldId(requests::id("hold_id", &other.hold_id)?);
     let payment = command.payment.clone();
     let (events, total) = ((event_id, other.event_id), other.total);
@@ -302,18 +329,45 @@ async fn begin(
         *envelope = admin.reseal(envelope, events, seller(caller).0)?;
     }
     let trade_in = rebooking.trade_in.clone();
+    let (key, seller) = (IdempotencyKey(trade_in.new_order.0), seller(caller));
+    if admin.require_feature(Feature::Protocol).is_ok() {
+        let exchange = Box::new(Exchange::new(
+            &rebooking,
+            hold,
+            seller.0,
+            price,
+            payment.clone(),
+        ));
+        let stage = Service::StageExchange {
+            exchange: exchange.clone(),
+            contact: rebooking.contact.clone(),
+            holders: rebooking.holders.iter().map(|it| it.1.clone()).collect(),
+        };
+        let staged = admin.command_as(seller, other.event_id, key, stage.into());
+        // Without seats, this retries an exchange that began before the upgrade.
+        if staged.await?.seats.seats() > 0 {
+            let note = trade_in.note;
+            let begin = Service::BeginExchange { exchange, note }.into();
+            return admin
+                .command_as(seller, event_id, key, begin)
+                .await
+                .map(drop);
+        }
+    }
     let step = Box::new(RebookStep::Begin {
         hold,
         price,
         payment,
         rebooking: Box::new(rebooking),
     });
-    let key = IdempotencyKey(trade_in.new_order.0);
     let begin = Service::Rebook { step }.into();
-    admin
-        .command_as(seller(caller), other.event_id, key, begin)
-        .await?;
-    Ok(trade_in)
+    admin.command_as(seller, other.event_id, key, begin).await?;
+    let decision = admin.decide_rebooking(event_id, trade_in).await;
+    if decision.map_err(retry_with_same_key(key))? {
+        Ok(())
+    } else {
+        Err(not_exchanged(true))
+    }
 }
 
 fn personal_data(rebooking: &mut Rebooking) -> impl Iterator<Item = &mut Arc<Envelope>> {
@@ -341,7 +395,9 @@ fn prepare_rebooking(
         ..
     } = command;
     // The new order's ID is the idempotency key. If it were reused, one accepted trade-in would pay for two orders.
-    if sale.rebooked(order, new_order).is_some() {
+    if sale.rebooked(order, new_order).is_some()
+        || sale.exchange_transaction(order, new_order).is_some()
+    {
         return Err(Rejection::OrderIdInUse);
     }
     let quote = sale.quote_trade_in((order, &places), total, is_overridden, now_ms)?;

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+use domain::rejection::Rejection;
 use domain::{Feature, Sale};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
@@ -176,32 +177,57 @@ impl Admin {
             cluster: self.parts.cluster.clone(),
         });
         let mut event_ids = Vec::new();
-        for (event_id, begin) in changes.start_commands(id) {
+        let is_transaction = self.require_feature(Feature::Protocol).is_ok();
+        let commands = if is_transaction {
+            changes.begin_commands(id)
+        } else {
+            changes.start_commands(id)
+        };
+        for (event_id, begin) in commands {
             // Only this step carries the caller's name, so each event gets one audit record.
             if let Err(refusal) = self.run_service(event_id, IdempotencyKey(0), begin).await {
-                changes.abort(&OtherEvents::through(&access), id).await;
+                let events = OtherEvents::through(&access);
+                if is_transaction {
+                    changes.withdraw(&events, id).await;
+                } else {
+                    changes.abort(&events, id).await;
+                }
                 return Err(refusal);
             }
             event_ids.push(event_id);
         }
         // A separate task continues even if the request times out.
-        let committing = tokio::spawn(
-            Collector::current()
-                .scope(async move { changes.commit(&OtherEvents::through(&access), id).await }),
-        );
+        let committing = tokio::spawn(Collector::current().scope(async move {
+            let events = OtherEvents::through(&access);
+            if is_transaction {
+                changes.submit(&events, id).await
+            } else {
+                changes.commit(&events, id).await
+            }
+        }));
         let result = committing.await.map_err(|_| Problem::unknown_outcome())?;
         // Wait until each local replica has recorded the import's outcome, so that the caller's next read sees it.
+        let mut is_committed = (!is_transaction).then_some(true);
         for event_id in event_ids {
             while let Ok(replica) = self.replica(event_id)
-                && let Ok(None) = self
+                && let Ok(outcome) = self
                     .read(&replica, move |sale, _| {
                         sale.after_sale_header().imports.outcome(id)
                     })
                     .await
             {
+                if outcome.is_some() {
+                    is_committed = outcome;
+                    break;
+                }
                 tokio::time::sleep(POLL_INTERVAL).await;
             }
         }
-        Ok(result?)
+        result?;
+        match is_committed {
+            Some(true) => Ok(()),
+            Some(false) => Err(Problem::rejected(Rejection::ImportAborted).into()),
+            None => Err(Problem::unknown_outcome().into()),
+        }
     }
 }

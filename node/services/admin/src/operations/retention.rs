@@ -1,8 +1,7 @@
 //! Periodically erases personal data whose retention period has ended, or whose order was never paid, in the sales that
 //! this node leads.
 //!
-//! This is not a leader task of the sale's actor, because only the cluster map knows the start of every event. The same
-//! loop completes interrupted exchanges between events.
+//! This is not a leader task of the sale's actor, because only the cluster map knows the start of every event.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -37,10 +36,6 @@ impl Admin {
                 {
                     continue;
                 }
-                if let Err(Refusal::Problem(problem)) = self.resume_rebookings(event_id).await {
-                    let reason = problem.detail;
-                    tracing::warn!(target: LOG_TARGET, event_id, why = reason, "cannot finish interrupted exchanges yet");
-                }
                 if let Err(Refusal::Problem(problem)) = self.expire(event_id).await {
                     let reason = problem.detail;
                     tracing::warn!(
@@ -59,9 +54,7 @@ impl Admin {
         let entry = self.event_entry(replica.id().0)?;
         let starts_at_ms = entry.starts_at_ms.try_into().unwrap_or(0);
         let read = move |sale: &Sale, now_ms| {
-            has_overdue_data(sale, starts_at_ms, now_ms)
-                || sale.vault().has_checkouts()
-                || !sale.after_sale_header().rebookings.is_empty()
+            has_overdue_data(sale, starts_at_ms, now_ms) || sale.vault().has_checkouts()
         };
         let now_ms = self.confirmed_ms();
         let archived =

@@ -1,4 +1,5 @@
-//! Completes, undoes or lists the exchanges between two events of which a restore has only a part.
+//! Completes, undoes or lists the exchanges between two events of which a restore has only a part, if they
+//! began before log level 4.
 //!
 //! The steps are `Begin` in the new event, `Decide` in the old one, and `Finish` in the new one. `Begin` contains all
 //! terms, so the other two can be repeated. Without it the new seats are unknown, and the exchange can only be listed.
@@ -6,12 +7,13 @@
 //! The domain calls an exchange a *rebooking*. The old event *agrees* by taking its tickets back, which it records as a
 //! `Reversal` in the order's after-sale history (its `case`). `old` and `new` are pairs of an event and an order.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use domain::Sale;
 use domain::after_sale::{Rebooking, Reversal};
 use domain::command::{RebookStep, Service};
 use domain::ids::{OrderId, SaleId};
+use domain::protocol::Work;
 use onsale_api::ledger;
 use onsale_api::text::id_text;
 
@@ -36,10 +38,20 @@ impl Exchanges {
             self.terms.insert(new, rebooking.clone());
             self.open.insert(new, None);
         }
+        let protocol = sale.protocol();
+        let records = protocol.open.values().chain(protocol.closed.values());
+        let in_transactions = BTreeSet::from_iter(records.filter_map(|it| match &it.plan.work {
+            Work::Exchange(work) => Some((
+                work.exchange.trade_in.new_event,
+                work.exchange.trade_in.new_order,
+            )),
+            _ => None,
+        }));
         for order in (0..sale.orders_placed()).filter_map(|number| sale.nth_order(number)) {
             for decision in sale.case(order).into_iter().flat_map(|case| &case.rebooked) {
                 if let Some(index) = decision.reversal
                     && let Some(reversal) = sale.reversals(order).get(index as usize)
+                    && !in_transactions.contains(&(decision.event, decision.order))
                 {
                     let (old, new) = ((event, order), (decision.event, decision.order));
                     self.traded_in.insert(new, (old, reversal.clone()));

@@ -1,4 +1,4 @@
-//! Ends the imports that a restore finds under way, and lists those that may lack rows.
+//! Ends the imports from before log level 4 that a restore finds under way, and lists those that may lack rows.
 //!
 //! An import is a two-phase commit: each event first *stages* its rows, and then commits or aborts them. If any event
 //! has committed, the decision was to commit, so the other events are committed too.
@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use domain::Sale;
 use domain::command::Service;
 use domain::ids::{OrderId, SaleId};
-use domain::import::{Item, Step};
+use domain::import::{Item, NO_HOME, Step};
 use onsale_api::text::id_text;
 
 use super::events::Events;
@@ -44,7 +44,9 @@ impl Imports {
             import.is_committed = true;
             import.orders.entry(event).or_default();
         }
-        if let Some(current) = &imports.current {
+        if let Some(current) = &imports.current
+            && current.home != NO_HOME
+        {
             let import = self.0.entry(current.id).or_default();
             import.is_committed |= current.is_committed == Some(true);
             import.may_lack_rows |= current.is_committed.is_none();

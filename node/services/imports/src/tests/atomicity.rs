@@ -8,11 +8,12 @@ use std::collections::BTreeSet;
 
 use domain::command::{HoldLine, PlaceHold};
 use domain::ids::{BuyerId, HoldId, SeatRef};
+use domain::protocol::Finding;
 
 use super::*;
 
 const SEASON: &str = "Order,Barcode,Section,Row,Seat,Price,Name\nS1,1111,Stalls,A,1,100,Ada\nS2,2222,Stalls,A,2,100,Bo\n";
-/// Four commands for each of three events (begin, stage, vote and announce), plus the decision in the home event.
+/// Three commands for each of three events (begin, stage and heartbeat), the commit, and three that follow it.
 const COMMANDS: usize = 13;
 
 #[tokio::test]
@@ -22,10 +23,19 @@ async fn import_is_atomic_when_its_node_crashes() {
         "Row,Seat\nB,1-2\n",
         [0, 0, 2],
     );
-    for (query, file, complete) in [(kind("season-tickets"), SEASON, [2, 0, 0]), house_seats] {
+    let seasons = (kind("season-tickets"), SEASON, [2, 0, 0]);
+    for (is_legacy, (query, file, complete)) in [
+        (true, seasons.clone()),
+        (false, seasons),
+        (false, house_seats),
+    ] {
         let mut outcomes = BTreeSet::new();
-        for at in 0..COMMANDS {
-            let theatre = Theatre::new();
+        // A transaction takes more commands, and its couriers can be interrupted too.
+        for at in 0..COMMANDS + if is_legacy { 0 } else { 8 } {
+            let theatre = Theatre {
+                is_legacy,
+                ..Theatre::new()
+            };
             theatre.with(|state| state.interruption = Some((at, |_| true)));
             assert_eq!(theatre.import(query.clone(), file).await, None);
             let counts = theatre.counts();
@@ -88,7 +98,7 @@ async fn staged_orders_cannot_be_released_or_reset() {
         false
     }
     let theatre = Theatre::new();
-    // Interrupt after the decision, but before its three announcements.
+    // Interrupt when all is staged, but nothing is applied.
     theatre.with(|state| state.interruption = Some((COMMANDS - 3, interfere)));
     let result = theatre.import(kind("season-tickets"), SEASON).await;
     assert_eq!(result, Some((2, 0)));
@@ -111,7 +121,7 @@ async fn largest_order_fits_at_end_of_full_batch() {
 #[tokio::test]
 async fn cancellation_reaches_orders_that_were_still_staged() {
     let theatre = Theatre::new();
-    // Cancel the second event after the import's decision, but before it is announced.
+    // Cancel the second event when all is staged, but nothing is applied.
     let cancel: Interruption = |state| state.apply(1, Service::CancelEvent).is_err();
     theatre.with(|state| state.interruption = Some((COMMANDS - 3, cancel)));
     let result = theatre.import(kind("season-tickets"), SEASON).await;
@@ -120,4 +130,52 @@ async fn cancellation_reaches_orders_that_were_still_staged() {
     assert!(theatre.sale(1).is_sweep_due(START_MS));
     theatre.apply(1, Service::SweepOrders);
     assert_eq!(theatre.counts(), [[2, 0, 0], [0; 3], [2, 0, 0]]);
+}
+
+#[tokio::test]
+async fn import_is_completed_or_reported_wherever_the_logs_end() {
+    const FILE: &str = "Row,Seat\nB,1-2\n";
+    let query = json!({ "kind": "house-seats", "events": "1,2" });
+    let whole = Theatre::new();
+    whole.import(query.clone(), FILE).await.unwrap();
+    // Replay the commands, and keep each event's state after every one.
+    let theatre = Theatre::new();
+    let mut history = [0, 1].map(|event| vec![theatre.sale(event)]);
+    for (event, command) in whole.with(|state| state.sent.clone()) {
+        theatre.apply(event, command);
+        history[event].push(theatre.sale(event));
+    }
+    let is_committed = |sale: &Sale| sale.after_sale_header().imports.ended.iter().any(|it| it.1);
+    for first in &history[0] {
+        for second in &history[1] {
+            theatre.with(|state| {
+                (state.sales[0], state.sales[1]) = (first.clone(), second.clone());
+                state.now_ms = START_MS + 1_000;
+            });
+            for (event, actor) in [(0, SaleId(1)), (1, SaleId(2))] {
+                theatre.apply(
+                    event,
+                    Service::Resolve {
+                        actor,
+                        epoch: 1,
+                        since_ms: 0,
+                    },
+                );
+            }
+            theatre.run_couriers().await;
+            theatre.with(|state| state.now_ms += ABORT_AFTER_MS);
+            theatre.run_couriers().await;
+            let counts = theatre.counts();
+            let was_committed = is_committed(first) || is_committed(second);
+            assert!(was_committed || counts[0] == counts[1]);
+            for (event, before) in [first, second].into_iter().enumerate() {
+                let (sale, staged) = (theatre.sale(event), before.counts().blocked);
+                let mut found = sale.protocol().discrepancies.iter();
+                let is_lost = found.any(|it| matches!(it.finding, Finding::Lost { .. }));
+                assert!(sale.protocol().is_idle() && sale.check_no_import().is_ok());
+                assert!(!was_committed || sale.counts().blocked == staged);
+                assert_eq!(is_lost, was_committed && staged == 0);
+            }
+        }
+    }
 }
