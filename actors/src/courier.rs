@@ -50,6 +50,7 @@ const JOBS_MAX: usize = 256;
 enum Key {
     Expiry,
     Import,
+    Seasons,
     Peer(SaleId),
     Legacy(legacy::Key),
 }
@@ -57,6 +58,7 @@ enum Key {
 enum Job {
     Expire,
     Import(Box<Service>),
+    AdvanceSeasons,
     Deliver(Batch),
     Legacy(Box<legacy::Job>),
 }
@@ -64,7 +66,7 @@ enum Job {
 #[inline]
 pub(crate) fn is_needed(sale: &Sale) -> bool {
     let has_import = sale.after_sale_header().imports.current.is_some();
-    has_import || !sale.protocol().is_idle() || legacy::is_needed(sale)
+    has_import || !sale.protocol().is_idle() || sale.has_seasons_due() || legacy::is_needed(sale)
 }
 
 /// Delivers a batch and acknowledges it. Returns whether both succeeded.
@@ -86,6 +88,7 @@ fn due_jobs(sale: &Sale, actor: SaleId, now_ms: u64, busy: &[Key], last: Key) ->
     let protocol = sale.protocol();
     let mut keys = Vec::from_iter(protocol.overdue(now_ms).next().map(|_| Key::Expiry));
     keys.push(Key::Import);
+    keys.extend(sale.can_advance_seasons().then_some(Key::Seasons));
     keys.extend(protocol.outgoing.keys().copied().map(Key::Peer));
     keys.extend(legacy::keys(sale).map(Key::Legacy));
     keys.retain(|key| busy.binary_search(key).is_err());
@@ -94,6 +97,7 @@ fn due_jobs(sale: &Sale, actor: SaleId, now_ms: u64, busy: &[Key], last: Key) ->
         let job = match key {
             Key::Expiry => Job::Expire,
             Key::Import => Job::Import(Box::new(sale.import_command_due(now_ms)?)),
+            Key::Seasons => Job::AdvanceSeasons,
             Key::Peer(peer) => Job::Deliver(sale.next_batch(actor, peer)),
             Key::Legacy(key) => Job::Legacy(Box::new(legacy::job(sale, key, now_ms)?)),
         };
@@ -106,6 +110,7 @@ async fn perform(actors: Arc<dyn SaleClient>, actor: SaleId, job: Job) {
     let has_advanced = match job {
         Job::Expire => actors.ask(actor, &Service::ExpireTransactions).await == StepReply::Done,
         Job::Import(command) => actors.ask(actor, &command).await == StepReply::Done,
+        Job::AdvanceSeasons => actors.ask(actor, &Service::AdvanceSeasons).await == StepReply::Done,
         Job::Deliver(batch) => deliver(&*actors, &batch).await,
         Job::Legacy(job) => job.perform(&*actors).await,
     };

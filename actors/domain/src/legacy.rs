@@ -8,3 +8,4 @@ mod invoices;
 mod order_money;
 mod rebooking;
 mod returns;
+pub(crate) mod seasons;

@@ -4,34 +4,28 @@
 //! two-phase commit, which the first event's sale coordinates. Round 0 is the purchase, and each later round is an
 //! attempt to cancel. To *pin* a part is to prepare it, and to *settle* it is to commit or abort.
 //!
-//! ```text
-//!   first event                                   each other event
-//!   BuySeason, CancelSeason: pins its part
-//!                              ── PinSeason ──►   pins its part, or refuses
-//!   DecideSeason: settles its part
-//!                              ── SettleSeason ►  carries the decision out
-//!   FinishSeason
-//! ```
+//! Commands change only their own event's record. `AdvanceSeasons` then begins a transaction for each new `round`, and
+//! sends the `messages` about refunds and disputes. Before `Feature::Protocol`, `legacy::seasons` did this.
 //!
-//! A pinned part can no longer refuse: its hold has no deadline, and `guard` rejects other commands on it. The leader's
-//! commands carry their round, so duplicates, late arrivals and commands from a former leader are harmless. Sales never
-//! call each other: `step` returns what the first event's leader must send. `money` tracks a single provider payment
-//! for all parts.
+//! A pinned part can no longer refuse: its hold has no deadline, and `guard` rejects other commands on it. `money`
+//! tracks a single provider payment for all parts.
 
 mod dispute;
 mod guard;
 mod invariants;
+mod messages;
 mod money;
 mod part;
-mod step;
+#[doc(hidden)]
+pub mod round;
 mod table;
 
 pub use crate::bounds::PINNED_MS;
 #[doc(hidden)]
 pub use crate::compat::in_season::*;
+pub use crate::legacy::seasons::step::{DECIDE_WITHIN_MS, SeasonStep};
 pub use dispute::{DisputeStatus, SeasonDispute};
 pub use money::Share;
-pub use step::{DECIDE_WITHIN_MS, SeasonStep, StepReply};
 pub(crate) use table::Seasons;
 
 use crate::ids::{HoldId, OrderId, PartnerId, SaleId};
@@ -100,6 +94,17 @@ pub enum Stage {
 pub struct Refusal {
     pub event: SaleId,
     pub why: Rejection,
+}
+
+/// An actor's reply to a command from another actor's leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StepReply {
+    Done,
+    Refused(Rejection),
+    /// The event was definitely deleted, so it has nothing pinned.
+    Gone,
+    /// No reply arrived, so the command may or may not have been applied.
+    Nothing,
 }
 
 // `stored!` defines a type's binary encoding. `dispute` was added later, behind extension marker 9. The original

@@ -26,12 +26,13 @@ pub(super) enum Job {
 
 #[inline]
 pub(super) fn is_needed(sale: &Sale) -> bool {
-    sale.has_seasons_due() || !sale.after_sale_header().rebookings.is_empty()
+    !sale.after_sale_header().rebookings.is_empty()
 }
 
 pub(super) fn keys(sale: &Sale) -> impl Iterator<Item = Key> {
     let rebookings = sale.after_sale_header().rebookings.iter();
     sale.seasons_due(OrderId(0))
+        .take_while(|_| !sale.has(domain::Feature::Protocol))
         .map(Key::Season)
         .chain(rebookings.map(|it| Key::Exchange(it.trade_in.new_order)))
         .chain([Key::Import])

@@ -6,8 +6,27 @@
 //! The first argument of `apply` and `apply_ok` is the event. A crash plan pairs each crash with the number of the
 //! coordinator's command at which it occurs.
 
+/// Declares two tests for each function, which takes the log level.
+macro_rules! at_both_levels {
+    ($($test:ident)*) => {$(
+        mod $test {
+            #[test]
+            fn legacy() {
+                super::$test(crate::seasons::LEGACY);
+            }
+
+            #[test]
+            fn protocol() {
+                super::$test(domain::Feature::Protocol.level());
+            }
+        }
+    )*};
+}
+
+mod data_loss;
 mod paid;
 mod simulation;
+mod upgrade;
 
 use domain::check_in::Scan;
 use domain::command::{Command, Service};
@@ -17,16 +36,27 @@ use domain::outcome::{SeatRun, SeatRuns};
 use domain::price::ShortString;
 use domain::rejection::Rejection;
 use domain::season::{DECIDE_WITHIN_MS, PINNED_MS, Refusal, SeasonStatus, StepReply};
-use domain::{Sale, TicketNumber};
+use domain::{Feature, Sale, TicketNumber};
 
 use self::simulation::{
     CRASHES, Crash, EVENTS, HOLD, Interference, ORDER, PARTNER, START_MS, Simulation, TTL_MS, buy,
     payment,
 };
 
-/// The number of commands in a fault-free round: a pin and a settlement for each other event, the decision and the end.
-const COMMANDS: usize = 2 * EVENTS;
+/// The first log level with season tickets.
+const LEGACY: u32 = 2;
 const CANCEL: Service = Service::CancelSeason { order: ORDER };
+
+/// Returns the number of commands in a fault-free round.
+fn commands(level: u32) -> usize {
+    if Feature::Protocol.is_active_at(level) {
+        // The beginning, and two messages to and from each other event.
+        1 + 4 * (EVENTS - 1)
+    } else {
+        // A pin and a settlement for each other event, the decision and the end.
+        2 * EVENTS
+    }
+}
 
 /// Returns one crash plan for each kind of crash at a command, and one plan without a crash.
 fn crashes_at(at: usize) -> impl Iterator<Item = Vec<(usize, Crash)>> {
@@ -35,11 +65,11 @@ fn crashes_at(at: usize) -> impl Iterator<Item = Vec<(usize, Crash)>> {
 }
 
 /// Returns every plan with up to two crashes. The second may hit a retry that the first has caused.
-fn single_and_double_crashes() -> Vec<Vec<(usize, Crash)>> {
+fn single_and_double_crashes(level: u32) -> Vec<Vec<(usize, Crash)>> {
     let mut all = vec![Vec::new()];
-    for first in (0..COMMANDS).flat_map(crashes_at).flatten() {
+    for first in (0..commands(level)).flat_map(crashes_at).flatten() {
         all.push(vec![first]);
-        let later = (first.0 + 1..COMMANDS + EVENTS).flat_map(crashes_at);
+        let later = (first.0 + 1..commands(level) + EVENTS).flat_map(crashes_at);
         all.extend(later.flatten().map(|second| vec![first, second]));
     }
     all
@@ -56,11 +86,11 @@ fn begin(sim: &mut Simulation, command: Service, crashes: &[(usize, Crash)]) {
     }
 }
 
-fn bought() -> Simulation {
-    let mut sim = Simulation::with_holds();
+fn bought(level: u32) -> Simulation {
+    let mut sim = Simulation::with_holds(level);
     sim.apply_ok(0, buy());
     sim.finish();
-    assert_eq!(sim.sent.len(), COMMANDS);
+    assert_eq!(sim.sent.len(), commands(level));
     sim
 }
 
@@ -86,10 +116,9 @@ fn confirm(hold: HoldId, order: OrderId) -> Command<'static> {
     }
 }
 
-#[test]
-fn purchase_survives_any_one_or_two_crashes() {
-    let held = Simulation::with_holds();
-    for crashes in single_and_double_crashes() {
+fn purchase_survives_any_one_or_two_crashes(level: u32) {
+    let held = Simulation::with_holds(level);
+    for crashes in single_and_double_crashes(level) {
         let mut sim = held.clone();
         begin(&mut sim, buy(), &crashes);
         sim.finish();
@@ -102,10 +131,9 @@ fn purchase_survives_any_one_or_two_crashes() {
     }
 }
 
-#[test]
-fn cancellation_survives_any_one_or_two_crashes() {
-    let bought = bought();
-    for crashes in single_and_double_crashes() {
+fn cancellation_survives_any_one_or_two_crashes(level: u32) {
+    let bought = bought(level);
+    for crashes in single_and_double_crashes(level) {
         let mut sim = bought.clone();
         begin(&mut sim, CANCEL, &crashes);
         sim.finish();
@@ -116,8 +144,7 @@ fn cancellation_survives_any_one_or_two_crashes() {
     }
 }
 
-#[test]
-fn purchase_is_atomic_despite_interference_with_a_hold_at_any_step() {
+fn purchase_is_atomic_despite_interference_with_a_hold_at_any_step(level: u32) {
     let interferences: [(&str, Interference); 8] = [
         ("expires", |sim, _| sim.advance(TTL_MS)),
         ("is silent too long", |sim, event| {
@@ -156,10 +183,12 @@ fn purchase_is_atomic_despite_interference_with_a_hold_at_any_step() {
             }
         }),
     ];
-    let held = Simulation::with_holds();
+    let held = Simulation::with_holds(level);
     for (name, interfere) in interferences {
         let mut outcomes = Vec::new();
-        for (at, event) in (0..COMMANDS).flat_map(|at| (0..EVENTS).map(move |event| (at, event))) {
+        for (at, event) in
+            (0..commands(level)).flat_map(|at| (0..EVENTS).map(move |event| (at, event)))
+        {
             for crashes in crashes_at(at) {
                 let case = format!("hold {event} {name} before command {at}, {crashes:?}");
                 let mut sim = held.clone();
@@ -195,9 +224,8 @@ fn purchase_is_atomic_despite_interference_with_a_hold_at_any_step() {
     }
 }
 
-#[test]
-fn unresponsive_event_aborts_the_purchase_and_restores_hold_deadlines() {
-    let mut sim = Simulation::with_holds();
+fn unresponsive_event_aborts_the_purchase_and_restores_hold_deadlines(level: u32) {
+    let mut sim = Simulation::with_holds(level);
     let (hold, ttl_ms) = (HOLD, 60_000);
     sim.apply_ok(1, Command::ExtendHold { hold, ttl_ms });
     sim.down = Some(2);
@@ -225,15 +253,22 @@ fn unresponsive_event_aborts_the_purchase_and_restores_hold_deadlines() {
     );
 
     // Event 2 is deleted before it responds.
-    let step = sim.sales[0].next_season_step(ORDER).expect("is due");
-    let end = step.conclude(&[StepReply::Done, StepReply::Gone], sim.now_ms);
-    sim.apply_ok(0, end.expect("nobody else waits"));
+    let end = if Feature::Protocol.is_active_at(level) {
+        sim.sales[0]
+            .next_batch(SaleId(0), SaleId(2))
+            .acknowledgement(true)
+    } else {
+        let step = sim.sales[0].next_season_step(ORDER).expect("is due");
+        let end = step.conclude(&[StepReply::Done, StepReply::Gone], sim.now_ms);
+        end.expect("nobody else waits")
+    };
+    sim.apply_ok(0, end);
     assert!(!sim.sales[0].has_seasons_due());
 }
 
 #[test]
 fn pin_that_arrives_after_the_abort_has_no_effect() {
-    let mut sim = Simulation::with_holds();
+    let mut sim = Simulation::with_holds(LEGACY);
     sim.apply_ok(1, Command::ReleaseHold { hold: HOLD });
     // Event 1 refuses, while command 1, the pin for event 2, is lost. It is delivered after the abort.
     begin(&mut sim, buy(), &[(1, Crash::ReceiverBefore)]);
@@ -254,7 +289,7 @@ fn first_logged_decision_wins_between_two_leaders() {
     };
     let abort = refusal(1, Rejection::SeasonTimedOut);
     for (first, second, orders) in [(None, abort, Some(Paid)), (abort, None, None)] {
-        let mut sim = Simulation::with_holds();
+        let mut sim = Simulation::with_holds(LEGACY);
         // The coordinator crashes just before it logs its decision. A decision without a refusal commits.
         begin(&mut sim, buy(), &[(EVENTS - 1, Crash::SenderBefore)]);
         sim.step();
@@ -265,16 +300,16 @@ fn first_logged_decision_wins_between_two_leaders() {
     }
 }
 
-#[test]
-fn ticket_scanned_during_a_cancellation_is_never_refunded() {
-    let bought = bought();
+fn ticket_scanned_during_a_cancellation_is_never_refunded(level: u32) {
+    let bought = bought(level);
     let mut refused = 0;
-    for (at, event) in (0..COMMANDS).flat_map(|at| (0..EVENTS).map(move |event| (at, event))) {
+    for (at, event) in (0..commands(level)).flat_map(|at| (0..EVENTS).map(move |event| (at, event)))
+    {
         for crashes in crashes_at(at) {
             let mut sim = bought.clone();
             let enter: Interference = |sim, event| _ = sim.apply(event, scan());
-            // The purchase has already used the first `COMMANDS` command numbers.
-            sim.interference = Some((COMMANDS + at, event, enter));
+            // The purchase has already used the first command numbers.
+            sim.interference = Some((commands(level) + at, event, enter));
             begin(&mut sim, CANCEL, &crashes);
             sim.finish();
             sim.assert_replay_is_harmless();
@@ -291,9 +326,8 @@ fn ticket_scanned_during_a_cancellation_is_never_refunded() {
     assert!(refused > 0);
 }
 
-#[test]
-fn only_the_organiser_can_cancel_a_single_part() {
-    let mut sim = bought();
+fn only_the_organiser_can_cancel_a_single_part(level: u32) {
+    let mut sim = bought(level);
     let (order, first_event_id) = (ORDER, 0);
     let rejected = Err(Rejection::PartOfSeason { first_event_id });
     for event in 0..EVENTS {
@@ -319,9 +353,8 @@ fn only_the_organiser_can_cancel_a_single_part() {
     assert_eq!(sim.orders(), [Some(Cancelled); EVENTS]);
 }
 
-#[test]
-fn resetting_a_test_sale_forgets_its_season_tickets() {
-    let mut sim = bought();
+fn resetting_a_test_sale_forgets_its_season_tickets(level: u32) {
+    let mut sim = bought(level);
     sim.apply_ok(1, Command::ReopenSale);
     sim.hold(1, HOLD);
     sim.apply_ok(1, confirm(HOLD, ORDER));
@@ -334,11 +367,21 @@ fn resetting_a_test_sale_forgets_its_season_tickets() {
 
 #[test]
 fn the_hash_covers_season_tickets_and_a_pin_without_its_record_is_not_restored() {
-    let mut sim = Simulation::with_holds();
+    let mut sim = Simulation::with_holds(LEGACY);
     sim.apply_ok(0, buy());
     let mut state = sim.sales[0].export();
     state.seasons.clear();
     assert_ne!(state.hash(), sim.sales[0].full_hash());
     let error = Sale::restore(state).err();
     assert_eq!(error, Some(domain::state::StateError::Seasons));
+}
+
+at_both_levels! {
+    purchase_survives_any_one_or_two_crashes
+    cancellation_survives_any_one_or_two_crashes
+    purchase_is_atomic_despite_interference_with_a_hold_at_any_step
+    unresponsive_event_aborts_the_purchase_and_restores_hold_deadlines
+    ticket_scanned_during_a_cancellation_is_never_refunded
+    only_the_organiser_can_cancel_a_single_part
+    resetting_a_test_sale_forgets_its_season_tickets
 }

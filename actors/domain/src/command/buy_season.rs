@@ -1,7 +1,7 @@
 //! `BuySeason`: begins the purchase of a season ticket, in its first event. The hold has the same id and the same seats in
 //! every event, and the partner has collected the money.
 //!
-//! Success means only that this event's hold is pinned, so it can neither expire nor be released. `DecideSeason`
+//! Success means only that this event's hold is pinned, so it can neither expire nor be released. A transaction
 //! commits or aborts the purchase later.
 
 use super::PaymentReference;

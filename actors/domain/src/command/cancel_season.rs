@@ -1,7 +1,7 @@
 //! `CancelSeason`: begins the cancellation of a season ticket, in its first event. It succeeds if every event would carry
 //! out `CancelOrder`.
 //!
-//! Success means only that this event's part is pinned (locked). `DecideSeason` commits or aborts the cancellation
+//! Success means only that this event's part is pinned (locked). A transaction commits or aborts the cancellation
 //! later.
 //!
 //! A season ticket has one *part* (a hold or an order) in each of its events. A *round* is one attempt to buy or cancel
@@ -25,6 +25,7 @@ impl Sale {
         }
         let round = season.round.checked_add(1);
         let round = round.ok_or(Rejection::TooMuchToKeep { max: u32::MAX })?;
+        self.check_protocol_capacity()?;
         self.pin_order(order, season.clone(), round)?;
         no_seats()
     }

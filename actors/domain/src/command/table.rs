@@ -167,7 +167,7 @@ commands! {
     87 CancelSeason "cancel_season" Partner Neither Remembered Other 2 =>
         { order: OrderId }
         seasons: Ok(()), apply: sale.cancel_season(partner, *order);
-    // Sent by the leader of a season ticket's first event, to that event and to the others.
+    // `legacy::seasons` describes 88 to 91, 93, 94 and 106, which `AdvanceSeasons` has replaced.
     88 PinSeason "pin_season" Leader Neither Repeated Other 2 =>
         { order: OrderId, round: u32, terms: Terms, seats: Vec<SeatRun>, paid: Option<(SaleId, Money)> }
         seasons: Ok(()), apply: sale.pin_season(*order, *round, terms, seats, *paid, changes);
@@ -179,14 +179,14 @@ commands! {
         seasons: Ok(()), apply: sale.settle_season(*order, *round, terms, *is_agreed, changes);
     91 FinishSeason "finish_season" Leader Frees Repeated Other 2 =>
         { order: OrderId, round: u32 }
-        seasons: Ok(()), apply: sale.finish_season(*order, *round, changes);
+        seasons: Ok(()), apply: sale.finish_round(*order, *round, changes);
     92 PaySeason "pay_season" Partner Neither Remembered Checkout 2 =>
         { hold: HoldId, order: OrderId, parts: Vec<(SaleId, i64)>, provider: ShortString }
         seasons: Ok(()), apply: sale.pay_season(partner, *hold, *order, parts, *provider);
     // Sent by the leader of an event whose part of a season ticket was returned, to the first event and to its own.
     93 RefundShare "refund_share" Leader Neither Repeated Other 2 =>
         { order: OrderId, event: SaleId, left: i64 }
-        seasons: Ok(()), apply: sale.refund_share(*order, *event, *left);
+        seasons: Ok(()), apply: { sale.refund_share(*order, *event, *left); Ok(Default::default()) };
     94 NoteShare "note_share" Leader Neither Repeated Other 2 =>
         { order: OrderId, left: i64 }
         seasons: Ok(()), apply: sale.note_share(*order, *left);
@@ -231,7 +231,7 @@ commands! {
         seasons: Ok(()), apply: sale.set_schedule(*schedule, changes);
     106 NoteDispute "note_dispute" Leader Neither Repeated Other 3 =>
         { order: OrderId, first: SaleId, status: DisputeStatus }
-        seasons: Ok(()), apply: sale.note_dispute(*order, *first, *status);
+        seasons: Ok(()), apply: { sale.note_dispute(*order, *first, *status); Ok(Default::default()) };
     107 LeaveTestMode "leave_test_mode" Operator Frees Remembered Other 3 =>
         {
             /// Replaces the secret of the test tickets.
@@ -413,4 +413,6 @@ commands! {
     223 AbortImport "abort_import" Leader Frees Repeated Other 4 =>
         { id: u128 }
         seasons: Ok(()), apply: sale.abort_import(*id, changes);
+    230 AdvanceSeasons "advance_seasons" Leader Frees Repeated Other 4 =>
+        seasons: Ok(()), apply: sale.advance_seasons(changes);
 }

@@ -7,11 +7,21 @@ use crate::sale::Sale;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
+    /// What is left of the sender's share of each season ticket's payment.
+    SeasonShares {
+        shares: Vec<(crate::ids::OrderId, i64)>,
+    },
+    SeasonDispute {
+        order: crate::ids::OrderId,
+        status: crate::season::DisputeStatus,
+    },
     Transaction { id: TransactionId, update: Update },
 }
 
 stored!(Message:
     1 Transaction { id update },
+    10 SeasonShares { shares },
+    11 SeasonDispute { order status },
 );
 
 impl Sale {
@@ -24,6 +34,8 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) {
         match message {
+            Message::SeasonShares { shares } => self.receive_season_shares(from, &shares),
+            Message::SeasonDispute { order, status } => self.note_dispute(order, from, status),
             Message::Transaction { id, update } => {
                 self.receive_update(from, to, id, update, changes);
             }
@@ -35,6 +47,7 @@ impl Sale {
     pub(crate) fn restate(&mut self, _actor: SaleId, since_ms: u64, changes: &mut Vec<Change>) {
         self.retry_lost_trade_ins(changes);
         self.restate_transactions(since_ms, changes);
+        self.restate_seasons();
     }
 
     /// Ends everything that waits for a peer which does not exist.

@@ -5,9 +5,10 @@
 //!
 //! `Season::kept` lists each event's unrefunded share of the payment, and is set only in the first event.
 
-use super::Season;
+use super::{Season, SeasonStatus};
+use crate::after_sale::OutboxTopic;
 use crate::features::Feature;
-use crate::ids::OrderId;
+use crate::ids::{OrderId, SaleId};
 use crate::orders::DisputeStage;
 use crate::price::sum;
 use crate::sale::Sale;
@@ -27,7 +28,7 @@ pub enum DisputeStatus {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SeasonDispute {
     pub status: DisputeStatus,
-    /// The latest status that the other events have acknowledged.
+    /// The latest status that was announced to the other events.
     pub announced: DisputeStatus,
     /// In the first event, the refunds that other events asked for while the dispute was open.
     pub on_hold_for_others: i64,
@@ -58,6 +59,24 @@ impl Sale {
                 DisputeStage::Won => DisputeStatus::Won,
                 DisputeStage::Lost => return,
             };
+            self.put_season(order, season);
+        }
+    }
+
+    /// Records the status that the event `first` has announced.
+    pub(crate) fn note_dispute(&mut self, order: OrderId, first: SaleId, status: DisputeStatus) {
+        let is_newer = |season: &&Season| {
+            self.has(Feature::SeasonDisputes)
+                && season.terms.first == first
+                && season.dispute.announced < status
+        };
+        if let Some(mut season) = self.season(order).filter(is_newer).cloned() {
+            if season.dispute.status < status && season.standing == SeasonStatus::Sold {
+                self.mark_order_changed(order);
+                self.notify(order, OutboxTopic::PaymentChanged);
+            }
+            season.dispute.status = season.dispute.status.max(status);
+            season.dispute.announced = status;
             self.put_season(order, season);
         }
     }

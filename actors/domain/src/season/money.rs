@@ -1,8 +1,8 @@
 //! Accounts for a season ticket that is paid through a provider.
 //!
 //! There is a single payment, held by the first event. That event credits all of it to `Account::Seasons`, and each
-//! event debits its own share from that account when it sells its part. Returned tickets lower their event's share. Its
-//! leader reports this with `RefundShare`, and the first event makes the refund.
+//! event debits its own share from that account when it sells its part. Returned tickets lower their event's share. That
+//! event reports what is left, and the first event makes the refund.
 //!
 //! If the whole payment is lost, through a dispute or a test-mode reset, the first event cancels the season ticket
 //! without a vote.
@@ -27,7 +27,7 @@ pub struct Share {
     pub event: SaleId,
     /// The amount that pays for the part's remaining tickets.
     pub left: i64,
-    /// The lowest `left` that the first event has acknowledged.
+    /// The lowest `left` that was reported to the first event.
     pub reported: i64,
 }
 
@@ -44,7 +44,7 @@ impl Share {
 }
 
 impl Season {
-    /// Returns this event's share if it has a refund that the first event has not acknowledged.
+    /// Returns this event's share if it has a refund that it has not reported to the first event.
     pub fn unreported(&self) -> Option<Share> {
         self.share.filter(|share| share.left < share.reported)
     }
@@ -125,6 +125,21 @@ impl Sale {
             && let Some(share) = &mut season.share
         {
             change(share);
+            self.put_season(order, season);
+        }
+    }
+
+    /// Refunds, in the first event, all of an event's share but what is `left`.
+    pub(crate) fn refund_share(&mut self, order: OrderId, event: SaleId, left: i64) {
+        let sold = self.season(order);
+        if let Some(mut season) = sold.filter(|it| it.standing == SeasonStatus::Sold).cloned() {
+            let amount = season.lower_share(event, left);
+            // Refunds wait during a dispute. Track the other events' part, which a lost dispute has to account for.
+            if season.is_disputed() && event != season.terms.first {
+                let on_hold = &mut season.dispute.on_hold_for_others;
+                *on_hold = on_hold.saturating_add(amount);
+            }
+            self.repay_season(order, &season, amount);
             self.put_season(order, season);
         }
     }

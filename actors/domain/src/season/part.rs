@@ -5,12 +5,13 @@
 //! whether the season ticket is unsold, sold or cancelled. A `Share` is this event's portion of a single provider
 //! payment. The season's *first event* coordinates the commit and holds that payment.
 
-use super::{PINNED_MS, PURCHASE_ROUND, Season, SeasonStatus, Share, Stage};
+use super::{PINNED_MS, PURCHASE_ROUND, Refusal, Season, SeasonStatus, Share, Stage};
 use crate::after_sale::{EventStatus, ReversalReason};
 use crate::change::{Change, Fact};
 use crate::features::Feature;
 use crate::ids::{HoldId, OrderId, PartnerId};
-use crate::outcome::SeatRuns;
+use crate::orders::Money;
+use crate::outcome::{SeatRun, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::{Repricing, Sale};
 use crate::seating::CheckedHold;
@@ -26,6 +27,7 @@ impl Sale {
         let held = self.check_pinnable(order, hold, partner)?;
         self.orders.check_no_open_payment(hold)?;
         let _free = self.orders.check_new(order)?;
+        self.check_protocol_capacity()?;
         Ok(held)
     }
 
@@ -53,6 +55,23 @@ impl Sale {
         }
         self.check_season_capacity()?;
         Ok(held)
+    }
+
+    /// Checks that a hold has the first event's seats, and costs what a provider has collected for it.
+    pub(crate) fn check_same_hold(
+        &self,
+        held: &CheckedHold,
+        seats: &[SeatRun],
+        paid: Option<Money>,
+    ) -> Result<(), Rejection> {
+        if held.hold().seats.as_slice() != seats {
+            return Err(Rejection::SeasonSeatsDiffer);
+        }
+        let price = self.orders.owed_for(held.hold().id);
+        if paid.is_some_and(|paid| paid != price.unwrap_or(Money { amount: 0, ..paid })) {
+            return Err(Rejection::SeasonPriceDiffers);
+        }
+        Ok(())
     }
 
     /// Removes the hold's deadline and begins the purchase. Returns the hold's seats.
@@ -127,8 +146,6 @@ impl Sale {
             if !commits || !is_sold {
                 return Ok(SeatRuns::default());
             }
-            season.standing = SeasonStatus::Cancelled;
-            let removal = self.check_removal(order, &[], Repricing::Keep).ok();
             // A part is cancelled without having been pinned only when the payment was lost.
             let was_pinned = self.season(order).is_some_and(Season::is_pinned);
             let reason = if season.is_refunded() {
@@ -138,16 +155,7 @@ impl Sale {
             } else {
                 ReversalReason::Dispute
             };
-            if reason == ReversalReason::Dispute {
-                self.drop_refunds_on_hold(order, season);
-            }
-            let freed = removal.map(|removal| self.refund(removal.with_reason(reason), changes));
-            if self.has(Feature::Reversals) && season.share.is_some() {
-                self.refund_retained(order, i64::MAX, reason);
-            }
-            // The first event refunds all shares together with its decision.
-            season.share = season.share.map(|share| Share::new(share.event, 0));
-            return Ok(freed.unwrap_or_default());
+            return Ok(self.cancel_part((order, season), reason, changes));
         }
         // A purchase: sell the hold on commit, or restore its deadline on abort. The checks cannot fail, because the
         // pin protected both the hold and the order ID.
@@ -170,6 +178,86 @@ impl Sale {
         self.post_share(order, share);
         self.apply_checkout(order);
         Ok(seats)
+    }
+
+    /// Cancels and refunds a sold part, and records that in `season`. Returns the seats released.
+    pub(super) fn cancel_part(
+        &mut self,
+        (order, season): (OrderId, &mut Season),
+        reason: ReversalReason,
+        changes: &mut Vec<Change>,
+    ) -> SeatRuns {
+        season.standing = SeasonStatus::Cancelled;
+        let removal = self.check_removal(order, &[], Repricing::Keep).ok();
+        if reason == ReversalReason::Dispute {
+            self.drop_refunds_on_hold(order, season);
+        }
+        let freed = removal.map(|removal| self.refund(removal.with_reason(reason), changes));
+        if self.has(Feature::Reversals) && season.share.is_some() {
+            self.refund_retained(order, i64::MAX, reason);
+        }
+        // The first event refunds all shares together with its decision.
+        season.share = season.share.map(|share| Share::new(share.event, 0));
+        freed.unwrap_or_default()
+    }
+
+    /// Settles the first event's part. After an aborted purchase or a cancellation, the rest of a provider's payment is
+    /// refunded at once. The first decision is final.
+    pub(crate) fn decide_round(
+        &mut self,
+        order: OrderId,
+        round: u32,
+        refusal: Option<Refusal>,
+        changes: &mut Vec<Change>,
+    ) -> Result<SeatRuns, Rejection> {
+        let is_open = |it: &&Season| it.is_coordinator() && it.round == round && it.is_pinned();
+        let Some(mut season) = self.season(order).filter(is_open).cloned() else {
+            return Ok(SeatRuns::default());
+        };
+        // A chargeback makes the other events refuse because their shares are too small. Report the root cause instead.
+        let (event, unpaid) = (
+            season.terms.first,
+            self.check_round_paid(order, &season).err(),
+        );
+        let refusal = unpaid.map(|why| Refusal { event, why }).or(refusal);
+        let seats = self.settle_part((order, &mut season), refusal.is_none(), changes)?;
+
+        if season.standing != SeasonStatus::Sold {
+            let amount = season.take_shares();
+            self.repay_season(order, &season, amount);
+        }
+        (season.stage, season.refusal) = (Stage::Decided, refusal);
+        self.put_season(order, season);
+        Ok(seats)
+    }
+
+    /// Refuses a purchase that has lost its payment since it began.
+    pub(super) fn check_round_paid(
+        &self,
+        order: OrderId,
+        season: &Season,
+    ) -> Result<(), Rejection> {
+        if season.round == PURCHASE_ROUND && self.is_charged_back(order, season) {
+            return Err(Rejection::OrderDisputed);
+        }
+        Ok(())
+    }
+
+    /// Ends a round in the first event, once all events have settled.
+    pub(crate) fn finish_round(
+        &mut self,
+        order: OrderId,
+        round: u32,
+        changes: &mut Vec<Change>,
+    ) -> Result<SeatRuns, Rejection> {
+        let is_decided = |it: &&Season| it.round == round && it.stage == Stage::Decided;
+        if let Some(mut season) = self.season(order).filter(is_decided).cloned() {
+            // `AtRest` means that no purchase or cancellation is in progress.
+            season.stage = Stage::AtRest;
+            self.put_season(order, season);
+        }
+        // A chargeback that arrived during the round can only be acted on now.
+        self.revoke_if_charged_back(order, changes)
     }
 
     pub(crate) fn move_deadline(

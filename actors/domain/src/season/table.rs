@@ -44,7 +44,7 @@ impl Seasons {
     }
 
     /// Returns the orders in `with_step`, starting after `last` and wrapping around.
-    pub(super) fn with_step_after(&self, last: OrderId) -> impl Iterator<Item = OrderId> {
+    fn with_step_after(&self, last: OrderId) -> impl Iterator<Item = OrderId> {
         let later = self.with_step.range((Excluded(last), Unbounded));
         later.chain(self.with_step.range(..=last)).copied()
     }
@@ -70,7 +70,7 @@ impl Seasons {
 impl Season {
     /// Returns whether this event has a message for the other events: the next step of a round that it coordinates, a
     /// refund that it has not reported, or a dispute status that it has not announced.
-    pub(super) fn has_step(&self) -> bool {
+    pub(crate) fn has_step(&self) -> bool {
         self.is_coordinator() && !self.is_idle()
             || self.unreported().is_some()
             || self.dispute.announced < self.dispute.status
@@ -82,6 +82,17 @@ impl Season {
 }
 
 impl Sale {
+    /// Returns whether this sale's leader has a step to run.
+    #[inline]
+    pub fn has_seasons_due(&self) -> bool {
+        self.seasons.iter().any(|it| !it.with_step.is_empty())
+    }
+
+    /// Returns the orders with a step to run, starting after `last` and wrapping around.
+    pub fn seasons_due(&self, last: OrderId) -> impl Iterator<Item = OrderId> {
+        (self.seasons.iter()).flat_map(move |it| it.with_step_after(last))
+    }
+
     pub(crate) fn check_season_capacity(&self) -> Result<(), Rejection> {
         let rows = self.seasons.as_ref().map_or(0, |it| it.rows.len());
         if rows >= ROWS_MAX {

@@ -20,11 +20,11 @@ use proto::channel::v1::PaymentState;
 use super::simulation::{
     Crash, EVENTS, HOLD, Interference, ORDER, PARTNER, Simulation, TTL_MS, buy, payment,
 };
-use super::{CANCEL, COMMANDS, begin, confirm, crashes_at, refusal};
+use super::{CANCEL, begin, commands, confirm, crashes_at, refusal};
 
 /// The price of each event's two places. The last event has no price list.
 const PRICES: [i64; EVENTS] = [2_000, 2_000, 0];
-const TOTAL: i64 = 4_000;
+pub(super) const TOTAL: i64 = 4_000;
 
 fn charge_name() -> ChargeName {
     ChargeName {
@@ -43,14 +43,14 @@ fn pay(prices: [i64; EVENTS]) -> Service {
 }
 
 /// Returns the organiser's command that cancels and refunds these tickets, or all of the part's if none is given.
-fn take_back(places: &[u16]) -> Service {
+pub(super) fn take_back(places: &[u16]) -> Service {
     Service::TakeBack {
         order: ORDER,
         places: places.to_vec(),
     }
 }
 
-fn dispute(stage: DisputeStage) -> Service {
+pub(super) fn dispute(stage: DisputeStage) -> Service {
     Service::RecordDispute {
         order: ORDER,
         charge: charge_name(),
@@ -62,14 +62,14 @@ fn dispute(stage: DisputeStage) -> Service {
     }
 }
 
-fn awaiting_payment() -> Simulation {
-    let mut sim = Simulation::with_holds();
+pub(super) fn awaiting_payment(level: u32) -> Simulation {
+    let mut sim = Simulation::with_holds(level);
     sim.apply_ok(0, pay(PRICES));
     sim
 }
 
-fn paid() -> Simulation {
-    let mut sim = awaiting_payment();
+pub(super) fn paid(level: u32) -> Simulation {
+    let mut sim = awaiting_payment(level);
     sim.charge(TOTAL, &[]);
     sim.finish();
     sim
@@ -82,7 +82,7 @@ fn balance(sale: &Sale, filter: fn(Account) -> bool) -> i64 {
 
 impl Simulation {
     /// Records the buyer's charge twice, with a new leader each time.
-    fn charge(&mut self, amount: i64, crashes: &[(usize, Crash)]) {
+    pub(super) fn charge(&mut self, amount: i64, crashes: &[(usize, Crash)]) {
         self.schedule_crashes(crashes);
         for _ in 0..2 {
             self.fail_over(0);
@@ -103,7 +103,7 @@ impl Simulation {
 
     /// Finishes all rounds, makes the refunds that are due, and returns their amounts. Checks that the provider's
     /// balance equals the value of the remaining tickets, and that the events owe one another nothing.
-    fn settle_refunds(&mut self) -> Vec<i64> {
+    pub(super) fn settle_refunds(&mut self) -> Vec<i64> {
         self.finish();
         self.assert_replay_is_harmless();
         let mut refunds = BTreeMap::new();
@@ -132,11 +132,10 @@ impl Simulation {
     }
 }
 
-#[test]
-fn payment_buys_every_part_despite_any_crash() {
-    let awaiting = awaiting_payment();
+fn payment_buys_every_part_despite_any_crash(level: u32) {
+    let awaiting = awaiting_payment(level);
     assert_eq!(awaiting.payment_state(), PaymentState::Awaiting);
-    for crashes in (0..COMMANDS).flat_map(crashes_at) {
+    for crashes in (0..commands(level)).flat_map(crashes_at) {
         let mut sim = awaiting.clone();
         sim.charge(TOTAL, &crashes);
         while sim.sales[0].has_seasons_due() {
@@ -153,11 +152,10 @@ fn payment_buys_every_part_despite_any_crash() {
     }
 }
 
-#[test]
-fn a_refusal_and_a_cancellation_refund_everything_once_despite_any_crash() {
-    let (mut refusing, paid) = (awaiting_payment(), paid());
+fn a_refusal_and_a_cancellation_refund_everything_once_despite_any_crash(level: u32) {
+    let (mut refusing, paid) = (awaiting_payment(level), paid(level));
     refusing.apply_ok(1, Command::ReleaseHold { hold: HOLD });
-    for crashes in (0..COMMANDS).flat_map(crashes_at) {
+    for crashes in (0..commands(level)).flat_map(crashes_at) {
         let (mut refused, mut cancelled) = (refusing.clone(), paid.clone());
         refused.charge(TOTAL, &crashes);
         begin(&mut cancelled, CANCEL, &crashes);
@@ -169,8 +167,7 @@ fn a_refusal_and_a_cancellation_refund_everything_once_despite_any_crash() {
     }
 }
 
-#[test]
-fn payment_for_an_unavailable_season_is_refunded() {
+fn payment_for_an_unavailable_season_is_refunded(level: u32) {
     let obstacles: [Interference; 4] = [
         |sim, _| sim.advance(TTL_MS),
         |sim, event| sim.apply_ok(event, Command::ReleaseHold { hold: HOLD }),
@@ -183,7 +180,7 @@ fn payment_for_an_unavailable_season_is_refunded() {
     ];
     for obstacle in obstacles {
         for event in 0..EVENTS {
-            let mut sim = awaiting_payment();
+            let mut sim = awaiting_payment(level);
             obstacle(&mut sim, event);
             sim.charge(TOTAL, &[]);
             assert_eq!(sim.settle_refunds(), [TOTAL]);
@@ -193,9 +190,8 @@ fn payment_for_an_unavailable_season_is_refunded() {
     }
 }
 
-#[test]
-fn each_part_must_match_the_price_of_its_hold() {
-    let mut sim = Simulation::with_holds();
+fn each_part_must_match_the_price_of_its_hold(level: u32) {
+    let mut sim = Simulation::with_holds(level);
     // Event 0 rejects a wrong price of its own, a negative one and an overflow at once.
     for prices in [[1_999, 2_001, 0], [2_000, 2_001, -1], [2_000, i64::MAX, 0]] {
         let refused = sim.apply(0, pay(prices));
@@ -213,8 +209,7 @@ fn each_part_must_match_the_price_of_its_hold() {
     }
 }
 
-#[test]
-fn single_returned_part_is_refunded_once_despite_any_crash() {
+fn single_returned_part_is_refunded_once_despite_any_crash(level: u32) {
     let cases: [(Interference, i64); 3] = [
         (|sim, event| sim.apply_ok(event, take_back(&[1])), 1_000),
         (|sim, event| sim.apply_ok(event, take_back(&[])), 2_000),
@@ -226,7 +221,7 @@ fn single_returned_part_is_refunded_once_despite_any_crash() {
             2_000,
         ),
     ];
-    let paid = paid();
+    let paid = paid(level);
     for (return_part, amount) in cases {
         for event in 0..2 {
             for crashes in (0..2).flat_map(crashes_at) {
@@ -243,15 +238,14 @@ fn single_returned_part_is_refunded_once_despite_any_crash() {
     }
 }
 
-#[test]
-fn a_part_that_is_taken_back_during_a_cancellation_is_not_refunded_twice() {
-    let paid = paid();
-    for (at, event) in (0..COMMANDS).flat_map(|at| [(at, 0), (at, 1)]) {
+fn a_part_that_is_taken_back_during_a_cancellation_is_not_refunded_twice(level: u32) {
+    let paid = paid(level);
+    for (at, event) in (0..commands(level)).flat_map(|at| [(at, 0), (at, 1)]) {
         for crashes in crashes_at(at) {
             let mut sim = paid.clone();
             let interfere: Interference = |sim, event| _ = sim.apply(event, take_back(&[0]));
-            // The purchase has already used the first `COMMANDS` command numbers.
-            sim.interference = Some((COMMANDS + at, event, interfere));
+            // The purchase has already used the first command numbers.
+            sim.interference = Some((commands(level) + at, event, interfere));
             begin(&mut sim, CANCEL, &crashes);
             let refunded: i64 = sim.settle_refunds().iter().sum();
             assert_eq!(refunded, TOTAL, "{crashes:?}");
@@ -274,10 +268,9 @@ fn outside_refund(amount: i64) -> Service {
     }
 }
 
-#[test]
-fn full_outside_refund_ends_every_part_as_a_refund() {
-    for crashes in (0..COMMANDS).flat_map(crashes_at) {
-        let mut sim = paid_at_newest_level();
+fn full_outside_refund_ends_every_part_as_a_refund(level: u32) {
+    for crashes in (0..commands(level)).flat_map(crashes_at) {
+        let mut sim = paid_before_upgrade(level);
         sim.schedule_crashes(&crashes);
         sim.apply_ok(0, outside_refund(TOTAL));
         assert_eq!(sim.settle_refunds(), [0; 0]);
@@ -286,10 +279,9 @@ fn full_outside_refund_ends_every_part_as_a_refund() {
     }
 }
 
-#[test]
-fn partial_outside_refunds_come_off_a_later_cancellation() {
+fn partial_outside_refunds_come_off_a_later_cancellation(level: u32) {
     for amount in [500, 2_500] {
-        let mut sim = paid_at_newest_level();
+        let mut sim = paid_before_upgrade(level);
         sim.apply_ok(0, outside_refund(100));
         sim.apply_ok(0, outside_refund(amount));
         sim.finish();
@@ -299,13 +291,14 @@ fn partial_outside_refunds_come_off_a_later_cancellation() {
     }
 }
 
-#[test]
-fn a_dispute_that_is_lost_at_any_step_leaves_no_ticket_and_no_refund() {
-    for at in 0..COMMANDS {
+fn a_dispute_that_is_lost_at_any_step_leaves_no_ticket_and_no_refund(level: u32) {
+    for at in 0..commands(level) {
         // The cancellation follows the purchase, with one command for each event.
-        let positions = [at].into_iter().chain(COMMANDS..COMMANDS + EVENTS);
+        let positions = [at]
+            .into_iter()
+            .chain(commands(level)..commands(level) + EVENTS);
         for crashes in positions.flat_map(crashes_at) {
-            let mut sim = awaiting_payment();
+            let mut sim = awaiting_payment(level);
             let lose: Interference = |sim, first| {
                 sim.apply_ok(first, dispute(DisputeStage::Lost));
                 let is_sold = sim.orders()[first] == Some(Paid);
@@ -317,7 +310,7 @@ fn a_dispute_that_is_lost_at_any_step_leaves_no_ticket_and_no_refund() {
             assert!(!sim.orders().contains(&Some(Paid)), "{at} {crashes:?}");
         }
     }
-    let mut sim = paid();
+    let mut sim = paid(level);
     sim.apply_ok(0, dispute(DisputeStage::Open));
     assert_eq!(sim.apply(0, CANCEL), Err(Rejection::OrderDisputed));
     sim.apply_ok(0, dispute(DisputeStage::Lost));
@@ -325,9 +318,8 @@ fn a_dispute_that_is_lost_at_any_step_leaves_no_ticket_and_no_refund() {
     assert_eq!(sim.orders(), [Some(Cancelled); EVENTS]);
 }
 
-#[test]
-fn a_purchase_names_a_lost_dispute_as_its_refusal() {
-    let mut sim = awaiting_payment();
+fn a_purchase_names_a_lost_dispute_as_its_refusal(level: u32) {
+    let mut sim = awaiting_payment(level);
     sim.charge(TOTAL, &[]);
     sim.apply_ok(0, dispute(DisputeStage::Lost));
     sim.finish();
@@ -335,9 +327,8 @@ fn a_purchase_names_a_lost_dispute_as_its_refusal() {
     assert_eq!(sim.season().refusal, disputed);
 }
 
-#[test]
-fn resetting_a_test_sale_refunds_its_part_or_everything_if_it_coordinates() {
-    let mut sim = paid();
+fn resetting_a_test_sale_refunds_its_part_or_everything_if_it_coordinates(level: u32) {
+    let mut sim = paid(level);
     sim.apply_ok(1, Command::ReopenSale);
     sim.fail_over(1);
     sim.finish();
@@ -345,25 +336,25 @@ fn resetting_a_test_sale_refunds_its_part_or_everything_if_it_coordinates() {
     let left = |sim: &Simulation| sim.sales[0].payment(ORDER).map(domain::Payment::refundable);
     assert_eq!(left(&sim), Some(2_000));
 
-    let mut sim = paid();
+    let mut sim = paid(level);
     sim.apply_ok(0, Command::ReopenSale);
     sim.fail_over(0);
     assert_eq!(sim.settle_refunds(), [TOTAL]);
     assert_eq!(sim.orders(), [None, Some(Cancelled), Some(Cancelled)]);
 }
 
-fn paid_at_newest_level() -> Simulation {
-    let mut sim = paid();
+/// Returns a ticket from the first release with season tickets, in events that now pass disputes on.
+fn paid_before_upgrade(level: u32) -> Simulation {
+    let mut sim = paid(super::LEGACY);
     for sale in &mut sim.sales {
-        sale.raise_level(Feature::HIGHEST_LEVEL);
+        sale.raise_level(level.max(Feature::SeasonDisputes.level()));
     }
     sim
 }
 
-#[test]
-fn goodwill_for_a_part_is_refunded_by_the_first_event() {
+fn goodwill_for_a_part_is_refunded_by_the_first_event(level: u32) {
     for event in 0..2 {
-        let (mut sim, order) = (paid_at_newest_level(), ORDER);
+        let (mut sim, order) = (paid_before_upgrade(level), ORDER);
         let (places, amount) = (vec![0], 1_300);
         sim.apply_ok(event, Service::VoidTickets { order, places });
         sim.apply_ok(event, Service::RefundAmount { order, amount });
@@ -373,10 +364,9 @@ fn goodwill_for_a_part_is_refunded_by_the_first_event() {
     }
 }
 
-#[test]
-fn lost_dispute_reverses_voided_parts_without_a_refund() {
+fn lost_dispute_reverses_voided_parts_without_a_refund(level: u32) {
     for event in 0..2 {
-        let (mut sim, order) = (paid_at_newest_level(), ORDER);
+        let (mut sim, order) = (paid_before_upgrade(level), ORDER);
         let places = Vec::new();
         sim.apply_ok(event, Service::VoidTickets { order, places });
         sim.apply_ok(0, dispute(DisputeStage::Lost));
@@ -388,15 +378,14 @@ fn lost_dispute_reverses_voided_parts_without_a_refund() {
     }
 }
 
-#[test]
-fn an_open_dispute_reaches_the_other_events_despite_any_crash() {
+fn an_open_dispute_reaches_the_other_events_despite_any_crash(level: u32) {
     let goodwill = |amount| Service::RefundAmount {
         order: ORDER,
         amount,
     };
     for (end, refunded) in [(DisputeStage::Won, 2_000), (DisputeStage::Lost, 0)] {
         for crashes in (0..EVENTS).flat_map(crashes_at) {
-            let mut sim = paid_at_newest_level();
+            let mut sim = paid_before_upgrade(level);
             sim.apply_ok(0, goodwill(100));
             assert_eq!(sim.settle_refunds(), [100]);
             sim.schedule_crashes(&crashes);
@@ -421,4 +410,21 @@ fn an_open_dispute_reaches_the_other_events_despite_any_crash() {
             assert_eq!(returned, [Some(100), Some(refunded)], "{crashes:?}");
         }
     }
+}
+
+at_both_levels! {
+    payment_buys_every_part_despite_any_crash
+    a_refusal_and_a_cancellation_refund_everything_once_despite_any_crash
+    payment_for_an_unavailable_season_is_refunded
+    each_part_must_match_the_price_of_its_hold
+    single_returned_part_is_refunded_once_despite_any_crash
+    a_part_that_is_taken_back_during_a_cancellation_is_not_refunded_twice
+    full_outside_refund_ends_every_part_as_a_refund
+    partial_outside_refunds_come_off_a_later_cancellation
+    a_dispute_that_is_lost_at_any_step_leaves_no_ticket_and_no_refund
+    a_purchase_names_a_lost_dispute_as_its_refusal
+    resetting_a_test_sale_refunds_its_part_or_everything_if_it_coordinates
+    goodwill_for_a_part_is_refunded_by_the_first_event
+    lost_dispute_reverses_voided_parts_without_a_refund
+    an_open_dispute_reaches_the_other_events_despite_any_crash
 }

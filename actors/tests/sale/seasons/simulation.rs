@@ -18,7 +18,7 @@ use domain::rejection::Rejection;
 use domain::rules::SaleRules;
 use domain::season::{Season, StepReply};
 use domain::venue::{SectionPlan, Venue};
-use domain::{PriceList, Sale};
+use domain::{Feature, PriceList, Sale};
 use futures::FutureExt as _;
 
 pub const START_MS: u64 = 1_795_000_000_000;
@@ -81,7 +81,7 @@ pub fn buy() -> Service {
 
 impl Simulation {
     /// Returns events on sale, each with the hold. The last has no price list.
-    pub fn with_holds() -> Simulation {
+    pub fn with_holds(level: u32) -> Simulation {
         let venue = Venue {
             sections: vec![SectionPlan::General {
                 capacity: 10,
@@ -103,8 +103,7 @@ impl Simulation {
             keys_issued: 0,
         };
         for event in 0..EVENTS {
-            // Season tickets need version 2 of the log format.
-            sim.sales[event].raise_level(2);
+            sim.sales[event].raise_level(level);
             if event + 1 < EVENTS {
                 let list = PriceList {
                     list: List::plain(&[1_000]),
@@ -194,11 +193,11 @@ impl Simulation {
 
     /// Replaces an event's leader by a replica that has only its snapshot.
     pub fn fail_over(&mut self, event: usize) {
-        let state = self.sales[event].export();
-        let read = chapters::read(&chapters::write(&state)).expect("is readable");
+        let state = self.sales[event].actor_state();
+        let read = chapters::decode(&chapters::encode(&state)).expect("is readable");
         assert_eq!(read, state);
-        self.sales[event] = Sale::restore(read).unwrap();
-        assert_eq!(self.sales[event].full_hash(), state.hash());
+        self.sales[event] = Sale::from_state(read).unwrap();
+        assert_eq!(self.sales[event].actor_state().hash(), state.hash());
     }
 
     pub fn advance(&mut self, time_ms: u64) {
@@ -206,14 +205,43 @@ impl Simulation {
         (0..EVENTS).for_each(|event| self.apply_ok(event, Command::ExpireHolds));
     }
 
-    /// Runs one step on the first leader with pending work. Returns whether there was any.
+    /// Lets the leaders do the work that is due. Returns whether there was any.
     pub fn step(&mut self) -> bool {
+        let sent = self.sent.len();
+        self.run_legacy_step();
+        (0..EVENTS).for_each(|event| _ = self.run_courier(event));
+        self.sent.len() > sent
+    }
+
+    /// Returns `None` if the leader crashes. Acknowledgements are not numbered, because `SenderAfter` loses them.
+    fn run_courier(&mut self, sender: usize) -> Option<()> {
+        let send = |sim: &mut Simulation, event, command: Service| {
+            let sim = Mutex::new(Some(sim));
+            Network { sim, sender }.send(event, &command)
+        };
+        if self.sales[sender].can_advance_seasons() {
+            send(self, sender, Service::AdvanceSeasons)?;
+        }
+        if self.sales[sender].protocol().overdue(self.now_ms).count() > 0 {
+            send(self, sender, Service::ExpireTransactions)?;
+        }
+        for batch in Vec::from_iter(self.sales[sender].deliveries(SaleId(sender as u64))) {
+            if send(self, batch.to.0 as usize, batch.delivery())? == StepReply::Done {
+                self.deliver(sender, &batch.acknowledgement(false)).unwrap();
+            }
+        }
+        Some(())
+    }
+
+    fn run_legacy_step(&mut self) {
+        let legacy = |sale: &&Sale| !sale.has(Feature::Protocol);
         let due = |sale: &Sale| {
             let order = sale.seasons_due(OrderId(0)).next()?;
             Some(sale.next_season_step(order).expect("is due"))
         };
-        let (Some(step), now_ms) = (self.sales.iter().find_map(due), self.now_ms) else {
-            return false;
+        let (Some(step), now_ms) = (self.sales.iter().filter(legacy).find_map(due), self.now_ms)
+        else {
+            return;
         };
         let network = Network {
             sim: Mutex::new(Some(self)),
@@ -221,11 +249,10 @@ impl Simulation {
         };
         // The step completes at once, unless its sender crashes. It is then dropped half-way.
         let _has_ended = take_step(&network, &step, now_ms).now_or_never();
-        true
     }
 
     pub fn finish(&mut self) {
-        assert!((0..10).any(|_| !self.step()), "the round does not end");
+        assert!((0..20).any(|_| !self.step()), "the round does not end");
     }
 
     pub fn season(&self) -> &Season {
@@ -271,7 +298,7 @@ impl Network<'_> {
         if let Some((_, event, interfere)) = sim.interference.take_if(|(at, ..)| *at == number) {
             interfere(sim, event);
         }
-        if sim.down == Some(event) {
+        if sim.down == Some(event) || sim.sales[event].level() < command.kind().about().level {
             return Some(StepReply::Nothing);
         }
         let crash = sim.crashes.iter().find(|(at, _)| *at == number);

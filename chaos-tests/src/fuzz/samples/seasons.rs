@@ -29,5 +29,6 @@ pub(super) fn all() -> Vec<Service> {
         RefundShare { order, event: SaleId(8), left: 200 },
         NoteShare { order, left: 200 },
         NoteDispute { order: OrderId(42), first: SaleId(7), status: DisputeStatus::Open },
+        AdvanceSeasons,
     ]
 }

@@ -175,7 +175,7 @@ impl Reader {
             {
                 self.intent.unsupported = Some("it is a test event that was reset");
             }
-            Command::Service(service) if matches!(**service, Service::PinSeason { .. }) => {
+            Command::Service(service) if pins_season(&self.sale, service) => {
                 self.intent.unsupported = Some(SEASON);
             }
             _ => self.add_action(line, plain),
@@ -377,6 +377,14 @@ impl Reader {
 }
 
 const SEASON: &str = "it is part of a season ticket, so its sales depend on other events";
+
+/// Returns whether another event has asked this one to prepare its part of a season ticket.
+fn pins_season(sale: &Sale, service: &Service) -> bool {
+    let mut transactions = sale.protocol().transactions();
+    matches!(service, Service::PinSeason { .. })
+        || matches!(service, Service::DeliverMessages { .. })
+            && transactions.any(|(_, it)| domain::season::round::Round::of(it).is_some())
+}
 
 fn is_season(service: &Service) -> bool {
     use Service::{BuySeason, PaySeason};

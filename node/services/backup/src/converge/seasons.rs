@@ -1,5 +1,5 @@
-//! Finishes the season-ticket transactions that were in progress where the backup's logs end, with the commands that a
-//! leader would send.
+//! Finishes the season-ticket rounds from before `Feature::Protocol` that were in progress where the backup's logs end,
+//! with the commands that a leader would send. Transactions are left to the resolver.
 //!
 //! A season ticket has one *part* in each of its events, and a part's `standing` says whether it is unsold, sold or
 //! cancelled. A *round* is one numbered two-phase commit: the purchase (`PURCHASE_ROUND`) or a cancellation. Every
@@ -18,8 +18,9 @@ use domain::command::Service;
 use domain::ids::{OrderId, PartnerId, SaleId};
 use domain::outcome::SeatRun;
 use domain::rejection::Rejection;
+use domain::season::round::Round;
 use domain::season::{PURCHASE_ROUND, Refusal, Season, SeasonStatus, Stage, Terms};
-use domain::{Money, Sale};
+use domain::{Feature, Money, Sale};
 use onsale_api::text::id_text;
 use proto::log::v1::GroupSnapshot;
 
@@ -42,6 +43,7 @@ pub fn settle(groups: &mut BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<V
     let stored: BTreeMap<_, _> = stored.map(|sale| (SaleId(sale.sale_id), sale)).collect();
     // Collect every season ticket, keyed by its first event and order, with the other events that it involves.
     let (mut sales, mut tickets) = (BTreeMap::new(), BTreeMap::new());
+    let mut with_transaction = BTreeSet::new();
     for (event, packed) in stored
         .iter()
         .filter(|(_, sale)| snapshot::chapters::has_seasons(&sale.chapters))
@@ -53,8 +55,14 @@ pub fn settle(groups: &mut BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<V
             let events = season.others.iter().chain([event]);
             others.extend(events.filter(|other| **other != terms.first));
         }
+        let rounds = sale
+            .protocol()
+            .transactions()
+            .filter_map(|(_, it)| Round::of(it));
+        with_transaction.extend(rounds.map(|round| (round.terms.first, round.order)));
         sales.insert(*event, sale);
     }
+    tickets.retain(|key, _| !with_transaction.contains(key));
     // Repair the tickets whose parts disagree.
     let (mut notes, mut changed) = (Vec::new(), BTreeSet::new());
     for ((first, order), (terms, mut others)) in tickets {
@@ -72,7 +80,7 @@ pub fn settle(groups: &mut BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<V
             terms,
             others,
         };
-        if has_first && !ticket.is_consistent() {
+        if has_first && !ticket.is_consistent() && !ticket.is_left_to_protocol() {
             notes.extend(ticket.repair());
             changed.extend(ticket.events());
         }
@@ -108,6 +116,15 @@ impl Ticket<'_> {
         let events = self.events().into_iter();
         let mut cases = events.filter_map(|event| self.sales[&event].case(self.order));
         cases.any(|case| case.imported.is_some())
+    }
+
+    /// Returns whether the first event is about to begin a transaction, or an import's transaction creates the parts.
+    fn is_left_to_protocol(&self) -> bool {
+        let first = self.terms.first;
+        let is_missing_parts = self.events().iter().any(|it| self.part(*it).is_none());
+        self.sales[&first].has(Feature::Protocol)
+            && (self.part(first).is_some_and(|it| !it.is_idle())
+                || is_missing_parts && self.is_imported())
     }
 
     /// Returns whether every event has its part, and has finished the same round as the first event.

@@ -1,15 +1,16 @@
 //! `NoteShare`: records that a season ticket's first event, which holds the payment, has executed this event's
 //! `RefundShare`. `left` is the part of this event's share that remains unrefunded.
 
-use super::service::{SeatsResult, no_seats};
 use crate::ids::OrderId;
+use crate::outcome::SeatRuns;
+use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn note_share(&mut self, order: OrderId, left: i64) -> SeatsResult {
+    pub(crate) fn note_share(&mut self, order: OrderId, left: i64) -> Result<SeatRuns, Rejection> {
         self.change_share(order, |share| {
             share.reported = share.reported.min(left).max(share.left);
         });
-        no_seats()
+        Ok(SeatRuns::default())
     }
 }

@@ -5,11 +5,10 @@
 //! A season ticket's `standing` says whether it is unsold, sold or cancelled. A *round* is one attempt to buy or cancel
 //! it, and rounds after `PURCHASE_ROUND` are cancellations.
 
-use super::service::{SeatsResult, no_seats};
 use crate::change::Change;
 use crate::ids::{OrderId, SaleId};
 use crate::orders::Money;
-use crate::outcome::SeatRun;
+use crate::outcome::{SeatRun, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::season::{PURCHASE_ROUND, Season, SeasonStatus, Share, Terms};
@@ -17,7 +16,7 @@ use crate::season::{PURCHASE_ROUND, Season, SeasonStatus, Share, Terms};
 impl Sale {
     /// In a purchase, `seats` are those of the first event's hold. `paid` names this event and the money that a provider
     /// has taken for its part.
-    pub(super) fn pin_season(
+    pub(crate) fn pin_season(
         &mut self,
         order: OrderId,
         round: u32,
@@ -25,21 +24,11 @@ impl Sale {
         seats: &[SeatRun],
         paid: Option<(SaleId, Money)>,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> Result<SeatRuns, Rejection> {
         match self.season(order) {
             None if round == PURCHASE_ROUND => {
                 let held = self.check_season_hold(order, terms.hold, terms.partner)?;
-                if held.hold().seats.as_slice() != seats {
-                    return Err(Rejection::SeasonSeatsDiffer);
-                }
-                // The money that was collected for this event must equal its hold's price, or be 0 if the hold has
-                // none.
-                let price = self.orders.owed_for(terms.hold);
-                if paid
-                    .is_some_and(|(_, paid)| paid != price.unwrap_or(Money { amount: 0, ..paid }))
-                {
-                    return Err(Rejection::SeasonPriceDiffers);
-                }
+                self.check_same_hold(&held, seats, paid.map(|(_, money)| money))?;
                 let season = Season {
                     share: paid.map(|(event, paid)| Share::new(event, paid.amount)),
                     ..Season::unsold(terms.clone())
@@ -51,13 +40,13 @@ impl Sale {
                 Err(Rejection::OrderIdInUse)
             }
             // A repeated pin succeeds.
-            Some(season) if season.round == round && season.is_pinned() => no_seats(),
+            Some(season) if season.round == round && season.is_pinned() => Ok(SeatRuns::default()),
             Some(season) if season.round >= round => Err(Rejection::SeasonTimedOut),
             Some(season) if season.is_pinned() => Err(Rejection::SeasonUnderWay),
             Some(season) if season.standing == SeasonStatus::Unsold => Err(Rejection::UnknownOrder),
             Some(season) => {
                 self.pin_order(order, season.clone(), round)?;
-                no_seats()
+                Ok(SeatRuns::default())
             }
         }
     }

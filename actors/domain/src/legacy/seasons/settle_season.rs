@@ -9,28 +9,28 @@
 //! all parts by two-phase commit, during which they are *pinned* (locked). A season ticket's `standing` says whether it
 //! is unsold, sold or cancelled. It is *at rest* while no round is in progress.
 
-use super::service::{SeatsResult, no_seats};
 use crate::change::Change;
 use crate::ids::OrderId;
+use crate::outcome::SeatRuns;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::season::{PURCHASE_ROUND, Season, SeasonStatus, Stage, Terms};
 
 impl Sale {
-    pub(super) fn settle_season(
+    pub(crate) fn settle_season(
         &mut self,
         order: OrderId,
         round: u32,
         terms: &Terms,
         is_agreed: bool,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> Result<SeatRuns, Rejection> {
         let matches = |old: &Season| old.terms == *terms && !old.is_coordinator();
         let mut season = match self.season(order) {
             // The usual case: this round has pinned the part.
             Some(old) if matches(old) && old.round == round && old.is_pinned() => old.clone(),
             // A repeated or outdated decision.
-            Some(old) if matches(old) && old.round >= round => return no_seats(),
+            Some(old) if matches(old) && old.round >= round => return Ok(SeatRuns::default()),
             // A cancellation after a chargeback, which arrives without a pin.
             Some(old) if matches(old) && is_agreed && old.is_revocable() => {
                 old.clone().pinned_for(round, self.now_ms)
@@ -38,14 +38,14 @@ impl Sale {
             _ if is_agreed => return Err(Rejection::UnknownOrder),
             // The remaining cases are aborts that have overtaken their pin.
             Some(old) if matches(old) && old.is_idle() => match old.standing {
-                SeasonStatus::Unsold => return no_seats(),
+                SeasonStatus::Unsold => return Ok(SeatRuns::default()),
                 SeasonStatus::Sold | SeasonStatus::Cancelled => old.clone(),
             },
             None if round == PURCHASE_ROUND && self.check_season_capacity().is_ok() => {
                 Season::unsold(terms.clone())
             }
             // The ID belongs to another season ticket, or the table is full, so a late pin will always be rejected.
-            _ => return no_seats(),
+            _ => return Ok(SeatRuns::default()),
         };
         let seats = self.settle_part((order, &mut season), is_agreed, changes)?;
 

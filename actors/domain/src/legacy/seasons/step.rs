@@ -7,12 +7,12 @@
 //! cancellation as a *round* of two-phase commit, in which each part is *pinned* (prepared) until the decision.
 //! `Season::kept` lists each event's unrefunded share of the payment, and is set only in the first event.
 
-use super::{PURCHASE_ROUND, Refusal, Season, Share, Stage};
 use crate::command::Service;
 use crate::ids::{OrderId, SaleId};
 use crate::orders::Money;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::season::{PURCHASE_ROUND, Refusal, Season, Share, Stage, StepReply};
 
 /// A round is aborted if an event has not replied within this time.
 pub const DECIDE_WITHIN_MS: u64 = 30_000;
@@ -33,17 +33,6 @@ enum Goal {
     Decide { round: u32, due_ms: u64 },
     /// This command is applied once all events have acknowledged.
     Record(Service),
-}
-
-/// An event's reply to a step's command.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StepReply {
-    Done,
-    Refused(Rejection),
-    /// The event was definitely deleted, so it has nothing pinned.
-    Gone,
-    /// No reply arrived, so the command may or may not have been applied.
-    Nothing,
 }
 
 impl SeasonStep {
@@ -82,17 +71,6 @@ impl SeasonStep {
 }
 
 impl Sale {
-    /// Returns whether this sale's leader has a step to run.
-    #[inline]
-    pub fn has_seasons_due(&self) -> bool {
-        self.seasons.iter().any(|it| !it.with_step.is_empty())
-    }
-
-    /// Returns the orders with a step to run, starting after `last` and wrapping around.
-    pub fn seasons_due(&self, last: OrderId) -> impl Iterator<Item = OrderId> {
-        (self.seasons.iter()).flat_map(move |it| it.with_step_after(last))
-    }
-
     /// Returns the next step for a season ticket. Refunds take priority, because they depend only on the first event.
     pub fn next_season_step(&self, order: OrderId) -> Option<SeasonStep> {
         let season = self.season(order).filter(|season| season.has_step())?;

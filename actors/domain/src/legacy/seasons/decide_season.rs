@@ -1,0 +1,24 @@
+//! `DecideSeason`: commits a round in the first event if no event has refused, and aborts it otherwise.
+
+use crate::change::Change;
+use crate::ids::OrderId;
+use crate::outcome::SeatRuns;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::season::Refusal;
+
+impl Sale {
+    pub(crate) fn decide_season(
+        &mut self,
+        order: OrderId,
+        round: u32,
+        refusal: Option<Refusal>,
+        changes: &mut Vec<Change>,
+    ) -> Result<SeatRuns, Rejection> {
+        // The command was sent before the upgrade, and a transaction has taken the round over since.
+        if self.open_rounds().any(|it| it == (order, round)) {
+            return Ok(SeatRuns::default());
+        }
+        self.decide_round(order, round, refusal, changes)
+    }
+}
