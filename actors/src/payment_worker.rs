@@ -218,6 +218,8 @@ pub(crate) async fn propose(sale: &SaleHandle, command: Command<'static>) -> boo
     propose_with_key(sale, IdempotencyKey(0), command).await
 }
 
+const PENDING_RETRY_DELAY: Duration = Duration::from_millis(50);
+
 /// Like `propose`, for a command whose outcome is remembered. The sale refuses those without a key.
 pub async fn propose_with_key(
     sale: &SaleHandle,
@@ -237,10 +239,18 @@ pub async fn propose_with_key(
         return false;
     }
     let deadline = Instant::now() + RECORD_TIMEOUT;
-    let (call, reply) = Calls::one(records.into(), deadline);
-    sale.submit(call).is_ok()
-        && matches!(
-            reply.wait_until(deadline).await,
-            Answer::Done { .. } | Answer::Rejected { .. }
-        )
+    let records = bytes::Bytes::from(records);
+    loop {
+        let (call, reply) = Calls::one(records.clone(), deadline);
+        if sale.submit(call).is_err() {
+            return false;
+        }
+        match reply.wait_until(deadline).await {
+            // A late payment waits for its shared promo code.
+            Answer::Rejected { rejection, .. } if rejection.is_pending() => {
+                sleep_until(Instant::now() + PENDING_RETRY_DELAY).await;
+            }
+            answer => return matches!(answer, Answer::Done { .. } | Answer::Rejected { .. }),
+        }
+    }
 }

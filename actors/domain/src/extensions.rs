@@ -5,17 +5,21 @@ use std::sync::Arc;
 use crate::organiser::Organiser;
 use crate::protocol::Protocol;
 use crate::sale::Sale;
+use crate::shared_codes::Shares;
 
 /// Every field is cheap to clone, because an image of the actor copies them all.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Extensions {
     pub protocol: Arc<Protocol>,
+    /// The event's parts in its organiser's shared promo codes.
+    pub shares: Shares,
     /// Set if this actor is an organiser, not an event.
     pub organiser: Option<Arc<Organiser>>,
 }
 
 stored!(Extensions:
     protocol
+    shares
     organiser
 );
 

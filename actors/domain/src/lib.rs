@@ -97,6 +97,8 @@ pub mod schedule;
 pub mod season;
 mod seating;
 mod sizes;
+#[doc(hidden)]
+pub mod shared_codes;
 pub mod state;
 mod tag_index;
 mod ticket;

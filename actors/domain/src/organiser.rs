@@ -17,6 +17,7 @@ macro_rules! stored_empty {
 }
 
 pub mod halls;
+pub mod offers;
 pub mod tills;
 
 use std::sync::Arc;
@@ -40,6 +41,7 @@ pub struct Organiser {
     pub name: String,
     pub tills: Arc<tills::Tills>,
     pub halls: Arc<halls::Halls>,
+    pub offers: offers::Offers,
     /// Whether it has taken over the cash sessions and halls that an earlier release kept in the cluster map.
     pub is_migrated: bool,
 }
@@ -48,6 +50,7 @@ stored!(Organiser:
     name
     tills
     halls
+    offers
     is_migrated
 );
 
@@ -89,6 +92,9 @@ queries! {
     4 tills::ListSessions,
     5 halls::GetHall,
     6 halls::ListHalls,
+    40 offers::ListOffers,
+    41 offers::GetAllowance,
+    42 offers::GetOfferCodes,
 }
 
 pub struct IsMigrated;

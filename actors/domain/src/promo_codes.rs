@@ -127,6 +127,25 @@ impl Sale {
         prices.map(|it| it.codes.added.clone()).unwrap_or_default()
     }
 
+    /// Returns the added codes together with those that the event shares with others.
+    #[doc(hidden)]
+    pub fn added_and_shared_codes(&self) -> AddedCodes {
+        let mut all = self.added_codes();
+        for (target, shared) in self
+            .orders
+            .prices()
+            .into_iter()
+            .flat_map(|it| &it.codes.shared.0)
+        {
+            let merge = |own: &mut Arc<Codes>| Arc::make_mut(own).extend(Codes::clone(shared));
+            all.0
+                .entry(target.clone())
+                .and_modify(merge)
+                .or_insert_with(|| Arc::clone(shared));
+        }
+        all
+    }
+
     /// Returns how many holds and purchases count against the code with this stored spelling.
     pub fn code_uses(&self, target: &Target, code: &str) -> u32 {
         self.orders

@@ -332,6 +332,10 @@ rejections! {
     126 BankTransferNotOffered
         Conflict Never "this purchase cannot be paid by bank transfer: the event does not offer it or starts too \
              soon, or it is a season ticket, an exchange or a resale. Choose another payment method";
+    /// Unless `wait_ms` is 0, the organiser has that long to answer, and the same request can still succeed.
+    127 CodeUnconfirmed { wait_ms: u64 => a }
+        Conflict Later "the promo code is shared with other events, and cannot be checked right now. Try again \
+             shortly, or continue without it";
 }
 
 impl Rejection {

@@ -28,6 +28,7 @@ mod railway;
 mod returns;
 mod reversals;
 mod schedule;
+mod shared_codes;
 mod shop;
 mod slow_payments;
 mod test_event;

@@ -179,7 +179,10 @@ impl Owner {
                 match apply_decoded(sale, at_ms, &request, principal, changes, faults) {
                     Applied::Decided(outcome) => {
                         count.add(&outcome);
-                        if has_callers && let Outcome::Rejected(rejection) = outcome {
+                        if has_callers
+                            && let Outcome::Rejected(rejection) = outcome
+                            && !rejection.is_pending()
+                        {
                             self.context.metrics.observe_refusal(self.size, rejection);
                         }
                         if let Some(buyer) = buyer {

@@ -55,6 +55,9 @@ impl Sale {
         let Some(payment) = self.payment(order).filter(applies).cloned() else {
             return no_seats();
         };
+        if let (PaymentNote::Pending, Some(lapsed)) = (note, &payment.lapsed) {
+            self.await_shared(payment.hold, &lapsed.price)?;
+        }
 
         self.changing = true;
         match note {

@@ -7,6 +7,7 @@
 //! 4. The buyer's limit and the channel's quota allow the tickets.
 //! 5. Each line's seats are available (`seating/pick.rs`). Seats of earlier lines count as taken.
 //! 6. The price list, if any, lets the buyer have these tickets, and prices them.
+//! 7. The organiser has granted what the price needs of its `shared_codes`.
 //!
 //! Events with inventory rules use `place_composed_hold.rs`.
 //!
@@ -184,6 +185,12 @@ impl Sale {
         let fares = self.fares(&locations, trip);
         let default = PurchaseOptions::default();
         let options = cmd.wishes.unwrap_or(&default);
+        let may_be_shared = !options.codes.is_empty() && !self.extensions.shares.is_empty();
+        let allowances = if may_be_shared {
+            self.allowances(cmd.hold)
+        } else {
+            Vec::new()
+        };
         let query = PriceQuery {
             now_ms: self.now_ms,
             channel: request.channel,
@@ -192,6 +199,7 @@ impl Sale {
             spots: &locations,
             fares: &fares,
             add_ons: &self.add_ons(),
+            allowances: &allowances,
         };
         let Some(prices) = self.orders.prices_mut() else {
             return Ok(None);
@@ -200,6 +208,9 @@ impl Sale {
             None => prices.check(&query)?,
             Some(old_price) => prices.check_change(&query, old_price)?,
         };
+        if may_be_shared {
+            self.reserve_shared(cmd.hold, price.get())?;
+        }
         if !self.has(Feature::PromoCodeUses) {
             price.clear_codes();
         }

@@ -101,6 +101,7 @@ impl Sale {
                 Err(ChargeDisposition::Owed)
             }
             (ChargeMatch::Late(expired), Some(payment)) => {
+                self.await_shared(payment.hold, &expired.price)?;
                 let held = self.restore_hold(payment, &expired, changes);
                 held.map(Purchase::Hold).ok_or(ChargeDisposition::Owed)
             }
@@ -162,6 +163,7 @@ impl Sale {
         let (buyer, partner, channel) = (payment.buyer, payment.partner, payment.channel);
         let owner = self.seating.buyer(partner, buyer);
         let price = self.orders.prices()?.check_late(&expired.price, owner)?;
+        self.reserve_shared(payment.hold, price.get()).ok()?;
         self.check_sellable(&expired.seats, &[], channel).ok()?;
         // The inventory may have changed while nothing was held.
         if self.seating.tickets_in(&expired.seats) as usize != expired.price.tickets.len() {

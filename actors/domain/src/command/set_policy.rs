@@ -38,6 +38,10 @@ impl Sale {
         // Drop a previous policy under which no order was placed.
         header.policies.retain(|(first, _)| *first < from);
         header.policies.push((from, policy));
+        // The policy decides which shared codes the event accepts.
+        if let Some(prices) = self.orders.prices_mut() {
+            prices.invalidate_shared();
+        }
         self.index_entry();
         self.sync_positions();
     }

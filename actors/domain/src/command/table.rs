@@ -401,6 +401,18 @@ commands! {
     193 AdoptRecords "adopt_records" Leader Neither Repeated Other 4 =>
         { sessions: Vec<Arc<Session>>, halls: Vec<Hall>, is_last: bool }
         seasons: Ok(()), apply: sale.adopt_records(sessions, halls, *is_last);
+    210 ListOfferEvents "list_offer_events" Leader Neither Repeated Other 4 =>
+        { map_version: u64, events: crate::organiser::offers::Events }
+        seasons: Ok(()), apply: sale.list_offer_events(*map_version, events);
+    211 ShareOffer "share_offer" Operator Neither Remembered Other 4 =>
+        { offer: Option<Serial>, terms: crate::shared_codes::Terms }
+        seasons: Ok(()), apply: sale.share_offer(*offer, terms);
+    212 ChangeOfferCodes "change_offer_codes" Operator Neither Remembered Other 4 =>
+        { offer: Serial, add: Arc<Codes>, remove: Option<Vec<String>> }
+        seasons: Ok(()), apply: sale.change_offer_codes(*offer, add, remove.as_deref());
+    213 EndOffer "end_offer" Operator Neither Repeated Other 4 =>
+        { offer: Serial }
+        seasons: Ok(()), apply: sale.end_offer(*offer);
     220 StageExchange "stage_exchange" Operator Neither Repeated Other 4 =>
         { exchange: Box<Exchange>, contact: Option<Arc<Envelope>>, holders: Vec<Option<Arc<Envelope>>> }
         seasons: Ok(()), apply: sale.stage_exchange(exchange, contact.as_ref(), holders);

@@ -11,6 +11,7 @@ mod history;
 mod late_payment;
 mod of_orders;
 mod remainder;
+mod shared;
 mod usage;
 mod warm;
 
@@ -32,6 +33,7 @@ use crate::promo_codes::{AddedCodes, CodeBook, EnteredCodes};
 use crate::recent::RecentCache;
 use crate::rejection::Rejection;
 use crate::seating::{Buyer, SoldNumber};
+use crate::shared_codes::Allowance;
 use of_orders::OrderPrices;
 
 #[derive(Clone, Debug)]
@@ -52,6 +54,7 @@ pub(crate) struct Prices {
     versions: Vec<Version>,
     usage: Vec<RuleUsage>,
     pub(crate) codes: CodeBook,
+    shared: shared::SharedOffers,
     hold_prices: IdTable<Arc<Price>>,
     /// Includes cancelled orders.
     order_prices: OrderPrices,
@@ -76,6 +79,8 @@ pub(crate) struct PriceQuery<'a> {
     pub(crate) fares: &'a [u16],
     /// See `Basket::add_ons`.
     pub(crate) add_ons: &'a [PriceLocation],
+    /// What is left of the limits that the event shares with others, where that is known.
+    pub(crate) allowances: &'a [Allowance],
 }
 
 /// A validated price that is not yet attached to its hold.
@@ -97,6 +102,10 @@ impl NewPrice {
         if !self.0.codes.is_empty() {
             Arc::make_mut(&mut self.0).codes = EnteredCodes::default();
         }
+    }
+
+    pub(crate) fn get(&self) -> &Price {
+        &self.0
     }
 
     pub(crate) fn total(&self) -> i64 {
@@ -130,6 +139,7 @@ impl Prices {
             versions: Vec::new(),
             usage: Vec::new(),
             codes: CodeBook::default(),
+            shared: Default::default(),
             hold_prices: IdTable::new(hash_seed),
             order_prices: OrderPrices::default(),
             forfeits: Vec::new(),
@@ -299,8 +309,13 @@ impl Prices {
             return Ok(Price::default());
         };
         let list = &current.stored.list;
-        let price =
-            list.price_with_codes(&self.codes, &basket, &mut Scratch::default(), on_step)?;
+        let price = list.price_with_codes(
+            &self.codes,
+            query.allowances,
+            &basket,
+            &mut Scratch::default(),
+            on_step,
+        )?;
         Ok(Price {
             version: self.version(),
             ..price
@@ -342,7 +357,7 @@ impl Prices {
             stock: &stock,
             ..*basket
         };
-        list.price_with_codes(&self.codes, &basket, &mut Scratch::default(), on_step)
+        list.price_with_codes(&self.codes, &[], &basket, &mut Scratch::default(), on_step)
     }
 
     /// Prices a hold's tickets in request order, and checks the buyer's maximum.
@@ -383,6 +398,7 @@ impl Prices {
     pub(crate) fn reserve(&mut self, NewPrice(mut price): NewPrice, hold: HoldId, buyer: Buyer) {
         if !price.codes.is_empty() {
             self.settle_codes(Arc::make_mut(&mut price), None);
+            self.shared.note_hold(hold);
         }
         self.count(&price, Some(buyer), true);
         // Save memory by reusing an equal recent price, unless this one has more owners than this hold and the cache.
@@ -427,6 +443,7 @@ impl Prices {
         let mut stock = core::mem::take(&mut self.stock);
         // The hold's own discounts (`off`) count as available to it.
         self.count_stock(price.version, Some(buyer), &price.off, &mut stock);
+        self.restrict_to_granted(&price, &mut stock);
         let list = self.list(price.version).map(|it| &it.list);
         let rest =
             list.map(|list| list.price_remaining(&price, remaining, channel, &stock, add_ons));
@@ -529,6 +546,7 @@ impl<'a> PriceQuery<'a> {
             spots,
             fares,
             add_ons,
+            allowances: _,
         } = *self;
         Basket {
             now_ms,

@@ -101,12 +101,13 @@ impl List {
 
     /// Applies the discounts of the `old` tickets to the list prices of the `new` ones. `self` is the price list of the
     /// original purchase, and `newer` is the one that priced the new tickets. The caller computes the totals. Returns
-    /// `None` if `self` lacks one of the new ticket types.
+    /// `None` if `self` lacks one of the new ticket types. `shared_budgets` are the rules with a budget outside the list.
     pub(crate) fn carry_over_discounts(
         &self,
         old: &PriceWithSections,
         new: &PriceWithSections,
         newer: &List,
+        shared_budgets: &[u8],
     ) -> Option<Price> {
         let (old, old_sections) = (&old.price, &old.sections);
         let gainable = self.gainable_rules(old, newer, new.price.at_ms);
@@ -140,7 +141,7 @@ impl List {
                 let prior = prior.iter().find(|prior| prior.rule == rule);
                 let amount = match (prior, &terms.kind) {
                     (Some(prior), _) => self
-                        .carried_amount(*prior, source, *priced, *section, newer)
+                        .carried_amount(*prior, source, *priced, *section, newer, shared_budgets)
                         .unwrap_or(0),
                     (None, Kind::Percent { off_ppm }) => {
                         self.terms.percent_off(priced.price, *off_ppm)
@@ -227,6 +228,7 @@ impl List {
         new: PricedTicket,
         section: u16,
         newer: &List,
+        shared_budgets: &[u8],
     ) -> Option<i64> {
         let at = usize::from(prior.rule);
         let (rule, limits) = (self.terms.rules.get(at)?, self.limits.get(at)?);
@@ -239,6 +241,7 @@ impl List {
         let is_unlimited = || {
             let mut current = newer.limits.iter().zip(&newer.terms.rules);
             limits.budget.is_none()
+                && !shared_budgets.contains(&prior.rule)
                 && current.any(|(current, terms)| {
                     current.id == limits.id && current.budget.is_none() && terms.kind == rule.kind
                 })

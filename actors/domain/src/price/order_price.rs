@@ -2,6 +2,7 @@
 //! tickets that remain after a partial return.
 
 use core::cmp::Reverse;
+use std::borrow::Cow;
 
 use super::list::{List, PricingError};
 use super::marks::TicketFlags;
@@ -9,6 +10,7 @@ use super::options::PurchaseOptions;
 use super::{AMOUNT_MAX, RuleInputs, RuleStock, Scratch, Step, Ticket};
 use crate::ids::ChannelId;
 use crate::promo_codes::{CodeBook, EnteredCodes};
+use crate::shared_codes::Allowance;
 
 /// The price of the tickets in one hold or order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -141,13 +143,14 @@ impl List {
         scratch: &mut Scratch,
         on_step: impl FnMut(Step),
     ) -> Result<Price, PricingError> {
-        self.price_with_codes(&CodeBook::default(), basket, scratch, on_step)
+        self.price_with_codes(&CodeBook::default(), &[], basket, scratch, on_step)
     }
 
     /// Works like `price`, with a sale's added codes and the uses of all its codes.
     pub(crate) fn price_with_codes(
         &self,
         book: &CodeBook,
+        allowances: &[Allowance],
         basket: &Basket<'_>,
         scratch: &mut Scratch,
         mut on_step: impl FnMut(Step),
@@ -176,7 +179,11 @@ impl List {
                 rules: 0,
             });
         }
-        let mut codes = book.enter(self, &options.codes, &kinds)?;
+        let mut stock = Cow::Borrowed(stock);
+        for allowance in allowances {
+            allowance.restrict(self, stock.to_mut());
+        }
+        let mut codes = book.enter(self, &options.codes, &kinds, allowances)?;
         self.check_buyer(&kinds, options, channel, now_ms, &codes)?;
         let mut price = Price {
             at_ms: now_ms,
@@ -186,7 +193,7 @@ impl List {
         let inputs = RuleInputs {
             now_ms,
             open: price.open,
-            stock,
+            stock: &stock,
             are_rest: false,
         };
         self.apply_discounts(

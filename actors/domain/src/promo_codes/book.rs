@@ -8,10 +8,13 @@ use std::collections::BTreeMap;
 
 use super::{AddedCodes, CodeState, EnteredCode, EnteredCodes, Target, TargetKind};
 use crate::price::{Audience, List, Price, PricingError, ShortString, Skip};
+use crate::shared_codes::Allowance;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct CodeBook {
     pub(crate) added: AddedCodes,
+    /// The codes of the organiser's offers. The sale's shares store them.
+    pub(crate) shared: AddedCodes,
     /// For each code in use, the number of prices that carry each [`EnteredCode::serial`].
     uses: BTreeMap<(Target, String), BTreeMap<u64, u32>>,
 }
@@ -21,6 +24,7 @@ impl CodeBook {
     pub(crate) fn uncounted(&self) -> CodeBook {
         CodeBook {
             added: self.added.clone(),
+            shared: self.shared.clone(),
             uses: BTreeMap::new(),
         }
     }
@@ -29,7 +33,15 @@ impl CodeBook {
         self.uses.get(&(target.clone(), code.to_owned()))
     }
 
-    pub(super) fn uses(&self, target: &Target, code: &str) -> u32 {
+    /// Returns the codes of a target that have a use.
+    pub(crate) fn in_use(&self, target: &Target) -> impl Iterator<Item = &String> {
+        self.uses
+            .keys()
+            .filter(move |(it, _)| it == target)
+            .map(|(_, code)| code)
+    }
+
+    pub(crate) fn uses(&self, target: &Target, code: &str) -> u32 {
         self.serials(target, code).map_or(0, |it| it.len() as u32)
     }
 
@@ -44,13 +56,15 @@ impl CodeBook {
         if audience.contains_code(typed) {
             return Some(typed.as_str().to_ascii_uppercase());
         }
-        let added = self.added.0.get(target)?;
         let key = typed.as_str().to_ascii_lowercase();
-        // A code that the price list names for another target arrives in the list's spelling, not normalized.
-        added
-            .get(&key)
-            .or_else(|| added.get(&key.replace(['-', ' ', '_', '.', '/'], "")))
-            .cloned()
+        [&self.shared, &self.added].into_iter().find_map(|all| {
+            let added = all.0.get(target)?;
+            // A code that the price list names for another target arrives in the list's spelling, not normalized.
+            added
+                .get(&key)
+                .or_else(|| added.get(&key.replace(['-', ' ', '_', '.', '/'], "")))
+                .cloned()
+        })
     }
 
     /// Finds what the codes unlock for tickets of the types `kinds`. Each target takes the first code with a use left.
@@ -59,6 +73,7 @@ impl CodeBook {
         list: &List,
         codes: &[ShortString],
         kinds: &[u16],
+        allowances: &[Allowance],
     ) -> Result<EnteredCodes, PricingError> {
         let mut entered: Vec<EnteredCode> = Vec::new();
         for (at, typed) in (0_u16..).zip(codes).filter(|(_, code)| !code.is_empty()) {
@@ -72,7 +87,9 @@ impl CodeBook {
                     .iter()
                     .filter_map(|at| list.types.get(usize::from(*at)));
                 let unlocks_target = |it: &EnteredCode| it.is_counted() && it.target == target;
-                let state = if self.is_used_up(&target, &code, audience) {
+                let state = if self.is_used_up(&target, &code, audience)
+                    || allowances.iter().any(|it| it.is_used_up(&target, &code))
+                {
                     CodeState::UsedUp
                 } else if entered.iter().any(unlocks_target) {
                     CodeState::Redundant

@@ -40,6 +40,8 @@ pub enum Finding {
     Compensated { peer: SaleId },
     /// It stays in effect, although the peer's part is lost.
     Kept { peer: SaleId },
+    /// A shared limit is exceeded by this many uses, or minor units of a budget.
+    Overspent { excess: i64 },
 }
 
 stored!(Discrepancy: serial subject orders finding);
@@ -48,6 +50,7 @@ stored!(Finding:
     2 Lost { why },
     3 Compensated { peer },
     4 Kept { peer },
+    9 Overspent { excess },
 );
 
 impl Protocol {

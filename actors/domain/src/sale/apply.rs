@@ -41,6 +41,9 @@ impl Sale {
         if !self.after_sale.to_invoice.is_empty() {
             self.issue_invoices();
         }
+        if !self.extensions.shares.is_empty() {
+            self.settle_shares(&request.command, &outcome);
+        }
         self.update_digest(request, &outcome);
         self.due_ms = self.next_due_ms();
         self.changing = false;
@@ -57,6 +60,7 @@ impl Sale {
         if self.seating.has_lent_seats() {
             self.recall_house_seats(first_change, changes);
         }
+        self.run_share_timers();
         self.run_room_timers(changes);
         self.open_if_due(changes);
         self.changing = false;
@@ -67,6 +71,7 @@ impl Sale {
     pub(crate) fn next_due_ms(&self) -> u64 {
         let hold_ms = self.seating.next_deadline_ms().unwrap_or(u64::MAX);
         let due_ms = hold_ms.min(self.opening_due_ms().unwrap_or(u64::MAX));
+        let due_ms = due_ms.min(self.extensions.shares.due_ms.unwrap_or(u64::MAX));
         match &self.room {
             None => due_ms,
             Some(room) => due_ms.min(room.next_event_ms().unwrap_or(u64::MAX)),
@@ -119,6 +124,8 @@ impl Sale {
         };
         let outcome = match result {
             Ok(done) => Outcome::Done(done),
+            // The command will be sent again with this key.
+            Err(rejection) if rejection.is_pending() => return Outcome::Rejected(rejection),
             Err(rejection) => Outcome::Rejected(rejection),
         };
         self.changing = true;

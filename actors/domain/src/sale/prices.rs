@@ -14,6 +14,7 @@ use crate::price::{
 };
 use crate::rejection::Rejection;
 use crate::sale::{HoldLookup, Sale, SaleAction};
+use crate::shared_codes::Allowance;
 use crate::venue::SectionPlan;
 
 /// A price, together with the price list that produced it.
@@ -219,6 +220,17 @@ impl Sale {
         enquiry: &QuoteQuery<'_>,
         on_step: impl FnMut(Step),
     ) -> Result<PriceWithList, Rejection> {
+        self.quote_within(enquiry, &[], on_step)
+    }
+
+    /// Works like `quote`, within what is left of the limits that the event shares with others.
+    #[doc(hidden)]
+    pub fn quote_within(
+        &self,
+        enquiry: &QuoteQuery<'_>,
+        allowances: &[Allowance],
+        on_step: impl FnMut(Step),
+    ) -> Result<PriceWithList, Rejection> {
         let QuoteQuery {
             now_ms,
             partner,
@@ -249,6 +261,7 @@ impl Sale {
             spots,
             fares: &fares,
             add_ons: &add_ons,
+            allowances,
         };
         let price = prices.quote(&request, on_step)?;
         let check = |spots: &[PriceLocation]| {

@@ -240,6 +240,7 @@ impl Sale {
         }
         *sale.vault = Vault::restore(vault.unwrap_or_default()).ok_or(StateError::Vault)?;
         sale.index_entry();
+        sale.index_shares();
         sale.due_ms = sale.next_due_ms();
         Ok(sale)
     }

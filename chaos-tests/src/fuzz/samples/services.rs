@@ -118,6 +118,13 @@ pub(super) fn all() -> Vec<Service> {
         RewrapEnvelopes { keys: vec![((0, 5), vec![7])] },
         RecordAttempts { attempts: domain::command::Attempts { destination: text("shop"), from: 2, next: 3, retrying: vec![message], ..Default::default() } },
         ResendOrder { order: OrderId(31) },
+        ListOfferEvents { map_version: 1, events: [(domain::ids::SaleId(2), 2)].into() },
+        ShareOffer { offer: None, terms: domain::shared_codes::Terms {
+            target: domain::promo_codes::Target::new(domain::promo_codes::TargetKind::Rule, "r"), series: Some(2), uses: Some(3), uses_per_code: None,
+            budget: Some(4), currency: (text("EUR"), 2),
+        } },
+        ChangeOfferCodes { offer: Default::default(), add: Arc::new([(text("a"), text("A"))].into()), remove: None },
+        EndOffer { offer: Default::default() },
         ResolveMessages { resolution: domain::command::Resolution { destination: text("shop"), sequence: Some(3), ..Default::default() } },
         SetSchedule { schedule: domain::schedule::Schedule { starts_at_ms: Some(16), sale_closes_at_ms: Some(u64::MAX), ..Default::default() } },
     ]

@@ -42,6 +42,15 @@ pub struct PackedAnswer<'a> {
     pub bytes: &'a [u8],
 }
 
+impl PackedAnswer<'_> {
+    /// Returns whether a rejected command only waits for a shared promo code.
+    pub(crate) fn is_pending(&self) -> bool {
+        let reason = (RejectionReason::CodeUnconfirmed as u16).to_le_bytes();
+        self.bytes.get(HEADER_LEN..HEADER_LEN + 2) == Some(&reason[..])
+            && answer::decode(self.bytes).any(|(_, it)| matches!(it, answer::Answer::Rejected { rejection, .. } if rejection.is_pending()))
+    }
+}
+
 /// Iterates over packed answers, stopping at the first truncated one.
 pub fn iter_packed(packed: &[u8]) -> impl Iterator<Item = PackedAnswer<'_>> {
     let mut rest = packed;

@@ -105,6 +105,10 @@ impl Reader {
 
     /// Records a command as a request for seats, as a step of a known purchase, or as an independent action.
     fn classify(&mut self, line: usize, request: &Request<'_>, outcome: &Outcome) {
+        // The recording cannot say what the organiser would have granted to other holds.
+        if matches!(outcome, Outcome::Rejected(reason) if reason.is_pending()) {
+            self.intent.unsupported = Some("it shares promo code limits with other events");
+        }
         if let Command::PlaceHold(place) = &request.command {
             return self.note_hold_request(line, request, place, outcome);
         }

@@ -202,7 +202,8 @@ impl Sale {
         let priced = self.listed_price_of_order(order)?;
         let newer = self.price_list_of(new.price.version)?;
         let list = &priced.by.list;
-        let mut price = list.carry_over_discounts(prior, new, &newer.list)?;
+        let shared_budgets = self.orders.prices()?.shared_budgets(list);
+        let mut price = list.carry_over_discounts(prior, new, &newer.list, &shared_budgets)?;
         list.inherit_marks(&prior.price, &mut price, channel);
         if price.origin > 0 {
             let mut after = self.remaining_tickets(&old);

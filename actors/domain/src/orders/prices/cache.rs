@@ -75,6 +75,8 @@ impl Prices {
             spots,
             fares,
             add_ons,
+            // They concern only promo codes, which bypass the cache.
+            allowances: _,
         } = *query;
         // Skip the cache for a batch's first hold, which is often its only one, and for promo codes, whose remaining
         // uses are not in the key.
@@ -145,7 +147,13 @@ impl Prices {
         self.count_stock(version, Some(query.buyer), &[], &mut stock);
         let list = &self.versions.last().ok_or(Rejection::NoPrices)?.stored.list;
         let basket = query.basket(&stock);
-        let price = list.price_with_codes(&self.codes, &basket, &mut self.scratch, |_| {});
+        let price = list.price_with_codes(
+            &self.codes,
+            query.allowances,
+            &basket,
+            &mut self.scratch,
+            |_| {},
+        );
         self.stock = stock;
         Ok(Price { version, ..price? })
     }

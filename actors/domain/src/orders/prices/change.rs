@@ -28,7 +28,13 @@ impl Prices {
             ..query.basket(&stock)
         };
         // `locked` is the price under the hold's original list and time, and `now` is what a new hold would cost.
-        let locked = list.price_with_codes(&self.codes, &basket, &mut Scratch::default(), |_| {});
+        let locked = list.price_with_codes(
+            &self.codes,
+            query.allowances,
+            &basket,
+            &mut Scratch::default(),
+            |_| {},
+        );
         let current = &self.list(self.version()).ok_or(Rejection::NoPrices)?.list;
         let count =
             |price: &Price, kind: u16| price.tickets.iter().filter(|it| it.kind == kind).count();

@@ -32,6 +32,7 @@ impl Prices {
     ) -> Option<Price> {
         let mut stock = Vec::new();
         self.count_stock(price.version, Some(buyer), &price.off, &mut stock);
+        self.restrict_to_granted(price, &mut stock);
         let list = &self.list(price.version)?.list;
         Some(list.price_remaining(price, remaining, channel, &stock, add_ons))
     }

@@ -239,6 +239,7 @@ impl Prices {
         let Some(version) = self.versions.get(at) else {
             return;
         };
+        self.shared.note_use(price, &version.stored.list);
         for discounts in price.off.chunk_by(|a, b| a.rule == b.rule) {
             let index = discounts
                 .first()
@@ -299,6 +300,7 @@ impl Prices {
             versions: self.versions.clone(),
             usage: zeroed.collect(),
             codes: self.codes.uncounted(),
+            shared: Default::default(),
             hold_prices: IdTable::new(0),
             order_prices: Default::default(),
             forfeits: Vec::new(),
@@ -331,6 +333,7 @@ impl Prices {
             codes: self.codes,
             ..
         } = self.recounted(owners);
+        self.invalidate_shared();
     }
 
     pub(crate) fn usage(&self) -> &[RuleUsage] {

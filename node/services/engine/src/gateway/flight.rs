@@ -1,7 +1,8 @@
 //! One delivery attempt of a batch of calls. An [`InFlightBatch`] keeps the records so that they can be retried.
 //!
-//! Two outcomes are retried, with a short backoff, until the deadline:
+//! Three outcomes are retried, with a short backoff, until the deadline:
 //! - NO_LEADER: the attempt had no effect, so a retry is like a first attempt.
+//! - A pending rejection: the sale is reserving a shared promo code, and decides within two seconds.
 //! - Unknown: the attempt may still be applied. A retry is safe because the sale returns the same outcome for the same
 //!   idempotency key. However, a failure or KEY_EXPIRED for the retry says nothing about the earlier attempt. In those
 //!   cases, and when time runs out, the caller gets "unknown".
@@ -164,8 +165,12 @@ impl InFlightBatch {
         (BACKOFF_MIN * (1 << self.attempt.min(8))).min(BACKOFF_MAX)
     }
 
-    fn verdict(&self, outcome: CallOutcome, time_left: bool) -> Verdict {
-        match outcome {
+    fn verdict(&self, answer: PackedAnswer<'_>, time_left: bool) -> Verdict {
+        match answer.ending {
+            CallOutcome::Rejected if time_left && answer.is_pending() => Verdict::Retry {
+                uncertain: self.uncertain,
+            },
+            CallOutcome::Rejected if self.uncertain && answer.is_pending() => Verdict::Unknown,
             // `planted` enables a deliberate bug, only in mutation tests.
             CallOutcome::Failed(_) if planted(Bug::DoubtForgotten) && !time_left => Verdict::Pass,
             CallOutcome::Failed(NO_LEADER) if time_left => Verdict::Retry {
@@ -196,13 +201,8 @@ impl InFlightBatch {
         let (mut passed, mut passed_count) = (Vec::new(), 0);
         // The IDs of the calls to retry, each with whether it may already have been applied.
         let mut retries: HashMap<u32, bool> = HashMap::new();
-        for PackedAnswer {
-            call_id,
-            ending,
-            bytes,
-        } in iter_packed(packed)
-        {
-            match self.verdict(ending, time_left) {
+        for head @ PackedAnswer { call_id, bytes, .. } in iter_packed(packed) {
+            match self.verdict(head, time_left) {
                 // Calls that share an ID cannot be distinguished, so they are not retried.
                 Verdict::Retry { uncertain } if id_counts.get(&call_id) == Some(&1) => {
                     retries.insert(call_id, uncertain);
@@ -363,7 +363,7 @@ impl AnswerReceiver for InFlightBatch {
         // Assume that time is left. Only the slow path needs to check the deadline.
         let (mut all_pass, mut tally) = (true, Tally::default());
         for head in iter_packed(&packed) {
-            all_pass &= matches!(self.verdict(head.ending, true), Verdict::Pass);
+            all_pass &= matches!(self.verdict(head, true), Verdict::Pass);
             tally.add(self.command_class(head.call_id), head.ending);
         }
         if all_pass {
