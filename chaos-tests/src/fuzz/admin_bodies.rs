@@ -89,6 +89,7 @@ pub const BODIES: &[&str] = &[
     "Reserve",
     "VoucherCode",
     "ConfirmClock",
+    "ShareCodes",
 ];
 
 /// The first byte selects the request type. The unnamed entry in `BODIES` stands for plain text values.
@@ -308,8 +309,24 @@ pub fn run(data: &[u8]) {
         }),
         73 => check(read::<requests::VoucherCode>(&body), |_| Ok(())),
         74 => check(read::<requests::ConfirmClock>(&body), |_| Ok(())),
+        75 => check(read(&body), check_shared_limits),
         _ => check_text(&body),
     }
+}
+
+fn check_shared_limits(request: onsale_api::shared_codes::ShareCodes) -> Result<(), Problem> {
+    let (kind, id) = requests::code_target(&request.rule, &request.ticket_type)?;
+    let mut terms = domain::shared_codes::Terms {
+        target: domain::promo_codes::Target::new(kind, id),
+        series: None,
+        uses: None,
+        uses_per_code: None,
+        budget: None,
+        currency: Default::default(),
+    };
+    request.set_limits(&mut terms, ("EUR".into(), 2))?;
+    assert!(terms.budget.is_none_or(|budget| budget >= 0));
+    Ok(())
 }
 
 fn read<'a, T: Deserialize<'a>>(body: &'a Bytes) -> Option<T> {

@@ -119,7 +119,7 @@ pub enum Noun {
     /// Search and export the audit log, and create signed checkpoints.
     #[command(subcommand)]
     Audit(super::audit::Audit),
-    /// Generate, import, list and remove promo codes.
+    /// Generate, import, list, share and remove promo codes.
     #[command(subcommand)]
     Codes(super::promo_codes::Codes),
     /// Lease seats to an offline box office, and sell them.

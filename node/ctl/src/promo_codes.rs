@@ -1,4 +1,4 @@
-//! `onsale ctl codes …`: generates, imports, lists and removes promo codes.
+//! `onsale ctl codes …`: generates, imports, lists, shares and removes promo codes.
 
 use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -9,6 +9,7 @@ use clap::Subcommand;
 use onsale_api::promo_codes::{FILE_BYTES_MAX, read_file};
 use onsale_api::requests::{GenerateCodes, ImportCodes, RemoveCodes};
 use onsale_api::responses::{CodesAdded, CodesRemoved};
+use onsale_api::shared_codes::{CodeScope, ShareCodes, SharedOffers};
 use serde_json::{Value, json};
 
 use crate::client::Client;
@@ -48,6 +49,20 @@ pub enum Codes {
         #[command(flatten)]
         ask: RemoveCodes,
     },
+    /// Count the codes and limits of a rule or ticket type over a series, or over all of the organiser's events.
+    ///
+    /// An omitted limit stays as it is. When codes are first shared, it comes from this event's price list.
+    Share {
+        /// Event ID or unique name.
+        event: u64,
+        #[command(flatten)]
+        request: ShareCodes,
+    },
+    /// Show the limits that an event shares with others, and their total use.
+    Shared {
+        /// Event ID or unique name.
+        event: u64,
+    },
 }
 
 pub fn run(client: &Client, verb: Codes) -> anyhow::Result<Output> {
@@ -68,6 +83,12 @@ pub fn run(client: &Client, verb: Codes) -> anyhow::Result<Output> {
             file,
             ask: request,
         } => import(client, event, &file, &request),
+        Codes::Share { event, request } => {
+            show_shared(&client.put(&format!("/v1/events/{event}/codes/shared"), &request)?)
+        }
+        Codes::Shared { event } => {
+            show_shared(&client.get(&format!("/v1/events/{event}/codes/shared"))?)
+        }
         Codes::List { event, out: None } => list(client, event),
         Codes::List {
             event,
@@ -121,6 +142,54 @@ fn import(
     );
     Ok(Output::new(&result, text)?
         .unchanged_if(result.added == 0, "all these codes were added before"))
+}
+
+fn show_shared(shared: &SharedOffers) -> anyhow::Result<Output> {
+    let mut lines = Vec::new();
+    for offer in &shared.offers {
+        let name = offer
+            .rule
+            .as_deref()
+            .or(offer.ticket_type.as_deref())
+            .unwrap_or_default();
+        let scope = if offer.scope == CodeScope::Series {
+            "the series"
+        } else {
+            "all events"
+        };
+        let mode = if offer.test_mode { " (test mode)" } else { "" };
+        let currency = prices::Currency {
+            code: offer.currency.clone(),
+            exponent: offer.decimals.into(),
+            step: 1,
+        };
+        let money = |amount| format!("{} {}", currency.format_amount(amount), currency.code);
+        let count = |limit: Option<u32>| limit.map_or("unlimited".into(), |it| it.to_string());
+        lines.extend([
+            format!("{name}: shared with {scope}{mode}"),
+            format!("  events that offer it: {}", offer.events.len()),
+            format!("  uses: {} of {}", offer.used, count(offer.uses)),
+            format!("  uses per code: {}", count(offer.uses_per_code)),
+            format!(
+                "  discount: {} of {}",
+                money(offer.discount),
+                offer.budget.map_or("unlimited".into(), money)
+            ),
+        ]);
+        lines.extend(
+            offer
+                .waiting_for
+                .iter()
+                .map(|event| format!("  waiting for event {event}")),
+        );
+    }
+    if lines.is_empty() {
+        lines.push("no shared codes".into());
+    }
+    for warning in &shared.warnings {
+        eprintln!("warning: {warning}");
+    }
+    Output::new(shared, lines.join("\n"))
 }
 
 fn describe_use_limit(added: &CodesAdded) -> String {

@@ -237,6 +237,7 @@ impl Running {
         tokio::spawn(Arc::clone(&admin).run_retention());
         tokio::spawn(Arc::clone(&admin).maintain_organisers());
         Arc::clone(&admin).watch_master_key(&registry)?;
+        tokio::spawn(Arc::clone(&admin).run_offer_sync());
         tokio::spawn(Arc::clone(&admin).run_schedule_sync());
         let http = Http::start(
             onsale_http::Settings {

@@ -5,10 +5,12 @@ use domain::ids::{BuyerId, ChannelId, SaleId};
 use domain::price::{FeePer, PriceLocation, PurchaseOptions, Skip, Step, TICKETS_MAX};
 use domain::rejection::Rejection;
 use domain::sale::QuoteQuery;
+use domain::shared_codes::Allowance;
 use onsale_api::prices::{price_message, skip_reason};
 use onsale_engine::input::{Violations, read_buyer, read_trip, read_types};
 use onsale_engine::offer::Offer;
 use onsale_engine::routing::peer::peer_request;
+use onsale_engine::shared_codes;
 use proto::channel::v1::prices_service_client::PricesServiceClient;
 use proto::channel::v1::prices_service_server::PricesService;
 use proto::channel::v1::{
@@ -81,26 +83,37 @@ impl PricesService for Prices {
                 }
             };
         let channel = reader.channel;
-        let quote = replica.read_with_options(options, move |sale, now_ms, options| {
-            let mut skipped = Vec::new();
-            let on_step = |step| {
-                if let Step::Skipped { rule, why: reason } = step {
-                    skipped.push((rule, reason));
-                }
-            };
-            let query = QuoteQuery {
-                now_ms,
-                partner: reader.partner,
-                channel,
-                buyer,
-                wishes: &options,
-                spots: &spots,
-            };
-            let quote = sale.quote(&query, on_step);
-            quote.map(|priced| (priced, skipped))
-        });
-        let quote = reads::await_local(deadline, quote).await?;
-        let (priced, mut skipped) = quote.map_err(|reason| status::rejected(reason, 0))?;
+        let quote_within = |allowances: Vec<Allowance>| {
+            let spots = spots.clone();
+            replica.read_with_options(options.clone(), move |sale, now_ms, options| {
+                let mut skipped = Vec::new();
+                let on_step = |step| {
+                    if let Step::Skipped { rule, why: reason } = step {
+                        skipped.push((rule, reason));
+                    }
+                };
+                let query = QuoteQuery {
+                    now_ms,
+                    partner: reader.partner,
+                    channel,
+                    buyer,
+                    wishes: &options,
+                    spots: &spots,
+                };
+                let quote = sale.quote_within(&query, &allowances, on_step);
+                quote.map(|priced| (sale.allowance_queries(&priced.price), priced, skipped))
+            })
+        };
+        let mut quote = reads::await_local(deadline, quote_within(Vec::new())).await?;
+        // Other events may have used up a shared promo code.
+        if let Ok((queries, ..)) = &mut quote
+            && !queries.is_empty()
+        {
+            let left =
+                shared_codes::allowances(self.0.router().as_ref(), std::mem::take(queries)).await;
+            quote = reads::await_local(deadline, quote_within(left)).await?;
+        }
+        let (_, priced, mut skipped) = quote.map_err(|reason| status::rejected(reason, 0))?;
         // `limits` are the price list's rules, and a rule's `who` says which buyers qualify.
         let rules = &priced.by.list.limits;
         // A rule may be named after its promo code, so hide such a rule from a buyer who does not qualify (`NotOpen`).

@@ -6,6 +6,7 @@ use futures::FutureExt as _;
 use onsale_api::reports::{CSV, XLSX};
 use onsale_api::requests::{FormatQuery, GenerateCodes, ImportCodes, RemoveCodes};
 use onsale_api::responses::{CodesAdded, CodesRemoved};
+use onsale_api::shared_codes::{ShareCodes, SharedOffers};
 use onsale_auth::role::Right::ManageEvents;
 
 use crate::call::{Call, Response};
@@ -28,6 +29,27 @@ pub fn routes(routes: &mut RouteTable) {
     routes.post("/v1/events/{event_id}/codes/remove", needs(ManageEvents), remove)
         .body::<RemoveCodes>().response::<CodesRemoved>()
         .summary("Removes generated or imported promo codes.");
+    routes.get("/v1/events/{event_id}/codes/shared", needs(ManageEvents), shared)
+        .response::<SharedOffers>()
+        .summary("Lists the limits that the event's promo codes share with other events, and their total use.");
+    routes.put("/v1/events/{event_id}/codes/shared", needs(ManageEvents), share)
+        .body::<ShareCodes>().response::<SharedOffers>()
+        .summary("Shares the promo codes and limits of a rule or ticket type with a series, or with all of an organiser's events.");
+}
+
+async fn shared(call: Call) -> Response {
+    with_event(call, |admin, event_id, _| async move {
+        admin.shared_offers(event_id).await
+    })
+    .await
+}
+
+async fn share(call: Call) -> Response {
+    let (caller, request) = (call.caller()?, call.json()?);
+    with_event(call, move |admin, event_id, key| async move {
+        admin.share_codes(&caller, event_id, key, request).await
+    })
+    .await
 }
 
 async fn report(call: Call) -> Response {

@@ -18,6 +18,7 @@ pub(crate) mod rehearsal;
 mod reschedule;
 mod schedule;
 pub(crate) mod series;
+mod shared_codes;
 mod terms;
 mod test_mode;
 mod waiting_room;

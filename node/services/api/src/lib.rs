@@ -37,6 +37,8 @@ pub mod requests;
 pub mod responses;
 pub mod series;
 pub mod setting;
+#[doc(hidden)]
+pub mod shared_codes;
 pub mod shedding;
 pub mod sso;
 pub mod team;

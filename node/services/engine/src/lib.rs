@@ -43,6 +43,8 @@ pub mod recommend;
 pub mod routing;
 pub mod season;
 pub mod seat_names;
+#[doc(hidden)]
+pub mod shared_codes;
 pub mod shedding;
 #[doc(hidden)]
 pub mod shops;

@@ -92,7 +92,7 @@ pub fn promo_codes(mut file: File, sale: &Sale) -> (ImportReport, Option<Target>
     }
     report.note_rows("import.repeated", &skipped);
     // Count the codes that this target already has separately from the new ones.
-    let existing = (target.as_ref()).and_then(|target| sale.added_codes().0.remove(target));
+    let existing = (target.as_ref()).and_then(|it| sale.added_and_shared_codes().0.remove(it));
     let existing = existing.unwrap_or_default();
     let duplicates = codes.keys().filter(|key| existing.contains_key(*key));
     report.existing = duplicates.count();

@@ -3,8 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use domain::ids::SaleId;
 use domain::order::OrderState;
+use domain::organiser::offers::GetAllowance;
 use domain::promo_codes::{AddedCodes, Target, TargetKind};
+use domain::shared_codes::{Allowance, Counter};
 use domain::{PriceList, Sale};
 use onsale_api::promo_codes::display;
 
@@ -29,6 +32,8 @@ const ORDER_NUMBERS_MAX: usize = 10;
 pub struct CodeReport {
     prices: Arc<PriceList>,
     codes: BTreeMap<(Target, String), Usage>,
+    /// The uses that other events have left of shared codes.
+    allowances: Vec<Allowance>,
 }
 
 #[derive(Default)]
@@ -51,7 +56,38 @@ impl CodeReport {
                 codes.entry(key).or_default().source = Some(source);
             }
         }
-        CodeReport { prices, codes }
+        CodeReport {
+            prices,
+            codes,
+            allowances: Vec::new(),
+        }
+    }
+
+    /// Returns what to ask which organiser for `set_allowances`.
+    #[doc(hidden)]
+    pub fn allowance_queries(&self, sale: &Sale) -> Vec<(SaleId, GetAllowance)> {
+        let limited = sale
+            .shared_offers()
+            .filter(|(.., terms)| terms.uses_per_code.is_some());
+        Vec::from_iter(limited.map(|(organiser, offer, terms)| {
+            let codes = self
+                .codes
+                .keys()
+                .filter(|(target, _)| *target == terms.target);
+            let query = GetAllowance {
+                offer,
+                is_test: sale.rules().test_mode,
+                counters: codes
+                    .map(|(_, code)| Counter::Code { code: code.clone() })
+                    .collect(),
+            };
+            (organiser, query)
+        }))
+    }
+
+    #[doc(hidden)]
+    pub fn set_allowances(&mut self, allowances: Vec<Allowance>) {
+        self.allowances = allowances;
     }
 
     /// Adds the order with this number, counted from 0, unless it is cancelled.
@@ -80,6 +116,13 @@ impl CodeReport {
             Some(_) => target.audience_in(list).and_then(|it| it.code_limit()),
             None => Some(0),
         };
+        let shared = self.allowances.iter().filter(|it| it.target == target);
+        let shared = shared.filter_map(|it| {
+            u32::try_from(*it.left.get(&Counter::Code { code: code.clone() })?).ok()
+        });
+        let left = shared
+            .chain(limit.map(|max| max.saturating_sub(uses)))
+            .min();
         let id = |kind| {
             if target.kind == kind {
                 Cell::text(&target.id)
@@ -96,7 +139,7 @@ impl CodeReport {
             id(TargetKind::TicketType),
             Cell::text(usage.source.unwrap_or("removed")),
             Cell::count(uses),
-            limit.map_or(Cell::Empty, |max| Cell::count(max.saturating_sub(uses))),
+            left.map_or(Cell::Empty, Cell::count),
             Cell::count(usage.orders.len()),
             Cell::Text(numbers.join(", ")),
             Cell::Money(usage.discount, list.decimals),

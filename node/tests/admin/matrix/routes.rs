@@ -402,6 +402,7 @@ impl Route {
             (_, "/imports" | "/imports/check") => return "Name\nAda Byron\n".into(),
             (_, "/v1/plans/seat-list") => return "Row,Seat\nA,1-4\n".into(),
             (_, "/codes/import") => return "code\nAB-12\n".into(),
+            ("PUT", "/codes/shared") => json!({ "rule": "guests", "scope": "series" }),
             (_, "/codes/remove") => json!({ "rule": "guests", "all": true }),
             (_, "/rehearsal") => json!({ "visitors": 1 }),
             (_, "/listing") => {

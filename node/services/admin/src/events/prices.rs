@@ -45,6 +45,9 @@ impl Admin {
         let list = list.await?;
         self.require_level(list.level())?;
         self.check_codes_preserved(event_id, &list).await?;
+        if list.code_targets().next().is_some() {
+            Box::pin(self.join_offers(event_id)).await?;
+        }
         if let Some(funding) = self.funding(caller, event_id).await? {
             funding.check_prices(&list)?;
         }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use domain::command::Service;
 use domain::ids::IdempotencyKey;
+use domain::organiser::offers::CODES_MAX;
 use domain::price::List;
 use domain::promo_codes::{ADDED_MAX, AddedCodes, Target, TargetKind};
 use domain::rejection::Rejection;
@@ -17,6 +18,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::promo_codes::{CodeFile, display, generate, noun, read_file};
 use onsale_api::requests::{GenerateCodes, ImportCodes, RemoveCodes, code_target};
 use onsale_api::responses::{CodesAdded, CodesRemoved};
+use onsale_engine::shared_codes::allowances;
 use onsale_reports::Table;
 use onsale_reports::promo_codes::{COLUMNS, CodeReport};
 use tokio::sync::OwnedMutexGuard;
@@ -29,9 +31,10 @@ use crate::type_erased::blocking;
 /// The codes of one rule or ticket type, locked for a change that the caller may make.
 pub(crate) struct LockedCodes {
     event_id: u64,
-    target: Target,
-    prices: Arc<PriceList>,
-    added: AddedCodes,
+    pub target: Target,
+    pub prices: Arc<PriceList>,
+    /// Includes the codes that the event shares with others.
+    pub added: AddedCodes,
     guard: OwnedMutexGuard<()>,
 }
 
@@ -87,6 +90,7 @@ impl Admin {
             added,
             guard: _guard,
         } = locked;
+        let owner = self.owner_of_codes(event_id, &target).await?;
         // `added` moves into the closure, so that it is dropped before the command runs. It shares the sale's codes,
         // which the sale would otherwise have to copy to add one.
         let prepare = move || {
@@ -114,6 +118,10 @@ impl Admin {
                     added.count()
                 )));
             }
+            let count = existing.map_or(0, |it| it.len()) + new;
+            if owner.is_some() && count > CODES_MAX {
+                return Err(conflict(units::message!("shared.many", CODES_MAX, count)));
+            }
             let response = CodesAdded {
                 codes: codes.values().map(|code| display(code)).collect(),
                 added: new,
@@ -121,11 +129,21 @@ impl Admin {
                 uses_per_code: audience.code_limit(),
                 notes,
             };
-            Ok((Service::AddCodes { target, codes }, response))
+            Ok((target, codes, response))
         };
-        let (command, response) = self.parse(event_id, prepare).await??;
-        if let Some(key) = key {
-            self.command(event_id, key, command.into()).await?;
+        let (target, codes, response) = self.parse(event_id, prepare).await??;
+        if let Some((key, offer)) = key.zip(owner) {
+            Box::pin(self.change_shared_codes(
+                event_id,
+                key,
+                offer,
+                Arc::new(codes),
+                Some(Vec::new()),
+            ))
+            .await?;
+        } else if let Some(key) = key {
+            self.run_service(event_id, key, Service::AddCodes { target, codes })
+                .await?;
         }
         Ok(response)
     }
@@ -171,11 +189,16 @@ impl Admin {
                     .filter(|code| !existing.contains_key(&fold(code)))
                     .collect(),
             };
-            let keys = (!request.all).then(|| keys.into_iter().collect());
-            Ok((Service::RemoveCodes { target, keys }, response))
+            let keys = (!request.all).then(|| Vec::from_iter(keys));
+            Ok((target, keys, response))
         };
-        let (command, response) = self.parse(event_id, prepare).await??;
-        self.command(event_id, key, command.into()).await?;
+        let (target, keys, response) = self.parse(event_id, prepare).await??;
+        if let Some(offer) = self.owner_of_codes(event_id, &target).await? {
+            self.change_shared_codes(event_id, key, offer, Arc::default(), keys.clone())
+                .await?;
+        }
+        self.run_service(event_id, key, Service::RemoveCodes { target, keys })
+            .await?;
         Ok(response)
     }
 
@@ -246,6 +269,13 @@ impl Admin {
             });
             report = step.await?;
         }
+        let queries;
+        (queries, report) = self
+            .read(&replica, move |sale, _| {
+                (report.allowance_queries(sale), report)
+            })
+            .await?;
+        report.set_allowances(allowances(&**self.router(), queries).await);
         let mut rows = Vec::new();
         loop {
             let step = self.read(&replica, move |sale, _| {
@@ -269,7 +299,7 @@ fn read_codes(sale: &Sale, _now_ms: u64) -> Result<(Arc<PriceList>, AddedCodes),
     let (_, prices) = sale
         .price_list()
         .ok_or_else(|| Problem::rejected(Rejection::NoPrices))?;
-    Ok((prices, sale.added_codes()))
+    Ok((prices, sale.added_and_shared_codes()))
 }
 
 fn describe(target: &Target) -> String {

@@ -1,0 +1,287 @@
+//! Shares promo codes and their limits between events, and reports their total use. See `domain::shared_codes`.
+
+mod members;
+
+use std::sync::Arc;
+
+use domain::Feature;
+use domain::command::Service;
+use domain::ids::IdempotencyKey;
+use domain::organiser::offers::{CODES_MAX, GetOfferCodes, ListOffers, OfferSummary};
+use domain::price::List;
+use domain::promo_codes::{Codes, Target, TargetKind};
+use domain::protocol::Serial;
+use domain::shared_codes::Terms;
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests::code_target;
+use onsale_api::shared_codes::{CodeScope, ShareCodes, SharedOffer, SharedOfferUse, SharedOffers};
+use units::message;
+use units::text::find;
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::Admin;
+use crate::commands::step;
+
+const ALL_OFFERS: ListOffers = ListOffers {
+    series: None,
+    with_members: false,
+};
+
+#[doc(hidden)]
+impl Admin {
+    /// Lists the offers that cover an event, with their total use.
+    pub async fn shared_offers(&self, event_id: u64) -> Answer<SharedOffers> {
+        let (organiser, series) = self.offer_scope(event_id)?;
+        let query = ListOffers {
+            series: Some(series),
+            with_members: true,
+        };
+        let offers = self.query_organiser(&organiser, &query).await?.offers;
+        let test_mode = self.event_entry(event_id)?.test_mode;
+        Ok(SharedOffers {
+            offers: offers
+                .into_iter()
+                .map(|offer| view(offer, test_mode))
+                .collect(),
+            warnings: Vec::new(),
+        })
+    }
+
+    /// Sets the scope and the shared limits of a rule or ticket type. A retry completes an interrupted change.
+    pub async fn share_codes(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        request: ShareCodes,
+    ) -> Answer<SharedOffers> {
+        self.require_feature(Feature::Organisers)?;
+        let warnings = if request.scope == CodeScope::Event {
+            self.stop_sharing(caller, event_id, key, &request).await?;
+            Vec::new()
+        } else {
+            self.start_sharing(caller, event_id, key, &request).await?
+        };
+        Ok(SharedOffers {
+            warnings,
+            ..self.shared_offers(event_id).await?
+        })
+    }
+
+    async fn start_sharing(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        request: &ShareCodes,
+    ) -> Answer<Vec<String>> {
+        let name = code_target(&request.rule, &request.ticket_type)?;
+        let locked = self.lock_target_codes(caller, event_id, name).await?;
+        let (organiser, series) = self.offer_scope(event_id)?;
+        let target = &locked.target;
+        let own = Terms::from_list(&locked.prices.list, target.clone(), Some(series));
+        let own = own.ok_or_else(|| conflict(message!("shared.automatic", target.id)))?;
+        let overview = self.query_organiser(&organiser, &ALL_OFFERS).await?;
+        let old = overview.offers.iter().find(|it| it.terms.overlaps(&own));
+        let offer = old.map(|it| it.id);
+        let mut terms = old.map_or(&own, |it| &it.terms).clone();
+        terms.series = (request.scope == CodeScope::Series).then_some(series);
+        request.set_limits(&mut terms, own.currency.clone())?;
+        if overview
+            .offers
+            .iter()
+            .any(|it| Some(it.id) != offer && it.terms.overlaps(&terms))
+        {
+            return Err(conflict(message!("shared.overlap", target.id)).into());
+        }
+        let codes = locked.added.0.get(target).cloned().unwrap_or_default();
+        if codes.len() > CODES_MAX {
+            return Err(conflict(message!("shared.many", CODES_MAX, codes.len())).into());
+        }
+        let warnings = own_limit_warnings(&own, &terms);
+
+        self.update_offer_events(&organiser, &overview).await?;
+        if old.is_none_or(|old| old.terms != terms) {
+            self.run_for_organiser(&organiser, key, Service::ShareOffer { offer, terms })
+                .await?;
+        }
+        self.await_offers(event_id, None).await?;
+        // The event's generated and imported codes now belong to the offer.
+        if !codes.is_empty()
+            && let Some(offer) = self.owner_of_codes(event_id, target).await?
+        {
+            self.change_shared_codes(event_id, step(key, 1), offer, codes, Some(Vec::new()))
+                .await?;
+        }
+        Ok(warnings)
+    }
+
+    async fn stop_sharing(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        request: &ShareCodes,
+    ) -> Answer<()> {
+        if request.uses.is_some() || request.uses_per_code.is_some() || request.budget.is_some() {
+            return Err(Problem::bad_request(
+                "the scope `event` has no shared limits. Set the event's limits in its price list",
+            )
+            .into());
+        }
+        let (kind, typed) = code_target(&request.rule, &request.ticket_type)?;
+        let (organiser, series) = self.offer_scope(event_id)?;
+        let mut offers = self.query_organiser(&organiser, &ALL_OFFERS).await?.offers;
+        offers.retain(|it| it.terms.target.kind == kind && it.terms.covers(series));
+        let Some(at) = find(offers.iter().map(|it| it.terms.target.id.as_str()), typed) else {
+            // It is not shared, but a mistyped name is still an error.
+            return self
+                .lock_target_codes(caller, event_id, (kind, typed))
+                .await
+                .map(drop);
+        };
+        let (offer, target) = (offers[at].id, offers[at].terms.target.clone());
+        let _guard = self.lock_codes(caller, event_id, &target.id).await?;
+        // Generated and imported codes stay valid in one event, so that they are neither lost nor multiplied.
+        let codes = self
+            .query_organiser(&organiser, &GetOfferCodes { offer })
+            .await?;
+        let prices = self.query(event_id, |sale, _| sale.price_list()).await?;
+        if !codes.is_empty() {
+            if prices.is_none_or(|(_, it)| target.audience_in(&it.list).is_none()) {
+                return Err(conflict(message!("shared.codes", target.id)).into());
+            }
+            let codes = Arc::unwrap_or_clone(codes);
+            self.run_service(event_id, step(key, 2), Service::AddCodes { target, codes })
+                .await?;
+        }
+        self.run_for_organiser(&organiser, key, Service::EndOffer { offer })
+            .await?;
+        self.await_offer_end(event_id, offer).await
+    }
+
+    /// Shares the single-use codes of a price list with the event's series, before new dates copy it. Returns warnings.
+    pub async fn share_single_use_codes(&self, event_id: u64, list: &List) -> Answer<Vec<String>> {
+        let (organiser, series) = self.offer_scope(event_id)?;
+        let targets = list.single_use_targets();
+        let wanted =
+            Vec::from_iter(targets.filter_map(|it| Terms::from_list(list, it, Some(series))));
+        let mut warnings = Vec::new();
+        for terms in wanted {
+            if !self.has_feature(Feature::Organisers) {
+                warnings.push(message!("shared.upgrade", terms.target.id));
+                continue;
+            }
+            let overview = self.query_organiser(&organiser, &ALL_OFFERS).await?;
+            if overview.offers.iter().all(|it| !it.terms.overlaps(&terms)) {
+                warnings.push(message!("shared.dates", terms.target.id));
+                self.update_offer_events(&organiser, &overview).await?;
+                // Each attempt compares states afresh, so it has its own key. The top 48 bits are the time.
+                let hash = xxh3_64(format!("{terms:?}").as_bytes());
+                let key = IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | u128::from(hash));
+                self.run_for_organiser(&organiser, key, Service::ShareOffer { offer: None, terms })
+                    .await?;
+            }
+        }
+        Ok(warnings)
+    }
+
+    /// Returns the offer that keeps a target's generated and imported codes, or `None` if the event does.
+    pub(crate) async fn owner_of_codes(
+        &self,
+        event_id: u64,
+        target: &Target,
+    ) -> Answer<Option<Serial>> {
+        let target = target.clone();
+        let read = self.query(event_id, move |sale, _| {
+            let (_, offer, _) = sale
+                .shared_offers()
+                .find(|(.., terms)| terms.target == target)?;
+            sale.takes_shared_codes(&target).then_some(offer)
+        });
+        read.await
+    }
+
+    /// Changes an offer's codes, and waits until its events have them. See `Service::ChangeOfferCodes`.
+    pub(crate) async fn change_shared_codes(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        offer: Serial,
+        add: Arc<Codes>,
+        remove: Option<Vec<String>>,
+    ) -> Answer<()> {
+        let (organiser, _) = self.offer_scope(event_id)?;
+        self.run_for_organiser(
+            &organiser,
+            key,
+            Service::ChangeOfferCodes { offer, add, remove },
+        )
+        .await?;
+        self.await_offers(event_id, None).await
+    }
+}
+
+/// Warns if this event cannot use all that is shared.
+fn own_limit_warnings(own: &Terms, shared: &Terms) -> Vec<String> {
+    let limits = |it: &Terms| {
+        [
+            it.uses.map(i64::from),
+            it.uses_per_code.map(i64::from),
+            it.budget,
+        ]
+    };
+    let mut pairs = limits(own).into_iter().zip(limits(shared));
+    if shared.budget.is_some() && own.currency != shared.currency {
+        vec![message!("shared.currency", shared.currency.0)]
+    } else if pairs.any(|(own, shared)| own.is_some() && own < shared) {
+        vec![message!("shared.lower").into()]
+    } else {
+        Vec::new()
+    }
+}
+
+fn view(offer: OfferSummary, test_mode: bool) -> SharedOffer {
+    let Terms {
+        target,
+        series,
+        uses,
+        uses_per_code,
+        budget,
+        currency: (currency, decimals),
+    } = offer.terms;
+    let members = offer
+        .members
+        .iter()
+        .filter(|it| it.is_test == test_mode && (it.uses > 0 || it.is_offered && !it.has_left));
+    let events = Vec::from_iter(members.map(|it| SharedOfferUse {
+        event_id: it.event.0,
+        used: it.uses,
+        discount: it.discount,
+    }));
+    let id = |kind| (target.kind == kind).then(|| target.id.clone());
+    SharedOffer {
+        rule: id(TargetKind::Rule),
+        ticket_type: id(TargetKind::TicketType),
+        scope: series.map_or(CodeScope::Organiser, |_| CodeScope::Series),
+        uses,
+        uses_per_code,
+        budget,
+        currency,
+        decimals,
+        codes: offer.codes,
+        test_mode,
+        used: events.iter().map(|it| it.used).sum(),
+        discount: events
+            .iter()
+            .map(|it| it.discount)
+            .fold(0, i64::saturating_add),
+        events,
+        waiting_for: offer.unconfirmed.iter().map(|event| event.0).collect(),
+    }
+}
+
+fn conflict(reason: String) -> Problem {
+    Problem::new(Reason::Conflict, reason)
+}
