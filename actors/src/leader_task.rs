@@ -8,7 +8,7 @@ use domain::Sale;
 use ractor::{ActorCell, SpawnErr};
 
 use crate::sale::{SaleContext, SaleHandle};
-use crate::{admission, courier, outbox_worker, payment_worker};
+use crate::{admission, courier, outbox_worker, payment_worker, series_worker};
 
 const LOG_TARGET: &str = "actors::duty";
 
@@ -23,14 +23,17 @@ pub(crate) enum LeaderTask {
     Errands = 4,
     /// Delivers messages to other actors.
     Courier = 8,
+    /// Carries out the updates from a series.
+    Series = 16,
 }
 
 impl LeaderTask {
-    const ALL: [LeaderTask; 4] = [
+    const ALL: [LeaderTask; 5] = [
         LeaderTask::Admission,
         LeaderTask::Payments,
         LeaderTask::Errands,
         LeaderTask::Courier,
+        LeaderTask::Series,
     ];
 
     fn is_needed(self, sale: &Sale) -> bool {
@@ -39,6 +42,7 @@ impl LeaderTask {
             LeaderTask::Payments => sale.has_payments_due(),
             LeaderTask::Errands => sale.has_background_work(),
             LeaderTask::Courier => courier::is_needed(sale),
+            LeaderTask::Series => sale.next_series_update().is_some(),
         }
     }
 
@@ -60,6 +64,9 @@ impl LeaderTask {
             }
             LeaderTask::Payments => {
                 tokio::spawn(payment_worker::run(sale, Arc::clone(&context.providers)));
+            }
+            LeaderTask::Series => {
+                tokio::spawn(series_worker::run(sale, Arc::clone(&context.series_editor)));
             }
             LeaderTask::Courier => {
                 tokio::spawn(courier::run(sale, Arc::clone(&context.events)));

@@ -48,6 +48,8 @@ pub mod peak_load;
 pub mod sale;
 pub mod sales;
 pub mod season_coordinator;
+#[doc(hidden)]
+pub mod series_worker;
 pub mod size;
 pub mod trace;
 

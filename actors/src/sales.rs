@@ -116,6 +116,7 @@ impl Sales {
             faults,
             providers: Default::default(),
             destinations: Default::default(),
+            series_editor: Default::default(),
             events: Default::default(),
             archive: Default::default(),
             background: Default::default(),
@@ -182,6 +183,11 @@ impl Sales {
     /// Sets the payment providers. As with the other setters, only the first call has an effect.
     pub fn set_payment_providers(&self, providers: Arc<dyn Providers>) {
         let _already_set = self.context.providers.set(providers);
+    }
+
+    #[doc(hidden)]
+    pub fn set_series_editor(&self, editor: Arc<dyn crate::series_worker::SeriesEditor>) {
+        let _already_set = self.context.series_editor.set(editor);
     }
 
     /// Sets the destinations for notifications.

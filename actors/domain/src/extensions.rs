@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
+use crate::directory::DirectoryEntry;
 use crate::organiser::Organiser;
 use crate::protocol::Protocol;
 use crate::sale::Sale;
+use crate::series_inbox::SeriesInbox;
 use crate::shared_codes::Shares;
 
 /// Every field is cheap to clone, because an image of the actor copies them all.
@@ -15,12 +17,16 @@ pub struct Extensions {
     pub shares: Shares,
     /// Set if this actor is an organiser, not an event.
     pub organiser: Option<Arc<Organiser>>,
+    pub series: Arc<SeriesInbox>,
+    pub directory_entry: Option<DirectoryEntry>,
 }
 
 stored!(Extensions:
     protocol
     shares
     organiser
+    series
+    directory_entry
 );
 
 impl Sale {

@@ -62,6 +62,8 @@ mod compat;
 mod digest;
 mod digest_words;
 #[doc(hidden)]
+pub mod directory;
+#[doc(hidden)]
 pub mod exchange;
 #[doc(hidden)]
 pub mod extensions;
@@ -96,6 +98,8 @@ pub mod sale;
 pub mod schedule;
 pub mod season;
 mod seating;
+#[doc(hidden)]
+pub mod series_inbox;
 mod sizes;
 #[doc(hidden)]
 pub mod shared_codes;

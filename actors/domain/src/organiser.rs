@@ -18,6 +18,7 @@ macro_rules! stored_empty {
 
 pub mod halls;
 pub mod offers;
+pub mod series;
 pub mod tills;
 
 use std::sync::Arc;
@@ -41,6 +42,7 @@ pub struct Organiser {
     pub name: String,
     pub tills: Arc<tills::Tills>,
     pub halls: Arc<halls::Halls>,
+    pub series: Arc<series::SeriesTable>,
     pub offers: offers::Offers,
     /// Whether it has taken over the cash sessions and halls that an earlier release kept in the cluster map.
     pub is_migrated: bool,
@@ -51,6 +53,7 @@ stored!(Organiser:
     tills
     halls
     offers
+    series
     is_migrated
 );
 
@@ -92,6 +95,8 @@ queries! {
     4 tills::ListSessions,
     5 halls::GetHall,
     6 halls::ListHalls,
+    20 series::GetSeries,
+    21 series::GetReports,
     40 offers::ListOffers,
     41 offers::GetAllowance,
     42 offers::GetOfferCodes,

@@ -9,4 +9,5 @@ mod priced_sale;
 mod prices;
 mod purity;
 mod scripts;
+mod series;
 mod waiting_room;

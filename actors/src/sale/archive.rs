@@ -79,6 +79,7 @@ impl Resident {
         let is_finished = (sale.phase() == Phase::Closed || is_over)
             && sale.next_deadline_ms().is_none()
             && !sale.has_debts()
+            && sale.next_series_update().is_none()
             && sale.after_sale_header().rebookings.is_empty()
             && sale.check_no_import().is_ok()
             && !sale.vault().has_checkouts()

@@ -57,6 +57,7 @@ pub(crate) struct SaleContext {
     pub providers: payment_worker::ProvidersSlot,
     /// The services that deliver notifications.
     pub destinations: crate::outbox_worker::DestinationsSlot,
+    pub series_editor: crate::series_worker::SeriesEditorSlot,
     pub events: crate::courier::SaleClientSlot,
     pub archive: crate::archive::ArchiveSlot,
     pub background: Arc<crate::background::Background>,

@@ -43,6 +43,7 @@ impl Sale {
         rules.test_mode = false;
         self.seating.set_rules(&rules);
         self.emit(changes, Fact::RulesSet);
+        self.send_directory_entry();
         // Going live must not start selling. If the sales window has begun, an announced sale would open at once, so
         // pause it instead.
         let phase = match self.sale_opens_ms() {

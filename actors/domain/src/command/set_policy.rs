@@ -10,7 +10,7 @@ use crate::sale::Sale;
 use crate::schedule::Timetable;
 
 /// The most policies under which orders were placed.
-const VERSIONS_MAX: usize = 256;
+pub(super) const VERSIONS_MAX: usize = 256;
 
 impl Sale {
     pub(super) fn set_policy(&mut self, policy: &Arc<Policy>) -> SeatsResult {

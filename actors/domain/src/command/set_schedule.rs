@@ -13,6 +13,18 @@ impl Sale {
         schedule: Schedule,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
+        // An event that owns its date does not take it from the map.
+        if self.extensions.directory_entry.is_some() {
+            return no_seats();
+        }
+        self.put_schedule(schedule, changes)
+    }
+
+    pub(super) fn put_schedule(
+        &mut self,
+        schedule: Schedule,
+        changes: &mut Vec<Change>,
+    ) -> SeatsResult {
         self.changing = true;
         let stored = &mut self.after_sale.header.schedule;
         let before = stored.replace(schedule).unwrap_or_default();

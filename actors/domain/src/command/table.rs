@@ -386,6 +386,18 @@ commands! {
     185 DismissDiscrepancy "dismiss_discrepancy" Operator Neither Repeated Other 4 =>
         { serial: Serial }
         seasons: Ok(()), apply: sale.dismiss_discrepancy(*serial);
+    200 ChangeSeries "change_series" Operator Neither Repeated Other 4 =>
+        { change: Box<crate::organiser::series::SeriesChange> }
+        seasons: Ok(()), apply: sale.change_series(change);
+    201 LeaveSeries "leave_series" Operator Neither Repeated Other 4 =>
+        { date: SaleId }
+        seasons: Ok(()), apply: sale.leave_series(*date);
+    202 FinishSeriesUpdate "finish_series_update" Leader Neither Repeated Other 4 =>
+        { number: u64, report: Vec<u8> }
+        seasons: Ok(()), apply: sale.finish_series_update(*number, report);
+    203 Reschedule "reschedule" Operator Frees Repeated Other 4 =>
+        { new: Box<crate::directory::NewSchedule> }
+        seasons: Ok(()), apply: sale.reschedule(new, changes);
     186 ResolveTakeover "resolve_takeover" Leader Frees Repeated Other 4 =>
         { actor: SaleId, epoch: u64, term: u64 }
         seasons: Ok(()), apply: sale.resolve_takeover(*actor, *epoch, *term, changes);

@@ -2,12 +2,35 @@
 
 use super::{Serial, TransactionId, Update};
 use crate::change::Change;
+use crate::directory::DirectoryEntry;
 use crate::ids::SaleId;
+use crate::organiser::series::{Edit, SeriesDetails};
 use crate::sale::Sale;
 use crate::shared_codes::{ToEvent, ToOrganiser};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
+    /// From an organiser to a date of a series.
+    SeriesUpdate {
+        details: std::sync::Arc<SeriesDetails>,
+        edit: Option<Edit>,
+        /// The date may have received the edit before.
+        is_restated: bool,
+    },
+    /// From a date to its organiser: the outcome of an edit.
+    SeriesReport {
+        id: u128,
+        report: Vec<u8>,
+    },
+    /// From a date to its organiser, after a loss of data.
+    InheritedDetails {
+        details: std::sync::Arc<SeriesDetails>,
+    },
+    /// From an event to the directory.
+    DirectoryEntry {
+        entry: DirectoryEntry,
+        test_mode: bool,
+    },
     /// What is left of the sender's share of each season ticket's payment.
     SeasonShares {
         shares: Vec<(crate::ids::OrderId, i64)>,
@@ -23,6 +46,10 @@ pub enum Message {
 
 stored!(Message:
     1 Transaction { id update },
+    20 SeriesUpdate { details edit is_restated },
+    21 SeriesReport { id report },
+    22 InheritedDetails { details },
+    23 DirectoryEntry { entry test_mode },
     10 SeasonShares { shares },
     11 SeasonDispute { order status },
     30 Offer { offer body },
@@ -39,6 +66,14 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) {
         match message {
+            Message::SeriesUpdate {
+                details,
+                edit,
+                is_restated,
+            } => self.receive_series_update(from, details, edit, is_restated),
+            Message::SeriesReport { id, report } => self.receive_series_report(from, id, report),
+            Message::InheritedDetails { details } => self.receive_inherited_details(from, details),
+            Message::DirectoryEntry { .. } => {}
             Message::SeasonShares { shares } => self.receive_season_shares(from, &shares),
             Message::SeasonDispute { order, status } => self.note_dispute(order, from, status),
             Message::Offer { offer, body } => self.receive_offer((from, offer), to, body),
@@ -53,6 +88,9 @@ impl Sale {
     /// `since_ms`. Every kind of message needs a line here.
     pub(crate) fn restate(&mut self, _actor: SaleId, since_ms: u64, changes: &mut Vec<Change>) {
         self.retry_lost_trade_ins(changes);
+        self.restate_series();
+        self.restate_inherited_details();
+        self.send_directory_entry();
         self.restate_transactions(since_ms, changes);
         self.restate_seasons();
         self.restate_shares();
@@ -62,6 +100,7 @@ impl Sale {
     /// Ends everything that waits for a peer which does not exist.
     pub(crate) fn forget_peer(&mut self, peer: SaleId, changes: &mut Vec<Change>) {
         self.abandon_transactions(peer, changes);
+        self.forget_series_date(peer);
         self.abandon_shares(peer);
         self.forget_offer_event(peer);
     }

@@ -126,6 +126,10 @@ pub(super) fn all() -> Vec<Service> {
         ChangeOfferCodes { offer: Default::default(), add: Arc::new([(text("a"), text("A"))].into()), remove: None },
         EndOffer { offer: Default::default() },
         ResolveMessages { resolution: domain::command::Resolution { destination: text("shop"), sequence: Some(3), ..Default::default() } },
+        ChangeSeries { change: Box::new(domain::organiser::series::SeriesChange { dates: [domain::ids::SaleId(2)].into(), set: [("name".into(), "Gala".into())].into(), ..Default::default() }) },
+        LeaveSeries { date: domain::ids::SaleId(2) },
+        FinishSeriesUpdate { number: 0, report: vec![1] },
+        Reschedule { new: Box::new(domain::directory::NewSchedule { price_slots: vec![Default::default()], ..Default::default() }) },
         SetSchedule { schedule: domain::schedule::Schedule { starts_at_ms: Some(16), sale_closes_at_ms: Some(u64::MAX), ..Default::default() } },
     ]
 }

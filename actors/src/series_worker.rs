@@ -1,0 +1,47 @@
+//! The leader task that works through the updates that a date has received from its series.
+
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use domain::command::Service;
+use domain::ids::SaleId;
+use domain::series_inbox::SeriesUpdate;
+use tokio::time::sleep;
+
+use crate::leader_task::LeaderTask;
+use crate::outbox_worker::propose;
+use crate::sale::SaleHandle;
+
+#[async_trait]
+pub trait SeriesEditor: Send + Sync {
+    /// Carries out an update, which an earlier attempt may have begun. Returns a report that fits a command record, or
+    /// `None` to be called again.
+    async fn apply(&self, event: SaleId, update: SeriesUpdate) -> Option<Vec<u8>>;
+}
+
+/// Set once, when the node has started.
+pub(crate) type SeriesEditorSlot = Arc<OnceLock<Arc<dyn SeriesEditor>>>;
+
+const BACK_OFF: Duration = Duration::from_millis(500);
+
+/// Runs until no update waits, or this replica no longer leads the sale.
+pub(crate) async fn run(sale: SaleHandle, editor: SeriesEditorSlot) {
+    loop {
+        let read = sale.read_as_leader(|sale, _| {
+            sale.next_series_update()
+                .map(|(number, update)| (number, update.clone()))
+        });
+        let Ok(Some(Some((number, update)))) = read.await else {
+            break;
+        };
+        if let Some(editor) = editor.get()
+            && let Some(report) = editor.apply(sale.id(), update).await
+            && propose(&sale, Service::FinishSeriesUpdate { number, report }.into()).await
+        {
+            continue;
+        }
+        sleep(BACK_OFF).await;
+    }
+    sale.shared.leader_tasks.mark_stopped(LeaderTask::Series);
+}
