@@ -180,6 +180,7 @@ impl Map {
             Change::BindPaymentAccounts(bind) => self.bind_payment_accounts(bind),
             Change::PutKeyring(put) => self.put_keyring(put),
             Change::ReplaceSecret(replace) => self.replace_secret(replace),
+            Change::ScheduleSale(schedule) => self.schedule_sale(schedule),
             Change::SetTestMode(set) => self.set_test_mode(set),
             Change::PutProfile(put) => self.change_profile(put),
             Change::PutSeriesMember(put) => self.put_series_member(put),

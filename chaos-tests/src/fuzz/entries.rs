@@ -275,6 +275,11 @@ fn changes() -> Vec<Change> {
             host: "mail.example".to_owned(),
             ..log::PutMailServer::default()
         }),
+        Change::ScheduleSale(log::ScheduleSale {
+            sale_id: 9,
+            starts_at_ms: 16,
+            ..log::ScheduleSale::default()
+        }),
         Change::SetTestMode(log::SetTestMode {
             sale_id: 9,
             test_mode: false,

@@ -181,6 +181,7 @@ pub(crate) fn draft(change: &Change, level: Level) -> Option<AuditRecord> {
             format!("payment accounts [{}]", bind.names.join(", ")),
             bind.sale_id,
         ),
+        Change::ScheduleSale(schedule) => (String::new(), schedule.sale_id),
         Change::SetTestMode(set) => (String::new(), set.sale_id),
         Change::PutProfile(put) => (format!("profile {:?}", put.organiser), 0),
         // The request's path already names the subject.

@@ -279,6 +279,7 @@ impl RewindReport {
             file_zone: _,
             offset: _,
             open_ended: _,
+            version: _,
         } = &*details;
         let (undone, last) = (self.events.entry(*sale_id).or_default(), &later.details);
         undone.record_if_changed("name", *name != later.name);

@@ -64,6 +64,19 @@ impl SaleEntry {
         }
     }
 
+    fn set_date_and_place(&mut self, venue: &str, starts_at_ms: i64, details: pb::SaleDetails) {
+        venue.clone_into(&mut self.venue);
+        self.starts_at_ms = starts_at_ms;
+        let old = std::mem::take(&mut self.details);
+        self.details = pb::SaleDetails {
+            zone: old.zone,
+            file_zone: old.file_zone,
+            // Only an upgrade sets this, so a description that was read before it must not clear it.
+            open_ended: old.open_ended,
+            ..details
+        };
+    }
+
     pub(super) fn from_proto(reserve: &pb::ReserveSale, state: SaleState) -> Self {
         let pb::ReserveSale {
             sale_id,
@@ -156,18 +169,31 @@ impl Map {
         let sale = self.sales.get_mut(sale_id);
         let sale = sale.ok_or(MapRejection::UnknownSale)?;
         sale.name.clone_from(name);
-        sale.venue.clone_from(venue);
         let old_organiser = std::mem::replace(&mut sale.organiser, organiser.clone());
-        sale.starts_at_ms = *starts_at_ms;
-        let old_details = std::mem::replace(&mut sale.details, details.clone().unwrap_or_default());
-        // Only an upgrade sets `open_ended`, so a description that was read before it must not clear the flag.
-        sale.details.open_ended = old_details.open_ended;
+        let details = details.clone().unwrap_or_default();
         // A description without a time zone leaves the stored one unchanged.
-        if sale.details.zone.is_empty() {
-            sale.details.zone = old_details.zone;
+        if !details.zone.is_empty() {
+            sale.details.zone.clone_from(&details.zone);
+        }
+        sale.details.file_zone.clone_from(&details.file_zone);
+        if sale.details.version == 0 {
+            sale.set_date_and_place(venue, *starts_at_ms, details);
         }
         if old_organiser != *organiser {
             self.release_payment_accounts(*sale_id, &old_organiser);
+        }
+        Ok(())
+    }
+
+    /// Stores the date and place that a sale has decided, unless the map has a later version.
+    #[doc(hidden)]
+    pub fn schedule_sale(&mut self, schedule: &pb::ScheduleSale) -> Result<(), MapRejection> {
+        let sale = self.sales.get_mut(&schedule.sale_id);
+        let sale = sale.ok_or(MapRejection::UnknownSale)?;
+        let details = schedule.details.clone().unwrap_or_default();
+        if details.version >= sale.details.version {
+            sale.set_date_and_place(&schedule.venue, schedule.starts_at_ms, details);
+            sale.test_mode = schedule.test_mode;
         }
         Ok(())
     }

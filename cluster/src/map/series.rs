@@ -66,6 +66,7 @@ mod tests {
             series_id: 1,
             planned_start_ms,
             creation_key: vec![7; 16].into(),
+            details_version: 0,
         };
         let mut map = Map::default();
         assert_eq!(map.put_series_member(&planned(2, 100)), Ok(()));

@@ -33,6 +33,7 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
             Output::new(&list, tables::events(&list, &catalogue))
         }
         Events::Create(create) => run_create(client, create),
+        Events::Copy { event, copy } => crate::series::copy(client, event, &copy),
         Events::Apply(apply) => apply::run(client, apply),
         Events::Show { event } => {
             let summary: EventSummary = client.get(&format!("/v1/events/{event}"))?;

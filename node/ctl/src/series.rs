@@ -5,10 +5,13 @@ use std::path::PathBuf;
 
 use anyhow::bail;
 use clap::Subcommand;
+use onsale_api::listing::Listing;
 use onsale_api::responses::{EventEntry, EventList};
 use onsale_api::series::PerformanceOutcome::{Changed, Created, Failed, Pending, Unchanged};
+use onsale_api::series::details::{DescribeSeries, SeriesDescription};
 use onsale_api::series::{
-    self, ChangeSeries, PerformanceFilter, Repetition, SeriesResult, SeriesState,
+    self, ChangeSeries, CopiedEvent, CopyEvent, PerformanceFilter, Repetition, SeriesResult,
+    SeriesState,
 };
 use serde_json::json;
 
@@ -24,6 +27,9 @@ pub enum Series {
         performance: String,
         #[command(flatten)]
         rule: Box<Repetition>,
+        /// Give the new dates the details of the series, even where the copied event overrides them.
+        #[arg(long)]
+        inherit: bool,
     },
     /// Set prices, policy or state for all or some performances. Safe to repeat.
     Set(Box<SetSeries>),
@@ -34,6 +40,32 @@ pub enum Series {
         /// ID or name of any performance.
         performance: String,
     },
+    /// Show or change the name, place and listing that performances inherit, and remove their overrides.
+    Details(Box<EditDetails>),
+}
+
+#[derive(clap::Args, Debug)]
+pub struct EditDetails {
+    /// ID or name of any performance.
+    performance: String,
+    /// New name.
+    #[arg(long)]
+    name: Option<String>,
+    /// New venue. Buyers are notified, unless this is a correction.
+    #[arg(long)]
+    venue: Option<String>,
+    /// New postal address.
+    #[arg(long)]
+    address: Option<String>,
+    /// The venue and address describe the same place as before.
+    #[arg(long)]
+    correction: bool,
+    /// Take the kind, city, texts and media from this event's listing.
+    #[arg(long, value_name = "EVENT")]
+    listing_of: Option<u64>,
+    /// Remove the overrides of this performance. Can be repeated.
+    #[arg(long, value_name = "EVENT")]
+    reset: Vec<u64>,
 }
 
 #[derive(clap::Args, Debug)]
@@ -69,6 +101,12 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> 
     };
     match verb {
         Series::List => list(client),
+        Series::Details(edit) => details(
+            client,
+            &format!("{}/details", path(&edit.performance)?),
+            *edit,
+            json,
+        ),
         Series::Show { performance } => {
             let series: series::Series = client.get(&path(&performance)?)?;
             if series.series_id.is_none() {
@@ -85,8 +123,12 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> 
             let catalogue = Catalogue::read_if(client, !json);
             Output::new(&series, tables::events(&list, &catalogue))
         }
-        Series::Create { performance, rule } => {
-            let path = path(&performance)?;
+        Series::Create {
+            performance,
+            rule,
+            inherit,
+        } => {
+            let path = path(&performance)? + if inherit { "?inherit=true" } else { "" };
             if rule.dry_run {
                 return Ok(
                     show(&client.post(&path, &rule)?)?.unchanged_if(true, "this was a dry run")
@@ -109,6 +151,53 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> 
             send_until_done(|| client.patch(&path, &change), json)
         }
     }
+}
+
+pub(crate) fn copy(client: &Client, event: u64, copy: &CopyEvent) -> anyhow::Result<Output> {
+    let copied: CopiedEvent = client.post(&format!("/v1/events/{event}/copy"), copy)?;
+    terminal::warn(&copied.warnings);
+    Output::new(
+        &copied,
+        format!("event {} was created as a draft", copied.event_id),
+    )
+}
+
+fn details(client: &Client, path: &str, edit: EditDetails, json: bool) -> anyhow::Result<Output> {
+    let mut series: SeriesDescription = client.get(path)?;
+    let sets_text = [&edit.name, &edit.venue, &edit.address]
+        .iter()
+        .any(|it| it.is_some());
+    if !sets_text && edit.listing_of.is_none() && edit.reset.is_empty() {
+        let mut table = tables::new_table(&["detail", "value"]);
+        for (name, value) in series.details.clone().into_values() {
+            table.add_row([name, value]);
+        }
+        let overrides = series
+            .overrides
+            .iter()
+            .map(|it| format!("\nevent {} overrides {}", it.event_id, it.fields.join(", ")));
+        return Output::new(
+            &series,
+            table.trim_fmt() + String::from_iter(overrides).as_str(),
+        );
+    }
+    series
+        .overrides
+        .retain(|it| edit.reset.contains(&it.event_id));
+    let mut change = DescribeSeries {
+        name: edit.name,
+        venue: edit.venue,
+        address: edit.address,
+        correction: edit.correction,
+        reset: series.overrides,
+        ..DescribeSeries::default()
+    };
+    if let Some(event) = edit.listing_of {
+        let listing: Listing = client.get(&format!("/v1/events/{event}/listing"))?;
+        (change.kind, change.city) = (Some(listing.kind), Some(listing.city));
+        (change.texts, change.media) = (Some(listing.texts), Some(listing.media));
+    }
+    send_until_done(|| client.patch(path, &change), json)
 }
 
 /// Repeats a request for as long as it makes progress. Fails unless every performance is done in the end.

@@ -239,6 +239,7 @@ impl Running {
         Arc::clone(&admin).watch_master_key(&registry)?;
         tokio::spawn(Arc::clone(&admin).run_offer_sync());
         tokio::spawn(Arc::clone(&admin).run_schedule_sync());
+        tokio::spawn(Arc::clone(&admin).run_series());
         let http = Http::start(
             onsale_http::Settings {
                 address: config.node.http_address.clone(),

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tools::local::LocalCluster;
 
 use super::client::{ApiCall, until};
-use super::matrix::fixture::{OPERA, PRICES, TestNode};
+use super::matrix::fixture::{OPERA, PRICES, TestNode, id, id_text};
 use super::{CLUSTER, HALL, start};
 use crate::support::program::{as_operator, stdout_of};
 
@@ -136,11 +136,31 @@ fn twelve_performances_are_created_and_changed_together() {
 }
 
 #[test]
-fn series_is_finished_by_repeating_the_request_after_an_outage() {
+fn series_is_finished_after_an_outage() {
     let mut base = Config::default();
     base.cluster.replicas = 1;
     let mut local = start(3, base);
     let first = first_performance(&local, "Pericles");
+    // Put the first performance into its organiser's group.
+    let group = until("the organiser exists", || {
+        call_ok(
+            &local,
+            0,
+            "POST",
+            &format!("/{first}/series"),
+            r#"{"every": "day", "count": 2}"#,
+        );
+        let list =
+            ApiCall::new(&local, "GET", "/v1/organisers").send_to(&local.nodes()[0].http_address);
+        list.json()["organisers"][0]["group_id"].as_u64()
+    });
+    call_ok(
+        &local,
+        0,
+        "POST",
+        &format!("/{first}/move"),
+        &json!({ "group": group }).to_string(),
+    );
     let leader = call_ok(&local, 0, "GET", &format!("/{first}"), "")["leader"]
         .as_u64()
         .unwrap();
@@ -162,8 +182,10 @@ fn series_is_finished_by_repeating_the_request_after_an_outage() {
         local
             .wait_ready(down, std::time::Duration::from_secs(60))
             .unwrap();
+        // Only adding dates has to be repeated.
         until("the request is complete", || {
-            (call_ok(&local, up, method, &path, body)["complete"] == true).then_some(())
+            (method == "PATCH" || call_ok(&local, up, method, &path, body)["complete"] == true)
+                .then_some(())
         });
     }
     let events = call_ok(&local, up, "GET", "", "")["events"].take();
@@ -173,7 +195,9 @@ fn series_is_finished_by_repeating_the_request_after_an_outage() {
             let path = format!("/{}{path}", event["event_id"]);
             call_ok(&local, up, "GET", &path, "")
         };
-        assert_eq!(read("")["phase"], "open");
+        until("the sale is open", || {
+            (read("")["phase"] == "open").then_some(())
+        });
         assert_eq!(read("/prices")["version"], 1);
     }
 }
@@ -218,4 +242,144 @@ fn ticket_number_belongs_to_one_performance() {
         orders[0].to_string().contains("2083-03-27T19:30:00+09:00") && orders[1].is_null(),
         "{orders}"
     );
+}
+
+#[test]
+fn dates_inherit_details_unless_they_override_them() {
+    let first = first_performance(&CLUSTER, "Timon");
+    let call = |method, id: u64, path: &str, body: Value| {
+        call_ok(
+            &CLUSTER,
+            0,
+            method,
+            &format!("/{id}{path}"),
+            &body.to_string(),
+        )
+    };
+    let add = |id, count: u32| {
+        let rule = json!({ "every": "day", "count": count });
+        let result = call("POST", id, "/series?inherit=true", rule);
+        result["performances"][1]["event_id"].as_u64().unwrap()
+    };
+    let describe = |change| {
+        assert_eq!(
+            call("PATCH", first, "/series/details", change)["complete"],
+            true
+        )
+    };
+    let expect = |id: u64, path: &str, wanted: Value| {
+        until(&wanted.to_string(), || {
+            let found = call_ok(&CLUSTER, 0, "GET", &format!("/{id}{path}"), "");
+            wanted
+                .as_object()?
+                .iter()
+                .all(|(key, value)| found[key] == *value)
+                .then_some(())
+        })
+    };
+    let second = add(first, 2);
+    describe(json!({ "venue": "Glob", "texts": { "EN": { "title": "T" } } }));
+    call("PATCH", second, "", json!({ "venue": "Rose" }));
+    ctl("series details Timon --name Athens --venue Globe --address Bankside --correction");
+    expect(
+        first,
+        "",
+        json!({ "name": "Athens", "venue": "Globe", "address": "Bankside" }),
+    );
+    expect(
+        second,
+        "",
+        json!({ "name": "Athens", "venue": "Rose", "address": null }),
+    );
+    expect(
+        second,
+        "/listing",
+        json!({ "draft": true, "texts": { "en": { "title": "T", "description": "" } } }),
+    );
+    // A former value of the series is an override like any other.
+    call("PATCH", second, "", json!({ "name": "Timon" }));
+    describe(json!({ "name": "Timon of Athens" }));
+    expect(
+        add(second, 2),
+        "",
+        json!({ "name": "Timon of Athens", "venue": "Globe" }),
+    );
+    let overrides = json!([{ "event_id": second, "fields": ["address", "name", "venue"] }]);
+    expect(first, "/series/details", json!({ "overrides": overrides }));
+    ctl(&format!("series details {first} --reset {second}"));
+    expect(first, "/series/details", json!({ "overrides": [] }));
+
+    // A performance that refuses an edit does not stop the others.
+    let seat = json!({ "seats": [{ "section": 0, "seat": 1 }] });
+    call("POST", second, "/block", seat.clone());
+    let result = call(
+        "POST",
+        first,
+        "/series/edits",
+        json!({ "edits": [{ "edit": { "block": seat } }] }),
+    );
+    assert_eq!(
+        (count(&result, "changed"), count(&result, "failed")),
+        (2, 1)
+    );
+}
+
+#[test]
+fn copy_moves_slots_and_offers_and_is_made_once() {
+    let node = TestNode::start();
+    let sketch = "[[section]]\nname = 'Entry'\ncategory = 'All'\nplaces = 60\ndays = [2083-03-26, 2083-04-02]\ntimes = ['20:00']";
+    let event = json!({
+        "name": "Spring", "starts_at": FIRST, "time_zone": "Europe/London", "sale_opens_at": "2083-03-25T09:00",
+        "plan": node.post("/v1/plans/convert", sketch)["plan"],
+    });
+    let path = format!(
+        "/v1/events/{}",
+        node.post("/v1/events", &event.to_string())["event_id"]
+    );
+    let prices = |until: &str| {
+        format!(
+            "currency = 'EUR'\ntype.id = 'adult'\nprices.All = 9\nrule = {{ id = 'early', kind = 'percent', off = 10, until = {until} }}"
+        )
+    };
+    let policy = |day: &str| {
+        format!(
+            "time_zone = 'Europe/London'\nslots.lasts = '30 min'\nentry.sections = 'Entry 2083-{day} 20:00'"
+        )
+    };
+    node.put(&format!("{path}/prices"), &prices("2083-03-25T18:00:00Z"));
+    node.put(&format!("{path}/policy"), &policy("03-26"));
+    node.put(
+        &format!("{path}/listing"),
+        r#"{"texts": {"en": {"title": "Spring"}}}"#,
+    );
+    let same_slots = node.call("POST", &format!("{path}/copy"), r#"{"name": "Again"}"#);
+    assert_eq!(same_slots.problem_reason(), "BAD_REQUEST");
+
+    let (key, id) = (id_text(&id()), &path["/v1/events/".len()..]);
+    let command = format!(
+        "ctl --json --idempotency-key {key} events copy {id} --name Easter --starts-at 2083-04-02T19:30"
+    );
+    let copy = || stdout_of(&mut as_operator(&node.local, 0, &command)).unwrap();
+    let copied = copy();
+    let path = format!(
+        "/v1/events/{}",
+        copied.parse::<Value>().unwrap()["event_id"]
+    );
+    let read = |tail: &str| node.get(&format!("{path}{tail}"));
+    assert_eq!(
+        read("/layout")["sections"][1]["name"],
+        "Entry 2083-04-09 20:00"
+    );
+    assert_eq!(read("/policy")["source"], policy("04-02"));
+    assert_eq!(read("/prices")["file"], prices("2083-04-01T18:00:00+01:00"));
+    assert_eq!(read("")["sale_opens_at"], "2083-04-01T09:00:00+01:00");
+    assert_eq!(read("/listing")["texts"]["en"]["title"], "");
+    assert_eq!(read("/listing")["draft"], true);
+
+    // A late retry undoes no edit.
+    node.put(&format!("{path}/listing"), "{}");
+    node.put(&format!("{path}/prices"), &prices("2083-04-01T12:00:00Z"));
+    assert_eq!(copy(), copied);
+    assert_eq!(read("/listing")["draft"], false);
+    assert_eq!(read("/prices")["file"], prices("2083-04-01T12:00:00Z"));
 }

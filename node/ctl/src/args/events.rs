@@ -16,6 +16,13 @@ pub enum Events {
     },
     /// Create an event from a seating plan. Then put it on sale with `events open`.
     Create(Create),
+    /// Copy an event as a draft, and move all its dates to a new start.
+    Copy {
+        /// Event ID or unique name.
+        event: u64,
+        #[command(flatten)]
+        copy: onsale_api::series::CopyEvent,
+    },
     /// Create or update an event from a file. Shows the changes and asks for confirmation. Safe to repeat.
     Apply(Apply),
     /// Show an event's seat counts, rules, quotas and note.

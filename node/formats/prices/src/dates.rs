@@ -1,7 +1,9 @@
 //! Moves the timestamps in a price list or policy, for another performance of a series. All other text stays as it is.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
+use jiff::SignedDuration;
 use toml::de::{DeTable, DeValue};
 
 use crate::TimeParser;
@@ -30,6 +32,44 @@ pub fn shift(source: &str, parse_time: TimeParser, shifted: impl Fn(i64) -> Stri
         }
     }
     text
+}
+
+/// The local starts in the names of sections, such as `2027-03-02 10:00`, each with its replacement.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default)]
+pub struct MovedSlots(BTreeMap<String, String>);
+
+impl MovedSlots {
+    /// Moves the timed ones of `sections` by a difference of wall-clock times.
+    pub fn new<'a>(sections: impl Iterator<Item = &'a str>, by_ms: i64) -> MovedSlots {
+        let pairs = sections.filter_map(|name| {
+            let old = crate::slot::start_of_section(name)?;
+            let new = old.checked_add(SignedDuration::from_millis(by_ms)).ok()?;
+            Some(
+                [old, new]
+                    .map(|it| it.strftime("%Y-%m-%d %H:%M").to_string())
+                    .into(),
+            )
+        });
+        MovedSlots(pairs.collect())
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Replaces the starts in one pass, because a new one may equal an old one.
+    pub fn rename(&self, text: &str) -> String {
+        let mut renamed = text.to_owned();
+        for (dash, _) in text.rmatch_indices('-') {
+            let start = dash.saturating_sub("2027".len());
+            let span = start..start + "2027-03-02 10:00".len();
+            if let Some(new) = text.get(span.clone()).and_then(|old| self.0.get(old)) {
+                renamed.replace_range(span, new);
+            }
+        }
+        renamed
+    }
 }
 
 fn collect_timestamp_spans(value: &DeValue<'_>, spans: &mut Vec<Range<usize>>) {

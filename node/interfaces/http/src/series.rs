@@ -1,32 +1,34 @@
 //! Handlers for a series, which is a set of events that are performances of one production.
 //!
-//! A request processes the performances in order. A step that needs another node is forwarded with the caller's
-//! credentials.
-//!
-//! The `SourceEvent` is the event that is copied, and a *member* is a performance's entry in the series. A member keeps
-//! its `creation_key` until its copy is complete, so that a retry can resume it.
+//! A change is one command to the organiser. A `copy` takes several steps, and one that needs another node is forwarded
+//! with the caller's credentials.
+
+mod copy;
+mod legacy;
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
+use domain::Feature;
 use domain::ids::IdempotencyKey;
 use futures::{FutureExt as _, TryStreamExt as _};
-use onsale_admin::SourceEvent;
+use onsale_admin::series_edits::{EditSeries, SeriesTask};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::requests::{ChangeEvent, CreateEvent};
-use onsale_api::responses::PlanFile;
-use onsale_api::series::PerformanceOutcome::{self, Created, Failed, Skipped, Unchanged};
+use onsale_api::requests::ChangeEvent;
+use onsale_api::series::PerformanceOutcome::{self, Failed, Skipped};
+use onsale_api::series::details::{DescribeSeries, SeriesDescription};
 use onsale_api::series::{
-    ChangeSeries, PerformanceFilter, PerformanceResult, Repetition, Series, SeriesResult,
+    ChangeSeries, CopiedEvent, CopyEvent, PerformanceResult, Repetition, Series, SeriesResult,
 };
 use onsale_api::text::id_text;
-use onsale_api::timestamp;
 use onsale_auth::role::Right::*;
 use onsale_engine::forward::{ForwardError, ForwardedRequest, MESSAGE_IDS_HEADER};
-use serde::Serialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use tokio::time::Instant;
 
 use crate::call::{Call, Response};
@@ -43,11 +45,30 @@ pub fn routes(routes: &mut RouteTable) {
         .response::<Series>()
         .summary("Lists the performances of the event's series.");
     routes.post("/v1/events/{event_id}/series", needs(ManageEvents), create)
-        .body::<Repetition>().response::<SeriesResult>()
+        .query::<AddDatesQuery>().body::<Repetition>().response::<SeriesResult>()
         .summary("Copies the event to each date of a repetition rule that its series lacks. Repeat it until `complete`.");
     routes.patch("/v1/events/{event_id}/series", needs(ManageEvents), change)
         .body::<ChangeSeries>().response::<SeriesResult>()
         .summary("Sets prices, policy or state for all or some performances. Repeat it until `complete`.");
+    routes.get("/v1/events/{event_id}/series/details", needs(ReadEvents), details)
+        .response::<SeriesDescription>()
+        .summary("Returns the name, place and listing of the event's series, and which performances override them.");
+    routes.patch("/v1/events/{event_id}/series/details", needs(ManageEvents), describe)
+        .body::<DescribeSeries>().response::<SeriesResult>()
+        .summary("Changes the name, place or listing of a series, or removes overrides.");
+    routes.post("/v1/events/{event_id}/series/edits", needs(ManageEvents), edit)
+        .body::<EditSeries>().response::<SeriesResult>()
+        .summary("Edits the terms, blocked seats, payment accounts or waiting rooms of several performances.");
+    routes.post("/v1/events/{event_id}/copy", needs(ManageEvents), copy_event)
+        .body::<CopyEvent>().response::<CopiedEvent>()
+        .summary("Copies the event as a draft, and moves all its dates to a new start.");
+}
+
+#[derive(Deserialize, JsonSchema)]
+struct AddDatesQuery {
+    /// Gives the new dates the details of the series, even where the copied event overrides them.
+    #[serde(default)]
+    inherit: bool,
 }
 
 async fn show(call: Call) -> Response {
@@ -59,17 +80,45 @@ async fn show(call: Call) -> Response {
 async fn create(call: Call) -> Response {
     let may_forward = true;
     let (job, rule) = (Job::new(&call, may_forward)?, call.json()?);
-    call.reply(|_| job.create(rule)).await
+    let AddDatesQuery { inherit } = call.query()?;
+    call.reply(|_| job.add_dates(rule, inherit)).await
+}
+
+async fn copy_event(call: Call) -> Response {
+    let may_forward = true;
+    let (job, copy) = (Job::new(&call, may_forward)?, call.json()?);
+    call.reply(|_| job.copy_event(copy)).await
+}
+
+async fn details(call: Call) -> Response {
+    let event_id = call.event_id()?;
+    call.reply(move |admin| async move { admin.describe_series(event_id).await })
+        .await
 }
 
 async fn change(call: Call) -> Response {
-    // A forwarded change is one step of another node's job, and must not be forwarded again.
-    let (job, change) = (Job::new(&call, !call.is_forwarded())?, call.json()?);
-    call.reply(|_| job.change(change)).await
+    // Repeating this request tries the failed performances again, even under the same key.
+    run(&call, call.app.make_key(), SeriesTask::Change(call.json()?)).await
 }
 
-/// The state of one request. Each step gets a new idempotency key, so that a retry does not replay an earlier
-/// rejection.
+async fn describe(call: Call) -> Response {
+    run(&call, call.key, SeriesTask::Describe(call.json()?)).await
+}
+
+async fn edit(call: Call) -> Response {
+    run(&call, call.key, SeriesTask::Edit(call.json()?)).await
+}
+
+async fn run(call: &Call, key: IdempotencyKey, task: SeriesTask) -> Response {
+    // A forwarded change is one step of another node's job, and must not be forwarded again.
+    let job = Job {
+        key,
+        ..Job::new(call, !call.is_forwarded())?
+    };
+    call.reply(|_| job.change(task)).await
+}
+
+/// The state of one request.
 struct Job {
     app: Arc<AppState>,
     caller: Operator,
@@ -77,6 +126,7 @@ struct Job {
     credentials: (String, String),
     /// The event in the path.
     event_id: u64,
+    key: IdempotencyKey,
     may_forward: bool,
     deadline: Instant,
 }
@@ -88,138 +138,22 @@ impl Job {
             caller: call.caller()?,
             credentials: call.credentials(),
             event_id: call.event_id()?,
+            key: call.key,
             may_forward,
             deadline: Instant::now() + WORK_LIMIT,
         })
     }
 
-    async fn create(self, rule: Repetition) -> Answer<SeriesResult> {
+    async fn change(self, task: SeriesTask) -> Answer<SeriesResult> {
         let admin = &self.app.admin;
-        let original = admin.original(&self.caller, self.event_id).await?;
-        let (mut rows, mut has_failed) = (Vec::new(), false);
-        for start_ms in rule.starts(admin.rule_start_ms(&original), &original.zone)? {
-            let mut row = PerformanceResult {
-                starts_at: Some(original.zone.local(start_ms).to_string()),
-                ..Default::default()
-            };
-            match admin.find_performance(&self.caller, original.series_id, start_ms) {
-                // The original itself is the performance on its own date.
-                _ if start_ms == original.starts_at_ms => {
-                    (row.event_id, row.outcome) = (Some(self.event_id), Unchanged)
-                }
-                // A complete performance exists for this date. Note if it has been rescheduled since (0 means no date).
-                Ok(Some(member)) if member.creation_key.is_empty() => {
-                    (row.event_id, row.outcome) = (Some(member.sale_id), Unchanged);
-                    let moved = admin
-                        .created_event_start_ms(member.sale_id)
-                        .filter(|at_ms| ![0, start_ms].contains(at_ms));
-                    row.notes.extend(moved.map(|at_ms| {
-                        format!("it has moved to {}", original.zone.format_time(at_ms))
-                    }));
-                }
-                Ok(None) if start_ms < admin.now_ms() as i64 => {
-                    (row.outcome, row.notes) = (Skipped, vec!["the date is in the past".into()]);
-                }
-                // Leave the date for a later request: a dry run creates nothing, a copy after a failure would probably
-                // fail too and leave another unfinished event, and one after the deadline could time out.
-                _ if rule.dry_run || has_failed || Instant::now() >= self.deadline => {}
-                _ => {
-                    let fixed_dates = rule.fixed_sale_dates;
-                    let copy = self.copy(&original, start_ms, fixed_dates, &mut row.event_id);
-                    let copied = copy.boxed().await;
-                    has_failed = copied.is_err();
-                    record_outcome(&mut row, copied);
-                }
-            }
-            rows.push(row);
-        }
-        Ok(result(original.series_id, rows, original.warnings))
-    }
-
-    /// Creates one performance or completes an unfinished one, and returns the outcome with notes for the caller. Sets
-    /// `created_event_id` once the event exists, so that it is reported even if a later step fails.
-    async fn copy(
-        &self,
-        original: &SourceEvent,
-        start_ms: i64,
-        fixed_sale_dates: bool,
-        created_event_id: &mut Option<u64>,
-    ) -> Answer<(PerformanceOutcome, Vec<String>)> {
-        let (admin, entry) = (&self.app.admin, &original.summary.entry);
-        let member = admin
-            .plan_performance(&self.caller, original, start_ms, self.app.make_key())
-            .await?;
-        let event_id = member.sale_id;
-        // Without a creation key, the copy is already complete.
-        let Ok(key) = <[u8; 16]>::try_from(&member.creation_key[..]) else {
-            *created_event_id = Some(event_id);
-            return Ok((Unchanged, Vec::new()));
+        let (series_id, rows) = if admin.require_feature(Feature::Organisers).is_ok() {
+            admin
+                .change_series(&self.caller, self.event_id, self.key, task)
+                .boxed()
+                .await?
+        } else {
+            self.change_each(task).boxed().await?
         };
-        // Create the event, unless an earlier attempt did. Then copy its settings, prices and policy.
-        if admin.created_event_start_ms(event_id).is_none() {
-            let key = IdempotencyKey(u128::from_be_bytes(key));
-            let body = new_event(original, start_ms)?;
-            let event = serde_json::from_slice::<CreateEvent<'_>>(&body)
-                .map_err(internal)?
-                .into_event(key, &body, false)?;
-            if let Err(refusal) = admin.create(event).boxed().await {
-                self.forward(refusal, "POST", String::new(), key, body)
-                    .await?;
-            }
-        }
-        *created_event_id = Some(event_id);
-        admin
-            .copy_settings(original, event_id, || self.app.make_key())
-            .await?;
-        let mut notes = Vec::new();
-        if original.prices.is_some() || original.policy.is_some() {
-            let (prices, policy) = (original.prices.clone(), original.policy.clone());
-            let change = ChangeSeries {
-                prices,
-                policy,
-                fixed_sale_dates,
-                ..Default::default()
-            };
-            (_, notes) = self.change_one(event_id, &change).await?;
-        }
-        // Set the sale's opening time last, because the sale may open at once. A fixed date is not shifted.
-        if let Some(opens_at) = entry.sale_opens_at.as_deref() {
-            let to_ms = if fixed_sale_dates {
-                original.starts_at_ms
-            } else {
-                start_ms
-            };
-            let change = ChangeEvent {
-                sale_opens_at: shifted(original, Some(opens_at), to_ms),
-                ..Default::default()
-            };
-            let (key, body) = (self.app.make_key(), encode(&change)?);
-            let local = admin.change(&self.caller, event_id, key, change.into_change()?);
-            if let Err(refusal) = local.boxed().await {
-                self.forward(refusal, "PATCH", format!("/{event_id}"), key, body)
-                    .await?;
-            }
-        }
-        admin.finish_performance(member).await?;
-        Ok((Created, notes))
-    }
-
-    async fn change(self, change: ChangeSeries) -> Answer<SeriesResult> {
-        let admin = &self.app.admin;
-        let (series_id, events) =
-            admin.select_performances(&self.caller, self.event_id, &change)?;
-        let mut rows = Vec::new();
-        for event in events {
-            let mut row = PerformanceResult {
-                event_id: Some(event.event_id),
-                starts_at: event.starts_at_local,
-                ..Default::default()
-            };
-            if Instant::now() < self.deadline {
-                record_outcome(&mut row, self.change_one(event.event_id, &change).await);
-            }
-            rows.push(row);
-        }
         // An invalid price list or policy fails for every performance, so report it once.
         if rows
             .iter()
@@ -231,31 +165,17 @@ impl Job {
         Ok(result(series_id, rows, Vec::new()))
     }
 
-    /// Changes one performance, locally if possible and otherwise on the node that leads it.
-    async fn change_one(
-        &self,
-        event_id: u64,
-        change: &ChangeSeries,
-    ) -> Answer<(PerformanceOutcome, Vec<String>)> {
-        let (admin, key) = (&self.app.admin, self.app.make_key());
-        let local = admin.change_performance(&self.caller, event_id, key, self.event_id, change);
-        let refusal = match local.boxed().await {
-            Ok(outcome) => return Ok(outcome),
-            Err(refusal) => refusal,
-        };
-        let only = PerformanceFilter {
-            events: Some(vec![event_id]),
-            ..Default::default()
-        };
-        let body = encode(&ChangeSeries {
-            only,
-            ..change.clone()
-        })?;
-        let path = format!("/{}/series", self.event_id);
-        let response = self.forward(refusal, "PATCH", path, key, body).await?;
-        let mut result: SeriesResult = serde_json::from_slice(&response).map_err(internal)?;
-        let row = result.performances.pop().unwrap_or_default();
-        Ok((row.outcome, row.notes))
+    async fn change_event(&self, event_id: u64, change: ChangeEvent) -> Answer<()> {
+        let (key, body) = (self.app.make_key(), encode(&change)?);
+        let local = self
+            .app
+            .admin
+            .change(&self.caller, event_id, key, change.into_change()?);
+        if let Err(refusal) = local.boxed().await {
+            self.forward(refusal, "PATCH", format!("/{event_id}"), key, body)
+                .await?;
+        }
+        Ok(())
     }
 
     /// Sends a step to the node that a refusal names, and returns the response's body. `path` follows `/v1/events`.
@@ -302,40 +222,15 @@ impl Job {
     }
 }
 
-/// Returns the body of `POST /v1/events` for a copy.
-fn new_event(original: &SourceEvent, start_ms: i64) -> Result<Bytes, Problem> {
-    #[derive(Serialize)]
-    struct Body<'a> {
-        #[serde(flatten)]
-        details: Value,
-        #[serde(flatten)]
-        plan: &'a PlanFile,
-    }
-    let entry = &original.summary.entry;
-    let details = json!({
-        "name": entry.name,
-        "venue": entry.venue,
-        "address": entry.address,
-        "organiser": entry.organiser,
-        "time_zone": entry.time_zone,
-        "starts_at": timestamp::format(start_ms),
-        "ends_at": shifted(original, entry.ends_at.as_deref(), start_ms),
-        "sale_closes_at": shifted(original, entry.sale_closes_at.as_deref(), start_ms),
-        "test_mode": entry.test_mode,
-        "rules": original.summary.rules,
-    });
-    encode(&Body {
-        details,
-        plan: &original.plan,
-    })
+/// Returns a source of idempotency keys, which yields the same sequence for the same `key`.
+fn step_keys(key: IdempotencyKey) -> impl Fn() -> IdempotencyKey {
+    let count = AtomicU32::new(1);
+    move || IdempotencyKey(key.0 ^ u128::from(count.fetch_add(1, Ordering::Relaxed)) << 24)
 }
 
-/// Moves one of the original's timestamps to the performance that starts at `start_ms`.
-fn shifted(original: &SourceEvent, at: Option<&str>, start_ms: i64) -> Option<String> {
-    let at_ms = original
-        .zone
-        .shift(timestamp::parse(at?)?, original.starts_at_ms, start_ms);
-    Some(timestamp::format(at_ms))
+fn warnings_in(response: &[u8]) -> Vec<String> {
+    let body: Value = serde_json::from_slice(response).unwrap_or_default();
+    Vec::deserialize(&body["warnings"]).unwrap_or_default()
 }
 
 fn record_outcome(row: &mut PerformanceResult, answer: Answer<(PerformanceOutcome, Vec<String>)>) {

@@ -3,8 +3,7 @@
 //! The HTTP API calls the waiting room a *queue*, and the domain calls it a *room*. To *arm* it is to enable it.
 
 use actix_web::HttpResponse;
-use domain::command::{Command, SetRoom};
-use domain::waiting_room::pace::AdmissionLimits;
+use domain::command::Command;
 use onsale_api::requests::{
     ArmQueue, Beacon, MoveQueue, QueueOptions, QueueSettings, RemoveVisitor, Trust,
 };
@@ -56,16 +55,8 @@ pub fn routes(routes: &mut RouteTable) {
 
 pub async fn enable(call: Call) -> Response {
     let settings = call.json::<ArmQueue>()?;
-    let warning = settings.warning();
-    let (is_high_demand, room) = (settings.high_demand, settings.into_domain()?);
     with_event(call, move |admin, event_id, key| async move {
-        let mut applied = if is_high_demand {
-            admin.open_high_demand_room(event_id, key, room).await
-        } else {
-            admin.open_room(event_id, key, room).await
-        }?;
-        applied.warnings.extend(warning);
-        Ok(applied)
+        admin.enable_room(event_id, key, settings).await
     })
     .await
 }
@@ -78,30 +69,8 @@ pub async fn show(call: Call) -> Response {
 
 pub async fn set(call: Call) -> Response {
     let settings: QueueSettings = call.json()?;
-    let warning = settings.check().err().map(|problem| problem.detail);
-    let QueueSettings {
-        paused,
-        closed,
-        per_minute,
-        // The most visitors who may be admitted and still buying at the same time.
-        at_the_desk: max_active,
-        hold_ms,
-        weights,
-    } = settings;
     with_event(call, move |admin, event_id, key| async move {
-        let set = Command::SetRoom(SetRoom {
-            is_paused: paused,
-            is_closed: closed,
-            ceilings: AdmissionLimits {
-                per_minute,
-                at_the_desk: max_active,
-                hold_ms,
-            },
-            weights: &weights,
-        });
-        let mut applied = admin.command(event_id, key, set).await?;
-        applied.warnings.extend(warning);
-        Ok(applied)
+        admin.set_room(event_id, key, settings).await
     })
     .await
 }

@@ -8,6 +8,7 @@ mod forecast;
 mod funding;
 mod halls;
 mod imports;
+mod legacy;
 mod moves;
 mod policy;
 mod price_preview;

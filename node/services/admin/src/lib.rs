@@ -57,6 +57,8 @@ pub use self::box_office::order_list::OrderScan;
 pub use self::commands::{Executed, retry_unless_gone, retry_with_same_key, seller, step};
 pub use self::events::checklist::ShopLinks;
 pub use self::events::series::SourceEvent;
+#[doc(hidden)]
+pub use self::events::series::edits as series_edits;
 pub use self::money::checkout::Checkout;
 pub use self::money::payment_list;
 pub use self::operations::attention;

@@ -1,6 +1,8 @@
 //! Requests and responses for a series: events that are performances of the same production.
 
 mod calendar;
+#[doc(hidden)]
+pub mod details;
 mod repetition;
 
 use schemars::JsonSchema;
@@ -28,6 +30,34 @@ pub struct ChangeSeries {
     pub leave_test_mode: bool,
     pub state: Option<SeriesState>,
     pub only: PerformanceFilter,
+}
+
+/// A copy of an event, which is a draft outside any series.
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema, clap::Args)]
+#[serde(deny_unknown_fields)]
+pub struct CopyEvent {
+    /// The copy's name. If it differs from the original's, it also replaces the titles of the listing.
+    #[arg(long)]
+    pub name: String,
+    /// The start, in the venue's time unless it has an offset. All other dates move with it. Defaults to the original's.
+    #[arg(long)]
+    pub starts_at: Option<String>,
+    /// Create the copy in test mode.
+    #[arg(long)]
+    #[serde(default)]
+    pub test_mode: bool,
+    /// Copy in test mode, without the policy and the sales window, so that simulated visitors can buy at once.
+    #[arg(long)]
+    #[serde(default)]
+    pub rehearsal: bool,
+}
+
+#[doc(hidden)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct CopiedEvent {
+    pub event_id: u64,
+    pub warnings: Vec<String>,
 }
 
 /// The state to which sales are brought. `open` also resumes a paused sale, and `closed` is final.
@@ -98,7 +128,8 @@ pub struct PerformanceResult {
     pub error: Option<Problem>,
 }
 
-/// `pending` means that the request has not reached the performance: it ran out of time, or was a dry run.
+/// `pending` means that the request has not reached the performance: it ran out of time, or was a dry run. A change to a
+/// series still reaches it later.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PerformanceOutcome {

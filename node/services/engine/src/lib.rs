@@ -18,6 +18,8 @@ pub mod catalogue;
 pub mod clock;
 pub mod clock_sync;
 #[doc(hidden)]
+pub mod directory;
+#[doc(hidden)]
 pub mod example;
 pub mod feature_flag_watch;
 pub mod feature_flags;

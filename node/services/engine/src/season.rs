@@ -49,6 +49,12 @@ impl SaleClient for OtherEvents {
     }
 
     async fn ask_for_seats(&self, event: SaleId, command: &Service) -> (StepReply, Option<u32>) {
+        if event == domain::protocol::DIRECTORY
+            && let (Service::DeliverMessages { batch }, Some(access)) = (command, self.0.upgrade())
+        {
+            let reply = crate::directory::deliver(&access.cluster, batch).await;
+            return (reply, None);
+        }
         // The node itself sends this command, so it has no partner, channel or idempotency key.
         let request = Request {
             partner: PartnerId(0),

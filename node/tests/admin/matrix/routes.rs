@@ -321,10 +321,10 @@ impl Route {
                 let prices = format!("{PRICES}{rule}");
                 node.put(&format!("/v1/events/{event}/prices"), &prices);
             }
-            "/series" => {
+            "/series" | "/series/details" | "/series/edits" => {
                 let date = r#"{"starts_at": "2099-01-01"}"#;
                 node.call_ok("PATCH", &format!("/v1/events/{event}"), date);
-                if self.method == "PATCH" {
+                if self.method == "PATCH" || self.tail() != "/series" {
                     post("series", r#"{"every": "day", "count": 2}"#);
                 }
             }
@@ -451,6 +451,8 @@ impl Route {
             ("POST", "/series") => json!({ "every": "day", "count": 2 }),
             (_, "/series") => json!({ "state": "open" }),
             (_, "/move" | "/v1/organiser-actors/{actor_id}/move") => json!({ "group": 1 }),
+            (_, "/series/details" | "/copy") => json!({ "name": "Encore" }),
+            (_, "/series/edits") => json!({ "edits": [{ "edit": { "terms": {} } }] }),
             (_, "/note") => json!({ "note": "Doors at seven" }),
             (_, "/rules") => json!({ "buyer_limit": 6 }),
             (_, "/queue") => json!({ "paused": true, "closed": false, "hold_ms": 0 }),

@@ -72,15 +72,18 @@ const UNRECORDED_READS: [Right; 10] = [
 ];
 
 /// Routes whose bodies are hashed. Any other may hold a password or a buyer's name, which a hash would let people guess.
-const HASHED: [&str; 14] = [
+const HASHED: [&str; 17] = [
     "PATCH /v1/events/{event_id}",
     "PATCH /v1/events/{event_id}/series",
+    "PATCH /v1/events/{event_id}/series/details",
     "PATCH /v1/events/{event_id}/terms",
     "POST /v1/events",
     "POST /v1/events/{event_id}/books/close",
+    "POST /v1/events/{event_id}/copy",
     "POST /v1/events/{event_id}/postpone",
     "POST /v1/events/{event_id}/queue",
     "POST /v1/events/{event_id}/series",
+    "POST /v1/events/{event_id}/series/edits",
     "PUT /v1/events/{event_id}/listing",
     "PUT /v1/events/{event_id}/policy",
     "PUT /v1/events/{event_id}/prices",

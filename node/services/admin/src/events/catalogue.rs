@@ -80,7 +80,7 @@ impl Admin {
         self.read_listing(entry.sale_id)
     }
 
-    fn check_pictures(&self, put: &PutListing, organiser: &str) -> Result<(), Problem> {
+    pub(super) fn check_pictures(&self, put: &PutListing, organiser: &str) -> Result<(), Problem> {
         let map = self.map();
         let is_own = |id: &str| map.upload(id).is_some_and(|it| it.organiser == organiser);
         let mut ids = put.media.iter().map(|medium| &medium.upload_id);

@@ -213,7 +213,7 @@ impl Admin {
         details.zone.clone_from(&stored.zone);
         details.file_zone.clone_from(&stored.file_zone);
         details.offset.clone_from(&stored.offset);
-        details.open_ended = stored.open_ended;
+        (details.open_ended, details.version) = (stored.open_ended, stored.version);
         if entry.to_reserve_change() != wanted.to_reserve_change() {
             let difference = "with a different name, venue, organiser, time or mode";
             return Err(key_reused(sale_id, difference).into());

@@ -71,7 +71,13 @@ impl Admin {
             sale_id: event_id,
             moves: assignment.moves,
         });
-        self.change_map(remove).await
+        let organiser = self.event_entry(event_id)?.organiser;
+        let is_in_series = self.map().series_of(event_id).is_some();
+        self.change_map(remove).await?;
+        if is_in_series {
+            self.leave_series(&organiser, sale).await;
+        }
+        Ok(())
     }
 
     /// Explains why an event cannot be deleted.

@@ -58,6 +58,7 @@ impl Admin {
         source: String,
     ) -> Answer<responses::Applied> {
         reject_redacted(&source)?;
+        self.flush_schedule(event_id).await?;
         let replica = self.fresh_replica(event_id).await?;
         // Notifications contain barcodes, so the event needs its ticket secret.
         let venue = self.venue(&replica, key).await?;

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use domain::command::Command;
+use domain::directory::RuleSlots;
 use domain::ids::IdempotencyKey;
 use domain::price::List;
 use domain::rejection::Rejection;
@@ -17,7 +18,7 @@ use prices::Event;
 use crate::Admin;
 
 impl Admin {
-    /// Sets the event's price list. Like `refresh_slots`, this runs on the sale's leader.
+    /// Sets the event's price list. This runs on the sale's leader.
     pub async fn set_prices(
         &self,
         caller: &Operator,
@@ -41,7 +42,9 @@ impl Admin {
     ) -> Answer<responses::Applied> {
         reject_redacted(&source)?;
         let is_corrected = self.uses_corrected_pricing();
-        let list = self.compile_prices(event_id, source.clone(), price_list::read, is_corrected);
+        self.flush_schedule(event_id).await?;
+        let (text, start_ms) = (source.clone(), self.event_entry(event_id)?.starts_at_ms);
+        let list = self.compile_prices(event_id, start_ms, text, price_list::read, is_corrected);
         let list = list.await?;
         self.require_level(list.level())?;
         self.check_codes_preserved(event_id, &list).await?;
@@ -61,16 +64,16 @@ impl Admin {
         self.has_feature(Feature::CorrectedPrices)
     }
 
-    /// Compiles a price list for the event's seating plan and current start time.
+    /// Compiles a price list for the event's seating plan and a start time.
     async fn compile_prices(
         &self,
         event_id: u64,
+        starts_at_ms: i64,
         source: String,
         read: fn(&str) -> Result<prices::PriceList, Problem>,
         is_corrected: bool,
     ) -> Answer<List> {
         let map = self.read_layout(event_id).await?.map;
-        let starts_at_ms = self.event_entry(event_id)?.starts_at_ms;
         let compile = move || {
             let mut parsed = read(&source)?;
             parsed.allow_corrected(is_corrected);
@@ -79,33 +82,27 @@ impl Admin {
         Ok(self.parse(event_id, compile).await??)
     }
 
-    /// Updates the price list if the event has moved into or out of a rule's *slot*: the days or hours to which the
-    /// rule is limited. The caller holds the event's lock.
-    pub(crate) async fn refresh_slots(&self, event_id: u64, key: IdempotencyKey) -> Answer<()> {
-        let handle = self.leading_replica(event_id)?;
-        let stored = handle.read(|sale| sale.price_list()).await;
-        let Some((_, stored)) = stored.map_err(|failure| self.read_failed(failure))? else {
-            return Ok(());
+    /// Returns the price list, and where its rules would apply after a start. A rule's *slot* is the days or hours to
+    /// which it is limited. The caller holds the event's lock.
+    pub(crate) async fn price_slots(
+        &self,
+        event_id: u64,
+        starts_at_ms: i64,
+    ) -> Answer<Option<(Arc<PriceList>, Vec<RuleSlots>)>> {
+        let Some((_, stored)) = self.query(event_id, |sale, _| sale.price_list()).await? else {
+            return Ok(None);
         };
-        let mut list = stored.list.clone();
-        let (source, is_corrected) = (stored.source.clone(), list.terms.is_corrected());
-        let fresh = self.compile_prices(event_id, source, price_list::read_stored, is_corrected);
+        let (source, is_corrected) = (stored.source.clone(), stored.list.terms.is_corrected());
+        let read = price_list::read_stored;
+        let fresh = self.compile_prices(event_id, starts_at_ms, source, read, is_corrected);
         let fresh = fresh.await?;
-        let rules = fresh.terms.rules();
-        // Update only the slots, because an earlier release may have read the rest of the file differently.
-        list.terms = list
-            .terms
-            .for_event(|at, rule| {
-                let rule = rules.get(at).unwrap_or(rule);
-                (rule.sections.clone(), rule.misses_slot)
-            })
-            .with_add_on_slots(rules.iter().map(|rule| rule.add_on_slots.clone()));
-        if list != stored.list {
-            let source = stored.source.clone();
-            let put = Command::SetPrices(Arc::new(PriceList { list, source }));
-            self.command(event_id, key, put).await?;
-        }
-        Ok(())
+        // Take only the slots, because an earlier release may have read the rest of the file differently.
+        let slots = fresh.terms.rules().iter().map(|rule| RuleSlots {
+            sections: rule.sections.clone(),
+            misses_slot: rule.misses_slot,
+            add_on_slots: rule.add_on_slots.clone(),
+        });
+        Ok(Some((stored, slots.collect())))
     }
 
     /// Reads the event's current price list, or an earlier version.

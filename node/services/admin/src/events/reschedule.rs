@@ -1,7 +1,7 @@
 //! Changes an event's details, including its date and venue.
 //!
-//! All checks come first. One write to the cluster map then commits the change, and `schedule` applies it to the sale:
-//! immediately, or in the background if this request is interrupted.
+//! All checks come first. One command to the sale then commits a new date or place (see `schedule`). The name, the
+//! organiser and the time zone belong to the cluster map.
 
 use std::sync::Arc;
 
@@ -32,6 +32,7 @@ const REFUND_PERIOD_MS: u64 = 14 * 86_400_000;
 /// The sale before the change.
 struct OldState {
     policy: Arc<Policy>,
+    has_policy: bool,
     status: EventStatus,
     has_buyers: bool,
     is_over: bool,
@@ -43,6 +44,7 @@ impl OldState {
     fn read(sale: &Sale, now_ms: u64) -> OldState {
         OldState {
             policy: Arc::clone(sale.policy()),
+            has_policy: !sale.after_sale_header().policies.is_empty(),
             status: sale.after_sale_header().fate,
             has_buyers: sale.orders_placed() > 0 || sale.counts().holds > 0,
             is_over: sale.event_ends_ms().is_some_and(|at_ms| at_ms <= now_ms),
@@ -86,14 +88,17 @@ impl Admin {
         key: IdempotencyKey,
         change: EventChange,
     ) -> Answer<ChangedEvent> {
-        let old = self.event_entry(event_id)?;
-        let mut new = self.updated_entry(&old, &change)?;
         // A new name or organiser does not touch the sale, so it works even if that is frozen.
-        if change.details == Details::default()
+        let is_for_map = change.details == Details::default()
             && change.starts_at.is_none()
             && change.venue.is_none()
-            && change.refund_until.is_none()
-        {
+            && change.refund_until.is_none();
+        if !is_for_map {
+            self.flush_schedule(event_id).await?;
+        }
+        let old = self.event_entry(event_id)?;
+        let mut new = self.updated_entry(&old, &change)?;
+        if is_for_map {
             let entry = self.view(&new);
             // `false` says that this request does not set the time zone.
             self.store_description(new, false).await?;
@@ -182,11 +187,24 @@ impl Admin {
             });
         }
 
-        // Commit the change to the cluster map, then apply it to the sale.
-        self.store_description(new, change.details.time_zone.is_some())
-            .await?;
-        self.sync_files(event_id).await?;
-        self.sync_schedule(event_id).await?;
+        let sets_zone = change.details.time_zone.is_some();
+        if self.has_feature(Feature::Protocol) {
+            let mut renamed = SaleEntry {
+                name: new.name.clone(),
+                organiser: new.organiser.clone(),
+                ..old.clone()
+            };
+            renamed.details.zone.clone_from(&new.details.zone);
+            if renamed != old {
+                self.store_description(renamed, sets_zone).await?;
+            }
+            let moved = (sale.has_policy && policy != sale.policy).then(|| Arc::clone(&policy));
+            Box::pin(self.store_schedule(&new, moved, key)).await?;
+        } else {
+            self.store_description(new, sets_zone).await?;
+            self.sync_files(event_id).await?;
+            self.sync_schedule(event_id).await?;
+        }
         // Offer refunds if the caller set a deadline, or if there is no schedule to announce the change. This has no
         // effect if the schedule has already made the same offer. `step` derives the command's idempotency key.
         if deadline_ms.is_some() || notifies && !has_schedules {

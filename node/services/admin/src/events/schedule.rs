@@ -1,39 +1,30 @@
-//! Keeps each sale in step with the cluster map: its times, the prices and entry rules that depend on them, and the
-//! notices of a new date or venue. In the other direction, the map learns the time zone of the sale's files.
-//!
-//! Creating or changing an event does this before it answers. A background task covers events that were created before
-//! sales stored a schedule, restored events, and changes that were interrupted.
+//! Stores an event's date and place in its sale, with the prices and entry rules that depend on them. The sale sends
+//! them on to the cluster map, which also learns the time zone of the sale's files.
 //!
 //! A sale's *files* are its price list and policy.
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use cluster::map::{SaleEntry, SaleState};
-use cluster::types::GroupId;
+use cluster::map::SaleEntry;
 use domain::Feature;
 use domain::command::Service;
+use domain::directory::{DirectoryEntry, NewSchedule};
 use domain::ids::IdempotencyKey;
 use domain::policy::Policy;
 use domain::schedule::Schedule;
 use onsale_api::operation::Answer;
+use onsale_api::problem::{Problem, Reason};
 use onsale_api::time_zone::Zone;
 use onsale_api::timestamp;
 use onsale_engine::archive::ArchiveSummary;
+use onsale_engine::directory;
 use prost::Message as _;
-use tokio::time::{sleep, timeout};
-use xxhash_rust::xxh3::xxh3_64;
+use proto::log::v1::map_change::Change;
+use proto::log::v1::{SaleDetails, ScheduleSale};
 
 use crate::Admin;
-use crate::commands::step;
 
-/// The time between two rounds: the minimum while the map changes, and the maximum while it does not.
-const PAUSE_MIN: Duration = Duration::from_millis(250);
-const PAUSE_MAX: Duration = Duration::from_secs(5);
-/// A round reads all events, so a node that leads many waits longer.
-const PAUSE_PER_EVENT: Duration = Duration::from_millis(1);
-
-fn schedule_of(entry: &SaleEntry) -> Schedule {
+pub(super) fn schedule_of(entry: &SaleEntry) -> Schedule {
     let time = |at_ms: i64| u64::try_from(at_ms).ok().filter(|at_ms| *at_ms > 0);
     let last_move = entry.details.last_move.as_ref();
     let is_open_ended = entry.details.open_ended && entry.starts_at_ms > 0;
@@ -48,7 +39,7 @@ fn schedule_of(entry: &SaleEntry) -> Schedule {
 }
 
 impl Admin {
-    /// Copies the schedule from the map to the sale. The caller must prevent concurrent changes to it.
+    /// Gives a new sale the schedule of its reservation. The caller must prevent concurrent changes to it.
     pub(crate) async fn sync_schedule(&self, event_id: u64) -> Answer<()> {
         let schedule = schedule_of(&self.event_entry(event_id)?);
         if self.has_feature(Feature::Schedules)
@@ -61,7 +52,7 @@ impl Admin {
     }
 
     /// Reads the sale's schedule without loading an archived sale.
-    async fn stored_schedule(&self, event_id: u64) -> Answer<Option<Schedule>> {
+    pub(super) async fn stored_schedule(&self, event_id: u64) -> Answer<Option<Schedule>> {
         let replica = self.replica(event_id)?;
         let stored = replica.read_or_cached(
             |sale, _| ArchiveSummary::schedule_of(sale),
@@ -70,26 +61,69 @@ impl Admin {
         stored.await.map_err(|failure| self.read_failed(failure))
     }
 
-    /// Adjusts the prices and the policy to the start time in the map. Call this before `sync_schedule`, which marks
-    /// the work as done.
-    pub(crate) async fn sync_files(&self, event_id: u64) -> Answer<()> {
-        let entry = self.event_entry(event_id)?;
-        // Each attempt compares states afresh, so it needs its own idempotency key. As in a UUIDv7, the top 48 bits are
-        // the time.
-        let hash = xxh3_64(&entry.to_describe_change().encode_to_vec());
-        let key = IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | u128::from(hash));
-        self.refresh_slots(event_id, key).await?;
-        let latest = self.query(event_id, |sale, _| {
-            sale.after_sale_header().policies.last().cloned()
+    /// Changes the date and place with one command. `policy` is the event's policy for the new start, if it differs. The
+    /// caller holds the event's lock.
+    pub(super) async fn store_schedule(
+        &self,
+        entry: &SaleEntry,
+        policy: Option<Arc<Policy>>,
+        key: IdempotencyKey,
+    ) -> Answer<()> {
+        let event_id = entry.sale_id;
+        let listed = ScheduleSale {
+            venue: entry.venue.clone(),
+            starts_at_ms: entry.starts_at_ms,
+            details: Some(SaleDetails {
+                version: 0,
+                ..entry.details.clone()
+            }),
+            ..ScheduleSale::default()
+        };
+        let details = Arc::new(listed.encode_to_vec());
+        let stored = || {
+            self.query(event_id, |sale, _| {
+                sale.extensions()
+                    .directory_entry
+                    .clone()
+                    .unwrap_or_default()
+            })
+        };
+        let slots = self.price_slots(event_id, entry.starts_at_ms).await?;
+        let new = Box::new(NewSchedule {
+            // If the sale is ahead of `entry`, this matches nothing.
+            replaces: stored().await?.version.min(entry.details.version),
+            entry: DirectoryEntry {
+                version: entry.details.version.saturating_add(1),
+                details: Arc::clone(&details),
+            },
+            schedule: schedule_of(entry),
+            policy,
+            price_slots: slots.map(|(_, slots)| slots).unwrap_or_default(),
         });
-        if let Some((_, stored)) = latest.await? {
-            let policy = self.policy_for(&entry, &stored).await?;
-            if policy != stored {
-                self.run_service(event_id, step(key, 2), Service::SetPolicy { policy })
-                    .await?;
-            }
+        self.run_service(event_id, key, Service::Reschedule { new })
+            .await?;
+        if stored().await?.details != details {
+            let reason = "another request has just changed the event. Try again";
+            return Err(Problem::new(Reason::Busy, reason).into());
         }
-        Ok(())
+        Ok(self
+            .flush_schedule(event_id)
+            .await
+            .map_err(crate::retry_with_same_key(key))?)
+    }
+
+    /// Makes sure that this node's map has the sale's date and place, without waiting for the courier.
+    pub(super) async fn flush_schedule(&self, event_id: u64) -> Answer<()> {
+        let own = self.query(event_id, move |sale, _| {
+            directory::own_schedule(event_id, sale)
+        });
+        match own
+            .await?
+            .filter(|change| directory::is_missing(&self.map(), change))
+        {
+            Some(change) => self.change_map(Change::ScheduleSale(change)).await,
+            None => Ok(()),
+        }
     }
 
     /// Returns the policy with its times shifted to match the event's start time in the map, if it has one.
@@ -163,77 +197,5 @@ impl Admin {
                 event_zone.name()
             )
         })))
-    }
-
-    /// Keeps the sales that this node leads in step with the map. A failure is retried in the next round.
-    pub async fn run_schedule_sync(self: Arc<Self>) {
-        let cluster = &self.parts.cluster;
-        let mut version = cluster.map_version();
-        // `synced` has the schedule last given to each sale, sorted by ID. `complete_for` is the map version and the
-        // led groups of the last round in which every sale was synced. No work is needed until those change.
-        let (mut synced, mut complete_for) = (Vec::<(u64, Schedule)>::new(), None);
-        loop {
-            sleep((PAUSE_PER_EVENT * synced.len() as u32).clamp(PAUSE_MIN, PAUSE_MAX)).await;
-            let current = (cluster.map().version, self.scheduled_groups());
-            if complete_for.as_ref() != Some(&current) {
-                let (before, wanted) = (std::mem::take(&mut synced), self.schedules_in(&current.1));
-                complete_for = Some(current);
-                for (event_id, schedule) in wanted {
-                    let position = before.binary_search_by_key(&event_id, |(id, _)| *id);
-                    // Skip a sale whose schedule is unchanged since it was last synced.
-                    if position.is_ok_and(|at| before[at].1 == schedule)
-                        || self.repair_schedule(event_id).await.is_ok()
-                    {
-                        synced.push((event_id, schedule));
-                    } else {
-                        complete_for = None;
-                    }
-                }
-            }
-            if let Ok(Err(_stopped)) = timeout(PAUSE_MAX, version.changed()).await {
-                return;
-            }
-        }
-    }
-
-    /// Returns the groups that this node leads, or none while it cannot set schedules.
-    fn scheduled_groups(&self) -> Vec<GroupId> {
-        let cluster = &self.parts.cluster;
-        let is_able = cluster.ready() && self.has_feature(Feature::Schedules);
-        let leads = |group: &GroupId| is_able && cluster.leader(*group) == Some(cluster.node_id());
-        cluster.map().groups.keys().copied().filter(leads).collect()
-    }
-
-    fn schedules_in(&self, groups: &[GroupId]) -> Vec<(u64, Schedule)> {
-        let map = self.map();
-        let entries = map
-            .sales
-            .values()
-            .filter(|entry| entry.state != SaleState::Reserved && groups.contains(&entry.group));
-        entries
-            .map(|entry| (entry.sale_id, schedule_of(entry)))
-            .collect()
-    }
-
-    async fn repair_schedule(&self, event_id: u64) -> Answer<()> {
-        let _guard = self.event_locks.lock(event_id).await;
-        let stored = self.stored_schedule(event_id).await?.unwrap_or_default();
-        let wanted = schedule_of(&self.event_entry(event_id)?);
-        // `moves` counts the announced changes of date or venue. If the sale has more than the map, this node is a new
-        // leader whose map is behind, and copying it would undo a change.
-        if wanted.moves < stored.moves {
-            return Ok(());
-        }
-        if wanted.moves > stored.moves {
-            self.sync_files(event_id).await?;
-        }
-        self.sync_schedule(event_id).await?;
-        self.sync_test_mode(event_id).await?;
-        self.sync_zone(event_id).await.map(drop)
-    }
-
-    #[deprecated = "renamed to `run_schedule_sync`"]
-    pub async fn keep_schedules(self: Arc<Self>) {
-        self.run_schedule_sync().await
     }
 }

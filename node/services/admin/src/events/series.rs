@@ -1,12 +1,17 @@
 //! Lists a series, and brings one of its performances to the wanted prices, policy and state.
 //!
-//! Performances belong to different groups, so no log entry can change them all. Instead, each step compares the sale
-//! with what is wanted and changes only what differs. That makes a request safe to repeat under any idempotency key.
+//! A change is one command to the organiser (`submit`). Its messages reach each performance, whose leader carries it
+//! out (`worker`). Each step there compares the sale with what is wanted, so it is safe to repeat.
 
 mod copy;
+mod details;
+pub mod edits;
+mod submit;
+mod worker;
 
 use std::sync::Arc;
 
+use cluster::map::SaleState;
 use domain::Sale;
 use domain::after_sale::EventStatus;
 use domain::command::Command;
@@ -17,10 +22,13 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::EventEntry;
 use onsale_api::series::{ChangeSeries, PerformanceOutcome, Series, SeriesState};
 use onsale_api::{price_list, timestamp};
+use onsale_auth::secret::random;
+use onsale_engine::performance::Performance;
 use proto::log::v1::PutListing;
 
 use crate::Admin;
 use crate::commands::step;
+use crate::refusals::internal;
 
 pub use self::copy::SourceEvent;
 
@@ -68,17 +76,41 @@ impl Admin {
             let reason = "nothing to change: specify prices, policy, published or state";
             return Err(Problem::bad_request(reason).into());
         }
-        let series = self.series(caller, event_id)?;
-        let Some(series_id) = series.series_id else {
-            let label = self.performance(event_id)?.label();
-            let reason = format!(
-                "{label} is not part of a series. Create one with `onsale ctl series create`"
-            );
-            return Err(Problem::bad_request(reason).into());
-        };
-        Ok((
-            series_id,
-            change.only.select(series.events, &self.zone(event_id))?,
+        let (series_id, events) = (
+            self.series_id(event_id)?,
+            self.series(caller, event_id)?.events,
+        );
+        Ok((series_id, change.only.select(events, &self.zone(event_id))?))
+    }
+
+    fn series_id(&self, event_id: u64) -> Answer<u64> {
+        let label = self.performance(event_id)?.label();
+        let reason =
+            format!("{label} is not part of a series. Create one with `onsale ctl series create`");
+        Ok(self
+            .map()
+            .series_of(event_id)
+            .ok_or_else(|| Problem::bad_request(reason))?)
+    }
+
+    /// Returns the created performances of a series that belong to one organiser, earliest first.
+    fn dates_of(&self, organiser: &str, series_id: u64) -> Vec<u64> {
+        let map = self.map();
+        let sales = map
+            .series_members(series_id)
+            .filter_map(|it| map.sales.get(&it.sale_id));
+        let mut sales = Vec::from_iter(
+            sales.filter(|it| it.organiser == organiser && it.state != SaleState::Reserved),
+        );
+        sales.sort_by_key(|it| (it.starts_at_ms, it.sale_id));
+        sales.iter().map(|it| it.sale_id).collect()
+    }
+
+    /// Returns an idempotency key for one attempt. As in a UUIDv7, the top 48 bits are the time.
+    fn attempt_key(&self) -> Result<IdempotencyKey, Problem> {
+        let nonce = u64::from_le_bytes(random().map_err(internal)?);
+        Ok(IdempotencyKey(
+            u128::from(self.confirmed_ms()) << 80 | u128::from(nonce),
         ))
     }
 
@@ -90,6 +122,18 @@ impl Admin {
         event_id: u64,
         key: IdempotencyKey,
         written_for: u64,
+        change: &ChangeSeries,
+    ) -> Answer<(PerformanceOutcome, Vec<String>)> {
+        let written_for = self.performance(written_for)?;
+        Box::pin(self.apply_change(caller, event_id, key, &written_for, change)).await
+    }
+
+    async fn apply_change(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        written_for: &Performance,
         change: &ChangeSeries,
     ) -> Answer<(PerformanceOutcome, Vec<String>)> {
         let read = self.query(event_id, |sale, _| {
@@ -110,7 +154,8 @@ impl Admin {
         if let Some(policy) = change.policy.clone()
             && self.require_set_up(event_id).is_ok()
         {
-            self.check_policy_date(written_for, policy).await?;
+            self.check_policy_date(event_id, written_for, policy)
+                .await?;
         }
         let (prices, policy) = self.shifted_files(event_id, written_for, change).await?;
         // An identical file is still set again if the stored list uses the price calculation of an earlier release.
@@ -168,8 +213,12 @@ impl Admin {
 
     /// Refuses a policy whose entry times are for another date. They would be shifted to the wrong day for every
     /// performance.
-    async fn check_policy_date(&self, event_id: u64, policy: String) -> Answer<()> {
-        let event = self.performance(event_id)?;
+    async fn check_policy_date(
+        &self,
+        event_id: u64,
+        event: &Performance,
+        policy: String,
+    ) -> Answer<()> {
         let Some(start_ms) = event.starts_at_ms else {
             return Ok(());
         };
@@ -194,14 +243,14 @@ impl Admin {
     async fn shifted_files(
         &self,
         event_id: u64,
-        written_for: u64,
+        from: &Performance,
         change: &ChangeSeries,
     ) -> Answer<(Option<String>, Option<String>)> {
         let list = change.prices.as_deref().map(str::as_bytes);
         let list = list.map(price_list::decode_text).transpose()?;
         let policy = change.policy.as_deref().map(str::as_bytes);
         let policy = policy.map(price_list::policy_text).transpose()?;
-        let (from, to) = (self.performance(written_for)?, self.performance(event_id)?);
+        let to = self.performance(event_id)?;
         let starts = from.starts_at_ms.zip(to.starts_at_ms);
         let Some((from_ms, to_ms)) = starts.filter(|(from, to)| from != to) else {
             return Ok((list, policy));

@@ -9,14 +9,15 @@ use actors::SaleHandle;
 use actors::sale::RoomReport;
 use bytes::Bytes;
 use cluster::map::{PassKey as StoredKey, TrustPurpose, TrustedKey as StoredTrust};
-use domain::command::{Command, CommandKind};
+use domain::command::{Command, CommandKind, SetRoom};
 use domain::ids::{IdempotencyKey, SaleId};
 use domain::waiting_room::options::RoomOptions;
+use domain::waiting_room::pace::AdmissionLimits;
 use domain::waiting_room::shuffle::Seed;
 use domain::waiting_room::{LaneRules, Plan, RoomPhase};
 use onsale_api::operation::{Answer, NewRoom};
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::requests::{QueueLane, QueueOptions};
+use onsale_api::requests::{ArmQueue, QueueLane, QueueOptions, QueueSettings};
 use onsale_api::{responses, timestamp};
 use onsale_audit::waiting_room::Evidence;
 use onsale_auth::pass::{PassKey, PassKeys as _, Purpose, Trust};
@@ -88,6 +89,47 @@ impl Admin {
         // The second command's key differs from the call's in its random bits only.
         let key = IdempotencyKey(key.0 ^ 0x1e37_79b9_7f4a_7c15);
         self.set_room_options(event_id, key, switch).await
+    }
+
+    #[doc(hidden)]
+    pub async fn enable_room(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        settings: ArmQueue,
+    ) -> Answer<responses::Applied> {
+        let warning = settings.warning();
+        let (is_high_demand, room) = (settings.high_demand, settings.into_domain()?);
+        let mut applied = if is_high_demand {
+            self.open_high_demand_room(event_id, key, room).await
+        } else {
+            self.open_room(event_id, key, room).await
+        }?;
+        applied.warnings.extend(warning);
+        Ok(applied)
+    }
+
+    #[doc(hidden)]
+    pub async fn set_room(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        settings: QueueSettings,
+    ) -> Answer<responses::Applied> {
+        let set = Command::SetRoom(SetRoom {
+            is_paused: settings.paused,
+            is_closed: settings.closed,
+            ceilings: AdmissionLimits {
+                per_minute: settings.per_minute,
+                at_the_desk: settings.at_the_desk,
+                hold_ms: settings.hold_ms,
+            },
+            weights: &settings.weights,
+        });
+        let mut applied = self.command(event_id, key, set).await?;
+        let warning = settings.check().err().map(|problem| problem.detail);
+        applied.warnings.extend(warning);
+        Ok(applied)
     }
 
     pub async fn set_room_options(

@@ -1,4 +1,4 @@
-//! Creates a new performance of a series by copying an existing event. Each step is idempotent.
+//! Copies an event, as a new performance of its series or as an event of its own. Each step is idempotent.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -9,19 +9,28 @@ use cluster::node::MapFailure;
 use domain::command::{Command, Service};
 use domain::ids::{IdempotencyKey, SeatRef};
 use domain::vault::Terms;
-use domain::{Feature, Purpose};
+use domain::{Feature, PriceList, Purpose};
 use onsale_api::operation::{Answer, Operator, Refusal};
+use onsale_api::performance::parse_timestamp;
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::requests::RECORD_SEATS_MAX;
+use onsale_api::requests::{self, RECORD_SEATS_MAX};
 use onsale_api::responses::{EventSummary, PlanFile};
+use onsale_api::series::details::SharedDetails;
+use onsale_api::series::{ChangeSeries, CopyEvent};
 use onsale_api::time_zone::Zone;
+use onsale_api::timestamp;
 use onsale_backup::reapply::LOST_ORDER_PURPOSE;
+use onsale_engine::performance::Performance;
+use prices::dates::MovedSlots;
 use proto::log::v1::map_change::Change;
 use proto::log::v1::{PutListing, PutSeriesMember};
+use serde_json::value::RawValue;
 
 use crate::Admin;
 use crate::events::create::sale_id;
-use crate::refusals::map_change_failed;
+use crate::refusals::{internal, map_change_failed};
+
+const WEEK_MS: i64 = 7 * 86_400_000;
 
 /// The event that new performances are copied from.
 pub struct SourceEvent {
@@ -35,6 +44,11 @@ pub struct SourceEvent {
     /// Warnings about settings that are not copied.
     pub warnings: Vec<String>,
     listing: Option<Arc<PutListing>>,
+    price_list: Option<Arc<PriceList>>,
+    has_slots: bool,
+    /// Whether it has discounts that the caller may not grant.
+    is_funded_by_platform: bool,
+    moved_slots: MovedSlots,
     privacy: Arc<Terms>,
     /// The blocked seats, grouped by purpose.
     blocked: Vec<(Option<String>, Vec<SeatRef>)>,
@@ -43,6 +57,164 @@ pub struct SourceEvent {
 impl Admin {
     /// Reads an event at its leader, and refuses one that cannot be repeated.
     pub async fn original(&self, caller: &Operator, event_id: u64) -> Answer<SourceEvent> {
+        let mut original = self.read_source(caller, event_id).await?;
+        let label = self.performance(event_id)?.label();
+        let refuse =
+            |reason| Err(Problem::bad_request(format!("cannot repeat {label}: {reason}")).into());
+        if original.starts_at_ms == 0 {
+            return refuse(
+                "it has no start time. Set one with `onsale ctl events change --starts-at`",
+            );
+        }
+        if original.has_slots {
+            return refuse(
+                "the dates of its time slots are part of its seating plan. Copy it with `onsale ctl events copy`, which moves them",
+            );
+        }
+        if original.is_funded_by_platform {
+            return refuse(
+                "the platform funds some of its discounts. Ask an operator to create the series",
+            );
+        }
+        // A fixed offset does not follow daylight saving time, so the copies could start at the wrong local time.
+        let zone = original.zone.name();
+        if zone == "UTC" || zone.starts_with(['+', '-']) {
+            original.warnings.push(units::message!("setup.zone", zone));
+        }
+        Ok(original)
+    }
+
+    /// Gives a source the details of its series in place of its overrides.
+    #[doc(hidden)]
+    pub async fn drop_overrides(&self, source: &mut SourceEvent) -> Answer<()> {
+        let entry = &mut source.summary.entry;
+        if entry.series_id.is_some() {
+            let details =
+                SharedDetails::from_values(&self.series_details(entry.event_id).await?.values);
+            let listing = details.to_listing(source.listing.as_ref().is_some_and(|it| it.is_draft));
+            source.listing = Some(Arc::new(requests::listing(entry.event_id, listing)?));
+            (entry.name, entry.venue, entry.address) =
+                (details.name, details.venue, Some(details.address));
+        }
+        Ok(())
+    }
+
+    /// Makes the source's single-use codes count across its series. Call this before adding dates.
+    #[doc(hidden)]
+    pub async fn share_source_codes(&self, source: &mut SourceEvent) -> Answer<()> {
+        if let Some(prices) = &source.price_list {
+            let warnings = self.share_single_use_codes(source.summary.entry.event_id, &prices.list);
+            source.warnings.extend(warnings.await?);
+        }
+        Ok(())
+    }
+
+    /// Reads an event, and adapts it for a copy outside its series. Returns it with the copy's start, or 0 for none.
+    #[doc(hidden)]
+    pub async fn source_of_copy(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        copy: CopyEvent,
+    ) -> Answer<(SourceEvent, i64)> {
+        let mut source = self.read_source(caller, event_id).await?;
+        if source.is_funded_by_platform && !copy.rehearsal {
+            let reason = "cannot copy the event: the platform funds some of its discounts. Ask an operator to copy it";
+            return Err(Problem::bad_request(reason).into());
+        }
+        // The key's time stands for the present, so that a retry decides alike.
+        let (zone, from_ms, now_ms) = (
+            source.zone.clone(),
+            source.starts_at_ms,
+            key.made_at_ms() as i64,
+        );
+        let start_ms = match &copy.starts_at {
+            Some(text) => parse_timestamp(&zone, "starts_at", text)?,
+            None if copy.rehearsal && from_ms < now_ms => 0,
+            None => from_ms,
+        };
+        let by_ms = if from_ms == 0 || start_ms == 0 {
+            0
+        } else {
+            zone.local(start_ms).clock_ms() - zone.local(from_ms).clock_ms()
+        };
+        let entry = &mut source.summary.entry;
+        entry.test_mode = copy.test_mode || copy.rehearsal;
+        if source.has_slots && by_ms == 0 && !entry.test_mode {
+            return Err(Problem::bad_request(units::message!("setup.slots")).into());
+        }
+        let layout = self.read_layout(event_id).await?.map;
+        let slots = MovedSlots::new(layout.sections.iter().map(|it| it.name.as_str()), by_ms);
+        source.plan.plan =
+            RawValue::from_string(slots.rename(source.plan.plan.get())).map_err(internal)?;
+        if !slots.is_empty() && by_ms % WEEK_MS != 0 {
+            source
+                .warnings
+                .push(units::message!("setup.weekdays").into());
+        }
+        let listing = Arc::make_mut(source.listing.get_or_insert_default());
+        listing.is_draft = true;
+        for text in &mut listing.texts {
+            // The shop shows the name where there is no title.
+            if copy.name != entry.name {
+                text.title.clear();
+            }
+            for it in &mut text.names {
+                (it.name, it.text) = (slots.rename(&it.name), slots.rename(&it.text));
+            }
+        }
+        (entry.name, source.moved_slots) = (copy.name, slots);
+        let opens_ms = entry.sale_opens_at.as_deref().and_then(timestamp::parse);
+        if opens_ms.is_some_and(|at_ms| at_ms + by_ms <= now_ms) {
+            entry.sale_opens_at = None;
+            source
+                .warnings
+                .push(units::message!("setup.opening").into());
+        }
+        if source
+            .price_list
+            .iter()
+            .any(|it| it.list.single_use_targets().next().is_some())
+        {
+            source.warnings.push(units::message!("setup.codes").into());
+        }
+        if copy.rehearsal {
+            (entry.ends_at, entry.sale_opens_at, entry.sale_closes_at) = (None, None, None);
+            (source.policy, source.warnings) = (None, Vec::new());
+        }
+        Ok((source, start_ms))
+    }
+
+    /// Returns the source's price list and policy, with their dates and time slots moved to a copy.
+    #[doc(hidden)]
+    pub async fn files_for_copy(
+        &self,
+        source: &SourceEvent,
+        event_id: u64,
+        fixed_sale_dates: bool,
+    ) -> Answer<[Option<String>; 2]> {
+        let from = Performance {
+            starts_at_ms: Some(source.starts_at_ms).filter(|at_ms| *at_ms != 0),
+            ..Performance::default()
+        };
+        let files = ChangeSeries {
+            prices: source.prices.clone(),
+            policy: source.policy.clone(),
+            fixed_sale_dates,
+            ..ChangeSeries::default()
+        };
+        let (prices, policy) = self.shifted_files(event_id, &from, &files).await?;
+        Ok([prices, policy].map(|text| Some(source.moved_slots.rename(&text?))))
+    }
+
+    /// Returns the ID of the event that an idempotency key creates.
+    #[doc(hidden)]
+    pub fn event_id_for(key: IdempotencyKey) -> u64 {
+        sale_id(key)
+    }
+
+    async fn read_source(&self, caller: &Operator, event_id: u64) -> Answer<SourceEvent> {
         self.require_feature(Feature::Series)?;
         self.require_created(event_id).await?;
         self.require_set_up(event_id)?;
@@ -55,27 +227,9 @@ impl Admin {
         });
         let (prices, policy, privacy, purposes, has_room) = read.await?;
         let event = self.performance(event_id)?;
-        let refuse =
-            |reason| Problem::bad_request(format!("cannot repeat {}: {reason}", event.label()));
-        let starts_at_ms = event.starts_at_ms.ok_or_else(|| {
-            refuse("it has no start time. Set one with `onsale ctl events change --starts-at`")
-        })?;
-        if !policy.inventory.slots.is_empty() {
-            return Err(refuse("the dates of its time slots are part of its seating plan. Create an event with a plan for the new dates").into());
-        }
-        if !policy.platform_pays.is_empty() && self.funding(caller, event_id).await?.is_some() {
-            return Err(refuse(
-                "the platform funds some of its discounts. Ask an operator to create the series",
-            )
-            .into());
-        }
         let mut warnings = Vec::new();
         if has_room {
             warnings.push(units::message!("setup.rooms").into());
-        }
-        // A fixed offset does not follow daylight saving time, so the copies could start at the wrong local time.
-        if event.zone.name() == "UTC" || event.zone.name().starts_with(['+', '-']) {
-            warnings.push(units::message!("setup.zone", event.zone.name()));
         }
         let seats = replica
             // `false` skips the check for an up-to-date replica, which `fresh_replica` made above.
@@ -85,7 +239,12 @@ impl Admin {
         let series_id = self.map().series_of(event_id).unwrap_or(event_id);
         Ok(SourceEvent {
             series_id,
-            starts_at_ms,
+            starts_at_ms: event.starts_at_ms.unwrap_or(0),
+            has_slots: !policy.inventory.slots.is_empty(),
+            is_funded_by_platform: !policy.platform_pays.is_empty()
+                && self.funding(caller, event_id).await?.is_some(),
+            moved_slots: MovedSlots::default(),
+            price_list: prices.as_ref().map(|(_, list)| Arc::clone(list)),
             zone: event.zone,
             summary: self.summary(event_id).await?,
             plan: self.read_plan(event_id).await?,
@@ -164,6 +323,7 @@ impl Admin {
             series_id,
             planned_start_ms: start_ms,
             creation_key: key.0.to_be_bytes().to_vec().into(),
+            details_version: 0,
         };
         let put = Change::PutSeriesMember(member.clone());
         match self.parts.cluster.change_map(put).await {
@@ -191,7 +351,9 @@ impl Admin {
         key: impl Fn() -> IdempotencyKey,
     ) -> Answer<()> {
         self.require_created(sale_id).await?;
-        if let Some(listing) = &original.listing {
+        // A retry keeps the listing, which may have been edited since.
+        let has_listing = self.map().listings.contains_key(&sale_id);
+        if let Some(listing) = original.listing.as_ref().filter(|_| !has_listing) {
             let put = PutListing {
                 sale_id,
                 zone: String::new(),

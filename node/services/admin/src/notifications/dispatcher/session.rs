@@ -132,10 +132,11 @@ impl<'a> Session<'a> {
             let position = sale.position(&name)?;
             ((sale.reset_count(), sale.level(), position.next) == expected).then(|| {
                 let scan = Scan::read(sale, position, payload_kind, partner, first, capacity);
-                (scan, SaleFacts::read(sale), now_ms)
+                let schedule = onsale_engine::directory::own_schedule(event_id, sale);
+                (scan, SaleFacts::read(sale), schedule, now_ms)
             })
         });
-        let Some((scan, facts, now_ms)) = read.await? else {
+        let Some((scan, facts, schedule, now_ms)) = read.await? else {
             return Ok(None);
         };
         (self.read_at, self.is_behind) = ((Instant::now(), now_ms), scan.is_behind && capacity > 0);
@@ -145,8 +146,14 @@ impl<'a> Session<'a> {
             self.queue.supersede(sequence);
         }
 
-        // A change of venue reaches the map before the outbox, so the map must not be older than the read.
-        let map = router.map().context(STOPPING)?;
+        // A notice must show the date and place that caused it, even if they are still on their way to the map.
+        let mut map = router.map().context(STOPPING)?;
+        if let Some(schedule) = schedule
+            && onsale_engine::directory::is_missing(&map, &schedule)
+        {
+            let updated = Arc::make_mut(&mut map).schedule_sale(&schedule);
+            updated.ok().context(NO_EVENT)?;
+        }
         let event = map.sales.get(&event_id).cloned().context(NO_EVENT)?;
         let (names, layout) = (self.dispatcher.names.clone(), self.sale.layout().await?);
         let resources = Arc::clone(&self.dispatcher.resources);

@@ -1,0 +1,145 @@
+//! Rescheduling below log level 4: the cluster map decides, and a background task brings the sale into step.
+//!
+//! The task also finishes what was interrupted before an upgrade. It leaves alone an event that owns its date.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use cluster::map::SaleState;
+use cluster::types::GroupId;
+use domain::Feature;
+use domain::command::{Command, Service};
+use domain::directory::RuleSlots;
+use domain::ids::IdempotencyKey;
+use domain::schedule::Schedule;
+use onsale_api::operation::Answer;
+use onsale_engine::archive::ArchiveSummary;
+use prost::Message as _;
+use tokio::time::{sleep, timeout};
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::Admin;
+use crate::commands::step;
+use crate::events::schedule::schedule_of;
+
+/// The time between two rounds: the minimum while the map changes, and the maximum while it does not.
+const PAUSE_MIN: Duration = Duration::from_millis(250);
+const PAUSE_MAX: Duration = Duration::from_secs(5);
+/// A round reads all events, so a node that leads many waits longer.
+const PAUSE_PER_EVENT: Duration = Duration::from_millis(1);
+
+impl Admin {
+    /// Adjusts the prices and the policy to the start time in the map. Call this before `sync_schedule`, which marks
+    /// the work as done.
+    pub(crate) async fn sync_files(&self, event_id: u64) -> Answer<()> {
+        let entry = self.event_entry(event_id)?;
+        // Each attempt compares states afresh, so it needs its own idempotency key. As in a UUIDv7, the top 48 bits are
+        // the time.
+        let hash = xxh3_64(&entry.to_describe_change().encode_to_vec());
+        let key = IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | u128::from(hash));
+        if let Some((stored, slots)) = self.price_slots(event_id, entry.starts_at_ms).await? {
+            let list = Arc::new(RuleSlots::apply(&slots, &stored));
+            if list.list != stored.list {
+                self.command(event_id, key, Command::SetPrices(list))
+                    .await?;
+            }
+        }
+        let latest = self.query(event_id, |sale, _| {
+            sale.after_sale_header().policies.last().cloned()
+        });
+        if let Some((_, stored)) = latest.await? {
+            let policy = self.policy_for(&entry, &stored).await?;
+            if policy != stored {
+                self.run_service(event_id, step(key, 2), Service::SetPolicy { policy })
+                    .await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Keeps the sales that this node leads in step with the map. A failure is retried in the next round.
+    pub async fn run_schedule_sync(self: Arc<Self>) {
+        let cluster = &self.parts.cluster;
+        let mut version = cluster.map_version();
+        // `synced` has the schedule last given to each sale, sorted by ID. `complete_for` is the map version and the
+        // led groups of the last round in which every sale was synced. No work is needed until those change.
+        let (mut synced, mut complete_for) = (Vec::<(u64, Schedule)>::new(), None);
+        loop {
+            sleep((PAUSE_PER_EVENT * synced.len() as u32).clamp(PAUSE_MIN, PAUSE_MAX)).await;
+            let current = (cluster.map().version, self.scheduled_groups());
+            if complete_for.as_ref() != Some(&current) {
+                let (before, wanted) = (std::mem::take(&mut synced), self.schedules_in(&current.1));
+                complete_for = Some(current);
+                for (event_id, schedule) in wanted {
+                    let position = before.binary_search_by_key(&event_id, |(id, _)| *id);
+                    // Skip a sale whose schedule is unchanged since it was last synced.
+                    if position.is_ok_and(|at| before[at].1 == schedule)
+                        || self.repair_schedule(event_id).await.is_ok()
+                    {
+                        synced.push((event_id, schedule));
+                    } else {
+                        complete_for = None;
+                    }
+                }
+            }
+            if let Ok(Err(_stopped)) = timeout(PAUSE_MAX, version.changed()).await {
+                return;
+            }
+        }
+    }
+
+    /// Returns the groups that this node leads, or none while it cannot set schedules.
+    fn scheduled_groups(&self) -> Vec<GroupId> {
+        let cluster = &self.parts.cluster;
+        let is_able = cluster.ready() && self.has_feature(Feature::Schedules);
+        let leads = |group: &GroupId| is_able && cluster.leader(*group) == Some(cluster.node_id());
+        cluster.map().groups.keys().copied().filter(leads).collect()
+    }
+
+    fn schedules_in(&self, groups: &[GroupId]) -> Vec<(u64, Schedule)> {
+        let map = self.map();
+        let entries = map
+            .sales
+            .values()
+            .filter(|entry| entry.state != SaleState::Reserved && groups.contains(&entry.group));
+        entries
+            .map(|entry| (entry.sale_id, schedule_of(entry)))
+            .collect()
+    }
+
+    async fn repair_schedule(&self, event_id: u64) -> Answer<()> {
+        let _guard = self.event_locks.lock(event_id).await;
+        let (replica, version) = (
+            self.replica(event_id)?,
+            self.event_entry(event_id)?.details.version,
+        );
+        let is_owner = replica.read_or_cached(
+            |sale, _| sale.extensions().directory_entry.is_some(),
+            move |_: &ArchiveSummary| Some(version > 0),
+        );
+        if is_owner
+            .await
+            .map_err(|failure| self.read_failed(failure))?
+        {
+            return Ok(());
+        }
+        let stored = self.stored_schedule(event_id).await?.unwrap_or_default();
+        let wanted = schedule_of(&self.event_entry(event_id)?);
+        // `moves` counts the announced changes of date or venue. If the sale has more than the map, this node is a new
+        // leader whose map is behind, and copying it would undo a change.
+        if wanted.moves < stored.moves {
+            return Ok(());
+        }
+        if wanted.moves > stored.moves {
+            self.sync_files(event_id).await?;
+        }
+        self.sync_schedule(event_id).await?;
+        self.sync_test_mode(event_id).await?;
+        self.sync_zone(event_id).await.map(drop)
+    }
+
+    #[deprecated = "renamed to `run_schedule_sync`"]
+    pub async fn keep_schedules(self: Arc<Self>) {
+        self.run_schedule_sync().await
+    }
+}

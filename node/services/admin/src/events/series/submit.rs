@@ -1,0 +1,187 @@
+//! Sends the commands of a series to its organiser, and collects what the performances report.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use cluster::types::ROOT_GROUP;
+use domain::Feature;
+use domain::after_sale::hash_key;
+use domain::command::Service;
+use domain::ids::{IdempotencyKey, SaleId};
+use domain::organiser::series::{GetReports, GetSeries, Reports};
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::series::{PerformanceOutcome, PerformanceResult};
+use tokio::time::{Instant, sleep, timeout};
+use units::message::{Collector, Message};
+
+use super::edits::SeriesTask;
+use super::worker::{Report, Request, Worker};
+use crate::Admin;
+use crate::refusals::{creation_unfinished, internal};
+
+/// How long a request waits for all reports, and for the next one.
+const WAIT_MAX: Duration = Duration::from_secs(15);
+const SILENCE_MAX: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// How long a request waits for a command that the next change of the series would make up for.
+const OPTIONAL_WAIT: Duration = Duration::from_secs(3);
+const MIGRATION_PAUSE: Duration = Duration::from_secs(1);
+
+#[doc(hidden)]
+impl Admin {
+    /// Changes a series, and waits for a while for its performances. With the same key and task, it only waits again.
+    pub async fn change_series(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        task: SeriesTask,
+    ) -> Answer<(u64, Vec<PerformanceResult>)> {
+        let deadline = Instant::now() + WAIT_MAX;
+        let (series, events) = self.select_for_task(caller, event_id, &task)?;
+        let id = hash_key(serde_json::to_vec(&(key.0, event_id, &task)).map_err(internal)?);
+        let request = Request {
+            task,
+            written_for: (event_id, self.performance(event_id)?.starts_at_ms),
+            roles: caller.role.iter().map(|it| it.name().to_owned()).collect(),
+            organiser: caller.organiser.as_deref().map(str::to_owned),
+            author: self.principal().map(|it| it.to_vec()),
+        };
+        let encoded = Arc::new(serde_json::to_vec(&request).map_err(internal)?);
+        let selected = BTreeSet::from_iter(events.iter().map(|it| SaleId(it.event_id)));
+        // There are several only if an operator has handed a performance over.
+        let organisers = BTreeSet::from_iter(events.iter().map(|it| it.organiser.clone()));
+        let mut reports = Reports::new();
+        for organiser in &organisers {
+            let mut change = Box::new(match &request.task {
+                SeriesTask::Describe(describe) => {
+                    self.check_details(event_id, &self.series_details(event_id).await?, describe)?
+                }
+                _ => self.empty_change(organiser, series),
+            });
+            (change.id, change.request) = (id, Arc::clone(&encoded));
+            change.selected = &selected & &change.dates;
+            reports.extend(change.selected.iter().map(|date| (*date, None)));
+            self.run_for_organiser(organiser, key, Service::ChangeSeries { change })
+                .await?;
+        }
+        let (mut waiting, mut heard_at) = (reports.len(), Instant::now());
+        while waiting > 0 && Instant::now() < deadline.min(heard_at + SILENCE_MAX) {
+            sleep(POLL_INTERVAL).await;
+            for organiser in &organisers {
+                // The change is committed, so a failed read must not be reported as a refusal.
+                let latest = self.query_organiser(organiser, &GetReports { id }).await;
+                reports.extend(latest.ok().flatten().unwrap_or_default());
+            }
+            let remaining = reports.values().filter(|it| it.is_none()).count();
+            if remaining < waiting {
+                (waiting, heard_at) = (remaining, Instant::now());
+            }
+        }
+        let rows = events.into_iter().map(|event| {
+            let result = match reports.get(&SaleId(event.event_id)) {
+                Some(Some(report)) => read_report(report),
+                Some(None) if heard_at.elapsed() < SILENCE_MAX => PerformanceResult::default(),
+                Some(None) => failed(Problem::new(
+                    Reason::UnknownOutcome,
+                    units::message!("setup.unreached"),
+                )),
+                None => failed(creation_unfinished(event.event_id)),
+            };
+            PerformanceResult {
+                event_id: Some(event.event_id),
+                starts_at: event.starts_at_local,
+                ..result
+            }
+        });
+        Ok((series, rows.collect()))
+    }
+
+    /// Tells the organiser about new dates. They sell without it, so this may fail.
+    pub async fn join_series(&self, organiser: &str, series: u64) {
+        let _ = timeout(OPTIONAL_WAIT, self.register_series(organiser, series)).await;
+    }
+
+    /// Tells the organiser about a deleted date. If this fails, it finds out with its next message.
+    pub(crate) async fn leave_series(&self, organiser: &str, date: SaleId) {
+        let leave =
+            self.run_for_organiser(organiser, IdempotencyKey(0), Service::LeaveSeries { date });
+        let _ = timeout(OPTIONAL_WAIT, leave).await;
+    }
+
+    async fn register_series(&self, organiser: &str, series: u64) -> Answer<()> {
+        self.require_feature(Feature::Organisers)?;
+        let stored = self
+            .query_organiser(organiser, &GetSeries { series })
+            .await?;
+        let change = Box::new(self.empty_change(organiser, series));
+        if !change.dates.is_subset(&stored.unwrap_or_default().dates) {
+            self.run_for_organiser(
+                organiser,
+                IdempotencyKey(0),
+                Service::ChangeSeries { change },
+            )
+            .await?;
+        }
+        Ok(())
+    }
+
+    /// Lets this node's sales carry out updates. Then, once the upgrade is finished and this node leads the root group,
+    /// gives each organiser the series that it lacks.
+    pub async fn run_series(self: Arc<Self>) {
+        self.router()
+            .sales
+            .set_series_editor(Arc::new(Worker::new(&self)));
+        let cluster = &self.parts.cluster;
+        let mut version = cluster.map_version();
+        loop {
+            if cluster.ready()
+                && cluster.leader(ROOT_GROUP) == Some(cluster.node_id())
+                && self.has_feature(Feature::Organisers)
+                && self.migrate_series().await.is_ok()
+            {
+                return;
+            }
+            sleep(MIGRATION_PAUSE).await;
+            if let Ok(Err(_stopped)) = timeout(MIGRATION_PAUSE, version.changed()).await {
+                return;
+            }
+        }
+    }
+
+    async fn migrate_series(&self) -> Answer<()> {
+        let map = self.map();
+        let all =
+            BTreeSet::from_iter(map.series.values().filter_map(|it| {
+                Some((map.sales.get(&it.sale_id)?.organiser.clone(), it.series_id))
+            }));
+        drop(map);
+        for (organiser, series) in all {
+            self.register_series(&organiser, series).await?;
+        }
+        Ok(())
+    }
+}
+
+fn failed(problem: Problem) -> PerformanceResult {
+    PerformanceResult {
+        outcome: PerformanceOutcome::Failed,
+        error: Some(problem),
+        ..PerformanceResult::default()
+    }
+}
+
+fn read_report(bytes: &[u8]) -> PerformanceResult {
+    let Ok(Report { result, messages }) = serde_json::from_slice(bytes) else {
+        let reason = "the performance was deleted, or did not report an outcome. Check it, and repeat the change";
+        return failed(Problem::new(Reason::Conflict, reason));
+    };
+    for (text, (id, arguments)) in messages {
+        Collector::current()
+            .messages()
+            .insert(text, Message { id, arguments });
+    }
+    result
+}

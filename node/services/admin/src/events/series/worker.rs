@@ -1,0 +1,241 @@
+//! Carries out an update from a series at the leader of one performance, on behalf of the person who asked for it.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Weak};
+
+use actors::series_worker::SeriesEditor;
+use cluster::author::{self, Author};
+use domain::ids::{IdempotencyKey, SaleId};
+use domain::series_inbox::SeriesUpdate;
+use onsale_api::operation::{Answer, Operator, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::series::PerformanceOutcome::{self, Changed, Failed, Unchanged};
+use onsale_api::series::PerformanceResult;
+use onsale_api::series::details::DescribeSeries;
+use onsale_auth::role::{Role, Roles};
+use onsale_engine::performance::Performance;
+use prost::Message as _;
+use proto::log::v1::Byline;
+use proto::log::v1::map_change::Change;
+use serde::{Deserialize, Serialize};
+use tokio::sync::Semaphore;
+use units::message::Collector;
+
+use super::edits::SeriesTask;
+use crate::Admin;
+
+/// How many performances a node changes at a time.
+const CONCURRENCY: usize = 8;
+/// A report must fit a command record.
+const REPORT_BYTES_MAX: usize = 16_000;
+/// How long after an edit its retries share idempotency keys. A sale refuses a key that is too old.
+const SAME_KEY_MS: u64 = 60_000;
+
+/// The request in an edit.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Request {
+    pub task: SeriesTask,
+    /// The event in the path, and its start at the time.
+    pub written_for: (u64, Option<i64>),
+    /// The caller's roles, organiser and audit record.
+    pub roles: Vec<String>,
+    pub organiser: Option<String>,
+    pub author: Option<Vec<u8>>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Report {
+    pub result: PerformanceResult,
+    /// The ID and arguments of each sentence that can be translated.
+    pub messages: BTreeMap<String, (String, BTreeMap<String, String>)>,
+}
+
+impl Report {
+    fn encode(mut self) -> Vec<u8> {
+        loop {
+            let bytes = serde_json::to_vec(&self).unwrap_or_default();
+            if bytes.len() <= REPORT_BYTES_MAX {
+                return bytes;
+            }
+            self.messages.clear();
+            self.result.notes.truncate(self.result.notes.len() / 2);
+            if let Some(Problem {
+                detail, in_the_way, ..
+            }) = &mut self.result.error
+            {
+                *detail = detail.chars().take(2_000).collect();
+                in_the_way.clear();
+            }
+        }
+    }
+}
+
+pub(super) struct Worker {
+    /// Weak, because `Admin` holds the sales, which hold this.
+    admin: Weak<Admin>,
+    permits: Semaphore,
+}
+
+impl Worker {
+    pub fn new(admin: &Arc<Admin>) -> Worker {
+        Worker {
+            admin: Arc::downgrade(admin),
+            permits: Semaphore::new(CONCURRENCY),
+        }
+    }
+}
+
+#[async_trait::async_trait]
+impl SeriesEditor for Worker {
+    async fn apply(&self, SaleId(event_id): SaleId, update: SeriesUpdate) -> Option<Vec<u8>> {
+        let _permit = self.permits.acquire().await.ok()?;
+        let admin = self.admin.upgrade()?;
+        // Wait if this node's map does not have the event yet, or the node no longer leads it.
+        admin.fresh_replica(event_id).await.ok()?;
+        let request: Option<Request> = update
+            .edit
+            .as_ref()
+            .and_then(|it| serde_json::from_slice(&it.request).ok());
+        let record = request
+            .as_ref()
+            .and_then(|it| Byline::decode(it.author.as_deref()?).ok());
+        let author = record.map(|record| Author::new(&Byline { event_id, ..record }));
+        let (collector, mut report) = (Collector::default(), Report::default());
+        let work = collector
+            .clone()
+            .scope(admin.apply_update(event_id, &update, request));
+        let result = &mut report.result;
+        match author::scope(author, work).await {
+            Ok(done) => (result.outcome, result.notes) = done,
+            Err(Refusal::Problem(problem)) if problem.status < 502 && !problem.is_transient() => {
+                (result.outcome, result.error) = (Failed, Some(problem));
+            }
+            Err(_) => return None,
+        }
+        let messages = std::mem::take(&mut *collector.messages()).into_iter();
+        report
+            .messages
+            .extend(messages.map(|(text, it)| (text, (it.id, it.arguments))));
+        Some(report.encode())
+    }
+}
+
+impl Admin {
+    async fn apply_update(
+        &self,
+        event_id: u64,
+        update: &SeriesUpdate,
+        request: Option<Request>,
+    ) -> Answer<(PerformanceOutcome, Vec<String>)> {
+        if SaleId::of_organiser(&self.event_entry(event_id)?.organiser, 0) != update.organiser {
+            let reason = "this performance now belongs to another organiser";
+            return Err(Problem::new(Reason::Forbidden, reason).into());
+        }
+        let roles = Roles::new(
+            request
+                .iter()
+                .flat_map(|it| &it.roles)
+                .filter_map(|it| Role::read(it)),
+        );
+        let caller = Operator {
+            key_id: String::new(),
+            role: roles.unwrap_or(Role::Organiser.into()),
+            organiser: request
+                .as_ref()
+                .and_then(|it| it.organiser.as_deref())
+                .map(Arc::from),
+            sells_as: None,
+        };
+        let describe = match request.as_ref().map(|it| &it.task) {
+            Some(SeriesTask::Describe(describe)) => describe.clone(),
+            _ => Box::default(),
+        };
+        let (mut is_changed, mut notes) = (false, Vec::new());
+        // Pausing a sale, for example, must not depend on the root group.
+        if update.details.version > update.since
+            || request
+                .as_ref()
+                .is_none_or(|it| matches!(it.task, SeriesTask::Describe(_)))
+        {
+            (is_changed, notes) =
+                Box::pin(self.inherit_details(&caller, event_id, update, &describe)).await?;
+        }
+        match request.zip(update.edit.as_ref()) {
+            Some((
+                Request {
+                    task: SeriesTask::Change(change),
+                    written_for: (id, starts_at_ms),
+                    ..
+                },
+                _,
+            )) => {
+                let written_for = Performance {
+                    starts_at_ms,
+                    ..self.performance(id).unwrap_or_default()
+                };
+                let key = self.attempt_key()?;
+                return Box::pin(self.apply_change(&caller, event_id, key, &written_for, &change))
+                    .await;
+            }
+            Some((
+                Request {
+                    task: SeriesTask::Edit(edits),
+                    ..
+                },
+                sent,
+            )) => {
+                let age_ms = self.confirmed_ms().saturating_sub(sent.version);
+                let at_ms = sent.version + age_ms / SAME_KEY_MS * SAME_KEY_MS;
+                for (number, edit) in edits.of(event_id).into_iter().enumerate() {
+                    let nonce = sent.id as u64 ^ number as u64;
+                    let key = IdempotencyKey(u128::from(at_ms) << 80 | u128::from(nonce));
+                    let (changed, warnings) =
+                        Box::pin(self.edit_event(&caller, event_id, key, edit.parse()?)).await?;
+                    is_changed |= changed;
+                    notes.extend(warnings);
+                }
+            }
+            _ => {}
+        }
+        Ok((if is_changed { Changed } else { Unchanged }, notes))
+    }
+
+    /// Returns whether the performance changed, and the warnings.
+    async fn inherit_details(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        update: &SeriesUpdate,
+        request: &DescribeSeries,
+    ) -> Answer<(bool, Vec<String>)> {
+        let _guard = self.event_locks.lock(event_id).await;
+        // An empty change brings this node's map up to date, so that a recent override is seen.
+        let barrier = self.change_map(Change::ExtendTrail(Default::default()));
+        author::scope(None, barrier).await?;
+        self.flush_schedule(event_id).await?;
+        let (listing, change) =
+            self.inherited_changes(event_id, &update.details, update.since, request)?;
+        let (is_changed, mut notes) = (listing.is_some() || change.is_some(), Vec::new());
+        if let Some(change) = change {
+            let changing =
+                self.change_locked(caller, event_id, self.attempt_key()?, change.into_change()?);
+            let changed = Box::pin(changing).await?;
+            // Unless buyers are notified, the warnings are about files that this change does not touch.
+            if changed.refund_until.is_some() {
+                notes = changed.warnings;
+            }
+        }
+        if let Some(listing) = listing {
+            self.put_listing(listing).await?;
+        }
+        let member = self.map().series.get(&event_id).cloned();
+        if let Some(mut member) = member
+            && member.creation_key.is_empty()
+            && member.details_version < update.details.version
+        {
+            member.details_version = update.details.version;
+            self.change_map(Change::PutSeriesMember(member)).await?;
+        }
+        Ok((is_changed, notes))
+    }
+}

@@ -1,0 +1,54 @@
+//! Delivers events' messages to the directory, which is the cluster map.
+
+use std::time::Duration;
+
+use cluster::Cluster;
+use cluster::map::Map;
+use cluster::node::MapFailure;
+use domain::Sale;
+use domain::directory::DirectoryEntry;
+use domain::protocol::{Batch, Channel, Message};
+use domain::season::StepReply;
+use prost::Message as _;
+use proto::log::v1::ScheduleSale;
+use proto::log::v1::map_change::Change;
+use tokio::time::timeout;
+
+const TIMEOUT: Duration = Duration::from_secs(3);
+
+fn to_change(sale_id: u64, entry: &DirectoryEntry, test_mode: bool) -> Option<ScheduleSale> {
+    let mut change = ScheduleSale::decode(entry.details.as_slice()).ok()?;
+    (change.sale_id, change.test_mode) = (sale_id, test_mode);
+    change.details.as_mut()?.version = entry.version;
+    Some(change)
+}
+
+/// Returns the change that lists an event's own date and place, if it has them.
+pub fn own_schedule(sale_id: u64, sale: &Sale) -> Option<ScheduleSale> {
+    let entry = sale.extensions().directory_entry.as_ref()?;
+    to_change(sale_id, entry, sale.rules().test_mode)
+}
+
+/// Returns whether a change has yet to reach a map.
+pub fn is_missing(map: &Map, change: &ScheduleSale) -> bool {
+    let both = map.sales.get(&change.sale_id).zip(change.details.as_ref());
+    both.is_some_and(|(entry, details)| entry.details.version < details.version)
+}
+
+/// Each message replaces those before it, so only the last is written.
+pub(crate) async fn deliver(cluster: &Cluster, batch: &Batch) -> StepReply {
+    let (mut channel, mut last) = (Channel::default(), None);
+    for packet in &batch.packets {
+        if let Some(Message::DirectoryEntry { entry, test_mode }) = channel.accept(packet) {
+            last = to_change(batch.from.0, &entry, test_mode);
+        }
+    }
+    let Some(change) = last else {
+        return StepReply::Done;
+    };
+    match timeout(TIMEOUT, cluster.change_map(Change::ScheduleSale(change))).await {
+        // The map refuses only an event that it does not list.
+        Ok(Ok(_) | Err(MapFailure::Rejected(_))) => StepReply::Done,
+        _ => StepReply::Nothing,
+    }
+}
