@@ -32,6 +32,12 @@ pub trait SaleClient: Send + Sync {
 
     /// Sends a command and returns its answer within a few seconds.
     async fn ask(&self, event: SaleId, command: &Service) -> StepReply;
+
+    /// Returns the Raft term of the last forced takeover that has started, or 0.
+    #[doc(hidden)]
+    fn takeover_term(&self) -> u64 {
+        0
+    }
 }
 
 /// Set once, when the node has started.
@@ -56,7 +62,7 @@ enum Key {
 }
 
 enum Job {
-    Expire,
+    Expire { resolved_term: u64 },
     Import(Box<Service>),
     AdvanceSeasons,
     Deliver(Batch),
@@ -95,7 +101,9 @@ fn due_jobs(sale: &Sale, actor: SaleId, now_ms: u64, busy: &[Key], last: Key) ->
     keys.sort_by_key(|key| (*key <= last, *key));
     let jobs = keys.into_iter().filter_map(|key| {
         let job = match key {
-            Key::Expiry => Job::Expire,
+            Key::Expiry => Job::Expire {
+                resolved_term: protocol.takeover_term,
+            },
             Key::Import => Job::Import(Box::new(sale.import_command_due(now_ms)?)),
             Key::Seasons => Job::AdvanceSeasons,
             Key::Peer(peer) => Job::Deliver(sale.next_batch(actor, peer)),
@@ -108,7 +116,11 @@ fn due_jobs(sale: &Sale, actor: SaleId, now_ms: u64, busy: &[Key], last: Key) ->
 
 async fn perform(actors: Arc<dyn SaleClient>, actor: SaleId, job: Job) {
     let has_advanced = match job {
-        Job::Expire => actors.ask(actor, &Service::ExpireTransactions).await == StepReply::Done,
+        // A takeover may have lost the decision to commit, so the resolver asks the participants first.
+        Job::Expire { resolved_term } => {
+            resolved_term >= actors.takeover_term()
+                && actors.ask(actor, &Service::ExpireTransactions).await == StepReply::Done
+        }
         Job::Import(command) => actors.ask(actor, &command).await == StepReply::Done,
         Job::AdvanceSeasons => actors.ask(actor, &Service::AdvanceSeasons).await == StepReply::Done,
         Job::Deliver(batch) => deliver(&*actors, &batch).await,

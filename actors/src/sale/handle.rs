@@ -126,6 +126,12 @@ impl SaleHandle {
         delivered.saturating_sub(applied)
     }
 
+    /// Returns the number of log entries that this replica has applied since it started. It does not wake the sale.
+    #[doc(hidden)]
+    pub fn applied_entries(&self) -> u64 {
+        self.shared.applied.load(Ordering::Relaxed)
+    }
+
     /// Returns the number of messages in the mailbox, including log entries, but not those that the actor has taken.
     pub fn queued_messages(&self) -> usize {
         self.shared.mailbox.waiting()

@@ -192,6 +192,12 @@ impl Engine {
             cluster: cluster.clone(),
         });
         sales.set_events_client(Arc::new(OtherEvents::through(&sale_access)));
+        tokio::spawn(onsale_engine::resolver::run(
+            Arc::downgrade(&sales),
+            cluster.clone(),
+            OtherEvents::through(&sale_access),
+            onsale_engine::resolver::Metrics::new(registry)?,
+        ));
         let transport = MoveStepClient {
             sales: Arc::clone(&sales),
             cluster: cluster.clone(),

@@ -42,6 +42,8 @@ pub mod privacy_search;
 pub mod profile;
 pub mod providers;
 pub mod recommend;
+#[doc(hidden)]
+pub mod resolver;
 pub mod routing;
 pub mod season;
 pub mod seat_names;

@@ -42,6 +42,11 @@ impl OtherEvents {
 
 #[async_trait::async_trait]
 impl SaleClient for OtherEvents {
+    fn takeover_term(&self) -> u64 {
+        let access = self.0.upgrade();
+        access.map_or(0, |it| it.cluster.takeover_term())
+    }
+
     /// Submits a command to an event. `Nothing` means that the outcome is unknown, and `Gone` that the event was
     /// deleted.
     async fn ask(&self, event: SaleId, command: &Service) -> StepReply {
@@ -88,6 +93,10 @@ impl SaleAccess {
     /// Asks the root group whether the event is gone, because this node's map may simply predate the event.
     async fn is_deleted(&self, event: SaleId) -> bool {
         if event.is_organiser() || self.cluster.map().sales.contains_key(&event.0) {
+            return false;
+        }
+        // Until a forced takeover has finished, the map may lack events that survive in their groups.
+        if self.cluster.takeover_term() > self.cluster.map().seizure.term {
             return false;
         }
         // A sale's state never moves backwards, so setting the initial state is a harmless probe.

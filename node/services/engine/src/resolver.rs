@@ -1,0 +1,166 @@
+//! Starts the resolver in the actors that this node leads when it is due, and measures their pending work.
+//!
+//! Each actor stores whether it has dealt with the last forced takeover and reinstatement, so the next leader continues.
+//! An idle actor is read again only after it has applied an entry.
+
+use std::collections::BTreeMap;
+use std::sync::Weak;
+use std::time::Duration;
+
+use actors::courier::SaleClient;
+use actors::{SaleHandle, Sales};
+use cluster::Cluster;
+use cluster::types::{GroupId, Term};
+use domain::Sale;
+use domain::command::Service;
+use domain::ids::{OrderId, SaleId};
+use domain::protocol::{Pending, PendingKind};
+use futures::StreamExt as _;
+use prometheus::{
+    IntGauge, IntGaugeVec, Registry, register_int_gauge_vec_with_registry,
+    register_int_gauge_with_registry,
+};
+use tokio::time::{sleep, timeout};
+
+use crate::archive::ArchiveSummary;
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const READ_TIMEOUT: Duration = Duration::from_secs(5);
+const CONCURRENT_READS: usize = 8;
+
+pub struct Metrics {
+    pending: IntGaugeVec,
+    oldest: IntGauge,
+    discrepancies: IntGauge,
+}
+
+/// While an actor's group, its applied entries and the takeover term stay the same, an idle actor stays idle.
+type Version = (GroupId, u64, Term);
+
+#[derive(Default)]
+struct Reading {
+    /// Set if the actor is idle.
+    idle_at: Option<Version>,
+    now_ms: u64,
+    due: Option<Service>,
+    pending: Vec<Pending>,
+    discrepancies: usize,
+}
+
+/// Runs until `sales` is dropped.
+pub async fn run(sales: Weak<Sales>, cluster: Cluster, client: impl SaleClient, metrics: Metrics) {
+    let mut readings = BTreeMap::<SaleId, Reading>::new();
+    loop {
+        sleep(POLL_INTERVAL).await;
+        let Some(mut actors) = sales.upgrade().map(|it| it.actors()) else {
+            return;
+        };
+        let (map, node) = (cluster.map(), Some(cluster.node_id()));
+        let groups = map.groups.keys().copied();
+        let led = Vec::from_iter(groups.filter(|it| cluster.leader(*it) == node));
+        actors.retain(|actor| led.contains(&actor.group()));
+        // The map has the term once the takeover has finished, and lists every surviving actor by then.
+        let (term, client) = (map.seizure.term, &client);
+        let visits = Vec::from_iter(actors.into_iter().map(|actor| {
+            let last = readings.remove(&actor.id()).unwrap_or_default();
+            (actor, last)
+        }));
+        readings =
+            futures::stream::iter(visits)
+                .map(|(actor, last)| async move {
+                    (actor.id(), visit(&actor, last, term, client).await)
+                })
+                .buffered(CONCURRENT_READS)
+                .collect()
+                .await;
+        metrics.update(&readings);
+    }
+}
+
+/// Returns the `last` reading if the actor is unchanged, or does not answer.
+async fn visit(actor: &SaleHandle, last: Reading, term: Term, client: &impl SaleClient) -> Reading {
+    let (id, version) = (actor.id(), (actor.group(), actor.applied_entries(), term));
+    if last.idle_at == Some(version) {
+        return last;
+    }
+    let read = move |sale: &Sale, now_ms| Reading {
+        idle_at: None,
+        now_ms,
+        due: sale.due_resolution(id, term, now_ms),
+        pending: sale.pending_work(id).collect(),
+        discrepancies: sale.protocol().discrepancies.len(),
+    };
+    // An archived sale has nothing pending, but may know what a takeover has lost. A restore sets the term to 1.
+    let archived = move |_: &ArchiveSummary| (term <= 1).then(Reading::default);
+    let Ok(Ok(mut reading)) = timeout(READ_TIMEOUT, actor.read_or_cached(read, archived)).await
+    else {
+        return last;
+    };
+    if let Some(command) = &reading.due {
+        // If it fails, it is still due in the next round.
+        client.ask(id, command).await;
+    } else if reading.pending.is_empty() {
+        reading.idle_at = Some(version);
+    }
+    // Work without a timestamp is as old as the first reading that had it.
+    let undated = last
+        .pending
+        .iter()
+        .filter(|it| it.kind == PendingKind::Legacy);
+    let seen: BTreeMap<&[(SaleId, OrderId)], u64> = undated
+        .filter_map(|it| Some((&it.orders[..], it.since_ms?)))
+        .collect();
+    for work in &mut reading.pending {
+        let seen_ms = seen
+            .get(&work.orders[..])
+            .copied()
+            .unwrap_or(reading.now_ms);
+        work.since_ms.get_or_insert(seen_ms);
+    }
+    reading
+}
+
+impl Metrics {
+    pub fn new(registry: &Registry) -> prometheus::Result<Metrics> {
+        let metrics = Metrics {
+            pending: register_int_gauge_vec_with_registry!(
+                "onsale_protocol_pending",
+                "Undelivered messages and open transactions of the actors this node leads, by kind.",
+                &["kind"],
+                registry
+            )?,
+            oldest: register_int_gauge_with_registry!(
+                "onsale_protocol_oldest_pending_seconds",
+                "Age of the oldest undelivered message or open transaction of the actors this node leads.",
+                registry
+            )?,
+            discrepancies: register_int_gauge_with_registry!(
+                "onsale_protocol_discrepancies",
+                "Findings of the resolver that no operator has dismissed, in the actors this node leads.",
+                registry
+            )?,
+        };
+        metrics.update(&BTreeMap::new());
+        Ok(metrics)
+    }
+
+    fn update(&self, readings: &BTreeMap<SaleId, Reading>) {
+        let pending = || readings.values().flat_map(|it| &it.pending);
+        for kind in PendingKind::ALL {
+            let count: usize = pending()
+                .filter(|it| it.kind == kind)
+                .map(|it| it.count)
+                .sum();
+            self.pending
+                .with_label_values(&[kind.name()])
+                .set(count as i64);
+        }
+        let ages_ms = readings.values().flat_map(|reading| {
+            let times = reading.pending.iter().filter_map(|it| it.since_ms);
+            times.map(|since_ms| reading.now_ms.saturating_sub(since_ms))
+        });
+        self.oldest.set((ages_ms.max().unwrap_or(0) / 1_000) as i64);
+        let discrepancies: usize = readings.values().map(|it| it.discrepancies).sum();
+        self.discrepancies.set(discrepancies as i64);
+    }
+}
