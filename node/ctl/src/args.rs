@@ -170,6 +170,9 @@ pub enum Noun {
     /// Manage a standby site, and fail over to it.
     #[command(subcommand)]
     Standby(super::standby::Verb),
+    /// Show and resolve the work that is pending between events and organisers.
+    #[command(subcommand)]
+    Transactions(super::transactions::Verb),
     /// Show the progress of an upgrade, or finish it.
     Upgrade {
         #[command(subcommand)]

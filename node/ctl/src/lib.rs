@@ -45,6 +45,7 @@ mod standby;
 mod tables;
 mod tickets;
 mod top;
+mod transactions;
 mod unchanged;
 mod undelivered;
 mod upgrade;
@@ -155,6 +156,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Keys { verb } => operations::keys(&client, verb)?,
         args::Noun::Nodes { verb } => operations::nodes(&client, verb)?,
         args::Noun::Standby(verb) => standby::run(&client, verb)?,
+        args::Noun::Transactions(verb) => transactions::run(&client, verb)?,
         args::Noun::Upgrade { verb } => upgrade::run(&client, verb)?,
         args::Noun::Rollout(options) => rollout::run(&client, options)?,
         args::Noun::Release(verb) => feature_flags::run(&client, verb)?,

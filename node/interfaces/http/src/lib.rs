@@ -70,6 +70,7 @@ mod team;
 mod terms;
 mod tickets;
 mod till;
+mod transactions;
 mod undelivered;
 mod upgrade;
 mod uploads;

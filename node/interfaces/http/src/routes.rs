@@ -77,6 +77,7 @@ pub(crate) fn table() -> RouteTable {
     table.add("Cluster", crate::clock::routes);
     table.add("Cluster", crate::problems::routes);
     table.add("Cluster", standby::routes);
+    table.add("Cluster", crate::transactions::routes);
     table.add("Cluster", upgrade::routes);
     table.add("Cluster", crate::master_key::routes);
     table.add("Cluster", crate::shedding::routes);

@@ -15,4 +15,5 @@ mod reinstate;
 mod retention;
 mod shedding;
 mod standby;
+mod transactions;
 mod upgrade;

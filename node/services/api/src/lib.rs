@@ -46,5 +46,7 @@ pub mod terms;
 pub mod text;
 pub mod time_zone;
 pub mod timestamp;
+#[doc(hidden)]
+pub mod transactions;
 pub mod uploads;
 pub mod voucher;

@@ -23,7 +23,8 @@ pub struct PlatformProblems {
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub struct PlatformProblem {
     /// disk_full, master_key, node_down, clock_provisional, clock_wrong, shop_cannot_sell, payments_failing,
-    /// email_failing, backup_behind, event_clock_ahead, disk_low, no_backup or backup_untested. Later versions may add kinds.
+    /// email_failing, backup_behind, transactions_stuck, discrepancies, event_clock_ahead, disk_low, no_backup or
+    /// backup_untested. Later versions may add kinds.
     pub kind: String,
     /// Whether something is failing now. Otherwise the problem is a risk.
     pub urgent: bool,

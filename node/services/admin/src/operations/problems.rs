@@ -54,6 +54,8 @@ kinds! {
     PAYMENTS_FAILING "payments_failing" true,
     EMAIL_FAILING "email_failing" true,
     BACKUP_BEHIND "backup_behind" true,
+    TRANSACTIONS_STUCK "transactions_stuck" true,
+    DISCREPANCIES "discrepancies" true,
     EVENT_CLOCK_AHEAD "event_clock_ahead" false,
     DISK_LOW "disk_low" false,
     NO_BACKUP "no_backup" false,

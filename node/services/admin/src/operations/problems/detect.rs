@@ -10,7 +10,8 @@ use proto::cluster::v1::ProblemFinding;
 use super::{Kind, POLL_INTERVAL};
 use crate::Admin;
 
-/// The thresholds of the alerts `BackupBehind` and `BackupUndrilled`.
+/// The thresholds of the alerts `TransactionsStuck`, `BackupBehind` and `BackupUndrilled`.
+const PENDING_S_MAX: f64 = 300.0;
 const BACKUP_LAG_S_MAX: f64 = 20.0;
 const DRILL_AGE_S_MAX: f64 = 2.0 * 86_400.0;
 /// A disk is nearly full only below both limits: under 4 GB free on a 40 GB disk, but under 20 GB on a 2 TB disk.
@@ -113,6 +114,8 @@ fn from_gauges(gauge: impl Fn(&str) -> Option<f64>) -> Vec<Kind> {
         (Kind::MASTER_KEY, exceeds("onsale_master_key_mismatch", 0.0)),
         (Kind::CLOCK_WRONG, exceeds("onsale_clock_disagrees", 0.0)),
         (Kind::BACKUP_BEHIND, exceeds("onsale_backup_lag_seconds", BACKUP_LAG_S_MAX)),
+        (Kind::TRANSACTIONS_STUCK, exceeds("onsale_protocol_oldest_pending_seconds", PENDING_S_MAX)),
+        (Kind::DISCREPANCIES, exceeds("onsale_protocol_discrepancies", 0.0)),
         (Kind::DISK_LOW, is_low),
         (Kind::BACKUP_UNTESTED, exceeds("onsale_backup_drill_age_seconds", DRILL_AGE_S_MAX)),
     ];

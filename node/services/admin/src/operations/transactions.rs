@@ -1,0 +1,110 @@
+//! Lists the work that is pending between actors, starts the resolver, and dismisses what it has reported.
+
+use std::time::Duration;
+
+use domain::command::Service;
+use domain::ids::{IdempotencyKey, SaleId};
+use domain::{Feature, Sale};
+use futures::StreamExt as _;
+use onsale_api::operation::Answer;
+use onsale_api::problem::Problem;
+use onsale_api::transactions::{
+    DiscrepancyView, ITEMS_MAX, PendingWork, ResolverStarted, TransactionList,
+};
+use onsale_engine::archive::ArchiveSummary;
+use tokio::time::{sleep, timeout};
+
+use crate::Admin;
+
+const READ_TIMEOUT: Duration = Duration::from_secs(2);
+/// Leaves time to answer before the request times out.
+const START_TIMEOUT: Duration = Duration::from_secs(25);
+const CONCURRENT_COMMANDS: usize = 64;
+
+impl Admin {
+    /// Reads this node's replicas, which may lag slightly. It needs no leader, because a missing one may be the problem.
+    #[doc(hidden)]
+    pub async fn list_transactions(&self) -> TransactionList {
+        let mut list = TransactionList::default();
+        for actor in self.created_actors() {
+            if let Some(found) = self.read_transactions(SaleId(actor)).await {
+                list.pending.extend(found.pending);
+                list.discrepancies.extend(found.discrepancies);
+                list.keep_oldest();
+            } else {
+                list.unreachable_actors.insert(actor);
+            }
+        }
+        list
+    }
+
+    async fn read_transactions(&self, actor: SaleId) -> Option<TransactionList> {
+        let read = move |sale: &Sale, now_ms| {
+            let pending = sale.pending_work(actor).take(ITEMS_MAX);
+            let found = sale.protocol().discrepancies.iter().take(ITEMS_MAX);
+            TransactionList {
+                pending: pending
+                    .map(|it| PendingWork::new(actor, &it, now_ms))
+                    .collect(),
+                discrepancies: found
+                    .map(|it| DiscrepancyView::new(actor, it, now_ms))
+                    .collect(),
+                ..TransactionList::default()
+            }
+        };
+        let replica = self.router().assigned_actor(actor)?;
+        // A sale that has anything to list is not archived.
+        let found =
+            replica.read_or_cached(read, |_: &ArchiveSummary| Some(TransactionList::default()));
+        timeout(READ_TIMEOUT, found).await.ok()?.ok()
+    }
+
+    /// Starts the resolver in one actor, or in all. Their leaders carry it out.
+    #[doc(hidden)]
+    pub async fn start_resolver(&self, only: Option<u64>) -> Answer<ResolverStarted> {
+        self.require_feature(Feature::Protocol)?;
+        let mut actors = self.created_actors();
+        if let Some(only) = only {
+            actors.retain(|actor| *actor == only);
+            actors.first().ok_or_else(|| Problem::unknown_event(only))?;
+        }
+        let mut result = ResolverStarted {
+            actors: 0,
+            unreachable_actors: actors.iter().copied().collect(),
+        };
+        let epoch = self.now_ms();
+        let start = |id: u64| async move {
+            let resolve = Service::Resolve {
+                actor: SaleId(id),
+                epoch,
+                since_ms: 0,
+            };
+            let outcome = self.run_for_actor(id, IdempotencyKey(0), resolve).await;
+            outcome.is_ok().then_some(id)
+        };
+        let started = futures::stream::iter(actors)
+            .map(start)
+            .buffer_unordered(CONCURRENT_COMMANDS);
+        let started: Vec<Option<u64>> = started.take_until(sleep(START_TIMEOUT)).collect().await;
+        for actor in started.into_iter().flatten() {
+            result.actors += 1;
+            result.unreachable_actors.remove(&actor);
+        }
+        Ok(result)
+    }
+
+    #[doc(hidden)]
+    pub async fn dismiss_discrepancy(&self, id: &str, key: IdempotencyKey) -> Answer<()> {
+        let (actor, serial) = DiscrepancyView::parse_id(id)?;
+        let dismiss = Service::DismissDiscrepancy { serial };
+        self.run_for_actor(actor, key, dismiss).await.map(drop)
+    }
+
+    fn created_actors(&self) -> Vec<u64> {
+        let map = self.map();
+        let created = map
+            .actors()
+            .filter(|it| it.state != cluster::map::SaleState::Reserved);
+        created.map(|it| it.sale_id).collect()
+    }
+}

@@ -1,0 +1,203 @@
+//! The work that is pending between actors, and the discrepancies that the resolver has found.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use domain::ids::{OrderId, SaleId};
+use domain::protocol::{DIRECTORY, Discrepancy, Finding, Pending, Serial};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::problem::Problem;
+use crate::text::id_text;
+
+/// The most items in each list.
+pub const ITEMS_MAX: usize = 500;
+/// The most orders that a sentence names.
+const NAMED_ORDERS_MAX: usize = 20;
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+pub struct TransactionList {
+    /// The oldest 500, oldest first.
+    pub pending: Vec<PendingWork>,
+    /// The oldest 500, oldest first.
+    pub discrepancies: Vec<DiscrepancyView>,
+    /// The events and organisers that could not be read, so their work is not listed.
+    pub unreachable_actors: BTreeSet<u64>,
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct PendingWork {
+    /// The ID of the event or organiser that waits.
+    pub actor_id: u64,
+    /// message, transaction, legacy (begun before log level 4) or reinstatement.
+    pub kind: String,
+    /// The kind of work, such as `exchange`.
+    pub subject: String,
+    /// waiting, prepared, aborted, committed or reversed.
+    pub state: String,
+    /// The actors that it waits for. 0 is the cluster's directory of events.
+    pub peers: Vec<u64>,
+    pub orders: Vec<AffectedOrder>,
+    /// The seconds since its latest step, if that time is recorded.
+    pub age_s: Option<u64>,
+    /// The number of messages, or 1.
+    pub count: usize,
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "TransactionDiscrepancy")]
+pub struct DiscrepancyView {
+    pub discrepancy_id: String,
+    /// The ID of the event or organiser that reports it.
+    pub actor_id: u64,
+    /// The kind of work, such as `exchange`.
+    pub subject: String,
+    /// What became of that actor's part: redone, lost, compensated, kept or overspent. Later versions may add more.
+    pub finding: String,
+    /// The actor whose part is lost, if that is another one.
+    pub peer: Option<u64>,
+    pub orders: Vec<AffectedOrder>,
+    pub age_s: u64,
+    /// What happened, and what to do.
+    pub detail: String,
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct AffectedOrder {
+    pub event_id: u64,
+    pub order_id: String,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ResolverQuery {
+    /// The ID of one event or organiser. Defaults to all.
+    pub actor_id: Option<u64>,
+}
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+pub struct ResolverStarted {
+    /// The number of actors in which the resolver has started.
+    pub actors: usize,
+    /// The events and organisers that did not answer in time.
+    pub unreachable_actors: BTreeSet<u64>,
+}
+
+impl TransactionList {
+    /// Adds what another node has read from the actors that are still missing here.
+    pub fn complete_with(&mut self, other: TransactionList) {
+        let missing = &mut self.unreachable_actors;
+        self.pending.extend(
+            other
+                .pending
+                .into_iter()
+                .filter(|it| missing.contains(&it.actor_id)),
+        );
+        self.discrepancies.extend(
+            other
+                .discrepancies
+                .into_iter()
+                .filter(|it| missing.contains(&it.actor_id)),
+        );
+        missing.retain(|actor| other.unreachable_actors.contains(actor));
+        self.keep_oldest();
+    }
+
+    pub fn keep_oldest(&mut self) {
+        self.pending.sort_by_key(|it| Reverse(it.age_s));
+        self.pending.truncate(ITEMS_MAX);
+        self.discrepancies.sort_by_key(|it| Reverse(it.age_s));
+        self.discrepancies.truncate(ITEMS_MAX);
+    }
+}
+
+impl PendingWork {
+    pub fn new(actor: SaleId, work: &Pending, now_ms: u64) -> PendingWork {
+        PendingWork {
+            actor_id: actor.0,
+            kind: work.kind.name().into(),
+            subject: work.subject.into(),
+            state: work.state.into(),
+            peers: work.peers.iter().map(|it| it.0).collect(),
+            orders: AffectedOrder::list(&work.orders),
+            age_s: work.since_ms.map(|ms| now_ms.saturating_sub(ms) / 1_000),
+            count: work.count,
+        }
+    }
+}
+
+impl DiscrepancyView {
+    pub fn new(actor: SaleId, found: &Discrepancy, now_ms: u64) -> DiscrepancyView {
+        let (finding, peer, result) = match found.finding {
+            Finding::Redone => ("redone", None, "was lost, and has been carried out again. If it sold tickets, send them again, because their codes may have changed".into()),
+            Finding::Lost { why } => {
+                let reason = Problem::rejected(why).detail;
+                ("lost", None, format!("is lost, and cannot be carried out again ({reason}). Check the tickets and the money with the buyer"))
+            }
+            Finding::Compensated { peer } => {
+                let name = name_actor(peer.0);
+                ("compensated", Some(peer.0), format!("has been undone, because the part of {name} is lost. Notify the buyer"))
+            }
+Finding::Overspent { excess } => ("overspent", None, format!("exceeds a shared limit by {excess} uses, or minor units of a budget. The orders keep their prices")),
+            Finding::Kept { peer } => {
+                let name = name_actor(peer.0);
+                ("kept", Some(peer.0), format!("stays in effect, although the part of {name} is lost. Enter the missing part without taking money again, or cancel this one"))
+            }
+        };
+        let (Serial { epoch, number }, orders) = (found.serial, AffectedOrder::list(&found.orders));
+        let work = name_work(&found.subject, &orders);
+        DiscrepancyView {
+            discrepancy_id: format!("{}-{epoch}-{number}", actor.0),
+            actor_id: actor.0,
+            subject: found.subject.clone(),
+            finding: finding.into(),
+            peer,
+            orders,
+            age_s: now_ms.saturating_sub(found.serial.issued_at_ms()) / 1_000,
+            detail: format!("{work}: the part of {} {result}", name_actor(actor.0)),
+        }
+    }
+
+    /// Returns the actor and the serial in a `discrepancy_id`.
+    pub fn parse_id(id: &str) -> Result<(u64, Serial), Problem> {
+        match Vec::from_iter(id.split('-').map(|part| part.parse::<u64>().ok()))[..] {
+            [Some(actor), Some(epoch), Some(number)] => Ok((actor, Serial { epoch, number })),
+            _ => Err(Problem::bad_request(format!(
+                "discrepancy_id: {id:?} is not valid. Copy it from `onsale ctl transactions list`"
+            ))),
+        }
+    }
+}
+
+impl AffectedOrder {
+    pub fn list(orders: &[(SaleId, OrderId)]) -> Vec<AffectedOrder> {
+        let orders = orders.iter().map(|(event, order)| AffectedOrder {
+            event_id: event.0,
+            order_id: id_text(order.0),
+        });
+        orders.collect()
+    }
+}
+
+pub fn name_actor(id: u64) -> String {
+    match SaleId(id) {
+        DIRECTORY => "the directory".into(),
+        actor if actor.is_organiser() => format!("organiser {id}"),
+        _ => format!("event {id}"),
+    }
+}
+
+/// Returns a phrase such as "exchange (order A of event 1, order B of event 2)".
+pub fn name_work(subject: &str, orders: &[AffectedOrder]) -> String {
+    if orders.is_empty() {
+        return subject.into();
+    }
+    let named = orders.iter().take(NAMED_ORDERS_MAX);
+    let mut names =
+        Vec::from_iter(named.map(|it| format!("order {} of event {}", it.order_id, it.event_id)));
+    if orders.len() > names.len() {
+        names.push(format!("and {} more", orders.len() - names.len()));
+    }
+    format!("{subject} ({})", names.join(", "))
+}
