@@ -119,6 +119,22 @@ groups:
         annotations:
           summary: "The ledger is unbalanced by {{ $value }} minor units"
           runbook_url: "{{ $externalURL }}/user/books-uneven.md"
+      - alert: TransactionsStuck
+        expr: max(onsale_protocol_oldest_pending_seconds) > 300
+        for: 1m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Work between events has been waiting for {{ $value }} seconds"
+          runbook_url: "{{ $externalURL }}/user/transactions-stuck.md"
+      - alert: TransactionDiscrepancies
+        expr: sum(onsale_protocol_discrepancies) > 0
+        for: 1m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $value }} discrepancies between events need manual correction"
+          runbook_url: "{{ $externalURL }}/user/transaction-discrepancies.md"
       - alert: UnusualOrders
         expr: sum(onsale_office_waiting{reason="unusual_order"}) > 0
         for: 1m
@@ -151,6 +167,24 @@ groups:
         annotations:
           summary: "A webhook or notification has been undelivered for {{ $value }} seconds"
           runbook_url: "{{ $externalURL }}/user/office-waits.md"
+      - alert: UploadQuotaNearlyUsed
+        expr: >-
+          max(onsale_uploads_used_bytes / (onsale_uploads_quota_bytes > 0)) > 0.9
+          or max(onsale_uploads_fullest_organiser_ratio) > 0.9
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Uploads use over 90% of a quota"
+          runbook_url: "{{ $externalURL }}/user/uploads.md"
+      - alert: UploadFilesMissing
+        expr: max by (instance) (onsale_uploads_missing_files) > 0
+        for: 30m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $labels.instance }} lacks {{ $value }} uploaded files"
+          runbook_url: "{{ $externalURL }}/user/uploads.md"
       - alert: EmailNotSent
         expr: >-
           sum by (instance) (rate(onsale_notification_attempts_total{kind="email",outcome="unavailable"}[10m])) > 0

@@ -432,6 +432,44 @@ tests:
       - eval_time: 15m
         alertname: LettersRefused
         exp_alerts: []
+  - name: "TransactionsStuck: fires while it lasts"
+    interval: 15s
+    input_series:
+      - series: 'onsale_protocol_oldest_pending_seconds{instance="n1",job="onsale"}'
+        values: '0 400x20 200x20'
+      - series: 'onsale_protocol_oldest_pending_seconds{instance="n2",job="onsale"}'
+        values: '200x42'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: TransactionsStuck
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "Work between events has been waiting for 400 seconds"
+              runbook_url: /user/transactions-stuck.md
+      - eval_time: 8m
+        alertname: TransactionsStuck
+        exp_alerts: []
+  - name: "TransactionDiscrepancies: fires while it lasts"
+    interval: 15s
+    input_series:
+      - series: 'onsale_protocol_discrepancies{instance="n1",job="onsale"}'
+        values: '0 2x20 0x20'
+      - series: 'onsale_protocol_discrepancies{instance="n2",job="onsale"}'
+        values: '0x42'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: TransactionDiscrepancies
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "2 discrepancies between events need manual correction"
+              runbook_url: /user/transaction-discrepancies.md
+      - eval_time: 8m
+        alertname: TransactionDiscrepancies
+        exp_alerts: []
   - name: "PostBehind: fires while it lasts"
     interval: 15s
     input_series:
@@ -449,6 +487,49 @@ tests:
       - eval_time: 15m
         alertname: PostBehind
         exp_alerts: []
+  - name: "Uploads: either quota fires, and a repair has half an hour"
+    interval: 1m
+    input_series:
+      - series: 'onsale_uploads_used_bytes{instance="n1",job="onsale"}'
+        values: '95x15 50x30'
+      - series: 'onsale_uploads_quota_bytes{instance="n1",job="onsale"}'
+        values: '100x46'
+      - series: 'onsale_uploads_fullest_organiser_ratio{instance="n1",job="onsale"}'
+        values: '0.5x20 0.95x25'
+      - series: 'onsale_uploads_missing_files{instance="n1",job="onsale"}'
+        values: '3x46'
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: UploadQuotaNearlyUsed
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "Uploads use over 90% of a quota"
+              runbook_url: /user/uploads.md
+      - eval_time: 18m
+        alertname: UploadQuotaNearlyUsed
+        exp_alerts: []
+      - eval_time: 35m
+        alertname: UploadQuotaNearlyUsed
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "Uploads use over 90% of a quota"
+              runbook_url: /user/uploads.md
+      - eval_time: 20m
+        alertname: UploadFilesMissing
+        exp_alerts: []
+      - eval_time: 35m
+        alertname: UploadFilesMissing
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+              instance: n1
+            exp_annotations:
+              summary: "n1 lacks 3 uploaded files"
+              runbook_url: /user/uploads.md
   - name: "EmailNotSent: fires until an email is accepted"
     interval: 15s
     input_series:
