@@ -1,5 +1,6 @@
 //! Profiles and uploads, as an organiser, its competitor and a shop see them.
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use proto::channel::v1 as pb;
 use serde_json::json;
 
@@ -87,4 +88,49 @@ fn profile_and_logo_reach_shops_but_not_other_organisers() {
             is_owner.then(picture)
         );
     }
+}
+
+#[test]
+fn series_keeps_a_picture_that_none_of_its_dates_shows() {
+    let node = TestNode::start();
+    let (id, event) = (
+        upload(&node),
+        format!("/v1/events/{}", node.add_event(OPERA)),
+    );
+    node.call_ok("PATCH", &event, r#"{"starts_at": "2099-01-01"}"#);
+    node.post(
+        &format!("{event}/series"),
+        r#"{"every": "day", "count": 2}"#,
+    );
+    let details = format!("{event}/series/details");
+    node.call_ok(
+        "PATCH",
+        &details,
+        &json!({ "media": [{ "upload": id }] }).to_string(),
+    );
+    for date in node.get(&format!("{event}/series"))["events"]
+        .as_array()
+        .unwrap()
+    {
+        node.put(&format!("/v1/events/{}/listing", date["event_id"]), "{}");
+    }
+    let delete = || node.call("DELETE", &format!("/v1/uploads/{id}"), "").status;
+    assert_eq!(delete(), 409);
+    node.call_ok("PATCH", &details, r#"{"media": []}"#);
+    assert_eq!(delete(), 204);
+}
+
+#[test]
+fn order_email_contains_the_logo() {
+    let node = TestNode::start();
+    let profile = json!({ "logo_id": upload(&node) }).to_string();
+    node.put(&format!("/v1/profile?organiser={OPERA}"), &profile);
+    let event = node.add_event(OPERA);
+    node.put_on_sale(event);
+    let hold = crate::admin::backup::hold(&node.local, event, 0);
+    crate::admin::backup::confirm(&node.local, event, hold, "ada@buyer.example");
+    let emails = format!("/v1/events/{event}/emails");
+    let path = format!("{emails}/{}", node.get(&emails)["emails"][0]["sequence"]);
+    let logo = BASE64_STANDARD.encode(picture());
+    assert!(node.call("GET", &path, "").text().contains(&logo));
 }

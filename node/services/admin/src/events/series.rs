@@ -6,6 +6,7 @@
 mod copy;
 mod details;
 pub mod edits;
+mod pictures;
 mod submit;
 mod worker;
 

@@ -64,8 +64,7 @@ impl Admin {
             (change.id, change.request) = (id, Arc::clone(&encoded));
             change.selected = &selected & &change.dates;
             reports.extend(change.selected.iter().map(|date| (*date, None)));
-            self.run_for_organiser(organiser, key, Service::ChangeSeries { change })
-                .await?;
+            self.submit_series_change(organiser, key, change).await?;
         }
         let (mut waiting, mut heard_at) = (reports.len(), Instant::now());
         while waiting > 0 && Instant::now() < deadline.min(heard_at + SILENCE_MAX) {
@@ -118,12 +117,8 @@ impl Admin {
             .await?;
         let change = Box::new(self.empty_change(organiser, series));
         if !change.dates.is_subset(&stored.unwrap_or_default().dates) {
-            self.run_for_organiser(
-                organiser,
-                IdempotencyKey(0),
-                Service::ChangeSeries { change },
-            )
-            .await?;
+            self.submit_series_change(organiser, IdempotencyKey(0), change)
+                .await?;
         }
         Ok(())
     }
