@@ -1,11 +1,11 @@
-// Creates an event: the sample, a copy, or one from a form. Each takes several calls, whose idempotency keys derive
-// from one key, so a retry continues where it stopped.
+// Creates an event: the sample, a copy, or one from a form. Where that takes several calls, their idempotency keys
+// derive from one key, so a retry continues where it stopped.
 
-import { get, getUnless, now, send, stepKey, url, withQuery } from "./api.js";
+import { now, send, stepKey, url, withQuery } from "./api.js";
 import { action, formDialog, isUnknownOutcome, problemBox, retryError, showMessage } from "./ask.js";
 import { check, field, h, input, link, mutedText, select } from "./dom.js";
-import { BLOCKED, Hall } from "./hall.js";
 import { icon } from "./icons.js";
+import { showNotes } from "./setup/performances.js";
 import { browserZone, t, toLocalTime, toTimestamp } from "./text.js";
 
 /**
@@ -16,7 +16,7 @@ import { browserZone, t, toLocalTime, toTimestamp } from "./text.js";
 /**
  * Sets a new event up, and opens one of its pages. If a step is rejected, the event remains and a dialog reports the
  * error.
- * @param {Api["EventSummary"]} event
+ * @param {{event_id: number, plan_warnings?: string[]}} event
  * @param {string} key
  * @param {string} page The address after the event's, or a whole one.
  * @param {Steps} steps
@@ -111,54 +111,15 @@ export function starts() {
 export const sampleButton = (label, className) => action(label, createSampleEvent, className);
 
 /**
- * Copies the blocked seats of an event, with their reasons.
- * @param {Http.EventPath} from
- * @param {Http.EventPath} path The copy.
- * @param {() => string} nextKey
- */
-async function copyBlockedSeats(from, path, nextKey) {
-  const [{ purposes, including_sold }, layout, snapshot] = await Promise.all([
-    get(`${from}/blocked`),
-    get(`${from}/layout?form=positions`),
-    get(`${from}/seats`),
-  ]);
-  const hall = new Hall(layout);
-  hall.take(snapshot);
-  // `including_sold` also has blocked seats that the box office has since held or sold. Each copied seat is cleared in
-  // `hall.state`, which leaves the seats that are blocked without a reason.
-  for (const { purpose, spans } of including_sold ?? purposes) {
-    await send("POST", `${path}/block`, { purpose, seats: spans }, nextKey());
-    for (const { section, seat, count } of spans) {
-      hall.state.fill(0, hall.first[section] + seat, hall.first[section] + seat + count);
-    }
-  }
-  const seats = [...hall.state].flatMap((state, seat) => (state === BLOCKED ? [hall.locate(seat)] : []));
-  if (seats.length) await send("POST", `${path}/block`, { seats }, nextKey());
-}
-
-/**
- * Makes an event with the same plan, rules, prices, blocked seats and listing, as a draft.
  * @param {Page} page
- * @param {Omit<Api["CreateEventInput"], "plan">} changes
+ * @param {Api["CopyEventInput"]} body
  * @param {string} key
- * @param {string} pageToOpen
- * @param {Steps} extraSteps
  */
-async function copyEvent({ event, path: from, listing }, changes, key, pageToOpen, extraSteps) {
-  const [plan, prices] = await Promise.all([get(`${from}/plan`), getUnless("NO_PRICES", `${from}/prices`)]);
-  const { venue, address, organiser, rules, starts_at } = event;
-  await setUp(
-    await send("POST", "/v1/events", { venue, address, organiser, rules, starts_at, ...plan, ...changes }, key),
-    key,
-    pageToOpen,
-    async (path, nextKey) => {
-      await send("PUT", `${path}/listing`, { ...listing, draft: true }, nextKey());
-      if (prices) await send("PUT", `${path}/prices`, prices.file, nextKey());
-      await copyBlockedSeats(from, path, nextKey);
-      await extraSteps(path, nextKey);
-    },
-  );
-}
+const sendCopy = ({ path }, body, key) =>
+  send("POST", `${path}/copy`, body, key).catch((error) => {
+    // The copy may exist in part, so the form must retry under the same key.
+    throw retryError(Object.assign(error, { isPartial: Boolean(error.conflict?.copy_id) }));
+  });
 
 /**
  * Opens the dialog that copies the page's event to another date.
@@ -171,22 +132,11 @@ export function copy(page) {
     check(t("create.test"), "test", false),
     mutedText(t("copy.hint")),
   ];
-  const { ends_at, sale_closes_at } = page.event;
-  formDialog(t("copy"), fields, ({ name, start, test }, key) => {
+  formDialog(t("copy"), fields, async ({ name, start, test }, key) => {
     const starts_at = toTimestamp(start, page.zone);
-    return copyEvent(
-      page,
-      { name, ends_at, sale_closes_at, test_mode: Boolean(test) },
-      key,
-      "",
-      async (path, nextKey) => {
-        const { source } = await get(`${page.path}/policy`);
-        if (page.event.note) await send("PUT", `${path}/note`, { note: page.event.note }, nextKey());
-        if (source) await send("PUT", `${path}/policy`, source, nextKey());
-        // The date comes last, so that the end and the entry rules move with it.
-        await send("PATCH", path, { starts_at }, nextKey());
-      },
-    );
+    const { event_id, warnings } = await sendCopy(page, { name, starts_at, test_mode: Boolean(test) }, key);
+    showNotes(warnings);
+    location.hash = `#/events/${event_id}`;
   });
 }
 
@@ -199,16 +149,18 @@ export function copy(page) {
 export const rehearse = (page, className) =>
   action(
     t("rehearse"),
-    (key) =>
-      copyEvent(
-        page,
-        { name: t("rehearse.name", { name: page.event.name.slice(0, 180) }), test_mode: true },
+    async (key) =>
+      setUp(
+        await sendCopy(
+          page,
+          { name: t("rehearse.name", { name: page.event.name.slice(0, 180) }), rehearsal: true },
+          key,
+        ),
         key,
         "",
         async (path, nextKey) => {
           // Visitors can join at once, and the sale opens in four seconds.
           const [lobby_at, opens_at] = [-60000, 4000].map((afterMs) => new Date(now() + afterMs).toISOString());
-          if (Date.parse(page.event.starts_at ?? "") < now()) await send("PATCH", path, { starts_at: "" }, nextKey());
           await send("POST", `${path}/queue`, { lobby_at, opens_at, per_minute: 900, pass_life_s: 30 }, nextKey());
           await send("POST", `${path}/rehearsal`, { visitors: 500 }, nextKey());
         },

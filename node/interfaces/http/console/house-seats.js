@@ -3,7 +3,7 @@
 // *House seats* are withheld from public sale, but the box office can sell them. `Api["Kept"]` is a group of seats that
 // are blocked for one reason, which the API calls `purpose`. On the map, a seat is its index in the hall.
 
-import { get, send } from "./api.js";
+import { Problem, send } from "./api.js";
 import { action, formDialog, notify, problemBox, showMessage } from "./ask.js";
 import { iconButton, panel } from "./components.js";
 import { bar, button, check, fill, h, input, mutedText, refill } from "./dom.js";
@@ -16,7 +16,7 @@ import { t, time } from "./text.js";
 const NAMES_SHOWN = 3;
 
 /**
- * Asks, then sends the same request to this performance and, if wanted, to the rest of its series.
+ * Asks, then changes this performance or its whole series.
  * @param {Page} page
  * @param {SeatMap} map
  * @param {string} title
@@ -30,18 +30,22 @@ function askFor({ event, path, zone }, map, title, fields, verb, body, done, isF
     title,
     [fields, Boolean(event.series_id) && check(t("house.series"), "series", isForAll)],
     async (formData, key) => {
-      const series = formData.series ? (await get(`${path}/series`)).events : [];
-      await send("POST", `${path}/${verb}`, body(formData), key);
+      const seats = body(formData);
+      const edit = verb === "block" ? { block: seats } : { unblock: seats };
       /** @type {Child[]} */
       const failures = [];
-      // "opened" means that the event has been fully created, not that it is on sale.
-      for (const other of series.filter(({ event_id, state }) => event_id !== event.event_id && state === "opened")) {
-        await send("POST", `/v1/events/${other.event_id}/${verb}`, body(formData), key).catch((error) =>
-          failures.push(
-            h("h3", {}, other.starts_at ? time(other.starts_at, zone) : other.name),
-            problemBox(error, null),
-          ),
-        );
+      if (formData.series) {
+        const { performances } = await send("POST", `${path}/series/edits`, { edits: [{ edit }] }, key);
+        for (const { starts_at, error } of performances) {
+          if (error) {
+            failures.push(
+              h("h3", {}, starts_at ? time(starts_at, zone) : event.name),
+              problemBox(new Problem(error), null),
+            );
+          }
+        }
+      } else {
+        await send("POST", `${path}/${verb}`, seats, key);
       }
       done?.();
       map.reasons.refresh();

@@ -10,6 +10,7 @@ import { copy, organiserField, zoneField } from "../create.js";
 import { bar, button, check, field, h, input, link, mutedText } from "../dom.js";
 import { icon } from "../icons.js";
 import { uploadPicture } from "../picture.js";
+import { seriesNotice } from "../setup/overrides.js";
 import { leaveTestMode } from "../setup/test-mode.js";
 import { detail, language, money, nameWithDate, t, toLocalTime, toTimestamp } from "../text.js";
 
@@ -394,7 +395,7 @@ export async function open(page) {
   return h(
     "div",
     { class: "split" },
-    listingCard(page),
+    h("div", { class: "stack" }, await seriesNotice(page), listingCard(page)),
     h("div", { class: "stack" }, await manageCard(page), rulesCard(page)),
   );
 }

@@ -10,6 +10,8 @@ import { bar, button, fill, h, link, meter, mutedText } from "../dom.js";
 import { icon } from "../icons.js";
 import { askForDates } from "../setup/add-dates.js";
 import { checklist, putOnSale } from "../setup/checklist.js";
+import { describe } from "../setup/description.js";
+import { overrideText, overridesOf } from "../setup/overrides.js";
 import { addDates, changeAll, isScheduled, isUpcoming, ofSeries, pathOf } from "../setup/performances.js";
 import { leaveTestMode } from "../setup/test-mode.js";
 import { days, money, number, percent, t, time, toLocalTime } from "../text.js";
@@ -88,8 +90,9 @@ function bulkButtons(page, chosen) {
 /**
  * @param {Performance} performance
  * @param {Child} box
+ * @param {string[]} [overrides]
  */
-function row(performance, box) {
+function row(performance, box, overrides) {
   const { event_id, seats, prices, listing, sale_opens_at, time_zone } = performance;
   const sold = seats?.sold ?? 0;
   return h(
@@ -104,6 +107,7 @@ function row(performance, box) {
       isScheduled(performance) &&
         sale_opens_at &&
         h("small", {}, t("catalogue.opens", { time: time(sale_opens_at, time_zone, "day") })),
+      overrides && h("small", {}, link(overrideText(overrides), `#/events/${event_id}/details`)),
     ),
     mutedText(
       prices
@@ -146,8 +150,9 @@ async function unfinishedNotice(page, all) {
 /**
  * @param {Page} page
  * @param {Performance[]} all
+ * @param {Map<number, string[]>} overrides
  */
-async function datesTab(page, all) {
+async function datesTab(page, all, overrides) {
   const mayManage = page.may("events:manage");
   const buttons = bar();
   const scope = h("span", { role: "status" });
@@ -179,7 +184,9 @@ async function datesTab(page, all) {
       h(
         "ul",
         { class: "rows setup-series" },
-        all.map((one, index) => row(one, mayManage && h("label", { class: "check" }, boxes[index]))),
+        all.map((one, index) =>
+          row(one, mayManage && h("label", { class: "check" }, boxes[index]), overrides.get(one.event_id)),
+        ),
       ),
     ),
   ];
@@ -201,6 +208,9 @@ export async function open(page) {
     all = await ofSeries(series_id, signal);
   }
   const next = all.find(isUpcoming) ?? all[0];
+  const overrides = await overridesOf(page, next);
+  /** @param {"name" | "venue"} field */
+  const shared = (field) => (all.find((one) => !overrides.get(one.event_id)?.includes(field)) ?? next)[field];
   const starts = all.flatMap(({ starts_at }) => (starts_at ? Date.parse(starts_at) : []));
   /**
    * @param {string} label
@@ -208,7 +218,7 @@ export async function open(page) {
    */
   const seriesTab = (label, part) => [t(label), `#/series/${id}/${part}`, part === tab];
   page.heading({
-    title: next.name,
+    title: shared("name"),
     back: [t("page.catalogue"), "#/events"],
     badges: h(
       "span",
@@ -221,9 +231,12 @@ export async function open(page) {
       { class: "facts" },
       starts.length > 0 &&
         h("span", {}, icon("calendar"), days(Math.min(...starts), Math.max(...starts), next.time_zone)),
-      next.venue && h("span", {}, icon("pin"), next.venue),
+      shared("venue") && h("span", {}, icon("pin"), shared("venue")),
     ),
-    actions: may("events:manage") && button([icon("plus"), t("series.add")], () => askForDates(page, all)),
+    actions: may("events:manage") && [
+      action(t("series.edit"), () => describe(page, next)),
+      button([icon("plus"), t("series.add")], () => askForDates(page, all)),
+    ],
     tabs: tabs(t("page.series"), [
       seriesTab("series.dates", ""),
       ...(may("events:manage")
@@ -232,5 +245,5 @@ export async function open(page) {
       ...(may("money:read") ? [[t("series.report"), `#/accounting?series=${next.event_id}`]] : []),
     ]),
   });
-  return tab === "checklist" && may("events:manage") ? checklist(page, all) : datesTab(page, all);
+  return tab === "checklist" && may("events:manage") ? checklist(page, all) : datesTab(page, all, overrides);
 }

@@ -169,8 +169,8 @@ function items(page, performances, facts) {
       icon: "image",
       state: isDescribed ? "done" : "optional",
       text: t(isDescribed ? "checklist.description.done" : "checklist.description.missing"),
-      control: button(t(isDescribed ? "checklist.description.edit" : "checklist.description.set"), () =>
-        describe(page, performances),
+      control: action(t(isDescribed ? "checklist.description.edit" : "checklist.description.set"), () =>
+        describe(page, performances[0]),
       ),
     },
   ];

@@ -1,59 +1,103 @@
-// The dialog for the name, description and picture of one or more performances. It saves only what was changed.
+// The dialog for the name, description and picture of an event or a series, and for the place of a series.
 
 import { get, send } from "../api.js";
 import { formDialog, notify, rethrowPartial, submit } from "../ask.js";
-import { field, h, input, mutedText } from "../dom.js";
+import { check, field, h, input, mutedText } from "../dom.js";
 import { uploadPicture } from "../picture.js";
 import { language, t } from "../text.js";
-import { pathOf } from "./performances.js";
+import { correctionField, fieldName } from "./overrides.js";
+import { describeSeries, pathOf, showNotes } from "./performances.js";
+
+const PLAIN = /** @type {const} */ (["name", "kind", "venue", "city", "address"]);
 
 /**
  * @param {Page} page
- * @param {import("./performances.js").Performance[]} performances
+ * @param {import("./performances.js").Performance} event Any performance of a series stands for the series.
  */
-export function describe(page, performances) {
-  const [first] = performances;
-  const tags = [...new Set([language, "en", "zh"])];
-  const areas = tags.map((tag, index) =>
-    h(
+export async function describe(page, event) {
+  const path = pathOf(event);
+  const series = event.series_id ? await get(`${path}/series/details`, page.signal) : null;
+  const shown = series ?? event.listing;
+  const tags = [...new Set([language, "en", "zh", ...Object.keys(shown.texts)])];
+  const texts = tags.map((tag, index) => ({
+    tag,
+    title: h("input", { lang: tag, maxlength: 200, value: shown.texts[tag]?.title }),
+    area: h(
       "textarea",
-      { rows: index ? 3 : 6, class: "prose", lang: tag, maxlength: 4000 },
-      first.listing.texts[tag]?.description,
+      { rows: index ? 2 : 5, class: "prose", lang: tag, maxlength: 4000 },
+      shown.texts[tag]?.description,
     ),
-  );
+  }));
   const file = h("input", { type: "file", accept: "image/*" });
-  const cover = first.listing.media.find(({ upload }) => upload);
+  const cover = shown.media.find(({ upload }) => upload);
+  const overridden = series?.overrides.flatMap(({ fields }) => fields) ?? [];
+  /** @param {typeof PLAIN[number]} name */
+  const plain = (name) =>
+    input(fieldName(name), name, { required: name === "name", maxlength: 200, value: series?.[name] ?? event.name });
   const fields = [
-    performances.length > 1 && mutedText(t("describe.all", { count: performances.length })),
-    input(t("event.name"), "name", { required: true, maxlength: 200, value: first.name }),
-    tags.map((tag, index) => field(t(`describe.${tag}`), areas[index])),
+    series
+      ? [
+          mutedText(t("describe.all")),
+          h("div", { class: "pair" }, plain("name"), plain("kind")),
+          h("div", { class: "pair" }, plain("venue"), plain("city")),
+          plain("address"),
+          correctionField(),
+        ]
+      : plain("name"),
+    texts.map(({ tag, title, area }) => [
+      // Buyers see a title in place of the name.
+      title.value !== "" && field(fieldName(`title.${tag}`), title),
+      field(["en", "zh"].includes(tag) ? t(`describe.${tag}`) : fieldName(`description.${tag}`), area),
+    ]),
     cover && h("img", { class: "setup-cover", src: `/v1/uploads/${cover.upload}`, alt: "" }),
     field(t("describe.picture"), file, t("describe.picture.hint")),
+    [...new Set(overridden)].map((name) =>
+      check(
+        t("describe.reset", { field: fieldName(name), count: overridden.filter((one) => one === name).length }),
+        `reset-${name}`,
+        false,
+      ),
+    ),
   ];
 
   /**
-   * @param {Http.EventPath} path
-   * @param {string} name
-   * @param {string} [upload]
+   * Applies only what was edited to the latest texts and media.
+   * @param {Pick<Api["Listing"], "texts" | "media">} latest
    */
-  async function save(path, name, upload) {
-    const listing = await get(`${path}/listing`);
-    areas.forEach(({ value, defaultValue }, index) => {
-      if (value !== defaultValue) listing.texts[tags[index]] = { ...listing.texts[tags[index]], description: value };
-    });
+  async function edited(latest) {
+    for (const { tag, title, area } of texts) {
+      if (area.value !== area.defaultValue) latest.texts[tag] = { ...latest.texts[tag], description: area.value };
+      if (title.value !== (shown.texts[tag]?.title ?? "")) {
+        latest.texts[tag] = { ...latest.texts[tag], title: title.value };
+      }
+    }
+    const upload = file.files?.[0] && (await uploadPicture(file.files[0], event.organiser));
     // A new picture replaces the old cover. It is filtered out too, so that a retry does not list it twice.
-    const others = listing.media.filter((medium) => !medium.upload || ![cover?.upload, upload].includes(medium.upload));
-    await send("PUT", `${path}/listing`, { ...listing, media: upload ? [{ upload }, ...others] : listing.media });
-    if (name !== first.name) await send("PATCH", path, { name }).catch(rethrowPartial);
+    const others = latest.media.filter((medium) => !medium.upload || ![cover?.upload, upload].includes(medium.upload));
+    return { texts: latest.texts, ...(upload ? { media: [{ upload }, ...others] } : {}) };
   }
 
   formDialog(
-    t("checklist.description"),
+    t(series ? "series.edit" : "checklist.description"),
     fields,
-    async ({ name }) => {
-      const upload = file.files?.[0] && (await uploadPicture(file.files[0], first.organiser));
-      for (const one of performances) {
-        await save(pathOf(one), name, upload).catch(one === first ? null : rethrowPartial);
+    async (formData, key) => {
+      if (series) {
+        const changed = PLAIN.filter((name) => formData[name] !== series[name]);
+        // A new venue would otherwise lose the address that the form shows.
+        if (changed.includes("venue")) changed.push("address");
+        const change = {
+          ...Object.fromEntries(changed.map((name) => [name, formData[name]])),
+          ...(await edited(await get(`${path}/series/details`))),
+          correction: Boolean(formData.correction),
+          reset: series.overrides
+            .map((one) => ({ ...one, fields: one.fields.filter((name) => formData[`reset-${name}`]) }))
+            .filter((one) => one.fields.length),
+        };
+        showNotes(await describeSeries(event, change, key));
+      } else {
+        const listing = await get(`${path}/listing`);
+        await send("PUT", `${path}/listing`, { ...listing, ...(await edited(listing)) });
+        if (formData.name !== event.name) await send("PATCH", path, { name: formData.name }).catch(rethrowPartial);
       }
       notify(t("saved"));
       await page.reload();

@@ -2,12 +2,12 @@
 //
 // `is_bound` is true if the event has its own choice of accounts. An empty choice restores the organiser's default.
 
-import { get, send, stepKey } from "../api.js";
-import { formDialog, notify, rethrowPartial, submit } from "../ask.js";
+import { get } from "../api.js";
+import { formDialog, notify, submit } from "../ask.js";
 import { check, h, link, mutedText } from "../dom.js";
 import { t } from "../text.js";
 import { titleOf } from "./payment-account.js";
-import { pathOf } from "./performances.js";
+import { editDates, pathOf } from "./performances.js";
 
 /**
  * Returns the address of an organiser's accounts, with a way back.
@@ -56,11 +56,8 @@ export async function chooseAccounts(page, performances) {
     async (formData, key) => {
       const chosen = names.filter((_, index) => formData[`account-${index}`]);
       if (!formData.follows && !chosen.length) throw new Error(t("accounts.choose.none"));
-      for (const [at, one] of performances.entries()) {
-        await send("PUT", `${pathOf(one)}/payment-accounts`, { accounts: chosen }, stepKey(key, at + 1)).catch(
-          at ? rethrowPartial : null,
-        );
-      }
+      const events = performances.map(({ event_id }) => event_id);
+      await editDates([{ events, edit: { payment_accounts: { accounts: chosen } } }], key);
       notify(t("saved"));
       await page.reload();
     },

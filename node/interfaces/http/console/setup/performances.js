@@ -1,7 +1,7 @@
 // Reads and changes several performances at once. An event outside any series counts as its only performance.
 
-import { Problem, get, now, send } from "../api.js";
-import { notify, showMessage } from "../ask.js";
+import { Problem, get, newKey, now, send, stepKey } from "../api.js";
+import { notify, rethrowPartial, showMessage } from "../ask.js";
 import { h } from "../dom.js";
 import { detail, t } from "../text.js";
 
@@ -83,7 +83,49 @@ async function repeatUntilComplete(request) {
  * @param {string[]} dates
  */
 export const addDates = (original, dates, fixed_sale_dates = false) =>
-  repeatUntilComplete(() => send("POST", `${pathOf(original)}/series`, { dates, fixed_sale_dates }));
+  repeatUntilComplete(() => send("POST", `${pathOf(original)}/series?inherit=true`, { dates, fixed_sale_dates }));
+
+/**
+ * Changes the details of an event's series, and returns the notes. Under the same key, a repetition only waits.
+ * @param {{event_id: number}} event
+ * @param {Api["DescribeSeriesInput"]} change
+ * @param {string} key
+ */
+export const describeSeries = (event, change, key) =>
+  repeatUntilComplete(() => send("PATCH", `${pathOf(event)}/series/details`, change, key));
+
+/** @typedef {Exclude<Api["SeriesEditInput"]["edit"], {block: unknown} | {unblock: unknown}>} Edit */
+
+/**
+ * Edits an event through the route that the edit names.
+ * @param {Http.EventPath} path
+ * @param {Edit} edit
+ * @param {string} key
+ */
+async function editOne(path, edit, key) {
+  if ("terms" in edit) return (await send("PATCH", `${path}/terms`, edit.terms, key)).warnings;
+  if ("payment_accounts" in edit) await send("PUT", `${path}/payment-accounts`, edit.payment_accounts, key);
+  else if ("enable_queue" in edit) await send("POST", `${path}/queue`, edit.enable_queue, key);
+  else if ("queue" in edit) await send("PUT", `${path}/queue`, edit.queue, key);
+  else if ("queue_times" in edit) await send("PUT", `${path}/queue/times`, edit.queue_times, key);
+  else await send("PUT", `${path}/queue/options`, edit.queue_options, key);
+  return [];
+}
+
+/**
+ * Edits performances, and returns the warnings. Several are edited with one request to their series.
+ * @param {{events: number[], edit: Edit}[]} edits
+ */
+export async function editDates(edits, key = newKey()) {
+  const [event_id, other] = new Set(edits.flatMap(({ events }) => events));
+  const path = pathOf({ event_id });
+  if (other) return repeatUntilComplete(() => send("POST", `${path}/series/edits`, { edits }, key));
+  const warnings = [];
+  for (const [at, { edit }] of edits.entries()) {
+    warnings.push(...(await editOne(path, edit, stepKey(key, at)).catch(at ? rethrowPartial : null)));
+  }
+  return warnings;
+}
 
 /**
  * @param {Performance} performance

@@ -4,9 +4,10 @@
 // that the edit started from. `OnConflict` keeps the saved value, overwrites it, or refuses the whole change.
 
 import { get, now } from "../api.js";
-import { action, dialog, formDialog, notify, rethrowPartial, submit } from "../ask.js";
+import { action, dialog, formDialog, notify, submit } from "../ask.js";
 import { callout } from "../components.js";
 import { bar, button, check, h, mutedText } from "../dom.js";
+import { editDates } from "../setup/performances.js";
 import { table } from "../table.js";
 import { language, t, time } from "../text.js";
 
@@ -43,7 +44,7 @@ export const isThis = ({ event }, date) => date.event_id === event.event_id;
 const dateName = ({ zone }, { starts_at, name }) => (starts_at ? time(starts_at, zone, "start") : name);
 
 /**
- * Calls `work` with each performance's path, a few at a time, and stops after a failure.
+ * Reads each performance, a few at a time, and stops after a failure.
  * @template T
  * @param {Entry[]} dates
  * @param {(path: Http.EventPath, date: Entry) => Promise<T>} work
@@ -148,34 +149,32 @@ function review(page, found) {
 }
 
 /**
- * Resolves to whether the page's own performance has nothing left to save. `write` must be safe to repeat.
+ * Resolves to the warnings, or to null if the page's own performance still has something to save.
  * @param {Page} page
  * @param {Entry[]} dates
  * @param {(path: Http.EventPath, date: Entry) => Promise<Findings>} inspect
- * @param {(path: Http.EventPath, date: Entry, onConflict: OnConflict) => Promise<unknown>} write
+ * @param {(path: Http.EventPath, date: Entry, onConflict: OnConflict) => Promise<import("../setup/performances.js").Edit[]>} editsOf
  */
-export async function saveDates(page, dates, inspect, write) {
+export async function saveDates(page, dates, inspect, editsOf) {
   const all = await forEachDate(dates, async (path, date) => ({ date, ...(await inspect(path, date)) }));
   const found = all.filter(({ date, cancelled }) => !cancelled || isThis(page, date));
   const choice = found.some((one) => one.errors.length || one.conflicts.length) ? await review(page, found) : "refuse";
-  if (!choice) return false;
+  if (!choice) return null;
   // The choice applies only where the user saw conflicts. Elsewhere, one that has arisen since is refused.
   const valid = new Map(
     found.filter((one) => !one.errors.length).map((one) => [one.date, one.conflicts.length ? choice : "refuse"]),
   );
-  let done = 0;
-  // This performance comes last. After an interruption it has its old values, so the same edit can be made again.
-  for (const isOwn of [false, true]) {
-    await forEachDate(
-      [...valid.keys()].filter((date) => isThis(page, date) === isOwn),
-      async (path, date) => {
-        await write(path, date, valid.get(date) ?? "refuse");
-        if (++done < valid.size) notify(t("terms.saving", { done, all: valid.size }));
-      },
-    ).catch((error) => (done ? rethrowPartial(error) : Promise.reject(error)));
-  }
-  notify(page.event.series_id ? t("terms.saved", { count: done }) : t("saved"));
-  return found.every(({ date }) => valid.has(date) || !isThis(page, date));
+  /** @type {Map<string, number[]>} The performances that get each list of edits. */
+  const groups = new Map();
+  await forEachDate([...valid.keys()], async (path, date) => {
+    const edits = JSON.stringify(await editsOf(path, date, valid.get(date) ?? "refuse"));
+    groups.set(edits, [...(groups.get(edits) ?? []), date.event_id]);
+  });
+  const warnings = await editDates(
+    [...groups].flatMap(([edits, events]) => [...JSON.parse(edits)].map((edit) => ({ events, edit }))),
+  );
+  notify(page.event.series_id ? t("terms.saved", { count: valid.size }) : t("saved"));
+  return found.every(({ date }) => valid.has(date) || !isThis(page, date)) ? warnings : null;
 }
 
 /** @typedef {(dates: Entry[], options: Record<string, string>) => Promise<unknown>} Save */

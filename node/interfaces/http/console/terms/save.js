@@ -61,9 +61,7 @@ export async function saveDraft(draft, dates, { replace, relative }) {
     const change = replace ? { ...whole, on_conflict: /** @type {const} */ ("replace") } : { ...edits, on_conflict };
     return { ...change, written_for: page.event.starts_at, fixed_sale_dates: !relative };
   }
-  /** @type {Set<string>} */
-  const warnings = new Set();
-  const isSaved = await saveDates(
+  const notes = await saveDates(
     page,
     dates,
     async (path, date) => {
@@ -74,12 +72,10 @@ export async function saveDraft(draft, dates, { replace, relative }) {
         conflicts: conflicts.map((one) => [settingName(draft, one.path), valueText(one.saved), valueText(one.edited)]),
       };
     },
-    async (path, date, onConflict) => {
-      const saved = await send("PATCH", `${path}/terms`, body(date, onConflict));
-      for (const warning of saved.warnings) warnings.add(warning.replace(/^(price list|policy), line \d+: /, ""));
-    },
+    async (_, date, onConflict) => [{ terms: body(date, onConflict) }],
   );
-  if (!isSaved || page.signal.aborted) return;
+  if (!notes || page.signal.aborted) return;
+  const warnings = new Set(notes.map((note) => note.replace(/^(price list|policy), line \d+: /, "")));
   showWarnings(/** @type {Api["Applied"]} */ ({ warnings: [...warnings] }));
   await page.reload();
 }

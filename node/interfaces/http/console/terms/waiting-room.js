@@ -4,8 +4,7 @@
 // time, at most `pace` per minute. Each gets a *pass* that lasts `minutes` and buys up to `tickets`. `dates` are
 // performances.
 
-import { get, now, send } from "../api.js";
-import { rethrowPartial } from "../ask.js";
+import { get, now } from "../api.js";
 import { callout, empty, panel } from "../components.js";
 import { bar, check, fill, h, input, mutedText, values } from "../dom.js";
 import { duration, t, toLocalTime, toTimestamp } from "../text.js";
@@ -46,33 +45,37 @@ async function read(path, zone) {
 }
 
 /**
- * @param {Http.EventPath} path
  * @param {string} zone
  * @param {Awaited<ReturnType<typeof read>>} room
  * @param {Settings} formData
  */
-async function write(path, zone, { queue, settings }, formData) {
+function editsOf(zone, { queue, settings }, formData) {
   const times = { lobby_at: toTimestamp(formData.lobby, zone), opens_at: toTimestamp(formData.opens, zone) };
   const per_minute = Number(formData.pace) || null;
   const high_demand = Boolean(formData.high_demand);
   if (!queue || !settings) {
-    return send("POST", `${path}/queue`, {
-      ...times,
-      per_minute,
-      high_demand,
-      pass_life_s: Math.round(Number(formData.minutes) * 60),
-      pass_tickets: Number(formData.tickets),
-    });
+    return [
+      {
+        enable_queue: {
+          ...times,
+          per_minute,
+          high_demand,
+          pass_life_s: Math.round(Number(formData.minutes) * 60),
+          pass_tickets: Number(formData.tickets),
+        },
+      },
+    ];
   }
   // The request that sets the pace replaces these settings too, so they are sent back unchanged.
   const { paused, closed, at_the_desk_max: at_the_desk, hold_ms } = queue;
-  const calls = [
-    { keys: ["lobby", "opens"], call: () => send("PUT", `${path}/queue/times`, times) },
-    { keys: ["pace"], call: () => send("PUT", `${path}/queue`, { paused, closed, at_the_desk, hold_ms, per_minute }) },
-    { keys: ["high_demand"], call: () => send("PUT", `${path}/queue/options`, { high_demand }) },
-  ].filter(({ keys }) => keys.some((key) => formData[key] !== settings[key]));
-  // A failure after the first call leaves the change partly saved, and is reported as such.
-  for (const [at, { call }] of calls.entries()) await call().catch(at ? rethrowPartial : null);
+  /** @param {string} key */
+  const differs = (key) => formData[key] !== settings[key];
+  /** @type {import("../setup/performances.js").Edit[]} */
+  const edits = [];
+  if (differs("lobby") || differs("opens")) edits.push({ queue_times: times });
+  if (differs("pace")) edits.push({ queue: { paused, closed, at_the_desk, hold_ms, per_minute } });
+  if (differs("high_demand")) edits.push({ queue_options: { high_demand } });
+  return edits;
 }
 
 /**
@@ -114,7 +117,7 @@ function save(page, dates, base, formData) {
       if (kept.length && onConflict === "refuse") throw new Error(t("terms.conflict.again"));
       const changes = edited.filter((setting) => !kept.includes(setting)).map(([key]) => [key, formData[key]]);
       // A new room takes the whole form. An existing one keeps its own settings, apart from the edits.
-      return write(path, page.zone, room, { ...formData, ...room.settings, ...Object.fromEntries(changes) });
+      return editsOf(page.zone, room, { ...formData, ...room.settings, ...Object.fromEntries(changes) });
     },
   );
 }
@@ -235,7 +238,7 @@ export async function roomForm(page, dates, saved) {
       ) {
         return;
       }
-      isSaved = await save(page, chosen, settings, formData());
+      isSaved = Boolean(await save(page, chosen, settings, formData()));
       if (isSaved && !page.signal.aborted) await saved();
     },
     undefined,
