@@ -277,12 +277,15 @@ fn till_spans_nodes_and_can_be_closed_while_one_is_down() {
     }));
     let clerk = &nodes[0];
     let till = clerk.open_till(open_request());
+    let group = clerk.get("/v1/organiser-actors")["organisers"][0]["group_id"].as_u64();
+    let group = clerk.get("/v1/groups")["groups"][group.unwrap() as usize].take();
+    let till_host = local.index_of(group["replicas"][0].as_u64().unwrap());
     let (event, host) = until("another node hosts an event", || {
         let path = "/v1/events?name=Tosca&test_mode=true&dedupe=true";
         let created = clerk.call_ok("POST", path, super::HALL);
         let event = created["event_id"].as_u64()?;
         let host = local.index_of(clerk.get(&format!("/v1/events/{event}"))["leader"].as_u64()?)?;
-        (host != 0).then_some((event, host))
+        (host != 0 && Some(host) != till_host).then_some((event, host))
     });
     clerk.call_ok("PUT", &format!("/v1/events/{event}/prices"), PRICES);
     clerk.call_ok("POST", &format!("/v1/events/{event}/open"), "");

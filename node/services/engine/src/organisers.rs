@@ -27,7 +27,7 @@ use proto::cluster::v1::call_actor_request::Call;
 use proto::cluster::v1::{CallActorRequest, OrganiserQuery};
 use proto::log::v1::Document;
 use proto::log::v1::map_change::Change;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 pub use self::server::ActorServer;
 use crate::gateway::{Gateway, boxed};
@@ -39,7 +39,9 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const ANSWER_GRACE: Duration = Duration::from_secs(2);
 /// How long a read that can do without the leader waits for it, and then for any replica.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(1);
-const REPLICA_TIMEOUT: Duration = Duration::from_secs(2);
+const REPLICA_TIMEOUT: Duration = Duration::from_secs(7);
+/// How long it retries while every replica refuses, as they do during a move's pause.
+const REPLICA_RETRIES: Duration = Duration::from_secs(2);
 const RETRY_DELAY: Duration = Duration::from_millis(25);
 const MESSAGE_BYTES_MAX: usize = 64 << 20;
 
@@ -72,7 +74,7 @@ impl Organisers {
     pub async fn ensure(&self, name: &str) -> Result<SaleId, FailureReason> {
         let id = SaleId::of_organiser(name, 0);
         // The audit log records the request that needs the actor, not its creation.
-        author::scope(None, retry(TIMEOUT, || self.create(id, name)))
+        author::scope(None, retry(|| self.create(id, name)))
             .boxed()
             .await?;
         Ok(id)
@@ -175,7 +177,7 @@ impl Organisers {
     ) -> Result<Option<Bytes>, FailureReason> {
         let id = SaleId::of_organiser(name, 0);
         if freshness == Freshness::Latest {
-            return retry(TIMEOUT, || self.read_latest(id, name, &query)).await;
+            return retry(|| self.read_latest(id, name, &query)).await;
         }
         if !exists(&self.cluster()?.map(), id, name)? {
             return Ok(None);
@@ -187,9 +189,18 @@ impl Organisers {
             return Ok(result);
         }
         query.needs_leader = false;
-        retry(REPLICA_TIMEOUT, || self.read_any(id, &query))
-            .await
-            .map(Some)
+        let started = Instant::now();
+        loop {
+            let read = timeout_at(started + REPLICA_TIMEOUT, self.read_any(id, &query));
+            match read.await {
+                Ok(Err(FailureReason::NoLeader | UNANSWERED)) | Err(_) => {}
+                Ok(result) => return result.map(Some),
+            }
+            if started.elapsed() > REPLICA_RETRIES {
+                return Err(FailureReason::NoLeader);
+            }
+            sleep(RETRY_DELAY).await;
+        }
     }
 
     async fn read_latest(
@@ -276,21 +287,21 @@ fn emptiest_group(cluster: &Cluster) -> Option<GroupId> {
 }
 
 /// Repeats an idempotent call while its node is unavailable.
-async fn retry<T, F>(limit: Duration, attempt: impl Fn() -> F) -> Result<T, FailureReason>
+async fn retry<T, F>(attempt: impl Fn() -> F) -> Result<T, FailureReason>
 where
     F: Future<Output = Result<T, FailureReason>>,
 {
     let attempts = async move {
         loop {
             // A node that was cut off must not use up all the time.
-            match timeout(limit / 2, attempt()).await {
+            match timeout(TIMEOUT / 2, attempt()).await {
                 Ok(Err(FailureReason::NoLeader | UNANSWERED)) | Err(_) => {}
                 Ok(result) => return result,
             }
             sleep(RETRY_DELAY).await;
         }
     };
-    timeout(limit, attempts)
+    timeout(TIMEOUT, attempts)
         .await
         .unwrap_or(Err(FailureReason::NoLeader))
 }

@@ -47,7 +47,7 @@ fn event_on_sale(staff: &Staff) -> u64 {
 
 /// Returns a hall that is too long for a command record.
 fn large_hall(version: u32) -> Value {
-    let noise = (0..1_u32 << 16).map(|at| format!("{:08x}", at.wrapping_mul(2_654_435_761)));
+    let noise = (0..1_u32 << 15).map(|at| format!("{:08x}", at.wrapping_mul(2_654_435_761)));
     let mut hall = empty_plan_request(version);
     hall["document"] = json!([version, noise.collect::<String>()]);
     hall
