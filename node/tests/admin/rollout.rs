@@ -1,5 +1,7 @@
 //! Rolling restarts and upgrades with `onsale ctl rollout`, while the cluster is selling.
 
+mod in_flight;
+
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
