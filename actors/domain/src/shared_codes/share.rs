@@ -39,6 +39,17 @@ stored!(Shares: all stated_for due_ms);
 stored!(Share: current added reported reservations);
 
 impl Shares {
+    /// Returns whether one of these offers has since ended, changed its terms or lost a code.
+    pub fn may_offer_more(&self, later: &Shares) -> bool {
+        self.all.iter().any(|(id, share)| {
+            later.all.get(id).is_none_or(|later| {
+                let mut codes = share.added.codes.keys();
+                share.current.terms != later.current.terms
+                    || codes.any(|code| !later.added.codes.contains_key(code))
+            })
+        })
+    }
+
     #[inline]
     pub fn is_empty(&self) -> bool {
         self.all.is_empty()

@@ -3,6 +3,7 @@
 use anyhow::ensure;
 use onsale_backup::playback::block_on;
 use onsale_backup::print;
+use onsale_backup::restore::partial_work;
 use onsale_backup::verify::verify;
 
 use super::backup_source::Source;
@@ -23,5 +24,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         "the backup has gaps or damaged files. Only the periods listed above can be \
          restored"
     );
+    // The logs of a running cluster's backup end at different times, so this is no failure.
+    for note in block_on(partial_work(&backup))? {
+        print(format_args!("after a restore of the latest state: {note}"))?;
+    }
     Ok(())
 }

@@ -16,10 +16,11 @@ use cluster::map::{Map, PassKey, RewindReport, SaleState};
 use cluster::types::{GroupId, ROOT_GROUP};
 use domain::after_sale::EventStatus;
 use domain::command::{Command, Request, Service};
-use domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId};
+use domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId, SaleId};
 use domain::order::OrderState;
 use domain::outcome::Outcome;
 use domain::rejection::Phase;
+use domain::state::ActorState;
 use domain::vault::{ENVELOPES_PER_COMMAND_MAX, Origin};
 use domain::{Feature, Sale};
 use onsale_api::gap::{Line, Recorded};
@@ -29,7 +30,7 @@ use proto::log::v1 as log;
 use proto::log::v1::map_change::Change;
 
 use crate::cut::{RestoreState, unpack};
-use crate::{gap, later_orders, now_ms, rewind};
+use crate::{gap, later_orders, now_ms, organisers, rewind};
 
 /// Revisions continue this far beyond the backup's last, so that a watcher's old revision is refused as too old.
 const REVISION_JUMP: u64 = 1_000_000_000;
@@ -105,7 +106,6 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
             erased.extend(after_hole.filter(|number| sale.vault().get(**number).is_some()));
             let paid_later = changed.as_ref().map(|last| paid_later(&sale, last));
             if is_home {
-                report.orders.insert(event, sale.counts().orders);
                 report.erased += erased.len();
                 report.sealed += u64::from(sale.vault().live_count()) - erased.len() as u64;
             }
@@ -117,6 +117,25 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
             let undone = rewound.events.entry(event).or_default();
             let mut state =
                 carry_forward(&sale, changed.as_ref(), &paid_later.unwrap_or_default())?;
+            // The restore runs the resolver itself, and the next takeover's term may be lower than the last one's.
+            if state.extensions != Default::default() {
+                Arc::make_mut(&mut state.extensions.protocol).takeover_term = cut.takeover_term;
+            }
+            if SaleId(event).is_organiser() {
+                if let Some(last) = &changed {
+                    let notes = rewind::extensions::rewind(
+                        &mut state.extensions,
+                        last.extensions(),
+                        undone,
+                    );
+                    report.notes.extend(notes.into_iter().filter(|_| is_home));
+                }
+                store_state(stored, &state, level);
+                continue;
+            }
+            report
+                .orders
+                .extend(is_home.then_some((event, sale.counts().orders)));
             // Apply the later changes that a restore keeps, and record the later orders for reinstatement.
             if is_home && let Some(last) = &mut changed {
                 let numbers = cut.facts.erased.get(&event);
@@ -128,8 +147,13 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
                     ));
                 }
                 let lines = gap::between(event, Some(&sale), last, &cut.facts);
-                let last = last.export();
+                let last = last.actor_state();
                 rewind::compare_event(&mut state, &last, undone);
+                report.notes.extend(rewind::extensions::rewind(
+                    &mut state.extensions,
+                    &last.extensions,
+                    undone,
+                ));
                 report.add_later(event, &mut state, last, lines, &in_flight, &awaited)?;
             }
             // Report the lost changes, and stop sales that are unsafe until the operator has acted.
@@ -152,11 +176,13 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
                 }
                 let recording = report.recordings.last();
                 if undone.needs_pause || cut.adopted.contains(&event) {
+                    cut.stopped.insert(event);
                     notes.extend(rewind::stop_sales(event, &mut state, &mut cut.map));
                 } else if cut.awaits_reinstatement
                     && recording.is_some_and(|it| it.event_id == event)
                     && changed.is_some_and(|last| last.phase() == Phase::Open)
                 {
+                    cut.stopped.insert(event);
                     rewind::pause_until_reinstated(&mut state);
                 }
                 if undone.changes.iter().any(|it| it == "postponement") {
@@ -186,6 +212,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
     }
 
     reconcile(cut, &homes, &opened, &mut report.notes)?;
+    organisers::reconcile(cut, &homes)?;
     report.notes.extend(rewound.notes);
     rewind::rewind_audit_log(&mut cut.audit, &cut.later_audit, &mut report.notes)?;
     Ok(report)
@@ -206,12 +233,8 @@ fn newest_sales(
 }
 
 /// Replaces the state in a sale's snapshot.
-fn store_state(
-    stored: &mut log::SaleSnapshot,
-    state: &domain::state::SaleState,
-    level: cluster::level::Level,
-) {
-    let encoded = snapshot::write(state, level);
+fn store_state(stored: &mut log::SaleSnapshot, state: &ActorState, level: cluster::level::Level) {
+    let encoded = snapshot::encode(state, level);
     let log::SaleSnapshot {
         contents,
         chapters,
@@ -273,8 +296,8 @@ impl CarriedOver {
     fn add_later(
         &mut self,
         event: u64,
-        state: &mut domain::state::SaleState,
-        last: domain::state::SaleState,
+        state: &mut ActorState,
+        last: ActorState,
         lines: Vec<Line>,
         in_flight: &BTreeSet<u128>,
         awaited: &BTreeMap<u64, BTreeSet<u128>>,
@@ -300,7 +323,7 @@ fn homes(map: &Map, groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> BTreeMap<
     let mut homes = BTreeMap::new();
     for (group, state) in groups {
         for event in state.sales.iter().map(|sale| sale.sale_id) {
-            let is_named = map.sales.get(&event).map(|entry| entry.group) == Some(*group);
+            let is_named = map.actor(event).map(|entry| entry.group) == Some(*group);
             if is_named || !homes.contains_key(&event) {
                 homes.insert(event, *group);
             }
@@ -373,8 +396,8 @@ fn carry_forward(
     sale: &Sale,
     last: Option<&Sale>,
     paid_later: &BTreeSet<HoldId>,
-) -> anyhow::Result<domain::state::SaleState> {
-    let mut state = sale.image().state();
+) -> anyhow::Result<ActorState> {
+    let mut state = sale.actor_state();
     // Extend the holds that were paid after the restore point. If they expired, their seats would be sold again, and
     // their payments would be refunded as too late.
     let until_ms = now_ms() + PAID_HOLD_MS;
@@ -400,7 +423,7 @@ fn carry_forward(
         state.gate.reissued = Arc::new(reissued.collect());
     }
     // An invalid state should fail the restore, rather than the node's start.
-    let result = Sale::restore(state.clone());
+    let result = Sale::from_state(state.clone());
     result.map_err(|error| {
         anyhow!("cannot restore an event because its state would be invalid: {error}")
     })?;
@@ -421,7 +444,7 @@ fn reconcile(
     notes: &mut Vec<String>,
 ) -> anyhow::Result<()> {
     for group in cut.map.groups.keys() {
-        let has_events = cut.map.sales.values().any(|sale| sale.group == *group);
+        let has_events = cut.map.actors().any(|sale| sale.group == *group);
         anyhow::ensure!(
             cut.groups.contains_key(group) || !has_events,
             "the backup has no data for group {group}, which contains events"
@@ -442,7 +465,7 @@ fn reconcile(
     }
     // An event that is in a group but not in the map is added under a placeholder name.
     for (event, group) in homes {
-        if cut.map.sales.contains_key(event) {
+        if cut.map.sales.contains_key(event) || SaleId(*event).is_organiser() {
             continue;
         }
         let result = cut.map.apply(&Change::ReserveSale(log::ReserveSale {

@@ -1,23 +1,28 @@
 //! Makes the groups consistent although their logs end at different times.
 //!
 //! Each leader ships its own group, so the backup may have an effect in one log and lack its cause in another. Running
-//! nodes never see such a state, so it is resolved here for the operations that span groups: moves, exchanges, imports
-//! and season tickets.
+//! nodes never see such a state, so it is resolved here for the operations that span groups. The `resolver` handles the
+//! protocol's transactions and messages, and other modules the work of earlier log levels. Moves are settled here.
 //!
 //! An event's moves between groups are numbered. `came_by` is the move that brought a copy to its group, and
 //! `fenced_by` the move that *fenced* it, which stops it from accepting commands. The map's `stays` are the events'
 //! group assignments. A [`RestoreState`] holds the states at the restore point and at the end of the backup.
 
-mod events;
+pub mod events;
 mod exchanges;
 mod imports;
+mod outcomes;
+mod resolver;
 mod seasons;
 mod tail;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use cluster::map::{Assignment, SaleState};
 use cluster::types::GroupId;
+use domain::Sale;
+use domain::ids::SaleId;
 use proto::log::v1 as log;
 
 use self::events::{Events, Groups};
@@ -28,6 +33,8 @@ use crate::cut::RestoreState;
 
 /// Steps from this long before the end of the shortest log are examined too, because clocks differ.
 const TAIL_MS: u64 = 60_000;
+/// The same margin for transactions. A needless recap changes nothing, so it also allows for a provisional clock.
+const RECAP_MS: u64 = 7 * 86_400_000;
 /// An import that was decided this long before that end still counts as possibly incomplete.
 const IMPORT_MARGIN_MS: u64 = 1_000;
 
@@ -60,10 +67,38 @@ pub fn settle_sales(
     let changed = events.into_changed();
     events::store(groups, &changed)?;
     notes.extend(seasons::settle(groups)?);
+    notes.extend(resolve_groups(groups, complete_ms, crate::now_ms())?);
     Ok(notes)
 }
 
-/// Ends the exchanges and imports that are in progress at a restore point. The running cluster would decide them at a
+/// Runs the resolver on the last states of all groups, without I/O. The shortest log ends at `complete_ms`. Returns
+/// notes for the operator.
+pub fn resolve_groups(
+    groups: &mut Groups,
+    complete_ms: u64,
+    now_ms: u64,
+) -> anyhow::Result<Vec<String>> {
+    keep_newest_copies(groups);
+    let mut events = Events::new(groups);
+    let notes = resolver::run(&mut events, complete_ms.saturating_sub(RECAP_MS), now_ms)?;
+    let changed = events.into_changed();
+    events::store(groups, &changed)?;
+    Ok(notes)
+}
+
+/// Works like [`resolve_groups`], on unpacked actors.
+pub fn resolve_sales(
+    sales: &mut BTreeMap<SaleId, Sale>,
+    complete_ms: u64,
+    now_ms: u64,
+) -> anyhow::Result<Vec<String>> {
+    let mut events = Events::from_unpacked(std::mem::take(sales));
+    let notes = resolver::run(&mut events, complete_ms.saturating_sub(RECAP_MS), now_ms);
+    *sales = events.into_unpacked();
+    notes
+}
+
+/// Ends the transactions that are in progress at a restore point. The running cluster would decide them at a
 /// later time, and in a race with `orders reinstate`. Runs after `carry_over::prepare`, whose recordings need the
 /// unchanged state.
 pub fn settle_restore_point(restore: &mut RestoreState) -> anyhow::Result<Vec<String>> {
@@ -75,6 +110,29 @@ pub fn settle_restore_point(restore: &mut RestoreState) -> anyhow::Result<Vec<St
     exchanges.adopt_decisions(&mut later)?;
     let mut notes = imports.settle(&mut events)?;
     notes.extend(exchanges.settle(&mut events)?);
+    outcomes::repeat(&mut events, &mut later)?;
+    // The logs are cut by their own clocks, so one may still have an effect whose cause another lacks.
+    notes.extend(resolver::run(&mut events, 0, crate::now_ms())?);
+    // A waiting edit of a series could open or publish an event that must stay off sale.
+    let drafts = restore
+        .later_map
+        .listings
+        .iter()
+        .filter(|(_, it)| it.0.is_draft);
+    for event in restore.stopped.iter().chain(drafts.map(|(event, _)| event)) {
+        if let Some(sale) = events.get_mut(SaleId(*event))?
+            && sale.next_series_update().is_some()
+        {
+            let mut state = sale.actor_state();
+            Arc::make_mut(&mut state.extensions.series).drop_edits();
+            if state.extensions != *sale.extensions() {
+                notes.push(format!(
+                    "event {event} loses a change to its series that was in progress"
+                ));
+                *sale = Sale::from_state(state)?;
+            }
+        }
+    }
     events.repeat_erasures(&mut later)?;
     let changed = events.into_changed();
     events::store(&mut restore.groups, &changed)?;
@@ -118,16 +176,13 @@ fn keep_newest_copies(groups: &mut BTreeMap<GroupId, log::GroupSnapshot>) {
 pub fn settle_map(restore: &mut RestoreState) {
     for (group, state) in &restore.groups {
         for event in state.sales.iter().map(|sale| sale.sale_id) {
-            let Some(entry) = restore.map.sales.get_mut(&event) else {
-                continue;
-            };
             let moved = moves_of(state, event);
             let recorded = restore.map.stays.get(&event);
             let in_map = recorded.map_or(0, |assignment| assignment.moves);
             let moves = in_map.max(moved.came_by).max(moved.fenced_by);
-            if moves == 0 {
+            let Some(entry) = restore.map.actor_mut(event).filter(|_| moves > 0) else {
                 continue;
-            }
+            };
             entry.group = *group;
             if entry.state == SaleState::Reserved {
                 entry.state = SaleState::Opened;

@@ -40,8 +40,12 @@ pub struct RestoreState {
     pub later_groups: BTreeMap<GroupId, log::GroupSnapshot>,
     /// The events that are restored with their last settings instead of those at the restore point.
     pub adopted: BTreeSet<u64>,
+    /// The events that the restore keeps off sale.
+    pub stopped: BTreeSet<u64>,
     /// Whether events with later orders are paused until those are reinstated.
     pub awaits_reinstatement: bool,
+    /// The term of the last forced takeover in the restored map.
+    pub takeover_term: u64,
     pub facts: LogFacts,
     /// The number of state digests that the replay verified.
     pub digests: u64,
@@ -112,7 +116,7 @@ impl RestoreState {
     /// Finds the moved sales that one group's log shows leaving, but the other's does not yet show arriving. They would
     /// otherwise count as deleted. Their last state is taken from `complete_ms`, which all groups cover.
     pub async fn find_moved(&mut self, backup: &Backup, complete_ms: u64) -> anyhow::Result<()> {
-        let entries = self.later_map.sales.values();
+        let entries = self.later_map.actors();
         let entries = entries.filter(|entry| entry.state != SaleState::Reserved);
         let mut missing: BTreeSet<u64> = entries.map(|entry| entry.sale_id).collect();
         for state in self.later_groups.values() {

@@ -11,13 +11,14 @@ use actors::codec::snapshot;
 use cluster::types::GroupId;
 use domain::after_sale::{AfterSaleHeader, AfterSaleState, Deal};
 use domain::season::PURCHASE_ROUND;
-use domain::state::SaleState;
+use domain::state::{ActorState, SaleState};
 use domain::vault::VaultState;
 use domain::{Feature, Sale};
 use proto::log::v1 as log;
 
 use crate::cut::{RestoreState, unpack};
 use crate::reapply::{Choices, Recording, placeholder, rebuild_planes};
+use crate::rewind;
 
 /// Raises all events to the backup's last log level, which their later orders need.
 pub fn keep_log_level(restore: &mut RestoreState) -> anyhow::Result<()> {
@@ -34,7 +35,7 @@ pub fn keep_log_level(restore: &mut RestoreState) -> anyhow::Result<()> {
         for stored in &mut group.sales {
             let mut sale = unpack(stored)?;
             sale.raise_level(level);
-            let encoded = snapshot::write(&sale.export(), level);
+            let encoded = snapshot::encode(&sale.actor_state(), level);
             (stored.contents, stored.chapters) = (encoded.contents, encoded.chapters);
             // `unpack` has applied a frozen sale's journal, which must not be applied twice.
             stored.frozen.iter_mut().for_each(|it| it.journal.clear());
@@ -56,7 +57,7 @@ pub fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<String>) -> 
             let event = stored.sale_id;
             let entry = restore.map.sales.get(&event);
             let group = entry.map_or(*group, |entry| entry.group);
-            let last = unpack(stored)?.export();
+            let last = unpack(stored)?.actor_state();
             let state = restore.groups.get_mut(&group);
             // An event without orders has nothing to reinstate, and is left out.
             let Some(state) = state.filter(|_| !last.orders.is_empty()) else {
@@ -70,7 +71,7 @@ pub fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<String>) -> 
             state.sales.push(log::SaleSnapshot {
                 sale_id: event,
                 layout: stored.layout.clone(),
-                ..snapshot::write(&settings_of(last)?, level)
+                ..snapshot::encode(&settings_of(last)?, level)
             });
             restore.adopted.insert(event);
             notes.push(format!(
@@ -94,18 +95,18 @@ pub fn keep_events_live(restore: &mut RestoreState, notes: &mut Vec<String>) -> 
             // Both the cluster map and the event itself must show test mode at the restore point, but not at the end.
             if modes == [Some(true), Some(false)]
                 && let Some(last) = later.find(|it| it.sale_id == event)
-                && let last = unpack(last)?.export()
+                && let last = unpack(last)?.actor_state()
                 && !last.rules.test_mode
                 && last.level <= level
-                && let base = unpack(stored)?.export()
+                && let base = unpack(stored)?.actor_state()
                 && base.rules.test_mode
             {
                 // The audit log (`trail`) stays as it was at the restore point.
-                let state = SaleState {
-                    trail: base.trail,
-                    ..settings_of(last)?
-                };
-                let encoded = snapshot::write(&state, level);
+                let mut state = settings_of(last)?;
+                state.trail = base.sale.trail;
+                // Without its records, a peer's recap would bring test orders back.
+                state.extensions.protocol = base.extensions.protocol;
+                let encoded = snapshot::encode(&state, level);
                 (stored.contents, stored.chapters) = (encoded.contents, encoded.chapters);
                 stored.frozen = None;
                 restore.adopted.insert(event);
@@ -119,7 +120,8 @@ pub fn keep_events_live(restore: &mut RestoreState, notes: &mut Vec<String>) -> 
 }
 
 /// Returns a state with the settings of `last`, but without its orders, holds and personal data.
-fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
+fn settings_of(last: ActorState) -> anyhow::Result<ActorState> {
+    let (extensions, last) = (rewind::extensions::settings_of(last.extensions), last.sale);
     let mut state = SaleState {
         phase: last.phase,
         now_ms: last.now_ms,
@@ -163,7 +165,10 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
         vault.ledger.terms.extend(terms);
         vault
     });
-    Ok(state)
+    Ok(ActorState {
+        sale: state,
+        extensions,
+    })
 }
 
 /// Returns the season tickets that are being bought at the restore point.
@@ -173,7 +178,8 @@ pub fn seasons_in_flight(
     let mut orders = BTreeSet::new();
     for stored in groups.values().flat_map(|state| &state.sales) {
         if snapshot::chapters::has_seasons(&stored.chapters) {
-            let seasons = snapshot::chapters::read(&stored.chapters)?
+            let seasons = snapshot::chapters::decode(&stored.chapters)?
+                .sale
                 .seasons
                 .into_iter();
             let open =
@@ -191,7 +197,7 @@ pub fn awaited_seasons(
 ) -> anyhow::Result<BTreeMap<u64, BTreeSet<u128>>> {
     let mut awaited = BTreeMap::<u64, BTreeSet<u128>>::new();
     for stored in groups.values().flat_map(|state| &state.sales) {
-        let state = unpack(stored)?.export();
+        let state = unpack(stored)?.actor_state();
         for (order, season) in &state.seasons {
             if season.round == PURCHASE_ROUND && !season.is_idle() {
                 for event in &season.others {
@@ -215,7 +221,7 @@ pub fn awaited_seasons(
 /// parts take their recorded state, and placeholders reserve the numbers of later orders. `placed_ms` has the time of
 /// every order in the backup.
 pub fn prepare_for_seasons(
-    state: &mut SaleState,
+    state: &mut ActorState,
     recording: &Recording,
     orders: &BTreeSet<u128>,
     placed_ms: &[u64],
@@ -233,14 +239,15 @@ pub fn prepare_for_seasons(
 /// season tickets `in_flight` are completed now, as recorded, and open payments without a charge are removed from
 /// `state` until the recording is reinstated.
 pub fn record(
-    state: &mut SaleState,
-    last: SaleState,
+    state: &mut ActorState,
+    last: ActorState,
     in_flight: &BTreeSet<u128>,
 ) -> Option<Recording> {
     if !Feature::Moves.is_active_at(state.level) || last.level > state.level {
         return None;
     }
-    let recording = Recording::new(state.clone(), last.clone()).filter(Recording::has_changes)?;
+    let recording =
+        Recording::of_actor(state.clone(), last.clone()).filter(Recording::has_changes)?;
     if last.seasons.iter().any(|(id, _)| in_flight.contains(&id.0)) {
         merge_only(state, &recording, in_flight);
     }
@@ -251,17 +258,17 @@ pub fn record(
             .retain(|it| !it.is_open || !it.charges.is_empty());
     }
     // `state` may have changed above, so record the difference again.
-    Recording::new(state.clone(), last)
+    Recording::of_actor(state.clone(), last)
 }
 
 /// Reinstates only these orders, immediately. One that cannot be merged on its own is left to the running cluster.
-fn merge_only(state: &mut SaleState, recording: &Recording, orders: &BTreeSet<u128>) {
+fn merge_only(state: &mut ActorState, recording: &Recording, orders: &BTreeSet<u128>) {
     let choices = Choices {
         skipped: &recording.ids() - orders,
         allows_new_codes: false,
     };
-    if let Ok((sale, _)) = recording.merge(state, &choices) {
-        *state = sale.export();
+    if let Ok((sale, _)) = recording.merge_actor(state, &choices, state.now_ms) {
+        *state = sale.actor_state();
     }
 }
 

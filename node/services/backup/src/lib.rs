@@ -10,6 +10,7 @@
 //!                       ├─ premature       undoes what a wrong clock or date did too early
 //!                       ├─ rewind          declares what happens to each later change
 //!                       ├─ carry_over, gap   applies those rules; lists the changes acknowledged later
+//!                       ├─ organisers      adds the organiser actors that the restore point or the map lacks
 //!                       ├─ later_orders    prepares for `reapply`, which merges later orders into an event
 //!                       └─ target          the new data directory
 //! in_place                a restore on the nodes of the backed-up cluster
@@ -39,6 +40,7 @@ mod lag;
 mod later_orders;
 mod layout;
 mod metrics;
+mod organisers;
 pub mod playback;
 mod premature;
 mod read_ahead;
@@ -60,6 +62,8 @@ use cluster::components::WallClock as _;
 use cluster::production::SystemWallClock;
 
 pub use self::config::BackupConfig;
+#[doc(hidden)]
+pub use self::converge::{resolve_groups, resolve_sales};
 pub use self::directory::open_directory;
 pub use self::entries::{Entries, Item};
 pub use self::history::{History, ReplayStart, Span};

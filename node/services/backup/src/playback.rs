@@ -138,7 +138,7 @@ impl Playback {
         // The digest is only a barrier: it completes once all replayed entries have been applied.
         self.digest().await?;
         let mut values = Vec::new();
-        let sales = self.sales.as_ref().map(|sales| sales.all());
+        let sales = self.sales.as_ref().map(|sales| sales.actors());
         for sale in sales.unwrap_or_default() {
             if event.is_none_or(|event| event == sale.id().0)
                 && let Ok(value) = sale.read(read.clone()).await

@@ -19,8 +19,9 @@ use actors::codec::snapshot::chapters;
 use anyhow::{Context as _, bail, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use domain::extensions::Extensions;
 use domain::ids::{HoldId, OrderId};
-use domain::state::SaleState;
+use domain::state::{ActorState, SaleState};
 use domain::{Sale, invariants};
 use onsale_api::problem::Problem;
 use onsale_api::requests::{Reapply, id};
@@ -43,8 +44,8 @@ const RECORDING_BYTES_MAX: u64 = 1 << 30;
 
 /// An event at the restore point and at the end of the backup. A hash takes the place of its ticket secret.
 pub struct Recording {
-    base: SaleState,
-    recorded: SaleState,
+    base: ActorState,
+    recorded: ActorState,
 }
 
 /// The operator's choices.
@@ -79,15 +80,16 @@ impl Report {
 impl Recording {
     /// Returns `None` if `recorded` does not continue `base`.
     pub fn new(base: SaleState, recorded: SaleState) -> Option<Recording> {
+        Recording::of_actor(without_extensions(base), without_extensions(recorded))
+    }
+
+    /// Works like [`Recording::new`], with the state that events have gained since release 0.3.
+    #[doc(hidden)]
+    pub fn of_actor(base: ActorState, recorded: ActorState) -> Option<Recording> {
         let [base, recorded] = [base, recorded].map(|mut state| {
             state.gate.secret = state.gate.secret.map(record::fingerprint);
-            SaleState {
-                successes: Vec::new(),
-                rejections: Vec::new(),
-                trail: Vec::new(),
-                room: None,
-                ..state
-            }
+            (state.successes, state.rejections, state.trail, state.room) = Default::default();
+            state
         });
         continues(&base, &recorded).then_some(Recording { base, recorded })
     }
@@ -99,6 +101,21 @@ impl Recording {
 
     /// Returns the event with the recorded results in it. Merging again changes nothing.
     pub fn merge(&self, current: &SaleState, choices: &Choices) -> anyhow::Result<(Sale, Report)> {
+        self.merge_actor(
+            &without_extensions(current.clone()),
+            choices,
+            current.now_ms,
+        )
+    }
+
+    /// Works like [`Recording::merge`], with the state that events have gained since release 0.3. The resolver is then due.
+    #[doc(hidden)]
+    pub fn merge_actor(
+        &self,
+        current: &ActorState,
+        choices: &Choices,
+        now_ms: u64,
+    ) -> anyhow::Result<(Sale, Report)> {
         ensure!(
             continues(&self.base, current),
             "the recording belongs to another event, or to a later restore point than this \
@@ -113,23 +130,35 @@ impl Recording {
             // Resuming the sale is a change too. Report one, or the caller would not install the result.
             plan.report.changed.insert(record::TRANSFERS);
         }
-        let mut sale = Sale::restore(state).context(
+        let state = ActorState {
+            sale: state,
+            extensions: current.extensions.clone(),
+        };
+        let mut sale = Sale::from_state(state).context(
             "the recorded orders conflict with the event. If its inventory changed after \
              the restore point, set that policy again",
         )?;
         sale.reconcile_invoices();
+        if !plan.report.changes_nothing() {
+            crate::rewind::extensions::reinstate(
+                &mut sale,
+                &self.recorded.extensions,
+                &plan.report.changed,
+                now_ms,
+            );
+        }
         self.check(&sale, current)?;
         Ok((sale, plan.report))
     }
 
     /// Refuses a result that violates an invariant which both sides satisfy.
-    fn check(&self, merged: &Sale, current: &SaleState) -> anyhow::Result<()> {
+    fn check(&self, merged: &Sale, current: &ActorState) -> anyhow::Result<()> {
         let mut violations = invariants::check(merged);
         // Both sides may have used up the same limited discount, and every buyer keeps their price.
         violations.retain(|it| it.invariant != "no discount gives away more than it may");
         for side in [&self.recorded, current] {
             if !violations.is_empty() {
-                let existing = invariants::check(&Sale::restore(side.clone())?);
+                let existing = invariants::check(&Sale::from_state(side.clone())?);
                 violations.retain(|it| existing.iter().all(|old| old.invariant != it.invariant));
             }
         }
@@ -153,7 +182,7 @@ impl Recording {
     /// Writes both states as a group's snapshot would, compressed and in Base64.
     pub fn encode(&self) -> std::io::Result<String> {
         let sales = [&self.base, &self.recorded].map(|state| log::SaleSnapshot {
-            chapters: chapters::write(state),
+            chapters: chapters::encode(state),
             ..Default::default()
         });
         let snapshot = log::GroupSnapshot {
@@ -178,8 +207,8 @@ impl Recording {
             bail!("it does not contain exactly two states");
         };
         let read = |stored: &log::SaleSnapshot| {
-            let state = chapters::read(&stored.chapters)?;
-            Sale::restore(state.clone())?;
+            let state = chapters::decode(&stored.chapters)?;
+            Sale::from_state(state.clone())?;
             anyhow::Ok(state)
         };
         let (base, recorded) = (read(base)?, read(recorded)?);
@@ -189,6 +218,11 @@ impl Recording {
         );
         Ok(Recording { base, recorded })
     }
+}
+
+fn without_extensions(sale: SaleState) -> ActorState {
+    let extensions = Extensions::default();
+    ActorState { sale, extensions }
 }
 
 /// Returns whether `later` is the same event and still has every order of `base` under its number.

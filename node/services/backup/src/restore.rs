@@ -18,7 +18,7 @@ use crate::cut::RestoreState;
 use crate::encrypted::EncryptedSamples;
 use crate::gap::{self, GAP_FILE};
 use crate::target::Target;
-use crate::{Backup, claim, converge, format_time, later_orders, now_ms, premature};
+use crate::{Backup, claim, converge, format_time, later_orders, now_ms, organisers, premature};
 
 pub struct Options {
     /// The restore point, or `None` for the latest state.
@@ -123,8 +123,12 @@ pub(crate) async fn restore_into(
         }));
         state.awaits_reinstatement = target.is_in_place;
         later_orders::keep_log_level(&mut state)?;
+        organisers::add_later(&mut state)?;
         later_orders::add_later_events(&mut state, &mut notes)?;
         later_orders::keep_events_live(&mut state, &mut notes)?;
+    }
+    if options.fences {
+        state.takeover_term = state.later_map.seizure.with_expelled(&[]).term;
     }
     let mut report = prepare(&mut state)?;
     if options.at_ms.is_none() {
@@ -195,6 +199,13 @@ pub(crate) async fn restore_into(
         set_aside,
         rejoining,
     })
+}
+
+/// Describes what a restore of the latest state would do with work that only some groups' logs contain.
+#[doc(hidden)]
+pub async fn partial_work(backup: &Backup) -> anyhow::Result<Vec<String>> {
+    let (mut state, complete_ms) = replay(backup, None).await?;
+    converge::settle_sales(backup, complete_ms, &mut state.later_groups)
 }
 
 /// Returns the state to restore, and the time until which the backup has everything.

@@ -8,6 +8,8 @@
 //! condition is true, `undone.record_if_changed` reports an undone change to the operator, and `undone.list_and_pause`
 //! also pauses the event. Among the stored fields, `office` is the after-sale state and `desk` is its header.
 
+pub mod extensions;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -18,7 +20,7 @@ use domain::price::List;
 use domain::rejection::Phase;
 use domain::rules::SaleRules;
 use domain::season::PINNED_MS;
-use domain::state::SaleState;
+use domain::state::{ActorState, SaleState};
 use domain::vault::{Purpose, Terms, VaultHeader, VaultState};
 use domain::waiting_room::state::RoomState;
 use domain::{FeedState, PricesState, SectionPlanes, TicketCodes};
@@ -420,7 +422,7 @@ fn opens_by_itself(state: &SaleState) -> bool {
 }
 
 /// Keeps an event from selling, now and by its schedule. Returns a line for the operator if that changes anything.
-pub fn stop_sales(event: u64, state: &mut SaleState, map: &mut Map) -> Option<String> {
+pub fn stop_sales(event: u64, state: &mut ActorState, map: &mut Map) -> Option<String> {
     if let Some(note) = state.note.strip_prefix(AWAITING) {
         state.note = note.to_owned();
     }
@@ -436,6 +438,7 @@ pub fn stop_sales(event: u64, state: &mut SaleState, map: &mut Map) -> Option<St
     // opening time instead.
     if let Some(opens_ms) = opens_ms.filter(|_| is_draft && state.room.is_none()) {
         *opens_ms = 0;
+        extensions::remove_opening_time(&mut state.extensions);
         if let Some(after_sale) = &mut state.office
             && let Some(schedule) = &mut after_sale.desk.schedule
         {

@@ -12,6 +12,7 @@ mod latest;
 mod merging;
 pub mod mock_store;
 mod premature;
+mod resolver;
 mod rewind;
 mod uploads;
 

@@ -4,6 +4,52 @@
 use super::*;
 
 #[test]
+fn half_an_exchange_is_completed_and_listed_until_dismissed() {
+    let store = tempfile::tempdir().unwrap();
+    let (config, from) = (backup_config(store.path()), path_str(store.path()));
+    let mut old = crate::admin::start(1, config.clone());
+    let events = [(); 2].map(|()| open_event(&old));
+    let order = sell(&old, events[0], 0);
+    until_backed_up(&config);
+    let group = get(&old, &format!("/v1/events/{}", events[1]))["group"].take();
+    let chunks = || {
+        let files = std::fs::read_dir(store.path().join(format!("group-{group}")));
+        Vec::from_iter(files.unwrap().map(|file| file.unwrap().path()))
+    };
+    let earlier = chunks();
+    let other = json!({ "event_id": events[1], "hold_id": hold(&old, events[1], 0), "total": 0 });
+    let body = json!({ "other_event": other, "method": "cash" });
+    let order = post(&old, &order_path(events[0], &order, "exchange"), body);
+    until_backed_up(&config);
+    old.kill(0);
+    // The new event's group has shipped nothing of the exchange.
+    let later = chunks().into_iter().filter(|it| !earlier.contains(it));
+    for file in later.chain([store.path().join("heads/1")]) {
+        std::fs::remove_file(file).unwrap();
+    }
+
+    let id = order["order_id"].as_str().unwrap();
+    assert_ok(onsale(&["verify-backup", "--from", from]), id);
+    let spare = SpareNode::replacing(&old);
+    assert_ok(spare.restore(from, None), id);
+    let new = spare.start();
+    assert_eq!(events.map(|event| sold(&new, event)), [0, 1]);
+    assert_ok(ctl(&new, &["transactions", "list"]), id);
+    let until_counted = |count: f64| {
+        until("the metric follows", || {
+            (metric(&new, 0, "onsale_protocol_discrepancies") == count).then_some(())
+        })
+    };
+    until_counted(1.0);
+    let found = get(&new, "/v1/transactions")["discrepancies"][0].take();
+    let id = found["discrepancy_id"].as_str().unwrap();
+    assert_err(ctl(&new, &["transactions", "dismiss", "1"]), "not valid");
+    assert_ok(ctl(&new, &["transactions", "dismiss", id]), "dismissed");
+    assert_ok(ctl(&new, &["transactions", "resolve"]), "has started");
+    until_counted(0.0);
+}
+
+#[test]
 fn chain_of_exchanges_is_reinstated_in_all_events_or_none() {
     let store = tempfile::tempdir().unwrap();
     let config = backup_config(store.path());
@@ -40,4 +86,8 @@ fn chain_of_exchanges_is_reinstated_in_all_events_or_none() {
     }
     assert_ok(reinstate(), "3 reinstated");
     assert_eq!(events.map(|event| sold(&new, event)), [0, 0, 1]);
+    until("the resolver has run and found nothing", || {
+        let list = ctl(&new, &["transactions", "list"]).ok()?;
+        (list.trim() == "nothing is pending").then_some(())
+    });
 }

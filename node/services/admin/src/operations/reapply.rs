@@ -26,10 +26,10 @@ impl Admin {
         self.require_feature(Feature::Moves)?;
         self.leading_replica(event_id)?;
         let image = self.query(event_id, |sale, _| sale.image()).await?;
-        let is_dry_run = request.dry_run;
+        let (is_dry_run, now_ms) = (request.dry_run, self.confirmed_ms());
         let dry_run = tokio::task::spawn_blocking(move || {
             let (recording, choices) = onsale_backup::reapply::read_request(&request)?;
-            let merged = recording.merge(&image.state(), &choices);
+            let merged = recording.merge_actor(&image.actor_state(), &choices, now_ms);
             let (_, report) =
                 merged.map_err(|error| Problem::new(Reason::Conflict, format!("{error:#}")))?;
             Ok::<_, Problem>((recording, choices, report))
@@ -44,7 +44,7 @@ impl Admin {
         let (sender, report) = oneshot::channel();
         // The event may have changed since the first merge.
         let rewrite = move |image: &SaleImage| {
-            let merged = recording.merge(&image.state(), &choices);
+            let merged = recording.merge_actor(&image.actor_state(), &choices, now_ms);
             let (sale, report) = merged.map_err(|error| format!("{error:#}"))?;
             // The request may have been cancelled.
             drop(sender.send(report));

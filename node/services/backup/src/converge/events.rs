@@ -41,6 +41,30 @@ impl<'a> Events<'a> {
         }
     }
 
+    pub fn from_unpacked(unpacked: BTreeMap<SaleId, Sale>) -> Events<'a> {
+        Events {
+            stored: BTreeMap::new(),
+            unpacked,
+            changed: BTreeMap::new(),
+        }
+    }
+
+    pub fn into_unpacked(self) -> BTreeMap<SaleId, Sale> {
+        self.unpacked
+    }
+
+    /// Returns the actors that meet a condition, without keeping them in memory.
+    pub fn find(&self, matches: impl Fn(&Sale) -> bool) -> anyhow::Result<BTreeSet<SaleId>> {
+        let unpacked = self.unpacked.iter().filter(|(_, it)| matches(it));
+        let mut actors = BTreeSet::from_iter(unpacked.map(|(id, _)| *id));
+        for (id, stored) in &self.stored {
+            if !self.unpacked.contains_key(id) && matches(&unpack(stored)?) {
+                actors.insert(*id);
+            }
+        }
+        Ok(actors)
+    }
+
     /// Unpacks every event as it is stored, one at a time.
     pub fn for_each(&self, mut visit: impl FnMut(SaleId, &Sale)) -> anyhow::Result<()> {
         for (event, stored) in &self.stored {
@@ -59,9 +83,21 @@ impl<'a> Events<'a> {
     }
 
     pub fn takes_commands(&self, event: SaleId) -> bool {
-        self.stored
-            .get(&event)
-            .is_some_and(|it| it.frozen.is_none())
+        let stored = self.stored.get(&event);
+        stored.map_or(self.unpacked.contains_key(&event), |it| it.frozen.is_none())
+    }
+
+    /// Starts to change an event, unless it is missing or frozen.
+    pub fn get_mut(&mut self, event: SaleId) -> anyhow::Result<Option<&mut Sale>> {
+        self.get(event)?;
+        let takes_commands = self.takes_commands(event);
+        let sale = self.unpacked.get_mut(&event).filter(|_| takes_commands);
+        if let Some(sale) = &sale {
+            self.changed
+                .entry(event)
+                .or_insert(sale.vault().total_stored());
+        }
+        Ok(sale)
     }
 
     /// Applies a command no earlier than `at_ms`, unless the event is missing or frozen. The state shows the outcome.
@@ -71,24 +107,8 @@ impl<'a> Events<'a> {
         at_ms: u64,
         command: Service,
     ) -> anyhow::Result<()> {
-        self.get(event)?;
-        if self.takes_commands(event)
-            && let Some(sale) = self.unpacked.get_mut(&event)
-        {
-            self.changed
-                .entry(event)
-                .or_insert(sale.vault().total_stored());
-            // Advance the sale's clock first. Partner 0 is the operator.
-            let tick = Request {
-                partner: PartnerId(0),
-                channel: ChannelId(0),
-                key: IdempotencyKey(0),
-                hash: 0,
-                command: Command::ExpireHolds,
-            };
-            // A time in the future comes from a wrong clock.
-            let at_ms = at_ms.min(crate::now_ms()).max(sale.now_ms());
-            sale.apply(at_ms, &tick, &mut Vec::new());
+        if let Some(sale) = self.get_mut(event)? {
+            advance_clock(sale, at_ms);
             apply(sale, PartnerId(0), command.into());
         }
         Ok(())
@@ -117,6 +137,20 @@ impl<'a> Events<'a> {
     }
 }
 
+pub fn advance_clock(sale: &mut Sale, at_ms: u64) {
+    // Partner 0 is the operator.
+    let tick = Request {
+        partner: PartnerId(0),
+        channel: ChannelId(0),
+        key: IdempotencyKey(0),
+        hash: 0,
+        command: Command::ExpireHolds,
+    };
+    // A time in the future comes from a wrong clock.
+    let at_ms = at_ms.min(crate::now_ms()).max(sale.now_ms());
+    sale.apply(at_ms, &tick, &mut Vec::new());
+}
+
 fn envelopes(sale: &Sale, first: u32) -> impl Iterator<Item = (u32, Vec<u8>)> {
     (first..sale.vault().total_stored())
         .filter_map(move |number| Some((number, sale.vault().get(number)?.envelope.sealed.clone())))
@@ -128,7 +162,7 @@ pub fn store(groups: &mut Groups, changed: &BTreeMap<SaleId, Sale>) -> anyhow::R
         let level = cluster::level::from_proto(state.log_level.as_ref())?;
         for stored in &mut state.sales {
             if let Some(sale) = changed.get(&SaleId(stored.sale_id)) {
-                let encoded = snapshot::write(&sale.image().state(), level);
+                let encoded = snapshot::encode(&sale.actor_state(), level);
                 (stored.contents, stored.chapters) = (encoded.contents, encoded.chapters);
             }
         }

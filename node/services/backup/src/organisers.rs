@@ -1,0 +1,77 @@
+//! Makes sure that a restored cluster has every organiser actor, in a group and in the map.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use actors::codec::snapshot;
+use anyhow::Context as _;
+use cluster::map::{SaleEntry, SaleState};
+use cluster::types::GroupId;
+use domain::Sale;
+use domain::ids::SaleId;
+use proto::log::v1 as log;
+
+use crate::cut::{RestoreState, unpack};
+
+fn stored_in(
+    groups: &BTreeMap<GroupId, log::GroupSnapshot>,
+) -> impl Iterator<Item = (GroupId, &log::SaleSnapshot)> {
+    let actors = groups
+        .iter()
+        .flat_map(|(group, state)| state.sales.iter().map(|it| (*group, it)));
+    actors.filter(|(_, it)| SaleId(it.sale_id).is_organiser())
+}
+
+fn name_of(sale: &Sale) -> anyhow::Result<&str> {
+    let organiser = sale
+        .organiser()
+        .context("an organiser's snapshot has no name")?;
+    Ok(&organiser.name)
+}
+
+/// Adds the organisers that were created after the restore point, empty. `rewind` then gives them what a restore keeps.
+pub fn add_later(restore: &mut RestoreState) -> anyhow::Result<()> {
+    let mut existing = BTreeSet::from_iter(stored_in(&restore.groups).map(|(_, it)| it.sale_id));
+    let (map, level) = (&restore.map, restore.later_map.log_level());
+    for (group, stored) in
+        stored_in(&restore.later_groups).filter(|(_, it)| existing.insert(it.sale_id))
+    {
+        let listed = map.actor(stored.sale_id).map(|entry| entry.group);
+        let mut choices = listed.iter().chain([&group]).chain(map.groups.keys());
+        let Some(group) = choices.find(|it| map.groups.contains_key(it)) else {
+            continue;
+        };
+        let last = unpack(stored)?;
+        let mut empty = Sale::named_organiser(name_of(&last)?, last.actor_state().hash_seed);
+        empty.raise_level(level);
+        let state = restore.groups.entry(*group).or_default();
+        state.log_level = cluster::level::to_proto(level);
+        state.sales.push(log::SaleSnapshot {
+            sale_id: stored.sale_id,
+            ..snapshot::encode(&empty.actor_state(), level)
+        });
+    }
+    Ok(())
+}
+
+/// Makes the map list the organisers that the groups have. One that no group has is created again when the cluster runs.
+pub fn reconcile(restore: &mut RestoreState, homes: &BTreeMap<u64, GroupId>) -> anyhow::Result<()> {
+    let map = &mut restore.map;
+    for (group, stored) in stored_in(&restore.groups) {
+        if map.actor(stored.sale_id).is_none() {
+            map.insert_actor(SaleEntry::of_organiser(
+                stored.sale_id,
+                group,
+                name_of(&unpack(stored)?)?,
+            ));
+        }
+    }
+    for (id, entry) in &mut map.organisers {
+        if homes.contains_key(id) {
+            entry.state = SaleState::Opened;
+        } else {
+            entry.state = SaleState::Reserved;
+            map.stays.remove(id);
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,98 @@
+//! The rules for the state that actors have gained since release 0.3. No pattern here has `..`, so a new field does not
+//! compile until it has a rule for each kind of restore.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use cluster::map::UndoneChanges;
+use domain::Sale;
+use domain::extensions::Extensions;
+use domain::ids::OrderId;
+use domain::organiser::Organiser;
+use prost::Message as _;
+use proto::log::v1::ScheduleSale;
+
+/// Applies the rules of a point-in-time restore to an actor. Returns the notes for an organiser.
+pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChanges) -> Vec<String> {
+    let Extensions {
+        // Open transactions are ended by `converge`, and later ones are reinstated.
+        protocol: _,
+        organiser,
+        // Undone.
+        shares,
+        // Undone. The rules for the settings that follow from these list them.
+        series: _,
+        directory_entry: _,
+    } = base;
+    undone.list_and_pause("shared promo codes", shares.may_offer_more(&last.shares));
+    match (organiser, &last.organiser) {
+        (Some(base), Some(last)) => rewind_organiser(Arc::make_mut(base), last),
+        _ => Vec::new(),
+    }
+}
+
+fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
+    let mut notes = base.rewind_records(last);
+    let Organiser {
+        name,
+        // `rewind_records` keeps the cash sessions, and undoes changes to halls.
+        tills: _,
+        halls: _,
+        // Undone, because the restored map has the records again.
+        is_migrated: _,
+        // Undone. The events restate their use of shared codes once their orders are reinstated.
+        offers,
+        series,
+    } = base;
+    notes.extend(offers.changes_until(&last.offers));
+    if series.all != last.series.all {
+        notes.push(format!(
+            "undone: changes to the series of organiser {name:?}"
+        ));
+    }
+    notes
+}
+
+/// Removes the opening time from an event's own schedule, which the resolver sends to the map.
+pub fn remove_opening_time(extensions: &mut Extensions) {
+    if let Some(entry) = &mut extensions.directory_entry
+        && let Ok(mut schedule) = ScheduleSale::decode(entry.details.as_slice())
+    {
+        schedule.details.get_or_insert_default().sale_opens_at_ms = 0;
+        entry.details = Arc::new(schedule.encode_to_vec());
+    }
+}
+
+/// Returns what an event keeps if it is restored with its last settings, but without orders.
+pub fn settings_of(last: Extensions) -> Extensions {
+    Extensions {
+        protocol: Arc::default(),
+        organiser: None,
+        shares: last.shares,
+        // The organiser's series is undone, and would take later details back from this date.
+        series: Arc::new(last.series.without_details()),
+        directory_entry: last.directory_entry,
+    }
+}
+
+/// Completes the merge of an event whose `changed` orders have been reinstated.
+pub fn reinstate(
+    merged: &mut Sale,
+    recorded: &Extensions,
+    changed: &BTreeSet<OrderId>,
+    now_ms: u64,
+) {
+    let Extensions {
+        protocol,
+        // Only events are reinstated.
+        organiser: _,
+        // The current settings are kept, and the resolver counts the uses of shared codes again.
+        shares: _,
+        series: _,
+        directory_entry: _,
+    } = recorded;
+    // Before log level 4 both are empty, and must stay so.
+    if [recorded, merged.extensions()] != [&Extensions::default(); 2] {
+        merged.reinstate_transactions(protocol, |order| changed.contains(&order), now_ms);
+    }
+}
