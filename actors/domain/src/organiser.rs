@@ -42,8 +42,8 @@ pub struct Organiser {
     pub name: String,
     pub tills: Arc<tills::Tills>,
     pub halls: Arc<halls::Halls>,
-    pub series: Arc<series::SeriesTable>,
     pub offers: offers::Offers,
+    pub series: Arc<series::SeriesTable>,
     /// Whether it has taken over the cash sessions and halls that an earlier release kept in the cluster map.
     pub is_migrated: bool,
 }
@@ -95,11 +95,11 @@ queries! {
     4 tills::ListSessions,
     5 halls::GetHall,
     6 halls::ListHalls,
-    20 series::GetSeries,
-    21 series::GetReports,
     40 offers::ListOffers,
     41 offers::GetAllowance,
     42 offers::GetOfferCodes,
+    20 series::GetSeries,
+    21 series::GetReports,
 }
 
 pub struct IsMigrated;
