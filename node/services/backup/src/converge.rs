@@ -2,19 +2,16 @@
 //!
 //! Each leader ships its own group, so the backup may have an effect in one log and lack its cause in another. Running
 //! nodes never see such a state, so it is resolved here for the operations that span groups. The `resolver` handles the
-//! protocol's transactions and messages, and other modules the work of earlier log levels. Moves are settled here.
+//! protocol's transactions and messages, and `legacy` the work of earlier log levels. Moves are settled here.
 //!
 //! An event's moves between groups are numbered. `came_by` is the move that brought a copy to its group, and
 //! `fenced_by` the move that *fenced* it, which stops it from accepting commands. The map's `stays` are the events'
 //! group assignments. A [`RestoreState`] holds the states at the restore point and at the end of the backup.
 
 pub mod events;
-mod exchanges;
-mod imports;
+mod legacy;
 mod outcomes;
 mod resolver;
-mod seasons;
-mod tail;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -26,8 +23,9 @@ use domain::ids::SaleId;
 use proto::log::v1 as log;
 
 use self::events::{Events, Groups};
-use self::exchanges::Exchanges;
-use self::imports::Imports;
+use self::legacy::exchanges::Exchanges;
+use self::legacy::imports::Imports;
+use self::legacy::{seasons, tail};
 use crate::Backup;
 use crate::cut::RestoreState;
 

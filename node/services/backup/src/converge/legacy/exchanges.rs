@@ -17,7 +17,7 @@ use domain::protocol::Work;
 use onsale_api::ledger;
 use onsale_api::text::id_text;
 
-use super::events::Events;
+use crate::converge::events::Events;
 
 type EventOrder = (SaleId, OrderId);
 

@@ -14,7 +14,7 @@ use domain::ids::{OrderId, SaleId};
 use domain::import::{Item, NO_HOME, Step};
 use onsale_api::text::id_text;
 
-use super::events::Events;
+use crate::converge::events::Events;
 
 /// The most orders that a note names for one event.
 const NAMED_MAX: usize = 20;

@@ -24,8 +24,8 @@ use domain::{Feature, Money, Sale};
 use onsale_api::text::id_text;
 use proto::log::v1::GroupSnapshot;
 
-use super::events::store;
 use crate::carry_over::apply;
+use crate::converge::events::store;
 use crate::cut::unpack;
 
 /// One season ticket, and the events that may have a part of it.
