@@ -16,7 +16,11 @@ use super::mark::Mark;
 use super::metrics::LogMetrics;
 use super::segment::Segment;
 use crate::components::Halt;
-use crate::types::{Entry, GroupId, LogId, Vote};
+use crate::types::{Entry, GroupId, LogId, ROOT_GROUP, Vote};
+
+/// The root group is rarely compacted, and its followers are rarely behind. Without a limit of its own, the cache would
+/// keep a second copy of everything that is added to the map.
+const ROOT_ENTRIES_CACHED: usize = 256;
 
 /// The state that handles and workers share. It holds no queue sender, so the workers exit with the last handle.
 pub struct Shared {
@@ -309,23 +313,26 @@ impl State {
 
     /// Drops the oldest cached entries that can be read from disk until the cache is small enough.
     pub fn evict(&mut self, bytes_max: usize) {
+        if let Some(root) = self.groups.get_mut(&ROOT_GROUP) {
+            self.cached_bytes -= root.shrink_cache(ROOT_ENTRIES_CACHED);
+        }
         // An idle group's entry at the front of the queue lets stale keys of busy groups pile up behind it.
         let cached: usize = self.groups.values().map(|group| group.cached.len()).sum();
         if self.recent.len() > 2 * cached + 1024 {
             let groups = &mut self.groups;
             self.recent.retain(|recent| {
                 let state = groups.get_mut(&recent.group);
-                let slot = state.and_then(|state| state.slot_mut(recent.index));
+                let slot = state.and_then(|state| state.cached_slot(recent.index));
                 slot.is_some_and(|slot| slot.serial == recent.serial)
             });
         }
         while let Some(oldest) = self.recent.front() {
             let state = self.groups.get_mut(&oldest.group);
             let live = state.and_then(|state| {
-                let slot = *state.slot_mut(oldest.index)?;
+                let slot = state.cached_slot(oldest.index)?;
                 (slot.serial == oldest.serial).then_some((state, slot))
             });
-            // Truncated and purged entries have already left the cache.
+            // Truncated and purged entries, and the root group's older ones, have already left the cache.
             if let Some((state, slot)) = live {
                 // An entry without a location is not synced yet, so the cache has its only readable copy.
                 if self.cached_bytes <= bytes_max || slot.location.is_none() {
@@ -363,6 +370,25 @@ impl GroupState {
     fn slot_mut(&mut self, index: u64) -> Option<&mut Slot> {
         let at = index.checked_sub(self.first_index())?;
         self.slots.get_mut(usize::try_from(at).ok()?)
+    }
+
+    /// Returns an entry's slot, if the entry is cached.
+    fn cached_slot(&mut self, index: u64) -> Option<Slot> {
+        let is_cached = index >= self.next_index() - self.cached.len() as u64;
+        self.slot_mut(index).copied().filter(|_| is_cached)
+    }
+
+    /// Drops the oldest synced entries from the cache until `count` are left. Returns the cache bytes freed.
+    fn shrink_cache(&mut self, count: usize) -> usize {
+        let mut freed = 0;
+        while self.cached.len() > count
+            && let Some(oldest) = self.slots.get(self.slots.len() - self.cached.len())
+            && oldest.location.is_some()
+            && let Some(entry) = self.cached.pop_front()
+        {
+            freed += cost(&entry);
+        }
+        freed
     }
 
     /// Fails if the entries would leave a gap or overwrite others.

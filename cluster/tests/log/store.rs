@@ -8,7 +8,7 @@ use openraft::Membership;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
 
 use crate::log::support::{
-    Store, append, begin_append, content, entries, entry, log_config, log_id, open,
+    Store, append, begin_append, content, entries, entry, log_config, log_id, open, unmarked_config,
 };
 
 const LARGE: u64 = 1 << 20;
@@ -146,4 +146,22 @@ async fn a_forgotten_group_does_not_vote_twice_in_a_term() {
     let leader_vote = Vote::new_committed(7, 2);
     log.remove_group(1, Some(leader_vote)).await.unwrap();
     assert_eq!(store.read_vote().await.unwrap(), Some(Vote::new(9, 3)));
+}
+
+#[tokio::test]
+async fn root_group_caches_only_its_newest_entries() {
+    let disk = MemoryDisk::new(1);
+    let log = open(disk.attach(), unmarked_config(LARGE)).await.unwrap();
+    let mut root: Store = log.group(cluster::types::ROOT_GROUP);
+    append(&mut root, entries(1, 0, 300)).await.unwrap();
+    append(&mut root, entries(1, 300, 1)).await.unwrap();
+    let calls = disk.calls();
+    assert_eq!(
+        root.try_get_log_entries(..).await.unwrap(),
+        entries(1, 0, 301)
+    );
+    assert!(
+        disk.calls() > calls,
+        "the oldest entries are read from the disk"
+    );
 }
