@@ -6,15 +6,23 @@ use crate::offer::picture_path;
 use crate::prelude::*;
 
 /// Enough for the pictures of the events that are in demand. The engine reads the others from its disk.
-const CACHE_BYTES: usize = 4 << 20;
+const POPULAR_BYTES: usize = 4 << 20;
+const RECENT_BYTES: usize = 1 << 20;
 const TTL: Duration = Duration::from_secs(300);
 
-/// Pictures have their own cache, so that a crawler cannot evict offers and seat maps with them.
-struct Pictures(Cache);
+/// Pictures have their own caches, so that a crawler evicts neither offers and seat maps nor popular pictures.
+struct Pictures {
+    recent: Cache,
+    /// Those that were requested again while they were recent.
+    popular: Cache,
+}
 
 impl Default for Pictures {
     fn default() -> Pictures {
-        Pictures(Cache::new(CACHE_BYTES))
+        Pictures {
+            recent: Cache::new(RECENT_BYTES),
+            popular: Cache::new(POPULAR_BYTES),
+        }
     }
 }
 
@@ -44,11 +52,26 @@ pub async fn picture(cx: Context) -> Reply {
         }
     };
     let pictures = cx.state::<Pictures>();
-    let value = pictures.0.get(&key, TTL, Box::pin(load)).await?;
-    let file: &api::GetUploadResponse = value
-        .downcast_ref()
-        .expect("this cache holds only pictures");
+    let is_popular = pictures.popular.contains(&key) || pictures.recent.contains(&key);
+    let first = pictures.recent.get(&key, TTL, Box::pin(load));
+    let value = if is_popular {
+        let promote = async {
+            let value = first.await?;
+            let bytes = as_file(&value).content.len();
+            Ok::<_, Error>((value, bytes))
+        };
+        pictures.popular.get(&key, TTL, Box::pin(promote)).await?
+    } else {
+        first.await?
+    };
+    let file = as_file(&value);
     Ok(Response::new(&file.media_type, file.content.clone()).immutable())
+}
+
+fn as_file(value: &Value) -> &api::GetUploadResponse {
+    value
+        .downcast_ref()
+        .expect("these caches hold only pictures")
 }
 
 /// Returns the media for the page's language, or else all of them.
