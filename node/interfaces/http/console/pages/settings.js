@@ -1,10 +1,11 @@
-// An organiser's settings: branding, legal texts and the mail server.
+// An organiser's settings: branding, legal texts, pictures and the mail server.
 
 import { form, notify, submit } from "../ask.js";
 import { panel, tabs } from "../components.js";
 import { field, h, input, select } from "../dom.js";
 import { mailServerForm } from "../setup/mail-server.js";
 import { organisers, rememberOrganiser } from "../setup/organiser.js";
+import { pictureList } from "../setup/pictures.js";
 import { brandingForm, legalForm } from "../setup/profile.js";
 import { t } from "../text.js";
 
@@ -20,6 +21,7 @@ import { t } from "../text.js";
 const TABS = [
   ["", "settings.branding", brandingForm],
   ["legal", "settings.legal", legalForm],
+  ["pictures", "settings.pictures", pictureList],
   ["mail", "settings.mail", mailServerForm],
 ];
 
