@@ -11,6 +11,7 @@ use domain::command::PaymentReference;
 use domain::ids::{OrderId, SaleId, SeatRef};
 use domain::import::{ImportedOrder, ImportedTicket, Item, Places, barcode_key};
 use domain::price::TICKETS_MAX;
+use domain::season::SeasonStatus;
 use onsale_api::privacy::Person;
 use prices::Currency;
 use sheets::Row;
@@ -367,14 +368,23 @@ impl<'a> Reader<'a> {
                 .is_some_and(|earlier| earlier.place != seat)
     }
 
-    /// Returns whether an earlier import created the order. Fails with the first row that contradicts that import.
+    /// Returns whether an earlier import created the order in all of its events. Fails with the first row that
+    /// contradicts that import.
     fn exists(&self, id: OrderId, draft: &Draft<'_>) -> Result<bool, (u32, RowError)> {
         // `issued_ticket_count` counts all tickets that the order ever had, including refunded ones.
         let has_order = |event_id: &u64| self.event(*event_id).sale.issued_ticket_count(id) > 0;
-        let exists = draft.event_ids.iter().any(has_order);
+        // A loss of data can leave a season ticket in only some events. The others get their parts, unless it was
+        // cancelled.
+        let takes_no_parts = |event_id: &u64| {
+            let season = self.event(*event_id).sale.season(id);
+            has_order(event_id)
+                && season.is_none_or(|it| it.standing != SeasonStatus::Sold || !it.is_idle())
+        };
+        let is_final = draft.event_ids.iter().any(takes_no_parts);
         let differs = |row| (row, ("", message!("import.differs").to_owned()));
         for (event_id, tickets) in draft.event_ids.iter().zip(&draft.tickets_by_event) {
             let sale = &self.event(*event_id).sale;
+            let exists = is_final || has_order(event_id);
             for ticket in tickets.iter().filter(|ticket| ticket.imported.barcode != 0) {
                 let earlier = sale.imported_ticket(ticket.imported.barcode);
                 match earlier.and_then(|number| sale.nth_order(number.order)) {
@@ -394,11 +404,11 @@ impl<'a> Reader<'a> {
                 return Err(differs(draft.row));
             }
         }
-        Ok(exists)
+        Ok(draft.event_ids.iter().all(has_order))
     }
 
-    /// Adds the order to each of its events, followed by its ticket holders. The items' `contact` and `holder` stay
-    /// empty until the commit encrypts each `person`.
+    /// Adds the order to each event that lacks it, followed by its ticket holders. The items' `contact` and `holder`
+    /// stay empty until the commit encrypts each `person`.
     fn add_items(&self, id: OrderId, draft: Draft<'_>, send_tickets: bool, changes: &mut Changes) {
         let season: Vec<SaleId> = match draft.event_ids {
             [_] => Vec::new(),
@@ -407,6 +417,9 @@ impl<'a> Reader<'a> {
         let contact = Arc::new(draft.contact);
         for (event_id, mut tickets) in draft.event_ids.iter().zip(draft.tickets_by_event) {
             let sale = &self.event(*event_id).sale;
+            if sale.issued_ticket_count(id) > 0 {
+                continue;
+            }
             tickets.sort_by_key(|ticket| ticket.place);
             let seat_rows =
                 Vec::from_iter(tickets.iter().filter_map(|ticket| match ticket.place {

@@ -133,6 +133,26 @@ async fn cancellation_reaches_orders_that_were_still_staged() {
 }
 
 #[tokio::test]
+async fn repeated_import_adds_the_season_parts_that_an_event_has_lost() {
+    for event in [0, 2] {
+        let theatre = Theatre::new();
+        let before = theatre.sale(event);
+        theatre
+            .import(kind("season-tickets"), SEASON)
+            .await
+            .unwrap();
+        theatre.with(|state| state.sales[event] = before);
+        for expected in [(2, 0), (0, 2)] {
+            assert_eq!(
+                theatre.import(kind("season-tickets"), SEASON).await,
+                Some(expected)
+            );
+            assert_eq!(theatre.counts(), [[2, 0, 0]; 3]);
+        }
+    }
+}
+
+#[tokio::test]
 async fn import_is_completed_or_reported_wherever_the_logs_end() {
     const FILE: &str = "Row,Seat\nB,1-2\n";
     let query = json!({ "kind": "house-seats", "events": "1,2" });
