@@ -146,6 +146,11 @@ impl Part for Round {
     }
 
     fn abort(&self, sale: &mut Sale, cx: &mut Context<'_>, refusal: Refusal) {
+        // A first event that has lost its transaction begins another for the same round. The last to abort unpins.
+        let round = (self.order, self.number);
+        if !cx.is_coordinator() && sale.open_rounds().filter(|it| *it == round).count() > 1 {
+            return;
+        }
         // If the hold is missing, there is nothing to release.
         let _missing = self.settle(sale, cx, Some(refusal));
     }
@@ -227,14 +232,8 @@ impl Round {
         let order = self.order;
         match (&self.goal, self.record(sale)) {
             (Goal::Revoke { .. }, _) => Ok(()),
-            // Take over this round's pin, unless another transaction could still release it.
-            (_, Some(season)) if season.is_pinned() => {
-                let is_taken = sale.open_rounds().any(|it| it == (order, self.number));
-                if is_taken || season.round != self.number {
-                    return Err(Rejection::SeasonUnderWay);
-                }
-                Ok(())
-            }
+            _ if self.pinned(sale).is_some() => Ok(()),
+            (_, Some(season)) if season.is_pinned() => Err(Rejection::SeasonUnderWay),
             (Goal::Buy { purchase }, None) => {
                 let held = sale.check_season_hold(order, self.terms.hold, self.terms.partner)?;
                 self.pin_hold(sale, cx, purchase, held)
@@ -363,15 +362,13 @@ impl Round {
     /// Cancels a part that this round has not pinned, whatever the event's policy says.
     fn force_cancellation(&self, sale: &mut Sale, cx: &mut Context<'_>) -> Result<(), Rejection> {
         let order = self.order;
-        let Some(mut season) = self.record(sale).cloned() else {
-            return Ok(());
-        };
+        let mut season = self.record(sale).ok_or(Rejection::UnknownOrder)?.clone();
         // A cancellation proves that the purchase was committed.
         if season.round == PURCHASE_ROUND {
             sale.settle_part((order, &mut season), true, cx.changes)?;
         }
         if season.standing == SeasonStatus::Unsold {
-            return Ok(());
+            return Err(Rejection::UnknownOrder);
         }
         let reason = match self.goal {
             Goal::Revoke {
