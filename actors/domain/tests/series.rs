@@ -69,7 +69,7 @@ impl Actors {
         self.run(organiser(), Service::ChangeSeries { change });
     }
 
-    /// Runs the couriers and workers until quiet. Returns the dates and IDs of the edits that were carried out.
+    /// Delivers messages and ends updates until quiet. Returns the dates and IDs of the edits that were carried out.
     fn settle(&mut self) -> Vec<(u64, u128)> {
         let mut edits = Vec::new();
         loop {

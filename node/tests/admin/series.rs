@@ -150,8 +150,8 @@ fn series_is_finished_after_an_outage() {
             &format!("/{first}/series"),
             r#"{"every": "day", "count": 2}"#,
         );
-        let list =
-            ApiCall::new(&local, "GET", "/v1/organisers").send_to(&local.nodes()[0].http_address);
+        let list = ApiCall::new(&local, "GET", "/v1/organiser-actors")
+            .send_to(&local.nodes()[0].http_address);
         list.json()["organisers"][0]["group_id"].as_u64()
     });
     call_ok(

@@ -112,7 +112,7 @@ impl Admin {
             .map_err(crate::retry_with_same_key(key))?)
     }
 
-    /// Makes sure that this node's map has the sale's date and place, without waiting for the courier.
+    /// Makes sure that this node's map has the sale's date and place, without waiting for its message.
     pub(super) async fn flush_schedule(&self, event_id: u64) -> Answer<()> {
         let own = self.query(event_id, move |sale, _| {
             directory::own_schedule(event_id, sale)

@@ -151,7 +151,7 @@ impl Admin {
             _ => Box::default(),
         };
         let (mut is_changed, mut notes) = (false, Vec::new());
-        // Pausing a sale, for example, must not depend on the root group.
+        // Inheriting needs the root group, which an edit such as a pause does not.
         if update.details.version > update.since
             || request
                 .as_ref()
