@@ -83,6 +83,31 @@ test("a series is priced in the forms, sells as the example says, and reports it
   await page.getByText("Codes withdrawn: 50").waitFor();
 });
 
+test("a promo code is shared by a series, and shows its total use", async (t) => {
+  const rule = "[[rule]]\nid = 'Radio'\nkind = 'amount'\noff = 5\ncodes = 'ONAIR'\n";
+  const ids = await run(2, { prices: PRICES.split("[[rule]]")[0] + rule });
+  for (const id of ids) {
+    await api("POST", id, "/open");
+    await api("POST", id, "/counter/holds", { lines: [{ quantity: 1, category: 0 }], codes: ["onair"] });
+  }
+  const page = await editor(t, ids[0]);
+  const dialog = page.getByRole("dialog");
+  await formTab(page, "Promo codes").click();
+  await press(page, "Share between events");
+  await dialog.getByLabel("Orders in total").fill("3");
+  await dialog.getByLabel("Budget for this discount").fill("12,50");
+  await inspect(page, "terms-share");
+  await press(dialog, "Save sharing");
+  const row = page.getByRole("row", { name: /Radio.*All dates of the series 2 2 of 3 €10\.00 of €12\.50/ });
+  await row.waitFor();
+  await inspect(page, "terms-shared");
+  await press(row, "Change limits");
+  await dialog.getByLabel("Limits count for").selectOption("Each event separately");
+  await press(dialog, "Save sharing");
+  await dialog.waitFor({ state: "detached" });
+  assert.deepEqual((await api("GET", ids[1], "/codes/shared")).offers, []);
+});
+
 test("forms and files show each other's unsaved changes, and keep the rest", async (t) => {
   const [id] = await run(1, { prices: PRICES, policy: POLICY });
   const page = await editor(t, id);

@@ -11,6 +11,7 @@ import { importDialog } from "../imports/dialog.js";
 import { exportLinks, records, table } from "../table.js";
 import { money, number, t } from "../text.js";
 import { forEachDate } from "./dates.js";
+import { shareRule, sharedOffers } from "./shared-codes.js";
 
 /** @typedef {import("./draft.js").Draft} Draft */
 /** @typedef {import("./draft.js").Row} Row */
@@ -23,7 +24,7 @@ const DATES_MAX = 31;
 const panels = new WeakMap();
 
 /**
- * Returns the buttons that generate, import and withdraw a rule's codes.
+ * Returns the buttons that generate, import, withdraw and share a rule's codes.
  * @param {Draft} draft
  * @param {Row} rule
  */
@@ -89,14 +90,16 @@ export function codeButtons(draft, rule) {
     savedRuleButton(t("terms.generate"), generate),
     savedRuleButton(t("terms.import"), () => importDialog(page, "promo-codes", { rule: rule.id })),
     savedRuleButton(t("terms.withdraw"), withdraw),
+    savedRuleButton(t("shared.share"), () => shareRule(draft, rule)),
   );
 }
 
 /**
  * Adds up the reports of several dates, with the most used codes first.
  * @param {Row[]} rows
+ * @param {Api["SharedOffer"][]} offers
  */
-function summed(rows) {
+function summed(rows, offers) {
   /** @type {Map<string, Row>} */
   const sums = new Map();
   for (const row of rows) {
@@ -110,7 +113,11 @@ function summed(rows) {
     };
     sum.orders += row.orders;
     // `left` is the number of remaining uses, or null for no limit. `minor` is the discount in minor currency units.
-    sum.left += row.left ?? Infinity;
+    const left = row.left ?? Infinity;
+    const isShared = offers.some(
+      (one) => one.uses_per_code && one.rule === row.rule && one.ticket_type === row.ticket_type,
+    );
+    sum.left = isShared ? Math.max(sum.left, left) : sum.left + left;
     sum.minor += Number(row.discount.replace(".", ""));
     sum.isValid ||= row.source !== "removed";
     sums.set(key, sum);
@@ -190,8 +197,12 @@ export function codeUse(draft, dates) {
         which === "all"
           ? await forEachDate(dates, (eventPath) => getUnless("NO_PRICES", `${eventPath}/codes`, signal))
           : [await get(`${path}/codes`, signal)];
+      const offers = which === "all" ? await sharedOffers(draft) : [];
       if (thisRequest !== latestRequest) return;
-      const rows = summed(reports.flatMap((report) => (report ? records(report) : [])));
+      const rows = summed(
+        reports.flatMap((report) => (report ? records(report) : [])),
+        offers,
+      );
       const show = () => fill(result, usageTable(draft, rows, search.value));
       Object.assign(search, { oninput: show, hidden: rows.length <= ROWS_MAX, value: "" });
       element.hidden &&= !rows.length;

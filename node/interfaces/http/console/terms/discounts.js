@@ -9,6 +9,7 @@ import { t } from "../text.js";
 import { codeButtons, codeUse } from "./code-use.js";
 import { nameOf, needsCode } from "./draft.js";
 import { Fields, addButton, grid, group, unique } from "./fields.js";
+import { sharedUse } from "./shared-codes.js";
 
 /** @typedef {import("./draft.js").Draft} Draft */
 /** @typedef {import("./draft.js").Row} Row */
@@ -156,6 +157,7 @@ function rulesPanel(draft, kind, icon, defaults) {
  */
 export const discountsForm = (draft, dates) => [
   rulesPanel(draft, "promo", "tag", { uses_per_code: "unlimited" }),
+  sharedUse(draft),
   codeUse(draft, dates),
   rulesPanel(draft, "discount", "percent", { min_count: "10" }),
 ];
