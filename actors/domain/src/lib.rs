@@ -100,9 +100,9 @@ pub mod season;
 mod seating;
 #[doc(hidden)]
 pub mod series_inbox;
-mod sizes;
 #[doc(hidden)]
 pub mod shared_codes;
+mod sizes;
 pub mod state;
 mod tag_index;
 mod ticket;

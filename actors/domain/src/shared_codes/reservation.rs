@@ -27,7 +27,10 @@ const UNCONFIRMED: Rejection = Rejection::CodeUnconfirmed { wait_ms: 0 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Reservation {
+    /// The command's first attempt.
     since_ms: u64,
+    /// That attempt, or the last denial, which shows that the organiser responds. Time limits count from here.
+    heard_ms: u64,
     /// The latest request, and what it asked for.
     request: Serial,
     need: Amounts,
@@ -37,7 +40,7 @@ pub(super) struct Reservation {
     left: Amounts,
 }
 
-stored!(Reservation: since_ms request need is_granted left);
+stored!(Reservation: since_ms heard_ms request need is_granted left);
 
 impl Rejection {
     /// Returns whether the command waits for a reservation, and should be sent again with the same idempotency key.
@@ -137,9 +140,10 @@ impl Sale {
     fn reserve_from(&mut self, id: ShareId, hold: HoldId, need: Amounts) -> Result<(), Rejection> {
         let now_ms = self.now_ms;
         let existing = self.share(id).and_then(|it| it.reservations.get(&hold));
-        let since_ms = existing.map_or(now_ms, |it| it.since_ms);
+        let (since_ms, heard_ms) =
+            existing.map_or((now_ms, now_ms), |it| (it.since_ms, it.heard_ms));
         let waited_ms = now_ms.saturating_sub(since_ms);
-        let wait_ms = WAIT_MS.saturating_sub(waited_ms);
+        let wait_ms = heard_ms.saturating_add(WAIT_MS).saturating_sub(now_ms);
         let pending = Err(Rejection::CodeUnconfirmed { wait_ms });
         if let Some(existing) = existing {
             let is_covered = need
@@ -171,13 +175,14 @@ impl Sale {
         let request = self.next_serial();
         if let Some(share) = self.share_mut(id) {
             let reservation = share.reservations.entry(hold).or_default();
-            (reservation.since_ms, reservation.request) = (since_ms, request);
+            (reservation.since_ms, reservation.heard_ms) = (since_ms, heard_ms);
+            reservation.request = request;
             (reservation.need, reservation.is_granted) = (need.clone(), None);
         }
         self.extensions
             .shares
             .due_ms
-            .get_or_insert(since_ms.saturating_add(LIFETIME_MS));
+            .get_or_insert(heard_ms.saturating_add(LIFETIME_MS));
         self.send_to_owner(
             id,
             ToOrganiser::Reserve {
@@ -197,11 +202,15 @@ impl Sale {
         request: Serial,
         denial: Option<Amounts>,
     ) {
+        let now_ms = self.now_ms;
         let reservation = self
             .share_mut(id)
             .and_then(|it| it.reservations.get_mut(&hold));
         if let Some(reservation) = reservation.filter(|it| it.request == request) {
             reservation.is_granted = Some(denial.is_none());
+            if denial.as_ref().is_some_and(|left| !left.is_empty()) {
+                reservation.heard_ms = now_ms;
+            }
             if request.issued_at_ms().saturating_sub(reservation.since_ms) >= RECHECK_AFTER_MS {
                 reservation.left.extend(denial.unwrap_or_default());
             }
@@ -254,7 +263,7 @@ impl Sale {
         let mut abandoned = Vec::new();
         if shares.due_ms.is_some_and(|due_ms| due_ms <= now_ms) {
             let all = shares.all.values().flat_map(|it| &it.reservations);
-            let ends = all.map(|(hold, it)| (*hold, it.since_ms.saturating_add(LIFETIME_MS)));
+            let ends = all.map(|(hold, it)| (*hold, it.heard_ms.saturating_add(LIFETIME_MS)));
             abandoned.extend(
                 ends.clone()
                     .filter(|(_, at_ms)| *at_ms <= now_ms)

@@ -85,6 +85,28 @@ fn unreachable_organiser_refuses_only_shared_codes() {
 }
 
 #[test]
+fn slow_organiser_gets_its_time_for_each_answer() {
+    let theatre = &mut single_use();
+    theatre.buy(1, 1, "A");
+    let (lines, options) = (
+        &[HoldLine::General {
+            section: 0,
+            quantity: 1,
+        }],
+        options("A"),
+    );
+    let pending = [(); 3].map(|()| {
+        let result =
+            theatre.actors[0].apply(Command::PlaceHold(place(HoldId(900), lines, &options)));
+        theatre.wait(1_500);
+        theatre.wait(600);
+        result.map_err(Rejection::is_pending)
+    });
+    assert_eq!(pending, [Err(true), Err(true), Ok(())]);
+    assert_eq!(theatre.price(0, HoldId(900)), 100);
+}
+
+#[test]
 fn abandoned_reservation_returns() {
     let theatre = &mut single_use();
     let lines = &[HoldLine::General {
@@ -190,6 +212,7 @@ fn late_payment_is_refunded_unless_its_code_is_granted_again() {
         assert_eq!(theatre.actors[0].owed(order), owed);
     }
     theatre.is_cut_off = false;
+    theatre.wait(0);
     assert_eq!(
         [theatre.totals("B"), theatre.totals("C")],
         [[100; 3], [50, 100, 100]]

@@ -2,7 +2,7 @@
 //!
 //! Three outcomes are retried, with a short backoff, until the deadline:
 //! - NO_LEADER: the attempt had no effect, so a retry is like a first attempt.
-//! - A pending rejection: the sale is reserving a shared promo code, and decides within two seconds.
+//! - A pending rejection: the sale is reserving a shared promo code, and gives up after two seconds of silence.
 //! - Unknown: the attempt may still be applied. A retry is safe because the sale returns the same outcome for the same
 //!   idempotency key. However, a failure or KEY_EXPIRED for the retry says nothing about the earlier attempt. In those
 //!   cases, and when time runs out, the caller gets "unknown".
