@@ -1,5 +1,7 @@
 //! Changes an event's description, and deletes an event that is not in use.
 
+use std::time::Duration;
+
 use cluster::group::ProposalOutcome;
 use cluster::map::SaleEntry;
 use domain::Feature;
@@ -10,9 +12,12 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
 use proto::log::v1::RemoveSale;
 use proto::log::v1::map_change::Change;
+use tokio::time::{Instant, sleep};
 
 use crate::Admin;
 use crate::events::moves::still_moving;
+
+const DELIVERY_WAIT: Duration = Duration::from_secs(3);
 
 impl Admin {
     /// Stores an event's description. Without `sets_zone`, it sends an empty time zone, which tells the cluster map to
@@ -46,6 +51,13 @@ impl Admin {
         }
         let sale = SaleId(event_id);
         if let Some(handle) = self.router().assigned_replica(sale) {
+            // A change just before may have left a message, which would make the sale refuse.
+            let deadline = Instant::now() + DELIVERY_WAIT;
+            while Instant::now() < deadline
+                && let Ok(false) = handle.read(|sale| sale.protocol().is_idle()).await
+            {
+                sleep(DELIVERY_WAIT / 100).await;
+            }
             match sales.delete(&handle).await {
                 // The sale decides when it applies the entry. If it still exists afterwards, it has refused.
                 ProposalOutcome::Committed { .. } if sales.get(sale).is_none() => {}
