@@ -14,7 +14,11 @@ const LIST: &str = "zone = \"Europe/Berlin\"\ncurrency = \"EUR\"\ntype = { id = 
                     slot = { weekdays = [6, 7], from = \"14:00\", until = \"17:00\" }\n";
 
 /// Returns the price of one ticket of the first category, and the reason if a discount was skipped.
-async fn quote(event: u64, key: &str) -> Option<(i64, Option<SkipReason>)> {
+pub(super) async fn quote(
+    event: u64,
+    key: &str,
+    codes: Vec<String>,
+) -> Option<(i64, Option<SkipReason>)> {
     let address = &CLUSTER.partner_addresses()[0];
     let endpoint = Endpoint::from_shared(format!("http://{address}")).unwrap();
     let mut prices = PricesServiceClient::new(endpoint.connect_lazy());
@@ -28,6 +32,7 @@ async fn quote(event: u64, key: &str) -> Option<(i64, Option<SkipReason>)> {
             }),
             section: None,
         }],
+        codes,
         ..Default::default()
     });
     let bearer = format!("Bearer {key}").parse().unwrap();
@@ -50,7 +55,7 @@ fn rescheduled_event_is_priced_by_its_new_time() {
     };
     let await_price = |total, reason| {
         until("the price is that of the new time", || {
-            let quoted = runtime.block_on(quote(event, &key));
+            let quoted = runtime.block_on(quote(event, &key, Vec::new()));
             (quoted == Some((total, reason))).then_some(())
         });
     };

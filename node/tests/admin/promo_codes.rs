@@ -2,7 +2,10 @@
 
 use serde_json::{Value, json};
 
-use crate::admin::client::{ApiCall, create_event, get, post, put, until};
+use crate::admin::CLUSTER;
+use crate::admin::client::{ApiCall, create_event, delete, get, patch, post, put, until};
+use crate::admin::prices::quote;
+use crate::support::partner::new_runtime;
 
 const PRICES: &str =
     "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Front = 30, Middle = 30, Back = 30 }\n";
@@ -57,4 +60,122 @@ fn added_codes_work_once_and_survive_the_price_file() {
     assert_eq!(removed["removed"], 3001);
     assert_eq!(hold("00-GRÜN").send(1).json()["reason"], "UNKNOWN_CODE");
     send(put(&path("prices"), PRICES), 2);
+}
+
+/// Holds one ticket with a code, and returns the cart.
+fn cart(event: u64, code: &str, node: usize) -> Value {
+    let cart = json!({ "lines": [{ "quantity": 1 }], "codes": [code] });
+    post(
+        &format!("/v1/events/{event}/counter/holds"),
+        &cart.to_string(),
+    )
+    .send(node)
+    .json()
+}
+
+#[test]
+fn single_use_code_works_once_over_added_dates() {
+    let event = create_event("SharedDates");
+    let path = |tail: &str| format!("/v1/events/{event}{tail}");
+    let rule = RULE.replace(
+        "uses_per_code",
+        "codes = 'ONCE', budget = 30, uses_per_code",
+    );
+    send(patch(&path(""), r#"{"starts_at": "2099-01-01"}"#), 0);
+    send(put(&path("/prices"), &format!("{PRICES}{rule}")), 0);
+    send(post(&path("/series"), r#"{"every": "day", "count": 3}"#), 1);
+    send(patch(&path("/series"), r#"{"state": "open"}"#), 1);
+    let series = send(get(&path("/series")), 1);
+    let dates = [2, 1, 0].map(|at| series["events"][at]["event_id"].as_u64().unwrap());
+    let totals =
+        |code: &str| [0, 1, 2].map(|at| cart(dates[at], code, at)["price"]["total"].clone());
+    assert_eq!(totals("once"), [1500, 3000, 3000]);
+    let key = CLUSTER.api().create_partner("Shared codes").unwrap().key;
+    until("quotes know that another date has used the code", || {
+        let quoted = new_runtime().block_on(quote(event, &key, vec!["once".into()]));
+        quoted.filter(|(total, _)| *total == 3000)
+    });
+
+    // Generated codes are valid on every date, within the one budget.
+    let generated = send(
+        post(
+            &path("/codes/generate"),
+            r#"{"rule": "guests", "count": 3000}"#,
+        ),
+        2,
+    );
+    let code = |at: usize| generated["codes"][at].as_str().unwrap();
+    assert_eq!(
+        [totals(code(0)), totals(code(1))],
+        [[1500, 3000, 3000], [3000; 3]]
+    );
+    let offer = &send(get(&path("/codes/shared")), 0)["offers"][0];
+    assert_eq!(
+        [&offer["used"], &offer["discount"], &offer["codes"]],
+        [2, 3000, 3000]
+    );
+
+    send(
+        put(
+            &path("/codes/shared"),
+            r#"{"rule": "guests", "scope": "event"}"#,
+        ),
+        1,
+    );
+    assert_eq!(cart(event, code(1), 0)["price"]["total"], 1500);
+    until("the other dates have lost the codes", || {
+        (cart(dates[0], code(2), 0)["reason"] == "UNKNOWN_CODE").then_some(())
+    });
+}
+
+#[test]
+fn organisers_limit_covers_later_events_until_they_are_handed_over() {
+    let hand_over = |event: u64, organiser: &str| {
+        send(
+            patch(
+                &format!("/v1/events/{event}"),
+                &json!({ "organiser": organiser }).to_string(),
+            ),
+            0,
+        )
+    };
+    let open = |name: &str| {
+        let event = create_event(name);
+        hand_over(event, "Sharing company");
+        let prices = PRICES.to_owned() + &RULE.replace("uses_per_code = 1", "codes = 'ALL'");
+        send(put(&format!("/v1/events/{event}/prices"), &prices), 0);
+        send(post(&format!("/v1/events/{event}/open"), ""), 0);
+        event
+    };
+    let first = open("SharedFirst");
+    let share = r#"{"rule": "Guests", "scope": "organiser", "uses": 2}"#;
+    send(put(&format!("/v1/events/{first}/codes/shared"), share), 1);
+    let later = open("SharedLater");
+    let total = |event| cart(event, "all", 2)["price"]["total"].clone();
+    assert_eq!([later, first, later].map(total), [1500, 1500, 3000]);
+
+    hand_over(later, "Another company");
+    until("the event has left", || {
+        let cart = cart(later, "all", 0);
+        if let Some(hold) = cart["hold_id"].as_str() {
+            send(
+                post(&format!("/v1/events/{later}/holds/{hold}/release"), ""),
+                0,
+            );
+        }
+        (cart["price"]["total"] == 1500).then_some(())
+    });
+    assert_eq!(total(first), 3000);
+
+    // The report that a new price list causes does not stand in the way of a deletion.
+    let unused = create_event("SharedUnused");
+    hand_over(unused, "Sharing company");
+    send(
+        put(
+            &format!("/v1/events/{unused}/prices"),
+            &format!("{PRICES}{RULE}"),
+        ),
+        0,
+    );
+    assert_eq!(delete(&format!("/v1/events/{unused}")).send(0).status, 204);
 }
