@@ -121,6 +121,7 @@ pub struct Admin {
     parts: Parts,
     /// The runtime on which it was created.
     runtime: Option<tokio::runtime::Handle>,
+    known_tills: money::till::known::KnownTills,
     /// Seating plans are large, so they are parsed one at a time.
     plan_import_permits: Semaphore,
     /// Serialises the assignment of partner IDs.
@@ -206,6 +207,7 @@ impl Admin {
             payment_updates: Batcher::new(parts.gateway.clone(), commands::RETRY_TIMEOUT),
             parts,
             runtime: tokio::runtime::Handle::try_current().ok(),
+            known_tills: Default::default(),
             plan_import_permits: Semaphore::new(1),
             partner_id_lock: Mutex::new(()),
             event_locks: Default::default(),

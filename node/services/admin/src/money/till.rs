@@ -4,6 +4,7 @@
 //! records the amount. Reports add those records up.
 
 pub mod events;
+pub(crate) mod known;
 pub mod sessions;
 pub mod takings;
 
@@ -22,6 +23,7 @@ use crate::{Admin, seller};
 
 const LOG_TARGET: &str = "onsale::serve::admin::till";
 
+#[derive(Clone)]
 struct Till {
     /// Empty for the platform's own staff.
     organiser: String,
@@ -77,16 +79,21 @@ impl From<Method> for PaymentMethod {
 
 #[deprecated = "it blocks; use `current_tender`"]
 pub fn tender(admin: &Admin, caller: &Operator, event_id: u64, method: Method) -> Tender {
-    let tender = admin.wait_for(current_tender(admin, caller, event_id, method));
+    let tender = admin.wait_for(|| current_tender(admin, caller, event_id, method));
     tender.unwrap_or_else(|problem| {
         warn_unread(&problem);
-        tender_in(None, caller, method)
+        let organiser = admin.event_entry(event_id).map(|event| event.organiser);
+        let mut tills = Vec::new();
+        for owner in admin.record_owners(caller.organiser.as_deref()) {
+            tills.extend(admin.known_tills.of_clerk(&owner, &caller.key_id));
+        }
+        tender_in(&tills, &organiser.unwrap_or_default(), caller, method)
     })
 }
 
 /// Returns the tender for money that the caller handles now, in their current cash session if they have one.
 ///
-/// It needs no quorum. If no replica of the organiser answers, the money is recorded under the clerk without a session.
+/// It needs no quorum. If no replica of the organiser answers, it uses the sessions that this node last saw.
 pub async fn current_tender(
     admin: &Admin,
     caller: &Operator,
@@ -102,11 +109,12 @@ pub async fn current_tender(
     if !tills.is_empty() {
         tills.extend(joined(admin, caller, others, Freshness::Any).await);
     }
-    let till = current(&tills, caller).filter(|till| covers(&till.organiser, &organiser));
-    tender_in(till.map(|till| &*till.session), caller, method)
+    tender_in(&tills, &organiser, caller, method)
 }
 
-fn tender_in(session: Option<&Session>, caller: &Operator, method: Method) -> Tender {
+fn tender_in(tills: &[Till], organiser: &str, caller: &Operator, method: Method) -> Tender {
+    let till = current(tills, caller).filter(|till| covers(&till.organiser, organiser));
+    let session = till.map(|till| &till.session);
     Tender {
         clerk: caller.key_id.clone(),
         seller: session.map_or(seller(caller).0, |session| session.partner),
@@ -116,7 +124,7 @@ fn tender_in(session: Option<&Session>, caller: &Operator, method: Method) -> Te
     }
 }
 
-/// Returns the caller's latest open session with each of the owners.
+/// Returns the caller's latest open session with each of the owners, or the known ones if an owner cannot be read.
 async fn joined(
     admin: &Admin,
     caller: &Operator,
@@ -127,11 +135,16 @@ async fn joined(
         clerk: caller.key_id.clone(),
     };
     let results = admin.read_each(owners, &query, freshness).await;
-    let tills = results.into_iter().filter_map(|(organiser, result)| {
-        let session = result.inspect_err(warn_unread).ok()??;
-        Some(Till { organiser, session })
-    });
-    tills.collect()
+    let (known, mut tills) = (&admin.known_tills, Vec::new());
+    for (organiser, result) in results {
+        if let Ok(session) = result.inspect_err(warn_unread) {
+            known.set_current(&organiser, &caller.key_id, session.clone());
+            tills.extend(session.map(|session| Till { organiser, session }));
+        } else {
+            tills.extend(known.of_clerk(&organiser, &caller.key_id));
+        }
+    }
+    tills
 }
 
 fn warn_unread(problem: &Problem) {
@@ -182,6 +195,7 @@ async fn find_from(
     let only = caller.organiser.as_deref();
     match admin.find_record(only, likely, &GetSession { id }).await? {
         Some((organiser, session)) if is_visible(&session, caller) => {
+            admin.known_tills.update(&organiser, Arc::clone(&session));
             Ok(Till { organiser, session })
         }
         _ => Err(Problem::new(

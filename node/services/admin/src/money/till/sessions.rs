@@ -128,7 +128,7 @@ pub struct TillReport {
 
 #[deprecated = "it blocks; use `page`"]
 pub fn list(admin: &Admin, caller: &Operator, query: &TillQuery) -> Answer<TillList> {
-    admin.wait_for(page(admin, caller, query))?
+    admin.wait_for(|| page(admin, caller, query))?
 }
 
 /// Lists the open sessions that the caller may see, and a page of the closed ones.
@@ -298,6 +298,8 @@ fn step(caller: &Caller, key: IdempotencyKey, action: Action) -> Step {
 
 async fn append(caller: &Caller, till: Till, step: Step) -> Answer<TillSession> {
     let (admin, owner) = (&*caller.admin, till.organiser.as_str());
+    let mut appended = Session::clone(&till.session);
+    appended.steps.push(step.clone());
     let change = Box::new(Session {
         steps: vec![step],
         ..Session::clone(&till.session)
@@ -316,6 +318,7 @@ async fn append(caller: &Caller, till: Till, step: Step) -> Answer<TillSession> 
     admin.add_house_box_office(&caller.by).await?;
     let command = Service::AppendToTill { change };
     admin.write_record(owner, command, legacy, &errors).await?;
+    admin.known_tills.update(owner, appended.into());
     let stored = find_from(admin, &caller.by, owner, till.session.id).await;
     // The step has taken effect, so an error must not suggest otherwise.
     let stored = stored.map_err(|_| Problem::unknown_outcome())?;
