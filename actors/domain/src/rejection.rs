@@ -287,7 +287,7 @@ rejections! {
     106 UnknownGroup
         Unknown Never "there is no such group";
     107 SeasonUnderWay
-        Conflict Later "a season ticket purchase or cancellation is in progress";
+        Conflict Later "a purchase, exchange or cancellation that spans events is in progress";
     108 PartOfSeason { first_event_id: u64 => a }
         Conflict Never "the order is part of a season ticket: view or cancel the whole season ticket at \
              its first event, or ask the organiser to refund this part";
