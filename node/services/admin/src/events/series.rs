@@ -5,6 +5,7 @@
 
 mod copy;
 mod details;
+#[doc(hidden)]
 pub mod edits;
 mod pictures;
 mod submit;
