@@ -8,7 +8,7 @@ use domain::Sale;
 use ractor::{ActorCell, SpawnErr};
 
 use crate::sale::{SaleContext, SaleHandle};
-use crate::{admission, courier, outbox_worker, payment_worker, series_worker};
+use crate::{admission, outbox_worker, payment_worker, relay, series_worker};
 
 const LOG_TARGET: &str = "actors::duty";
 
@@ -22,7 +22,7 @@ pub(crate) enum LeaderTask {
     /// The outbox worker, which runs bulk operations on orders and delivers notifications.
     Errands = 4,
     /// Delivers messages to other actors.
-    Courier = 8,
+    Relay = 8,
     /// Carries out the updates from a series.
     Series = 16,
 }
@@ -32,7 +32,7 @@ impl LeaderTask {
         LeaderTask::Admission,
         LeaderTask::Payments,
         LeaderTask::Errands,
-        LeaderTask::Courier,
+        LeaderTask::Relay,
         LeaderTask::Series,
     ];
 
@@ -41,7 +41,7 @@ impl LeaderTask {
             LeaderTask::Admission => sale.room().is_some(),
             LeaderTask::Payments => sale.has_payments_due(),
             LeaderTask::Errands => sale.has_background_work(),
-            LeaderTask::Courier => courier::is_needed(sale),
+            LeaderTask::Relay => relay::is_needed(sale),
             LeaderTask::Series => sale.next_series_update().is_some(),
         }
     }
@@ -68,8 +68,8 @@ impl LeaderTask {
             LeaderTask::Series => {
                 tokio::spawn(series_worker::run(sale, Arc::clone(&context.series_editor)));
             }
-            LeaderTask::Courier => {
-                tokio::spawn(courier::run(sale, Arc::clone(&context.events)));
+            LeaderTask::Relay => {
+                tokio::spawn(relay::run(sale, Arc::clone(&context.events)));
             }
         }
         Ok(())

@@ -11,7 +11,7 @@
 //!   leader_task                │                                          │
 //!     ├── admission ───────────┤ admits visitors from the waiting room    │
 //!     ├── outbox_worker ───────┤ delivers notifications, sweeps orders    │
-//!     ├── courier ─────────────┤ delivers messages to other actors        │
+//!     ├── relay ───────────────┤ delivers messages to other actors        │
 //!     └── payment_worker ──────┘ calls payment providers                  │
 //!                                                                         │
 //!   cluster ◄──(Group: propose, read barrier)─────────────────────────────┘
@@ -33,7 +33,6 @@ pub mod clock;
 pub mod codec;
 mod compat;
 pub mod config;
-pub mod courier;
 pub mod faults;
 pub mod feed;
 pub mod import_worker;
@@ -45,6 +44,7 @@ pub mod normalization;
 pub mod outbox_worker;
 pub mod payment_worker;
 pub mod peak_load;
+pub mod relay;
 pub mod sale;
 pub mod sales;
 pub mod season_coordinator;

@@ -5,7 +5,7 @@
 //!
 //! ```text
 //!   the importing node    Begin ─► Stage … ─► CommitImport, in one event
-//!   each event's courier                      the transaction ─► Apply …
+//!   each event's relay                      the transaction ─► Apply …
 //! ```
 //!
 //! If the importing node falls silent, each event that has not voted undoes its rows. Every step can be repeated.

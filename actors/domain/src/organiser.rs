@@ -31,7 +31,7 @@ use crate::rejection::Rejection;
 use crate::rules::SaleRules;
 use crate::sale::Sale;
 use crate::stored::Stored;
-use crate::venue::Venue;
+use crate::venue::{Venue, VenueError};
 
 /// Events have IDs below this one, and organisers from here up to 2^53, which JSON still represents exactly.
 const FIRST_ID: u64 = 1 << 52;
@@ -189,13 +189,11 @@ impl SaleId {
 impl Sale {
     /// Creates the actor of an organiser.
     #[doc(hidden)]
-    #[allow(clippy::expect_used)] // The arguments that are checked are constants.
-    pub fn named_organiser(name: &str, hash_seed: u64) -> Sale {
-        let host = Sale::new(&Venue::default(), SaleRules::default(), hash_seed);
-        let mut host = host.expect("an empty venue with the default rules is valid");
+    pub fn named_organiser(name: &str, hash_seed: u64) -> Result<Sale, VenueError> {
+        let mut host = Sale::new(&Venue::default(), SaleRules::default(), hash_seed)?;
         host.raise_level(Feature::Organisers.level());
         host.extensions.organiser = Some(Arc::new(Organiser::new(name)));
-        host
+        Ok(host)
     }
 
     #[doc(hidden)]

@@ -1,6 +1,6 @@
 //! The protocol between actors, in two layers.
 //!
-//! A `message` is queued in a `channel` by the command that causes it. The leader's courier delivers it, and it takes
+//! A `message` is queued in a `channel` by the command that causes it. The leader's relay delivers it, and it takes
 //! effect in order and exactly once. A `transaction` uses messages to change several actors together: each prepares its
 //! part of the `work`, the coordinator decides, and each settles.
 //!

@@ -18,7 +18,7 @@ struct Actor(Sale, u128);
 
 impl Actor {
     fn new() -> Actor {
-        Actor(Sale::named_organiser("Opera", 1), 0)
+        Actor(Sale::named_organiser("Opera", 1).unwrap(), 0)
     }
 
     fn state(&self) -> &Organiser {

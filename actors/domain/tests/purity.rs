@@ -94,7 +94,9 @@ fn every_file_has_a_header_and_stays_small() {
 fn every_command_has_a_file_of_its_own() {
     let paths: Vec<String> = files().into_iter().map(|(path, _)| path).collect();
     for kind in CommandKind::ALL {
-        let file = format!("src/command/{}.rs", kind.about().name);
-        assert!(paths.iter().any(|path| path.ends_with(&file)), "{file}");
+        let files =
+            ["command", "legacy/seasons"].map(|it| format!("src/{it}/{}.rs", kind.about().name));
+        let exists = |file: &String| paths.iter().any(|path| path.ends_with(file));
+        assert!(files.iter().any(exists), "{}", files[0]);
     }
 }

@@ -23,7 +23,7 @@ fn organiser() -> SaleId {
 
 fn empty(id: SaleId) -> Sale {
     if id.is_organiser() {
-        return Sale::named_organiser("Opera", 1);
+        return Sale::named_organiser("Opera", 1).unwrap();
     }
     let mut sale = Sale::new(&Venue::default(), SaleRules::default(), 1).unwrap();
     sale.raise_level(domain::Feature::HIGHEST_LEVEL);
@@ -99,14 +99,7 @@ impl Actors {
 
     fn resolve(&mut self, epoch: u64) -> Vec<(u64, u128)> {
         for actor in [DATES[0], DATES[1], organiser()] {
-            self.run(
-                actor,
-                Service::Resolve {
-                    actor,
-                    epoch,
-                    since_ms: 0,
-                },
-            );
+            self.run(actor, Service::Resolve { epoch, since_ms: 0 });
         }
         self.settle()
     }

@@ -86,7 +86,7 @@ impl Resident {
             && !sale.protocol().needs_attention()
             && !(sale.has_payments_due()
                 || sale.has_background_work()
-                || crate::courier::is_needed(sale))
+                || crate::relay::is_needed(sale))
             && sale.after_sale_counts(now_ms) == sale.after_sale_counts(u64::MAX);
         is_finished.then(|| Resident {
             has_vault: sale.image().has_vault(),

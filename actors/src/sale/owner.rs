@@ -58,7 +58,7 @@ pub(crate) struct SaleContext {
     /// The services that deliver notifications.
     pub destinations: crate::outbox_worker::DestinationsSlot,
     pub series_editor: crate::series_worker::SeriesEditorSlot,
-    pub events: crate::courier::SaleClientSlot,
+    pub events: crate::relay::SaleClientSlot,
     pub archive: crate::archive::ArchiveSlot,
     pub background: Arc<crate::background::Background>,
     /// Identifies this node and incarnation in the entries that it proposes.

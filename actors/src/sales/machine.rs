@@ -315,7 +315,8 @@ impl GroupSales {
         let invalid = |reason: &str| CreateFailure::Invalid(reason.to_owned());
         let (mut sale, layout) = if id.is_organiser() && plan.is_none() {
             let name = str::from_utf8(&layout).map_err(|_| invalid("name"))?;
-            (Sale::named_organiser(name, hash_seed), Bytes::new())
+            let organiser = Sale::named_organiser(name, hash_seed);
+            (organiser.map_err(|_| invalid("venue"))?, Bytes::new())
         } else {
             let plan = plan.as_ref().and_then(venue::from_proto);
             let plan = plan.ok_or_else(|| invalid("venue"))?;

@@ -231,7 +231,7 @@ fn interrupt_exchanges(node: &mut TestNode) -> [u64; 2] {
 fn node_finishes_date_exchanges_that_a_crash_interrupted() {
     let mut node = TestNode::start_with(|config| config.privacy.retention_every_s = 86_400);
     let events = interrupt_exchanges(&mut node);
-    until("the couriers have finished", || {
+    until("the relays have finished", || {
         let work = node.call("GET", "/v1/transactions", "").json();
         (work["pending"] == json!([]) && work["unreachable_actors"] == json!([])).then_some(())
     });

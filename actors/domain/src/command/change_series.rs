@@ -1,4 +1,4 @@
-//! `ChangeSeries`: changes a series in its organiser, and sends the result to its dates. `LeaveSeries` removes a date.
+//! `ChangeSeries`: changes a series in its organiser, and sends the result to its dates.
 
 use std::sync::Arc;
 
@@ -85,12 +85,6 @@ impl Sale {
                 self.send_series_update(*date, &new.details, edit, false);
             }
         }
-        no_seats()
-    }
-
-    pub(super) fn leave_series(&mut self, date: SaleId) -> SeatsResult {
-        self.organiser_mut()?;
-        self.forget_series_date(date);
         no_seats()
     }
 }

@@ -1,27 +1,12 @@
-//! `Resolve` and `ResolveTakeover`: start the resolver in one actor, in a new epoch. If no data was lost, it changes
-//! nothing.
+//! `Resolve`: starts the resolver in one actor, in a new epoch. If no data was lost, it changes nothing.
 
 use super::service::{SeatsResult, no_seats};
 use crate::change::Change;
-use crate::ids::SaleId;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn resolve_takeover(
-        &mut self,
-        actor: SaleId,
-        epoch: u64,
-        term: u64,
-        changes: &mut Vec<Change>,
-    ) -> SeatsResult {
-        self.protocol_mut().takeover_term = term;
-        // Nobody knows how far the lost logs reached.
-        self.start_resolver(actor, epoch, 0, changes)
-    }
-
     pub(super) fn start_resolver(
         &mut self,
-        actor: SaleId,
         epoch: u64,
         since_ms: u64,
         changes: &mut Vec<Change>,
@@ -35,7 +20,7 @@ impl Sale {
             }
             protocol.serial.epoch = epoch;
             protocol.reinstated_at_ms = None;
-            self.restate(actor, since_ms, changes);
+            self.restate(since_ms, changes);
         }
         no_seats()
     }

@@ -179,14 +179,14 @@ commands! {
         seasons: Ok(()), apply: sale.settle_season(*order, *round, terms, *is_agreed, changes);
     91 FinishSeason "finish_season" Leader Frees Repeated Other 2 =>
         { order: OrderId, round: u32 }
-        seasons: Ok(()), apply: sale.finish_round(*order, *round, changes);
+        seasons: Ok(()), apply: sale.finish_season(*order, *round, changes);
     92 PaySeason "pay_season" Partner Neither Remembered Checkout 2 =>
         { hold: HoldId, order: OrderId, parts: Vec<(SaleId, i64)>, provider: ShortString }
         seasons: Ok(()), apply: sale.pay_season(partner, *hold, *order, parts, *provider);
     // Sent by the leader of an event whose part of a season ticket was returned, to the first event and to its own.
     93 RefundShare "refund_share" Leader Neither Repeated Other 2 =>
         { order: OrderId, event: SaleId, left: i64 }
-        seasons: Ok(()), apply: { sale.refund_share(*order, *event, *left); Ok(Default::default()) };
+        seasons: Ok(()), apply: Ok(sale.apply_refund_share(*order, *event, *left));
     94 NoteShare "note_share" Leader Neither Repeated Other 2 =>
         { order: OrderId, left: i64 }
         seasons: Ok(()), apply: sale.note_share(*order, *left);
@@ -231,7 +231,7 @@ commands! {
         seasons: Ok(()), apply: sale.set_schedule(*schedule, changes);
     106 NoteDispute "note_dispute" Leader Neither Repeated Other 3 =>
         { order: OrderId, first: SaleId, status: DisputeStatus }
-        seasons: Ok(()), apply: { sale.note_dispute(*order, *first, *status); Ok(Default::default()) };
+        seasons: Ok(()), apply: Ok(sale.apply_note_dispute(*order, *first, *status));
     107 LeaveTestMode "leave_test_mode" Operator Frees Remembered Other 3 =>
         {
             /// Replaces the secret of the test tickets.
@@ -376,13 +376,11 @@ commands! {
         seasons: Ok(()), apply: sale.expire_transactions(changes);
     184 Resolve "resolve" Leader Frees Repeated Other 4 =>
         {
-            /// The actor that gets the command.
-            actor: SaleId,
             epoch: u64,
             /// No log has lost an entry from before this time.
             since_ms: u64,
         }
-        seasons: Ok(()), apply: sale.start_resolver(*actor, *epoch, *since_ms, changes);
+        seasons: Ok(()), apply: sale.start_resolver(*epoch, *since_ms, changes);
     185 DismissDiscrepancy "dismiss_discrepancy" Operator Neither Repeated Other 4 =>
         { serial: Serial }
         seasons: Ok(()), apply: sale.dismiss_discrepancy(*serial);
@@ -399,8 +397,8 @@ commands! {
         { new: Box<crate::directory::NewSchedule> }
         seasons: Ok(()), apply: sale.reschedule(new, changes);
     186 ResolveTakeover "resolve_takeover" Leader Frees Repeated Other 4 =>
-        { actor: SaleId, epoch: u64, term: u64 }
-        seasons: Ok(()), apply: sale.resolve_takeover(*actor, *epoch, *term, changes);
+        { epoch: u64, term: u64 }
+        seasons: Ok(()), apply: sale.resolve_takeover(*epoch, *term, changes);
     190 AppendToTill "append_to_till" Operator Neither Repeated Other 4 =>
         { change: Box<Session> }
         seasons: Ok(()), apply: sale.append_to_till(change);

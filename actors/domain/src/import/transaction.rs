@@ -102,7 +102,7 @@ impl Sale {
             })
     }
 
-    /// Returns the command that this event's courier has to send to the event itself.
+    /// Returns the command that this event's relay has to send to the event itself.
     #[doc(hidden)]
     pub fn import_command_due(&self, now_ms: u64) -> Option<Service> {
         let import = self.after_sale_header().imports.current.as_ref()?;

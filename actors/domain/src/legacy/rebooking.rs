@@ -1,7 +1,7 @@
 //! The exchange between dates before `Feature::Protocol`, in three idempotent steps.
 //!
 //! The new event sells its tickets first. The old event then accepts or refuses the trade-in, and the new event keeps or
-//! voids the order. The new event's courier completes an interrupted exchange.
+//! voids the order. The new event's relay completes an interrupted exchange.
 
 use crate::after_sale::{Rebooking, TradeIn};
 use crate::change::Change;

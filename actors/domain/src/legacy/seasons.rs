@@ -13,10 +13,13 @@
 //! ```
 //!
 //! The commands carry their round, so duplicates and late arrivals are harmless. They work at every log level, because
-//! the sender's group may not have been raised yet. Those without a module here call `season` directly.
+//! the sender's group may not have been raised yet.
 
 mod decide_season;
+mod finish_season;
+mod note_dispute;
 mod note_share;
 mod pin_season;
+mod refund_share;
 mod settle_season;
 pub(crate) mod step;

@@ -10,6 +10,7 @@ mod change;
 mod history;
 mod late_payment;
 mod of_orders;
+mod rejections;
 mod remainder;
 mod shared;
 mod usage;
@@ -576,30 +577,5 @@ impl PricesImage {
         state.of_holds.sort_unstable_by_key(|(id, _)| *id);
         state.of_orders.sort_unstable_by_key(|(id, _)| *id);
         state
-    }
-}
-
-impl From<PricingError> for Rejection {
-    fn from(error: PricingError) -> Rejection {
-        match error {
-            PricingError::Uneven { named, tickets } => {
-                Rejection::TicketTypesUneven { named, tickets }
-            }
-            PricingError::UnknownType { at } => Rejection::UnknownTicketType { at },
-            PricingError::UnknownCode { at } => Rejection::UnknownCode { at },
-            PricingError::CodeUsedUp { at } => Rejection::CodeUsedUp { at },
-            PricingError::NotSoldHere { category, kind } => Rejection::TicketTypeNotSoldHere {
-                ticket_type: kind,
-                category,
-            },
-            PricingError::NotNow { kind } => Rejection::TicketTypeNotOnSale { ticket_type: kind },
-            PricingError::ForOthers { kind } => {
-                Rejection::TicketTypeForOthers { ticket_type: kind }
-            }
-            PricingError::TooMany { kind, most: limit } => Rejection::TooManyOfTicketType {
-                ticket_type: kind,
-                most: limit,
-            },
-        }
     }
 }

@@ -39,9 +39,18 @@ pub enum Message {
         order: crate::ids::OrderId,
         status: crate::season::DisputeStatus,
     },
-    Offer { offer: Serial, body: ToEvent },
-    OfferUse { offer: Serial, body: ToOrganiser },
-    Transaction { id: TransactionId, update: Update },
+    Offer {
+        offer: Serial,
+        body: ToEvent,
+    },
+    OfferUse {
+        offer: Serial,
+        body: ToOrganiser,
+    },
+    Transaction {
+        id: TransactionId,
+        update: Update,
+    },
 }
 
 stored!(Message:
@@ -86,7 +95,7 @@ impl Sale {
 
     /// Sends again what peers know only from the messages of this actor, because either side may have lost some since
     /// `since_ms`. Every kind of message needs a line here.
-    pub(crate) fn restate(&mut self, _actor: SaleId, since_ms: u64, changes: &mut Vec<Change>) {
+    pub(crate) fn restate(&mut self, since_ms: u64, changes: &mut Vec<Change>) {
         self.retry_lost_trade_ins(changes);
         self.restate_series();
         self.restate_inherited_details();

@@ -68,14 +68,14 @@ impl Protocol {
 impl Sale {
     /// Returns the command that starts the resolver, if that is due. `term` is that of the last forced takeover.
     #[doc(hidden)]
-    pub fn due_resolution(&self, actor: SaleId, term: u64, now_ms: u64) -> Option<Service> {
+    pub fn due_resolution(&self, term: u64, now_ms: u64) -> Option<Service> {
         let protocol = self.protocol();
         let is_due = match protocol.reinstated_at_ms {
             Some(at_ms) => at_ms.saturating_add(REINSTATE_WITHIN_MS) <= now_ms,
             None => protocol.takeover_term < term && !is_default(&self.extensions),
         };
         let epoch = now_ms.max(protocol.serial.epoch.saturating_add(1));
-        is_due.then_some(Service::ResolveTakeover { actor, epoch, term })
+        is_due.then_some(Service::ResolveTakeover { epoch, term })
     }
 
     /// Brings back the transactions whose parts a reinstatement has brought back, and what was reported about its

@@ -24,8 +24,9 @@ use crate::season::Refusal;
 
 /// The coordinator aborts if a participant has not voted within this time. A prepared participant never times out.
 pub const DECIDE_WITHIN_MS: u64 = 30_000;
-/// An actor keeps at least this many closed transactions, and at most twice as many.
+/// An actor keeps at least this many closed transactions, and all that are younger than `CLOSED_KEPT_MS`.
 const CLOSED_KEPT: usize = 4_096;
+const CLOSED_KEPT_MS: u64 = 3_600_000;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TransactionId {
@@ -43,7 +44,7 @@ pub struct Plan {
 }
 
 /// How far a transaction has come in one actor, in rising order. A commit outranks an abort, because a buyer may have
-/// been told of it. The two meet only after a loss of data.
+/// seen it. The two meet only after a loss of data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Status {
     Prepared,
@@ -164,11 +165,15 @@ impl Protocol {
             return;
         }
         self.open.remove(&id);
-        self.closed.insert(id, record);
-        if self.closed.len() > CLOSED_KEPT.saturating_mul(2) {
-            let mut ages = Vec::from_iter(self.closed.values().map(|it| it.changed.number));
-            let oldest_kept = *ages.select_nth_unstable(CLOSED_KEPT).1;
-            self.closed.retain(|_, it| it.changed.number >= oldest_kept);
+        let recent_ms = record.changed.issued_at_ms().saturating_sub(CLOSED_KEPT_MS);
+        let is_new = self.closed.insert(id, record).is_none();
+        if is_new && self.closed.len().is_multiple_of(CLOSED_KEPT) {
+            let mut times =
+                Vec::from_iter(self.closed.values().map(|it| it.changed.issued_at_ms()));
+            let surplus = times.len().saturating_sub(CLOSED_KEPT);
+            let kept_from_ms = recent_ms.min(*times.select_nth_unstable(surplus).1);
+            self.closed
+                .retain(|_, it| it.changed.issued_at_ms() >= kept_from_ms);
         }
     }
 }

@@ -18,15 +18,7 @@ impl Simulation {
         self.sent.clear();
         let (epoch, since_ms) = (self.sales[0].protocol().serial.epoch + 1, 0);
         for event in 0..EVENTS {
-            let actor = SaleId(event as u64);
-            self.apply_ok(
-                event,
-                Service::Resolve {
-                    actor,
-                    epoch,
-                    since_ms,
-                },
-            );
+            self.apply_ok(event, Service::Resolve { epoch, since_ms });
         }
         self.finish();
     }

@@ -209,12 +209,12 @@ impl Simulation {
     pub fn step(&mut self) -> bool {
         let sent = self.sent.len();
         self.run_legacy_step();
-        (0..EVENTS).for_each(|event| _ = self.run_courier(event));
+        (0..EVENTS).for_each(|event| _ = self.run_relay(event));
         self.sent.len() > sent
     }
 
     /// Returns `None` if the leader crashes. Acknowledgements are not numbered, because `SenderAfter` loses them.
-    fn run_courier(&mut self, sender: usize) -> Option<()> {
+    fn run_relay(&mut self, sender: usize) -> Option<()> {
         let send = |sim: &mut Simulation, event, command: Service| {
             let sim = Mutex::new(Some(sim));
             Network { sim, sender }.send(event, &command)

@@ -41,7 +41,7 @@ pub fn add_later(restore: &mut RestoreState) -> anyhow::Result<()> {
             continue;
         };
         let last = unpack(stored)?;
-        let mut empty = Sale::named_organiser(name_of(&last)?, last.actor_state().hash_seed);
+        let mut empty = Sale::named_organiser(name_of(&last)?, last.actor_state().hash_seed)?;
         empty.raise_level(level);
         let state = restore.groups.entry(*group).or_default();
         state.log_level = cluster::level::to_proto(level);

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Weak;
 use std::time::Duration;
 
-use actors::courier::SaleClient;
+use actors::relay::SaleClient;
 use actors::{SaleHandle, Sales};
 use cluster::Cluster;
 use cluster::types::{GroupId, Term};
@@ -86,7 +86,7 @@ async fn visit(actor: &SaleHandle, last: Reading, term: Term, client: &impl Sale
     let read = move |sale: &Sale, now_ms| Reading {
         idle_at: None,
         now_ms,
-        due: sale.due_resolution(id, term, now_ms),
+        due: sale.due_resolution(term, now_ms),
         pending: sale.pending_work(id).collect(),
         discrepancies: sale.protocol().discrepancies.len(),
     };

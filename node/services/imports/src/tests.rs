@@ -10,8 +10,8 @@ use std::sync::{Arc, Mutex};
 use actors::codec::command::Scratch;
 use actors::codec::record;
 use actors::codec::snapshot::chapters;
-use actors::courier::deliver;
 use actors::import_worker::take_step;
+use actors::relay::deliver;
 use actors::season_coordinator::SaleClient;
 use domain::command::{Command, Request, Service};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
@@ -192,7 +192,7 @@ impl Theatre {
     }
 
     /// Does what the sales' leaders would. The event that decides runs last, so the others first find it undecided.
-    async fn run_couriers(&self) {
+    async fn run_relays(&self) {
         for event in [2, 1, 0].repeat(5) {
             let (sale, id) = (self.sale(event), SaleId(event as u64 + 1));
             let now_ms = self.with(|state| state.now_ms);
@@ -229,7 +229,7 @@ impl Theatre {
                 changes.commit(self, id).await.is_ok()
             } else {
                 let result = changes.submit(self, id).await;
-                self.run_couriers().await;
+                self.run_relays().await;
                 result.is_ok() && self.sale(0).after_sale_header().imports.outcome(id) == Some(true)
             }
         };
@@ -241,7 +241,7 @@ impl Theatre {
         self.with(|state| {
             (state.interruption, state.now_ms) = (None, state.now_ms + ABORT_AFTER_MS)
         });
-        self.run_couriers().await;
+        self.run_relays().await;
         assert!((0..3).all(|event| self.sale(event).check_no_import().is_ok()));
         is_done.then_some((report.added, report.existing))
     }

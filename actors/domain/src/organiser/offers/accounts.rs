@@ -10,7 +10,7 @@ use crate::shared_codes::{
     amount_of,
 };
 
-pub(super) type Outbox = Vec<(SaleId, ToEvent)>;
+pub(crate) type Outbox = Vec<(SaleId, ToEvent)>;
 
 /// Whether the events are in test mode, and a normalized counter.
 type Total = (bool, Counter);
@@ -56,7 +56,7 @@ stored!(Cause: 1 NewTerms, 2 LostData);
 
 impl Account {
     /// Returns whether the event needs these codes, and has not confirmed them.
-    pub(super) fn lacks(&self, added: &VersionedCodes) -> bool {
+    pub(crate) fn lacks(&self, added: &VersionedCodes) -> bool {
         let Participation {
             is_offered,
             codes_version,
@@ -87,7 +87,7 @@ fn book<'a>(
 }
 
 impl Offer {
-    pub(super) fn new(current: VersionedTerms) -> Arc<Offer> {
+    pub(crate) fn new(current: VersionedTerms) -> Arc<Offer> {
         Arc::new(Offer {
             current,
             added: VersionedCodes::default(),
@@ -101,7 +101,7 @@ impl Offer {
     }
 
     /// Returns what is left of those counters that have a limit.
-    pub(super) fn left<'a>(
+    pub(crate) fn left<'a>(
         &self,
         is_test: bool,
         counters: impl Iterator<Item = &'a Counter>,
@@ -126,7 +126,7 @@ impl Offer {
         })
     }
 
-    pub(super) fn set_terms(
+    pub(crate) fn set_terms(
         &mut self,
         current: VersionedTerms,
         events: Option<&Events>,
@@ -140,7 +140,7 @@ impl Offer {
     }
 
     /// Starts and ends shares, so that exactly the events in the offer's scope have one.
-    pub(super) fn cover(&mut self, events: &Events, cause: Cause, outbox: &mut Outbox) {
+    pub(crate) fn cover(&mut self, events: &Events, cause: Cause, outbox: &mut Outbox) {
         let mut covered = events.clone();
         covered.retain(|_, series| self.current.terms.covers(*series));
         for (event, account) in &mut self.accounts {
@@ -155,7 +155,7 @@ impl Offer {
         }
     }
 
-    pub(super) fn recount(&mut self, cause: Cause, outbox: &mut Outbox) {
+    pub(crate) fn recount(&mut self, cause: Cause, outbox: &mut Outbox) {
         let members = self.accounts.iter().filter(|(_, it)| !it.has_left);
         for event in Vec::from_iter(members.map(|(event, _)| *event)) {
             self.request_statement(event, cause, outbox);
@@ -175,7 +175,7 @@ impl Offer {
     }
 
     /// Sends the codes to the events that offer them and lack this version.
-    pub(super) fn send_codes(&mut self, outbox: &mut Outbox) {
+    pub(crate) fn send_codes(&mut self, outbox: &mut Outbox) {
         for (event, account) in &mut self.accounts {
             if account.lacks(&self.added) && account.codes_sent < self.added.version {
                 account.codes_sent = self.added.version;
@@ -189,7 +189,7 @@ impl Offer {
         }
     }
 
-    pub(super) fn close_account(&mut self, event: SaleId) {
+    pub(crate) fn close_account(&mut self, event: SaleId) {
         self.awaited.remove(&event);
         if let Some(account) = self.accounts.remove(&event) {
             book(
@@ -201,7 +201,7 @@ impl Offer {
         }
     }
 
-    pub(super) fn receive(
+    pub(crate) fn receive(
         &mut self,
         event: SaleId,
         body: ToOrganiser,
@@ -337,7 +337,7 @@ impl Offer {
     }
 
     /// Has events report their overspending. It waits for all statements, because a later one may lower the totals.
-    pub(super) fn review(&mut self, was_counting: bool, outbox: &mut Outbox) {
+    pub(crate) fn review(&mut self, was_counting: bool, outbox: &mut Outbox) {
         if !self.awaited.is_empty() {
             return;
         }

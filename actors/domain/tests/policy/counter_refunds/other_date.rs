@@ -109,15 +109,8 @@ impl Dates {
     /// Starts the resolver in each of these events in turn.
     fn resolve(&mut self, events: &[usize]) {
         for &event in events {
-            let (actor, epoch) = (id(event), self.shops[event].now_ms);
-            self.run(
-                event,
-                Service::Resolve {
-                    actor,
-                    epoch,
-                    since_ms: 0,
-                },
-            );
+            let epoch = self.shops[event].now_ms;
+            self.run(event, Service::Resolve { epoch, since_ms: 0 });
             self.deliver(event);
         }
         self.settle();

@@ -68,7 +68,7 @@ fn parse(text: &str) -> List {
 impl Theatre {
     pub fn in_test_mode() -> Theatre {
         let mut actors = vec![Shop::at_level(NEWEST_LEVEL, LIST, POLICY); 4];
-        actors[ORGANISER].sale = Sale::named_organiser("Theatre", 1);
+        actors[ORGANISER].sale = Sale::named_organiser("Theatre", 1).unwrap();
         let mut theatre = Theatre {
             actors,
             is_cut_off: false,
@@ -187,10 +187,9 @@ impl Theatre {
     }
 
     pub fn resolve(&mut self) {
-        for (at, actor) in self.actors.iter_mut().enumerate() {
+        for actor in &mut self.actors {
             actor.now_ms += 1;
             actor.run(Service::Resolve {
-                actor: id(at),
                 epoch: actor.now_ms,
                 since_ms: 0,
             });

@@ -74,11 +74,7 @@ impl Admin {
         };
         let epoch = self.now_ms();
         let start = |id: u64| async move {
-            let resolve = Service::Resolve {
-                actor: SaleId(id),
-                epoch,
-                since_ms: 0,
-            };
+            let resolve = Service::Resolve { epoch, since_ms: 0 };
             let outcome = self.run_for_actor(id, IdempotencyKey(0), resolve).await;
             outcome.is_ok().then_some(id)
         };

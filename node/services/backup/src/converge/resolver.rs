@@ -89,14 +89,7 @@ impl Run<'_, '_> {
             self.open
                 .extend(sale.protocol().open.keys().map(|id| (*id, actor)));
             let (epoch, since_ms) = (self.epoch, self.since_ms);
-            self.apply(
-                actor,
-                Service::Resolve {
-                    actor,
-                    epoch,
-                    since_ms,
-                },
-            )?;
+            self.apply(actor, Service::Resolve { epoch, since_ms })?;
         }
         Ok(true)
     }

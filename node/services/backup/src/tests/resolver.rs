@@ -176,9 +176,9 @@ fn discrepancies(sales: &Sales) -> usize {
 /// Does what the leaders of a running cluster do. Returns the number of actors in which the resolver was due.
 fn resolve_online(sales: &mut Sales, term: u64, now_ms: u64) -> usize {
     let mut count = 0;
-    for (id, sale) in sales.iter_mut() {
+    for sale in sales.values_mut() {
         advance_clock(sale, now_ms);
-        if let Some(command) = sale.due_resolution(*id, term, now_ms) {
+        if let Some(command) = sale.due_resolution(term, now_ms) {
             run(sale, command);
             count += 1;
         }
@@ -305,7 +305,7 @@ async fn organiser_from_after_the_restore_point_keeps_its_cash_sessions() {
     let mut restore = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
     let (id, mut sale) = (
         SaleId::of_organiser("Opera", 0),
-        Sale::named_organiser("Opera", 1),
+        Sale::named_organiser("Opera", 1).unwrap(),
     );
     let change = Box::new(Session {
         name: "Foyer".into(),

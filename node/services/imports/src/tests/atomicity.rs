@@ -30,7 +30,7 @@ async fn import_is_atomic_when_its_node_crashes() {
         (false, house_seats),
     ] {
         let mut outcomes = BTreeSet::new();
-        // A transaction takes more commands, and its couriers can be interrupted too.
+        // A transaction takes more commands, and its relays can be interrupted too.
         for at in 0..COMMANDS + if is_legacy { 0 } else { 8 } {
             let theatre = Theatre {
                 is_legacy,
@@ -172,19 +172,18 @@ async fn import_is_completed_or_reported_wherever_the_logs_end() {
                 (state.sales[0], state.sales[1]) = (first.clone(), second.clone());
                 state.now_ms = START_MS + 1_000;
             });
-            for (event, actor) in [(0, SaleId(1)), (1, SaleId(2))] {
+            for event in [0, 1] {
                 theatre.apply(
                     event,
                     Service::Resolve {
-                        actor,
                         epoch: 1,
                         since_ms: 0,
                     },
                 );
             }
-            theatre.run_couriers().await;
+            theatre.run_relays().await;
             theatre.with(|state| state.now_ms += ABORT_AFTER_MS);
-            theatre.run_couriers().await;
+            theatre.run_relays().await;
             let counts = theatre.counts();
             let was_committed = is_committed(first) || is_committed(second);
             assert!(was_committed || counts[0] == counts[1]);

@@ -1,4 +1,4 @@
-//! The courier's jobs for work that began before log level 4, when each feature had a protocol of its own.
+//! The relay's jobs for work that began before log level 4, when each feature had a protocol of its own.
 
 use domain::Sale;
 use domain::after_sale::TradeIn;

@@ -1,4 +1,4 @@
-//! The courier: the leader task that delivers an actor's messages, and aborts its overdue transactions.
+//! The relay: the leader task that delivers an actor's messages, and aborts its overdue transactions.
 //!
 //! Its work is derived from replicated state (`domain::protocol`), so the next leader continues. Each peer has a task of
 //! its own, so one that does not respond delays no other.
@@ -152,5 +152,5 @@ pub(crate) async fn run(sale: SaleHandle, actors: SaleClientSlot) {
         sleep(pause).await;
     }
     tasks.values().for_each(JoinHandle::abort);
-    sale.shared.leader_tasks.mark_stopped(LeaderTask::Courier);
+    sale.shared.leader_tasks.mark_stopped(LeaderTask::Relay);
 }
