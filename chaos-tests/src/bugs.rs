@@ -8,7 +8,7 @@ mod layer2;
 
 use std::ops::Range;
 
-pub use layer1::cases as layer1_cases;
+pub use layer1::{cases as layer1_cases, protocol_cases};
 pub use layer2::{PAYMENTS, ROOMS, cases as layer2_cases, simulate_bug};
 
 /// A deliberate bug and the simulation that should detect it.

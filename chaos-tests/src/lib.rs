@@ -5,6 +5,7 @@
 //! | `layer1` | `domain` | simulates replicas of one sale, and compares them with a reference model |
 //! | `money` | | simulates payments, and compares the ledger with the provider's records |
 //! | `after_sale` | | simulates scans, returns, exchanges and disputes |
+//! | `product` | `sim` | generates every command, and checks seats and money across events and their organiser |
 //! | `sim` | `sim` | simulates a whole cluster deterministically in one thread |
 //! | `procs` | `procs` | injects faults into real node processes |
 //! | `operator` | `operator` | runs the manual's operating procedures on real nodes while they sell |
@@ -23,4 +24,5 @@ pub mod load;
 pub mod money;
 pub mod operator;
 pub mod procs;
+pub mod product;
 pub mod sim;

@@ -10,6 +10,7 @@
 //!      │   └─ panics         ends the run if any task panics
 //!      ├─ setup          creates partners, API keys and sales
 //!      ├─ inventory      a sale of festival passes, trips and time slots
+//!      ├─ product        every command, on a series and its organiser; restores from uneven logs
 //!      ├─ nemesis        injects and heals faults
 //!      ├─ procedure      adds, drains, promotes and replaces nodes, step by step
 //!      ├─ sites          a standby site, for planned and forced takeovers
@@ -37,6 +38,7 @@ pub mod node;
 mod panics;
 pub mod plan;
 pub mod procedure;
+pub mod product;
 pub mod provider;
 pub mod replay;
 pub mod room_operator;

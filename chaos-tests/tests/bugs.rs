@@ -4,7 +4,7 @@
 
 use std::path::Path;
 
-use chaos_tests::bugs::{Case, PAYMENTS, ROOMS, layer1_cases, layer2_cases};
+use chaos_tests::bugs::{Case, PAYMENTS, ROOMS, layer1_cases, layer2_cases, protocol_cases};
 
 #[track_caller]
 fn assert_detected(case: &Case, seeds: u64) {
@@ -17,6 +17,15 @@ fn assert_detected(case: &Case, seeds: u64) {
 fn domain_bugs_are_found_within_200_seeds() {
     for case in layer1_cases() {
         assert_detected(&case, 200);
+    }
+}
+
+#[test]
+fn protocol_bugs_are_found_within_100_seeds() {
+    let cases = protocol_cases();
+    assert!(cases.len() >= 5);
+    for case in &cases {
+        assert_detected(case, 100);
     }
 }
 

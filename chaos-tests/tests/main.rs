@@ -9,6 +9,7 @@ mod judge;
 mod load;
 mod model;
 mod procs;
+mod product;
 mod reapply;
 mod seeds;
 mod sim;

@@ -37,6 +37,12 @@ fn random_faults_cause_no_violation() {
     run_commit_seeds(5, &[]);
 }
 
+/// The even seed also moves actors.
+#[test]
+fn transactions_survive_faults_and_uneven_restores() {
+    run_commit_seeds(2, &["--product"]);
+}
+
 #[test]
 #[ignore = "slow: simulates whole clusters"]
 fn power_cuts_of_all_nodes_lose_nothing_acknowledged() {
@@ -196,6 +202,7 @@ fn a_seed_in_two_processes_leaves_the_same_trace() {
         ("30", Some("--rooms")),
         ("1", Some("--takeovers")),
         ("0", Some("--inventory")),
+        ("2", Some("--product")),
     ] {
         let traces = ["first", "second"].map(|name| {
             let file = dir.path().join(name);

@@ -37,7 +37,9 @@ mod search {
     use std::sync::Mutex;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    use chaos_tests::bugs::{Case, Detection, layer1_cases, layer2_cases, median, simulate_bug};
+    use chaos_tests::bugs::{
+        Case, Detection, layer1_cases, layer2_cases, median, protocol_cases, simulate_bug,
+    };
     use clap::Parser;
     use serde_json::json;
 
@@ -87,7 +89,10 @@ mod search {
                 return ExitCode::FAILURE;
             }
         };
-        let domain = layer1_cases().into_iter().map(|case| (case, args.rounds));
+        let domain = layer1_cases()
+            .into_iter()
+            .chain(protocol_cases())
+            .map(|case| (case, args.rounds));
         let cluster = layer2_cases(&executable).into_iter();
         let cluster = cluster.map(|case| (case, args.cluster_rounds));
         let is_selected = |case: &Case| {

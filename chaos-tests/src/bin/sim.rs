@@ -10,6 +10,7 @@ use std::sync::{Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
+use chaos_tests::product::memory;
 use chaos_tests::sim::fault::Kind;
 use chaos_tests::sim::plan::Plan;
 use chaos_tests::sim::run::{RunResult, run};
@@ -52,6 +53,12 @@ struct Args {
     /// Run five nodes in three zones under kills and partitions, with automatic repair after one second.
     #[arg(long, conflicts_with_all = ["rush", "grown", "power_cuts"])]
     repairs: bool,
+    /// Make every run a short one of the product workload: all commands, on a series and its organiser.
+    #[arg(long, conflicts_with_all = ["power_cuts", "rush", "repairs"])]
+    product: bool,
+    /// Run the product workload on actors in memory, without a cluster. Options that change the plan do not apply.
+    #[arg(long, conflicts_with_all = ["json", "trace", "twice"])]
+    in_memory: bool,
     /// Move sales between groups repeatedly during the other faults.
     #[arg(long)]
     moves: bool,
@@ -61,7 +68,7 @@ struct Args {
     /// Add takeovers by a standby site: planned in even seeds, forced in odd ones.
     #[arg(long, conflicts_with_all = ["grown", "large", "rush", "repairs"])]
     takeovers: bool,
-    /// Do not add --inventory or --takeovers at random. Every option that changes the plan implies this.
+    /// Do not add workloads or takeovers at random. Every option that changes the plan implies this.
     #[arg(long)]
     plain: bool,
     /// Simulate twelve nodes, twelve sale groups and twelve sales.
@@ -134,6 +141,9 @@ fn init_logging(args: &Args) -> std::io::Result<()> {
 }
 
 fn simulate(args: &Args) -> std::io::Result<bool> {
+    if args.in_memory {
+        return Ok(run_in_memory(args));
+    }
     let summary = match args.seed {
         Some(seed) if args.twice => run_seeds(args, seed..seed + 1)?,
         Some(seed) => run_seed(args, seed)?,
@@ -148,6 +158,26 @@ fn simulate(args: &Args) -> std::io::Result<bool> {
         std::fs::write(file, summary.json())?;
     }
     Ok(summary.is_success())
+}
+
+fn run_in_memory(args: &Args) -> bool {
+    let seeds = args.seed.map_or(args.seeds.clone(), |seed| seed..seed + 1);
+    let (mut total, mut failures) = (memory::Report::new(), 0);
+    for seed in seeds.clone() {
+        match memory::run(seed) {
+            Ok(report) => {
+                for (name, count) in report {
+                    *total.entry(name).or_default() += count;
+                }
+            }
+            Err(error) => {
+                failures += 1;
+                println!("--- seed {seed} FAILED: {error}");
+            }
+        }
+    }
+    println!("{total:?}\n{} seeds, {failures} violations", seeds.count());
+    failures == 0
 }
 
 fn run_seed(args: &Args, seed: u64) -> std::io::Result<Summary> {
@@ -289,6 +319,7 @@ fn plan_arguments(args: &Args) -> Vec<String> {
         (args.prices, "--prices"),
         (args.rush, "--rush"),
         (args.repairs, "--repairs"),
+        (args.product, "--product"),
         (args.moves, "--moves"),
         (args.inventory, "--inventory"),
         (args.takeovers, "--takeovers"),
@@ -312,6 +343,8 @@ fn build_plan(args: &Args, seed: u64) -> Plan {
         Plan::coupon_race(seed)
     } else if args.repairs {
         Plan::repairs(seed)
+    } else if args.product {
+        Plan::product(seed)
     } else if plan_arguments(args).is_empty() {
         Plan::from_seed(seed).with_drawn_extras()
     } else {

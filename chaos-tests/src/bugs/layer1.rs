@@ -1,7 +1,7 @@
 //! The deliberate bugs in sales, payments and after-sale commands, which the domain simulations must detect. Bugs in
 //! waiting rooms need a cluster, and are in `layer2`.
 
-use domain::bugs::{Bug, plant};
+use domain::bugs::{Bug, plant, protocol};
 
 use crate::bugs::{BugState, Case};
 use crate::layer1::run::run;
@@ -22,6 +22,21 @@ pub fn cases() -> Vec<Case> {
     let services =
         (Bug::OF_SERVICE.iter()).map(|bug| case(*bug, "after the sale by seed", run_service));
     sales.chain(payments).chain(services).collect()
+}
+
+/// Returns the bugs in the protocol between actors, which the product workload must detect.
+pub fn protocol_cases() -> Vec<Case> {
+    let case = |&bug: &protocol::Bug| Case {
+        name: bug.name(),
+        layer: "actors in memory".to_owned(),
+        run: Box::new(move |seed, state| {
+            protocol::plant((state == BugState::Enabled).then_some(bug));
+            let violation = crate::product::memory::run(seed).err();
+            protocol::plant(None);
+            violation
+        }),
+    };
+    protocol::Bug::OF_PROTOCOL.iter().map(case).collect()
 }
 
 fn case(bug: Bug, layer: &str, run_seed: fn(u64) -> Option<String>) -> Case {

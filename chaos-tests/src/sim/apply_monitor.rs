@@ -68,6 +68,27 @@ impl ApplyMonitor {
             .collect()
     }
 
+    /// Returns a group's log, with the simulated time at which each entry was first applied.
+    pub fn log_of(&self, group: GroupId) -> Vec<(u64, Committed)> {
+        let (state, mut term) = (self.lock(), 0);
+        let log = state.entries.range((group, 0)..=(group, u64::MAX));
+        // What a forced takeover has lost stays behind the end of the new history, with a lower term.
+        log.take_while(|(_, entry)| std::mem::replace(&mut term, entry.term) <= entry.term)
+            .map(|(&(group, index), entry)| {
+                let (term, payload) = (entry.term, entry.payload.clone());
+                (
+                    entry.first_ms,
+                    Committed {
+                        group,
+                        term,
+                        index,
+                        payload,
+                    },
+                )
+            })
+            .collect()
+    }
+
     /// Returns the simulated time that a forced takeover may lose, once the first site is lost.
     pub fn lost_ms(&self) -> Option<RangeInclusive<u64>> {
         self.lock().lost_ms.clone()

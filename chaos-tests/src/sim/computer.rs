@@ -34,6 +34,7 @@ pub struct NodeHandle {
     pub cluster: Cluster,
     pub sales: Arc<Sales>,
     pub gateway: Gateway,
+    pub organisers: onsale_engine::organisers::Organisers,
     pub mover: Arc<actors::moves::Mover>,
 }
 

@@ -73,9 +73,34 @@ kinds! {
     CloseSlot = "closed_slot_refused",
     // A forced takeover lost an acknowledged order within the period that the operator accepted.
     LoseOrder = "order_lost_as_announced",
+    // A transaction between actors ended.
+    CommitExchange = "exchange_committed",
+    AbortExchange = "exchange_aborted",
+    CommitSeason = "season_ticket_committed",
+    AbortSeason = "season_ticket_aborted",
+    CommitImport = "import_committed",
+    AbortImport = "import_aborted",
+    // The groups were restored from logs that end at different times, and what the resolver then did.
+    Restore = "restored_from_uneven_logs",
+    Redo = "part_redone",
+    Compensate = "part_compensated",
+    Report = "difference_reported",
 }
 
 impl Activity {
+    /// The outcomes of work that spans actors.
+    pub const ACROSS_ACTORS: [Activity; 9] = [
+        Activity::CommitExchange,
+        Activity::AbortExchange,
+        Activity::CommitSeason,
+        Activity::AbortSeason,
+        Activity::CommitImport,
+        Activity::AbortImport,
+        Activity::Redo,
+        Activity::Compensate,
+        Activity::Report,
+    ];
+
     /// The activities of the after-sale workload, whether or not its event is cancelled.
     pub const AFTER_SALE: [Activity; 6] = [
         Activity::Enter,

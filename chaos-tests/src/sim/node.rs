@@ -10,6 +10,7 @@ use cluster::components::Components;
 use cluster::seeded::SeededScope;
 use onsale::services::{Engine, Settings};
 use onsale_engine::hold_outcomes::follow;
+use onsale_engine::organisers::Organisers;
 use prometheus::Registry;
 use tokio::sync::mpsc;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -89,6 +90,7 @@ impl NodeProcess {
                     cluster: engine.cluster.clone(),
                     sales: Arc::clone(&engine.sales),
                     gateway: engine.gateway.clone(),
+                    organisers: Organisers::new(Arc::clone(&engine.place), engine.gateway.clone()),
                     mover: Arc::clone(&engine.mover),
                 };
                 if has_gates {

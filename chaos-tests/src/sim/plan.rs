@@ -21,6 +21,7 @@ use super::fault::{DATA_DIR_FAULTS, Kind, LOGIC_FAULTS, MAIN_KIND_COUNT, POISON_
 use super::setup::room;
 use super::sites::{EAST, WEST};
 use super::{inventory, provider};
+use crate::product::fixture;
 
 /// Raft's timers, in milliseconds.
 #[derive(Clone, Copy, Debug)]
@@ -66,6 +67,8 @@ pub struct Plan {
     /// The enabled faults. Each occurs at least once if the run is long enough.
     pub faults: Vec<Kind>,
     pub fault_phase: Duration,
+    /// How long the healed cluster is watched while it sells.
+    pub healed_phase: Duration,
     /// The longest time from one fault to the next.
     pub fault_gap_ms: u64,
     /// Whether a fault may start before the previous one has ended.
@@ -100,6 +103,8 @@ pub struct Plan {
     pub cancels_theatre: bool,
     /// Buyers also go to a sale of passes, trips and time slots.
     pub has_inventory: bool,
+    /// Whether the workload of `crate::product` runs too.
+    pub has_product: bool,
 }
 
 /// The ID of the event whose tickets are scanned, returned and exchanged. Only `shop::patron` buys them, so it is not
@@ -204,6 +209,7 @@ impl Plan {
             faults: draw_faults(seed),
             fault_phase: Duration::from_secs(rng.random_range(15..=40)),
             fault_gap_ms: rng.random_range(1_000..=6_000),
+            healed_phase: Duration::from_secs(4),
             overlaps: true,
             watchers: 0,
             repeats_after_ms: 0,
@@ -220,6 +226,7 @@ impl Plan {
             theatre: theatre_rng.random_bool(0.5),
             cancels_theatre: theatre_rng.random_bool(0.5),
             has_inventory: false,
+            has_product: false,
         };
         let rooms = if has_rooms {
             rooms_rng.random_range(1..=base.sales)
@@ -234,10 +241,15 @@ impl Plan {
     }
 
     /// Draws passes, trips and slots for one run in three, and takeovers for one in three of those with three founders.
-    /// `from_seed` leaves both out, so that regression seeds and the searches for deliberate bugs keep their runs.
+    /// One run in four gets the product workload; the seed in `corpus/` that has these extras does not. `from_seed`
+    /// leaves all three out, so that regression seeds and the searches for deliberate bugs keep their runs.
     pub fn with_drawn_extras(mut self) -> Plan {
         let mut rng = StdRng::seed_from_u64(self.seed ^ EXTRAS_SEED);
         self.has_inventory = rng.random_range(0..3) == 0;
+        if self.seed % 4 == 2 {
+            self.has_product = true;
+            self.sale_groups = self.sale_groups.max(2);
+        }
         if self.founders() == 3 {
             match rng.random_range(0..6) {
                 0 => self.faults.push(Kind::PlannedTakeover),
@@ -366,6 +378,44 @@ impl Plan {
             ..Plan::from_seed(seed)
         }
         .with_prices()
+    }
+
+    /// Plans a short run of the product workload under crashes and partitions. Half of the seeds also move actors, and
+    /// one in eight has a takeover.
+    pub fn product(seed: u64) -> Plan {
+        use Kind::*;
+        let mut rng = StdRng::seed_from_u64(seed ^ FAULTS_SEED);
+        let crashes = [KillNode, KillLeader, PowerCutOne, PowerCutAll];
+        let partitions = [
+            PartitionHalves,
+            PartitionOneWay,
+            LeaderInMinority,
+            LinksHeld,
+        ];
+        let mut faults =
+            Vec::from([crashes, partitions].map(|it| it[rng.random_range(0..it.len())]));
+        faults.extend(seed.is_multiple_of(2).then_some(MoveSale));
+        faults.extend((seed % 16 == 3).then_some(ForcedTakeover));
+        faults.extend((seed % 16 == 6).then_some(PlannedTakeover));
+        Plan {
+            sale_groups: 3,
+            sales: 1,
+            buyers: 1,
+            pause_ms: 1_200,
+            hold_ttl_s: 1,
+            tick: Duration::from_millis(10),
+            timers: RaftTimers {
+                heartbeat: 150,
+                election_min: 500,
+                election_max: 750,
+            },
+            latency: (Duration::ZERO, Duration::from_millis(10)),
+            fault_phase: Duration::from_secs(6),
+            healed_phase: Duration::ZERO,
+            fault_gap_ms: 5_000,
+            has_product: true,
+            ..Plan::focused(seed, &faults)
+        }
     }
 
     /// Plans five nodes in three zones, with automatic repair during kills and partitions.
@@ -502,6 +552,10 @@ impl Plan {
         if self.has_inventory {
             activities.extend([SellPass, SellTrip, SellSlot, CloseSlot]);
         }
+        if self.has_product {
+            activities.extend(Activity::ACROSS_ACTORS);
+            activities.push(Restore);
+        }
         if self.has_theatre() {
             activities.extend(Activity::AFTER_SALE);
             activities.extend(self.cancels_theatre.then_some(Sweep));
@@ -542,7 +596,7 @@ impl Plan {
 
     /// Returns the group in which a sale is created.
     pub fn group_of(&self, sale: u64) -> GroupId {
-        let mut sales = self.sale_ids();
+        let mut sales = self.sale_ids().chain(fixture::events().map(|it| it.0));
         let number = sales.position(|id| id == sale).unwrap_or(0);
         1 + number as GroupId % self.sale_groups
     }
@@ -576,6 +630,12 @@ impl Plan {
     /// Returns the ids of all events, the theatre's too.
     pub fn all_ids(&self) -> impl Iterator<Item = u64> {
         self.shop_ids().chain(self.has_theatre().then_some(THEATRE))
+    }
+
+    /// Returns `all_ids`, followed by the events and the organiser of the product workload.
+    pub fn actor_ids(&self) -> impl Iterator<Item = u64> {
+        let product = fixture::actors().filter(|_| self.has_product);
+        self.all_ids().chain(product.map(|it| it.0))
     }
 
     /// Returns the number of nodes that the cluster starts with.
@@ -731,7 +791,7 @@ impl fmt::Display for Plan {
         write!(
             f,
             "seed {}: {} nodes{}, {} replicas, {} sale groups, {} sales of {} seats, {} buyers, {} % of calls in sessions, \
-             {}{}{}{}election {}-{} ms, latency {}-{} ms, sync {:?} ms, snapshot after {} KiB, \
+             {}{}{}{}{}election {}-{} ms, latency {}-{} ms, sync {:?} ms, snapshot after {} KiB, \
              {} s of faults: {}",
             self.seed,
             self.nodes,
@@ -771,6 +831,11 @@ impl fmt::Display for Plan {
             },
             if self.has_inventory {
                 "passes, trips and slots, "
+            } else {
+                ""
+            },
+            if self.has_product {
+                "a series and its organiser, "
             } else {
                 ""
             },

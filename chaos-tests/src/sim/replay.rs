@@ -20,6 +20,7 @@ use bytes::Bytes;
 use cluster::types::GroupId;
 use domain::Sale;
 use domain::command::Command;
+use domain::ids::SaleId;
 use domain::waiting_room::VisitorPhase;
 use domain::waiting_room::shuffle::EvidenceEntry;
 use prost::Message as _;
@@ -30,6 +31,8 @@ use super::coverage::{Activity, Counts};
 use super::fault::POISON_KEY;
 use super::verdict::Replica;
 use super::verdict::money::discount_usage;
+use crate::product::fixture;
+use crate::product::messages::MessageMonitor;
 
 #[derive(Default)]
 pub struct Replay {
@@ -41,6 +44,7 @@ pub struct Replay {
     /// The current log level, which is the version of the log's commands and rules.
     level: u32,
     pub coverage: Counts,
+    pub messages: MessageMonitor,
     violations: Vec<String>,
 }
 
@@ -87,9 +91,19 @@ impl Replay {
         }
         match body {
             Some(Body::CreateSale(create)) if !self.sales.contains_key(&sale_id) => {
-                if let Some(mut sale) = create_sale(&create) {
+                if let Some(mut sale) = create_sale(SaleId(sale_id), &create) {
                     sale.raise_level(self.level);
                     self.sales.insert(sale_id, sale);
+                }
+            }
+            Some(Body::Commands(commands)) if fixture::contains(sale_id) => {
+                let mut scratch = Scratch::default();
+                for bytes in Records::new(&commands.records) {
+                    if let Some(sale) = self.sales.get_mut(&sale_id)
+                        && let Ok(request) = record::decode(bytes, &mut scratch)
+                    {
+                        self.messages.apply(SaleId(sale_id), sale, at_ms, &request);
+                    }
                 }
             }
             Some(Body::Commands(log::Commands { records, .. })) => {
@@ -124,8 +138,8 @@ impl Replay {
 
     /// Counts the discounts in the final state.
     fn count_discounts(&mut self) {
-        let sales = self.sales.values();
-        for usage in sales.flat_map(|sale| discount_usage(sale).into_values()) {
+        let sales = self.sales.iter().filter(|(id, _)| !fixture::contains(**id));
+        for usage in sales.flat_map(|(_, sale)| discount_usage(sale).into_values()) {
             self.coverage.add(Activity::Discount, usage.orders.into());
             self.coverage
                 .add(Activity::DiscountUsedUp, usage.is_used_up().into());
@@ -159,7 +173,10 @@ impl Replay {
     }
 }
 
-fn create_sale(create: &log::CreateSale) -> Option<Sale> {
+fn create_sale(id: SaleId, create: &log::CreateSale) -> Option<Sale> {
+    if id.is_organiser() {
+        return Sale::named_organiser(str::from_utf8(&create.layout).ok()?, create.hash_seed).ok();
+    }
     let plan = venue::from_proto(create.venue.as_ref()?)?;
     let rules = rules::from_proto(create.rules.as_ref()?)?;
     Sale::new(&plan, rules, create.hash_seed).ok()

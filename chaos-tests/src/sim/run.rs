@@ -18,11 +18,13 @@ use super::inventory;
 use super::nemesis::Nemesis;
 use super::plan::Plan;
 use super::procedure::{Procedure, Step};
+use super::product::ProductClients;
 use super::provider::{self, Provider};
 use super::replay;
 use super::room_operator::RoomOperator;
 use super::setup;
 use super::shop::Shop;
+use super::shop::connections::ApiKeys;
 use super::simulator::{SHOP, Simulator};
 use super::sites::EAST;
 use super::trace::Trace;
@@ -44,7 +46,7 @@ pub struct RunResult {
     pub trace_tail: Vec<String>,
 }
 
-/// How long the healed cluster is watched while it sells.
+/// The time for the healed cluster to acknowledge a write, in addition to an election.
 const LIVENESS_TIME: Duration = Duration::from_secs(4);
 /// The time for recovery after healing, in addition to an election. Moving replicas to a new computer takes several
 /// rounds of placement.
@@ -120,6 +122,7 @@ const GROWTH_SEED: u64 = 0x6a6f_696e_0000_0000;
 /// Accumulates the results of a run, so that they survive a panic.
 #[derive(Default)]
 struct Runner {
+    product: Option<ProductClients>,
     violations: Vec<String>,
     faults: fault::Counts,
     coverage: coverage::Counts,
@@ -131,13 +134,10 @@ struct Runner {
 impl Runner {
     fn run(&mut self, sim: &mut Simulator, plan: &Arc<Plan>) -> Result<(), String> {
         let api_keys = setup::set_up(sim, plan)?;
-        let shop = Shop::new(plan, &sim.trace, &sim.now, api_keys);
-        let host = shop.clone();
-        sim.turmoil.host(SHOP, move || host.clone().run());
-        if let Some(provider) = shop.provider().cloned() {
-            let host = provider::HOST;
-            sim.turmoil.host(host, move || provider.clone().run());
+        if plan.has_product {
+            self.product = Some(ProductClients::set_up(sim, plan)?);
         }
+        let shop = open_shop(sim, plan, api_keys);
         let result = self.run_phases(sim, plan, &shop);
         let history = shop.history();
         self.commands = history.calls;
@@ -229,7 +229,14 @@ impl Runner {
         }
         let replayed = replay::replay_log(&sim.monitor.entries(), &replicas);
         self.coverage.merge(&replayed.coverage);
+        let has_lost_data = sim.monitor.lost_ms().is_some();
+        self.violations
+            .extend(replayed.messages.check(has_lost_data));
         self.violations.extend(replayed.compare(&replicas));
+        if let Some(product) = &mut self.product {
+            self.violations
+                .extend(product.check(sim, &replicas, &mut self.coverage));
+        }
         Ok(())
     }
 
@@ -261,6 +268,9 @@ impl Runner {
         {
             nemesis.tick(sim);
             operator.tick(sim);
+            if let Some(product) = &mut self.product {
+                product.tick(sim);
+            }
             sim.step()?;
         }
         // Heal everything, and wait until all nodes are ready.
@@ -295,7 +305,7 @@ impl Runner {
         let is_live = sim.run_until(plan.election_limit() + timeout, |sim| {
             operator.tick(sim);
             let acknowledged = shop.history().acknowledged_since(healed_ms);
-            acknowledged > 0 && sim.now.ms() > healed_ms + LIVENESS_TIME.as_millis() as u64
+            acknowledged > 0 && sim.now.ms() > healed_ms + plan.healed_phase.as_millis() as u64
         })?;
         if !is_live {
             return Err("the healed cluster makes no progress".into());
@@ -324,6 +334,9 @@ impl Runner {
         if !sim.run_until(timeout, |_| shop.active_clients() == 0)? {
             let working = shop.active_clients();
             return Err(format!("{working} clients never finished"));
+        }
+        if let Some(product) = &mut self.product {
+            product.finish(sim)?;
         }
         // Let abandoned holds expire.
         sim.run_for(Duration::from_secs(u64::from(plan.hold_ttl_s)))?;
@@ -438,6 +451,18 @@ impl Runner {
             Err(format!("the audit timed out: {states:?}"))
         })
     }
+}
+
+/// Starts the hosts of the clients and of the payment provider.
+pub(super) fn open_shop(sim: &mut Simulator, plan: &Arc<Plan>, api_keys: ApiKeys) -> Shop {
+    let shop = Shop::new(plan, &sim.trace, &sim.now, api_keys);
+    let host = shop.clone();
+    sim.turmoil.host(SHOP, move || host.clone().run());
+    if let Some(provider) = shop.provider().cloned() {
+        let host = provider::HOST;
+        sim.turmoil.host(host, move || provider.clone().run());
+    }
+    shop
 }
 
 /// Adds the remaining nodes one by one, during the sale and some faults.

@@ -28,6 +28,7 @@ use super::plan::{Plan, THEATRE};
 use super::shop::connections::ApiKeys;
 use super::simulator::Simulator;
 use super::{inventory, shop};
+use crate::product::fixture;
 
 pub use room::CLUB;
 
@@ -76,7 +77,8 @@ pub fn set_up(sim: &mut Simulator, plan: &Arc<Plan>) -> Result<ApiKeys, String> 
         change_map(sim, room::pass_key(plan.seed, sim.now.ms()))?;
     }
     for sale in plan.all_ids() {
-        create_sale(sim, plan, sale, plan.group_of(sale))?;
+        create_sale(sim, plan, sale)?;
+        open_sale(sim, plan, sale)?;
     }
     Ok(api_keys)
 }
@@ -110,16 +112,14 @@ fn change_map(sim: &mut Simulator, change: Change) -> Result<(), String> {
     })
 }
 
-fn create_sale(
-    sim: &mut Simulator,
-    plan: &Arc<Plan>,
-    sale: u64,
-    group: GroupId,
-) -> Result<(), String> {
+pub(super) fn create_sale(sim: &mut Simulator, plan: &Arc<Plan>, sale: u64) -> Result<(), String> {
+    let group = plan.group_of(sale);
+    let organiser = fixture::contains(sale).then_some(fixture::ORGANISER);
     let reserve = log::ReserveSale {
         sale_id: sale,
         group_id: group,
         name: format!("event {sale}"),
+        organiser: organiser.unwrap_or_default().into(),
         ..log::ReserveSale::default()
     };
     change_map(sim, Change::ReserveSale(reserve))?;
@@ -140,7 +140,10 @@ fn create_sale(
         sale_id: sale,
         state: log::SaleState::Opened.into(),
     };
-    change_map(sim, Change::SetSaleState(opened))?;
+    change_map(sim, Change::SetSaleState(opened))
+}
+
+fn open_sale(sim: &mut Simulator, plan: &Arc<Plan>, sale: u64) -> Result<(), String> {
     if sale == THEATRE || plan.priced_ids().any(|id| id == sale) {
         let list = prices::list(plan, sale)?;
         put_terms(sim, sale, || Command::SetPrices(Arc::clone(&list)))?;
@@ -206,13 +209,22 @@ async fn create_on_leader(handle: &NodeHandle, plan: &Plan, sale: u64, group: Gr
     let venue = match sale {
         THEATRE => venue(THEATRE_ROWS, plan.standing()),
         inventory::SALE => inventory::venue(),
+        _ if fixture::contains(sale) => fixture::venue(),
         _ => venue(plan.rows, plan.standing()),
     };
-    let rules = SaleRules {
-        shared_buyers: shares_keys(sale),
-        ..SaleRules::default()
+    let rules = if fixture::contains(sale) {
+        fixture::rules(SaleId(sale))
+    } else {
+        SaleRules {
+            shared_buyers: shares_keys(sale),
+            ..SaleRules::default()
+        }
     };
-    let layout = Bytes::from_static(b"no layout");
+    let layout = if fixture::contains(sale) {
+        fixture::layout()
+    } else {
+        Bytes::from_static(b"no layout")
+    };
     let created = handle.sales.create(
         group.as_ref(),
         SaleId(sale),
@@ -239,13 +251,6 @@ pub async fn submit(
     key: u128,
     command: Command<'_>,
 ) -> Option<Decision> {
-    struct ReplySink(mpsc::Sender<Bytes>);
-    impl AnswerReceiver for ReplySink {
-        fn answer(&self, packed: Bytes, _: u32) {
-            // The caller may have stopped waiting.
-            self.0.try_send(packed).ok();
-        }
-    }
     // Partner 0 and channel 0 stand for the organiser.
     let request = Request {
         partner: PartnerId(0),
@@ -256,15 +261,27 @@ pub async fn submit(
     };
     let mut records = Vec::new();
     record::encode(&request, &mut records).ok()?;
+    submit_record(handle, SaleId(sale), records.into()).await
+}
+
+/// Works like `submit`, for any caller's encoded command.
+pub async fn submit_record(handle: &NodeHandle, actor: SaleId, records: Bytes) -> Option<Decision> {
+    struct ReplySink(mpsc::Sender<Bytes>);
+    impl AnswerReceiver for ReplySink {
+        fn answer(&self, packed: Bytes, _: u32) {
+            // The caller may have stopped waiting.
+            self.0.try_send(packed).ok();
+        }
+    }
     let (sender, mut receiver) = mpsc::channel(1);
     let calls = Calls {
-        records: records.into(),
+        records,
         call_ids: [0].into_iter().collect(),
         deadline: tokio::time::Instant::now() + Duration::from_secs(5),
         answers: Arc::new(ReplySink(sender)),
         trace: None,
     };
-    handle.gateway.submit(SaleId(sale), calls);
+    handle.gateway.submit(actor, calls);
     let packed = receiver.recv().await?;
     match decode(&packed).next()?.1 {
         Answer::Done { log_index, .. } => Some(Decision::Done { log_index }),
@@ -279,7 +296,7 @@ async fn submit_opening(handle: &NodeHandle, sale: u64, command: Command<'_>) ->
     matches!(decision, Some(Decision::Done { .. }))
 }
 
-fn retry(
+pub(super) fn retry(
     sim: &mut Simulator,
     goal: &str,
     mut attempt: impl FnMut(&mut Simulator) -> Result<Option<bool>, String>,

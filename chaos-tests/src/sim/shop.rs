@@ -10,7 +10,7 @@ pub mod connections;
 mod coupon_race;
 pub mod history;
 mod patron;
-mod payer;
+pub(super) mod payer;
 pub mod queue_history;
 mod queue_status;
 mod request;

@@ -12,11 +12,13 @@ use actors::sale::Summary;
 use cluster::types::NodeId;
 use domain::Sale;
 use domain::ids::SaleId;
+use domain::state::ActorState;
 
 use super::computer::{NodeHandle, START_MS};
 use super::fault::Kind;
 use super::plan::{Plan, THEATRE};
 use super::shop::history::{CallRecord, History, Intent, OrderView, Outcome, Receipt, Run};
+use crate::product::{fixture, oracle};
 use money::MoneyView;
 use rooms::RoomView;
 use tickets::TicketsView;
@@ -39,24 +41,26 @@ pub struct Replica {
     pub money: Option<MoneyView>,
     /// Set for the `THEATRE` event.
     pub tickets: Option<TicketsView>,
+    /// Set for the actors of the product workload, which has its own oracle.
+    pub state: Option<Box<ActorState>>,
 }
 
 /// Reads the state of every sale on a node.
 pub async fn inspect(handle: NodeHandle) -> Vec<Replica> {
     let mut replicas = Vec::new();
-    for actor in handle.sales.all() {
+    for actor in handle.sales.actors() {
         let SaleId(sale) = actor.id();
         let Ok(summary) = actor.summary().await else {
             continue;
         };
-        let (mut full_hash, mut broken) = (None, Vec::new());
+        let mut broken = Vec::new();
         let (mut room, mut money, mut tickets) = (None, None, None);
         let is_theatre = sale == THEATRE;
-        if let Ok(exported) = actor.export().await {
-            full_hash = Some(exported.state.hash());
-            let orders = exported.state.orders.clone();
-            let payments = exported.state.payments.clone();
-            match Sale::restore(exported.state) {
+        let mut state = actor.read(Sale::actor_state).await.ok().map(Box::new);
+        let full_hash = state.as_ref().map(|it| it.hash());
+        if let Some(state) = state.take_if(|_| !fixture::contains(sale)) {
+            let (orders, payments) = (state.orders.clone(), state.payments.clone());
+            match Sale::from_state(*state) {
                 Ok(sale) => {
                     let violations = domain::invariants::check(&sale);
                     broken.extend(violations.iter().map(|it| format!("{it:?}")));
@@ -76,6 +80,7 @@ pub async fn inspect(handle: NodeHandle) -> Vec<Replica> {
             room,
             money,
             tickets,
+            state,
         });
     }
     replicas
@@ -83,7 +88,7 @@ pub async fn inspect(handle: NodeHandle) -> Vec<Replica> {
 
 /// Returns why the replicas have not converged: some are missing, busy or different.
 pub fn unsettled_reason(plan: &Plan, replicas: &[Replica]) -> Option<String> {
-    for sale in plan.all_ids() {
+    for sale in plan.actor_ids() {
         let copies = replicas.iter().filter(|replica| replica.sale == sale);
         // After a planned switch to a second site, the old site keeps its replicas as non-voting standbys.
         let has_standbys = plan.faults.contains(&Kind::PlannedTakeover);
@@ -127,7 +132,7 @@ pub fn unsettled_reason(plan: &Plan, replicas: &[Replica]) -> Option<String> {
             ));
         }
     }
-    None
+    oracle::unfinished(&super::product::actors_of(replicas))
 }
 
 /// Checks the replicas against the clients' history, and returns the violations.

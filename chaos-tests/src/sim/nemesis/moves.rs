@@ -39,7 +39,7 @@ impl Nemesis {
             return;
         }
         self.moves.next_at = sim.elapsed() + Duration::from_millis(self.rng.random_range(50..800));
-        let sales: Vec<u64> = self.plan.all_ids().collect();
+        let sales: Vec<u64> = self.plan.actor_ids().collect();
         let to: GroupId = self.rng.random_range(1..=self.plan.sale_groups);
         let (Some(sale), Some(node)) = (self.choose(&sales), self.random_node(sim)) else {
             return;

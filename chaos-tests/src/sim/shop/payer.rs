@@ -5,13 +5,15 @@ mod calls;
 
 use std::time::Duration;
 
-use proto::channel::v1::PaymentState;
+use proto::channel::v1::tickets_service_client::TicketsServiceClient;
+use proto::channel::v1::{GetTicketsRequest, PaymentState};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::Shop;
 use super::history::{Basket, Intent, Line, Outcome};
+use super::request::id;
 use crate::sim::provider::{PayResult, Provider};
 use crate::sim::setup::prices::{COUPON, LUCKY};
 
@@ -112,6 +114,43 @@ async fn purchase(shop: &Shop, provider: &Provider, rng: &mut StdRng, sale: u64)
         pay_on_page(provider, rng, &payment.url).await;
     }
     Some(order)
+}
+
+/// Holds two tickets, pays for them and fetches them. Returns their number, and the duration of the slowest call.
+pub async fn buy_two_tickets(shop: &Shop, sale: u64) -> Result<(usize, Duration), String> {
+    let rng = &mut StdRng::seed_from_u64(shop.inner.plan.seed ^ SEED);
+    let (hold, order, started) = (shop.key(), shop.key(), Instant::now());
+    let place = Intent::Place {
+        lines: vec![Line::Standing(2)],
+        ttl_s: 60,
+        admitted: None,
+        basket: None,
+    };
+    shop.send(rng, sale, hold, place).await;
+    let held = Instant::now();
+    let payment = shop
+        .start_payment(rng, sale, hold, order)
+        .await
+        .ok_or("the hold or its payment failed")?;
+    let slowest = held.elapsed().max(held - started);
+    pay_on_page(shop.provider().ok_or("no provider")?, rng, &payment.url).await;
+    await_payment(shop, rng, sale, order).await;
+
+    let (connections, paid) = (&shop.inner.connections, Instant::now());
+    let body = GetTicketsRequest {
+        event_id: sale,
+        order_id: id(order),
+        ..GetTicketsRequest::default()
+    };
+    let mut client = TicketsServiceClient::new(connections.get(shop.random_node(rng)));
+    let reply = client
+        .get_tickets(connections.request(body, shop.inner.plan.call_timeout))
+        .await;
+    let tickets = reply
+        .map_err(|status| status.to_string())?
+        .into_inner()
+        .tickets;
+    Ok((tickets.len(), slowest.max(paid.elapsed())))
 }
 
 pub(super) async fn pay_on_page(provider: &Provider, rng: &mut StdRng, url: &str) {

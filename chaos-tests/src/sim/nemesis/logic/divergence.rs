@@ -91,7 +91,9 @@ impl Nemesis {
         let mut nodes = sim.running_nodes();
         nodes.retain(|node| !self.logic.diverged.contains(node));
         let node = self.choose(&nodes)?;
-        let sales = sim.handle(node)?.sales.all();
+        let mut sales = sim.handle(node)?.sales.all();
+        // A divergent leader could send messages that no log explains.
+        sales.retain(|sale| self.plan.all_ids().any(|id| id == sale.id().0));
         let index = self.rng.random_range(0..sales.len().max(1));
         let handle = sales.get(index)?;
         let (SaleId(sale), group) = (handle.id(), handle.group());

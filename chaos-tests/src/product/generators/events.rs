@@ -1,0 +1,142 @@
+//! Generators for an event's settings, its life cycle and its waiting room.
+
+use domain::command::{Command, PlaceHold, Service, SetRoom};
+use domain::ids::{BuyerId, HoldId, SeatRef, VisitorId};
+use domain::promo_codes::{Target, TargetKind};
+use domain::rejection::Phase;
+use domain::schedule::Schedule;
+use domain::waiting_room::pace::AdmissionLimits;
+use domain::waiting_room::shuffle::Seed;
+use domain::waiting_room::{LaneRules, Plan, Token};
+
+use super::Generator;
+use crate::product::draw::{Draw, cart, standing};
+use crate::product::fixture::{self, PARTNER, REHEARSAL, STARTS_MS};
+
+pub const GENERATORS: &[Generator] = &[
+    (6, change_settings),
+    (2, block_seat),
+    (2, change_phase),
+    (8, |d| rehearse(&d.at(REHEARSAL)?)),
+];
+
+const LIMITS: AdmissionLimits = AdmissionLimits {
+    per_minute: Some(600),
+    at_the_desk: None,
+    hold_ms: 60_000,
+};
+
+#[rustfmt::skip] // A table.
+fn change_settings(d: &Draw<'_>) -> Option<()> {
+    let target = Target::new(TargetKind::Rule, "local");
+    let schedule = Schedule { starts_at_ms: Some(STARTS_MS), ..Schedule::default() };
+    match d.below(11) {
+        0 => d.send(Command::SetRules(Box::new(fixture::rules(d.event)))),
+        1 => d.send(Command::SetPrices(fixture::prices(d.below(3)))),
+        2 => d.send(Service::SetPolicy { policy: fixture::policy(d.pick([80, 100, 100])?) }),
+        3 => d.send(Command::SetNote { note: "Doors open at seven." }),
+        4 => d.send(Command::SetTicketSecret { secret: [5; 32] }),
+        5 => d.send(Service::AddCodes { target, codes: [("extra".into(), "EXTRA".into())].into() }),
+        6 => d.send(Service::RemoveCodes { target, keys: None }),
+        7 => d.send(Service::ClosePeriod { until_ms: 0 }),
+        8 => d.send(Service::ReviewUnusual { up_to: 0 }),
+        9 => d.send(Service::SetSchedule { schedule }),
+        _ => d.send(Service::SkipGap { since_ms: d.now_ms - 1_000, to_ms: d.now_ms + 100 }),
+    }
+}
+
+fn block_seat(d: &Draw<'_>) -> Option<()> {
+    let (section, seat, purpose) = (0, d.below(fixture::SEATS), "press");
+    let seats = &[SeatRef { section, seat }];
+    if d.one_in(2) {
+        d.send(Command::BlockSeats { seats })?;
+        d.send(Command::UnblockSeats { seats })
+    } else {
+        d.send(Command::BlockSeatsFor { purpose, seats })?;
+        d.send(Command::UnblockPurpose { purpose })
+    }
+}
+
+/// Closing and cancelling are rare, because they end most work in the event.
+fn change_phase(d: &Draw<'_>) -> Option<()> {
+    match d.below(12) {
+        0 => d.send(Command::CloseSale),
+        1 => d.send(Service::CancelEvent),
+        2..5 => d.send(Service::PostponeEvent {
+            starts_at_ms: STARTS_MS + 1_000,
+            answer_until_ms: STARTS_MS,
+        }),
+        _ => d.send(Command::PauseSale).and(d.send(Command::ResumeSale)),
+    }
+}
+
+/// Takes the event in test mode through an on-sale with a waiting room, a reset, and the end of test mode.
+#[rustfmt::skip] // A table.
+fn rehearse(d: &Draw<'_>) -> Option<()> {
+    if d.sale.phase() == Phase::Announced && d.sale.room().is_none() {
+        return open_room(d);
+    }
+    let visitor = VisitorId(d.id());
+    if d.one_in(3) {
+        d.send(Service::JoinWithNames { visitor, class: 0, holders: vec![d.person()] })?;
+    } else {
+        d.send(Command::JoinRoom { visitor, class: 0, party: 1 })?;
+    }
+    match d.below(10) {
+        0 => d.send(Command::LeaveRoom { visitor }),
+        1 => d.send(Command::RemoveVisitor { visitor, partner: d.one_in(2).then_some(PARTNER), reason: 1 }),
+        2 => d.send(Service::DescribeVisitor { visitor, contact: d.person() }),
+        3 => d.send(Command::SetRoom(SetRoom { is_paused: false, is_closed: false, ceilings: LIMITS, weights: &[2] })),
+        4 => d.send(Service::SetRoomOptions { high_demand: None, message: Some(Vec::new()), alias_secret: [6; 32] }),
+        5 => d.send(Command::ReopenSale),
+        6 => d.send(Service::LeaveTestMode { secret: [8; 32] }),
+        _ => buy_after_waiting(d, visitor),
+    }
+}
+
+fn open_room(d: &Draw<'_>) -> Option<()> {
+    let (lobby_at_ms, open_at_ms) = (d.now_ms, d.now_ms + 1_500);
+    d.send(Command::OpenRoom(Box::new(Plan {
+        lobby_at_ms,
+        open_at_ms: open_at_ms + 500,
+        seed: Seed([3; 32]),
+        waits_for_beacon: true,
+        pass_life_ms: 600_000,
+        pass_tickets: 4,
+        ceilings: LIMITS,
+        lanes: vec![LaneRules {
+            channel: None,
+            class: None,
+            weight: 1,
+        }],
+    })))?;
+    d.send(Command::MoveRoom {
+        lobby_at_ms,
+        open_at_ms,
+    })
+}
+
+fn buy_after_waiting(d: &Draw<'_>, visitor: VisitorId) -> Option<()> {
+    let room = d.sale.room()?;
+    if !room.is_open() {
+        d.send(Command::SetBeacon { beacon: [7; 32] })?;
+    }
+    let (hold, up_to) = (HoldId(d.id()), room.visitor_counts().joined + 1);
+    d.send(Command::ReleaseVisitors { up_to })?;
+    let token = d.one_in(2).then_some(Token {
+        ends_ms: d.now_ms + 60_000,
+        tickets: 4,
+    });
+    d.send(Command::PlaceHold(PlaceHold {
+        hold,
+        buyer: BuyerId(token.map_or(visitor.0, |_| hold.0)),
+        ttl_ms: 0,
+        lines: &cart(standing(1)).lines,
+        seats: &[],
+        sections: &[],
+        token,
+        wishes: None,
+    }))?;
+    d.confirm(hold)?;
+    d.send(Service::EndTurn { visitor })
+}

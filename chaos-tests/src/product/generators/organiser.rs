@@ -1,0 +1,171 @@
+//! Generators for what the organiser owns: the series, shared offers, cash sessions and halls.
+
+use std::sync::Arc;
+
+use domain::command::Service;
+use domain::directory::{DirectoryEntry, NewSchedule};
+use domain::organiser::Query as _;
+use domain::organiser::halls::{GetHall, Hall};
+use domain::organiser::offers::ListOffers;
+use domain::organiser::series::SeriesChange;
+use domain::organiser::tills::{Action, Session, Step};
+use domain::schedule::Schedule;
+
+use super::Generator;
+use crate::product::draw::Draw;
+use crate::product::fixture::{self, DATES, PARTNER, RULES, SERIES, SHARED_RULES, STARTS_MS};
+
+pub const GENERATORS: &[Generator] = &[
+    (5, change_series),
+    (1, reschedule),
+    (3, change_offer),
+    (4, use_till),
+    (1, change_hall),
+    (5, run_admin_tasks),
+];
+
+pub fn share_offers(d: &Draw<'_>) -> Option<()> {
+    run_admin_tasks(d);
+    let (d, _) = d.organiser()?;
+    for rule in &RULES[..SHARED_RULES] {
+        let (offer, terms) = (None, fixture::offer(rule));
+        d.send(Service::ShareOffer { offer, terms })?;
+    }
+    Some(())
+}
+
+/// Stands in for the background tasks of the `admin` crate, which simulated nodes do not run.
+pub fn run_admin_tasks(d: &Draw<'_>) -> Option<()> {
+    for date in DATES.into_iter().filter_map(|it| d.at(it)) {
+        let inbox = &date.sale.extensions().series;
+        for number in (inbox.finished..).take(inbox.updates.len()) {
+            let report = b"done".to_vec();
+            date.send(Service::FinishSeriesUpdate { number, report })?;
+        }
+    }
+    let (d, organiser) = d.organiser()?;
+    let query = ListOffers {
+        series: None,
+        with_members: false,
+    };
+    if query.run(organiser).events.is_none() {
+        d.send(Service::ListOfferEvents {
+            map_version: d.now_ms,
+            events: DATES.map(|date| (date, SERIES)).into(),
+        })?;
+    }
+    Some(())
+}
+
+fn change_series(d: &Draw<'_>) -> Option<()> {
+    let (date, (d, _)) = (d.event, d.organiser()?);
+    if d.one_in(8) {
+        return d.send(Service::LeaveSeries { date });
+    }
+    let change = Box::new(SeriesChange {
+        id: d.id(),
+        series: SERIES,
+        dates: DATES.into(),
+        initial: Default::default(),
+        set: [("name".to_owned(), format!("Play {}", d.below(9)))].into(),
+        is_move: false,
+        // A long message travels in several packets.
+        request: Arc::new(vec![1; if d.one_in(30) { 25_000 } else { 8 }]),
+        selected: DATES.into_iter().filter(|_| d.one_in(2)).collect(),
+    });
+    d.send(Service::ChangeSeries { change })
+}
+
+fn reschedule(d: &Draw<'_>) -> Option<()> {
+    let current = d.sale.extensions().directory_entry.as_ref();
+    let new = Box::new(NewSchedule {
+        replaces: current.map_or(0, |it| it.version),
+        entry: DirectoryEntry {
+            version: 0,
+            details: Arc::default(),
+        },
+        schedule: Schedule {
+            starts_at_ms: Some(STARTS_MS),
+            moves: d.below(2),
+            refund_until_ms: STARTS_MS,
+            ..Schedule::default()
+        },
+        policy: None,
+        price_slots: Vec::new(),
+    });
+    d.send(Service::Reschedule { new })
+}
+
+/// Only the last rule's offer comes and goes, so the limits of the others hold throughout a run.
+#[rustfmt::skip] // A table.
+fn change_offer(d: &Draw<'_>) -> Option<()> {
+    let (d, organiser) = d.organiser()?;
+    let rule = d.pick(RULES.into_iter().chain(["local"; 2]))?;
+    let terms = fixture::offer(rule);
+    let offer = organiser.offers.all.iter().find(|(_, it)| it.current.terms == terms).map(|(id, _)| *id);
+    let add = Arc::new([("spare".into(), "SPARE".into())].into());
+    d.send(match offer {
+        Some(offer) if rule == "local" => Service::EndOffer { offer },
+        Some(offer) if d.one_in(2) => Service::ChangeOfferCodes { offer, add, remove: None },
+        _ => Service::ShareOffer { offer, terms },
+    })
+}
+
+fn use_till(d: &Draw<'_>) -> Option<()> {
+    let (d, organiser) = d.organiser()?;
+    let open = organiser
+        .tills
+        .sessions()
+        .filter(|it| it.closing().is_none());
+    let (id, action) = match d.pick(open) {
+        Some(session) => (
+            session.id,
+            d.pick([Action::Join, Action::MoveCash, Action::Close])?,
+        ),
+        None => (d.id(), Action::Open),
+    };
+    let step = Step {
+        action,
+        call: d.id(),
+        clerk: "clerk".into(),
+        at_ms: d.now_ms,
+        amount: 5_000,
+        expected: 0,
+        note: String::new(),
+    };
+    let change = Box::new(Session {
+        id,
+        name: "Foyer".into(),
+        partner: PARTNER,
+        currency: "EUR".into(),
+        test_mode: false,
+        steps: vec![step],
+    });
+    if action == Action::Open && d.one_in(3) {
+        return d.send(Service::AdoptRecords {
+            sessions: vec![change.into()],
+            halls: Vec::new(),
+            is_last: true,
+        });
+    }
+    d.send(Service::AppendToTill { change })
+}
+
+fn change_hall(d: &Draw<'_>) -> Option<()> {
+    let ((d, organiser), id) = (d.organiser()?, "main".to_owned());
+    let version = GetHall { id: id.clone() }
+        .run(organiser)
+        .map_or(0, |it| it.version);
+    if version > 0 && d.one_in(2) {
+        return d.send(Service::RemoveHall { id });
+    }
+    let hall = Box::new(Hall {
+        id,
+        name: "Main hall".into(),
+        version: version + 1,
+        is_adopted: false,
+        summary: Arc::default(),
+        content: Arc::default(),
+    });
+    d.send(Service::PutHall { hall })
+}

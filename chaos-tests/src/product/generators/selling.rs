@@ -1,0 +1,285 @@
+//! Generators for holds, orders, payments and counter sales.
+
+use domain::after_sale::{Creditor, Deal};
+use domain::command::{
+    ChangeHold, Command, CounterCart, CounterExchange, CounterRefund, HoldLine, MakeDeal, Payer,
+    PaymentNote, RefundTerms, Service, Transfer,
+};
+use domain::ids::{BuyerId, HoldId, OrderId};
+use domain::outcome::SeatRuns;
+use domain::price::{PurchaseOptions, TicketChoice};
+use domain::sale::PaymentTask;
+use domain::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund};
+
+use super::Generator;
+use crate::product::draw::{Draw, cart, charge, provider, reference, standing, word};
+
+#[rustfmt::skip] // A table.
+pub const GENERATORS: &[Generator] = &[
+    (12, |d| d.confirm(d.place_hold(&d.options())?).map(drop)),
+    (8, pay_online),
+    (8, sell_at_counter),
+    (1, join_group),
+    (1, change_hold),
+    (1, |d| d.send(Command::ExtendHold { hold: d.hold()?, ttl_ms: 4_000 })),
+    (1, |d| d.send(Command::ReleaseHold { hold: d.hold()? })),
+    (1, |d| d.send(Command::ExpireHolds)),
+    (2, |d| d.send(Command::CancelOrder { order: d.order()? })),
+    (3, |d| d.send(Service::ReturnTickets { order: d.order()?, places: d.places(), refund_least: 0 })),
+    (3, |d| d.send(Service::TakeBack { order: d.order()?, places: d.places() })),
+    (1, |d| d.send(Service::VoidTickets { order: d.order()?, places: d.places() })),
+    (1, |d| d.send(Service::RefundAmount { order: d.order()?, amount: 300 })),
+    (4, refund_at_counter),
+    (2, exchange_at_counter),
+    (2, pay_debt),
+    (1, resell),
+    (1, spend_voucher),
+    (1, lease),
+    (8, answer_as_provider),
+    (1, stray_charge),
+    (3, reverse_charge),
+];
+
+fn pay_online(d: &Draw<'_>) -> Option<()> {
+    let (hold, order) = (d.place_hold(&d.options())?, OrderId(d.id()));
+    d.send(Service::DescribeCheckout {
+        order,
+        hold: Some(hold),
+        contact: Some(d.person()),
+        holders: Vec::new(),
+        group: 0,
+    })?;
+    d.send(Command::StartPayment {
+        hold,
+        order,
+        provider: provider(),
+    })
+}
+
+/// Carries out a task that the leader would take to the payment provider.
+#[rustfmt::skip] // A table.
+fn answer_as_provider(d: &Draw<'_>) -> Option<()> {
+    match d.pick(d.sale.payments_due(u64::MAX, 8, |_, _| true))? {
+        PaymentTask::Ask { order, provider, .. } => match d.below(8) {
+            0 => d.send(Command::ClosePayment { order, provider }),
+            1 => d.send(Service::NotePayment { order, provider, note: PaymentNote::refused("declined") }),
+            _ => d.record_charge(order, d.sale.payment(order)?.money),
+        },
+        PaymentTask::Refund { order, provider, reference, number, .. } => {
+            let charge = ChargeName { provider, reference };
+            let (reason, request_id) = ("no funds".to_owned(), String::new());
+            match d.below(4) {
+                0 => d.send(Service::DelayRefund { order, charge, number, reason, request_id }),
+                1 => {
+                    d.send(Service::StopRefund { order, charge: charge.clone(), number, reason, request_id })?;
+                    d.send(Service::RetryRefund { order, charge })
+                }
+                _ => d.send(Command::RecordRefund { order, charge: Box::new(charge), number, is_done: !d.one_in(5) }),
+            }
+        }
+    }
+}
+
+fn stray_charge(d: &Draw<'_>) -> Option<()> {
+    let (order, charge) = (OrderId(d.id()), charge());
+    d.record_charge(order, Money::new("EUR", 900))?;
+    if d.one_in(2) {
+        let reference = charge.reference;
+        return d.send(Command::RefundCharge { order, reference });
+    }
+    d.send(Service::RecordManualRefund {
+        order,
+        charge,
+        amount: 0,
+        reference: "by hand".into(),
+        at_provider: false,
+        force: false,
+    })
+}
+
+/// Disputes a charge, or refunds it in the provider's dashboard.
+fn reverse_charge(d: &Draw<'_>) -> Option<()> {
+    let payment = d.pick(d.sale.orders().filter_map(|it| d.sale.payment(it.id)))?;
+    let (order, amount) = (payment.order, payment.money.amount);
+    if d.one_in(3) {
+        let refund = OutsideRefund {
+            reference: "dashboard".into(),
+            amount,
+            kind: OutsideKind::Reversal,
+            has_failed: false,
+        };
+        return d.send(Service::RecordOutsideRefund {
+            order,
+            charge: charge(),
+            refund,
+        });
+    }
+    for stage in [
+        DisputeStage::Open,
+        d.pick([DisputeStage::Won, DisputeStage::Lost])?,
+    ] {
+        let dispute = Dispute {
+            stage,
+            amount,
+            fee: 150,
+        };
+        d.send(Service::RecordDispute {
+            order,
+            charge: charge(),
+            dispute,
+        })?;
+    }
+    Some(())
+}
+
+fn change_hold(d: &Draw<'_>) -> Option<()> {
+    let hold = d.place_hold(&d.options())?;
+    d.send(Command::ChangeHold(ChangeHold {
+        hold,
+        lines: &[HoldLine::General {
+            section: 1,
+            quantity: 3,
+        }],
+        seats: &[],
+        sections: &[],
+        wishes: Some(&d.options()),
+        by_post: false,
+    }))?;
+    let seats = SeatRuns::One(standing(1));
+    d.send(Command::ReleaseSeats { hold, seats })?;
+    d.confirm(hold).map(drop)
+}
+
+fn join_group(d: &Draw<'_>) -> Option<()> {
+    let options = PurchaseOptions {
+        tickets: vec![TicketChoice {
+            kind: word("group"),
+            count: 1,
+        }],
+        ..PurchaseOptions::default()
+    };
+    let hold = HoldId(d.id());
+    d.hold_seats(hold, standing(1), &options)?;
+    let (order, name) = (d.confirm(hold)?, "choir".to_owned());
+    d.send(Service::JoinGroup { order, name })
+}
+
+fn sell_at_counter(d: &Draw<'_>) -> Option<()> {
+    let hold = HoldId(d.id());
+    let cart = Box::new(CounterCart {
+        options: d.options(),
+        ..cart(d.seats())
+    });
+    d.send(Service::HoldAtCounter { hold, cart })?;
+    if d.one_in(4) {
+        d.send(Service::ReserveHold {
+            hold,
+            until_ms: d.now_ms + 3_000,
+            contact: d.person(),
+        })?;
+    }
+    d.send(Service::SellAtCounter {
+        hold,
+        order: OrderId(d.id()),
+        payment: reference(),
+        contact: None,
+        tender: d.tender(),
+        voucher: None,
+    })
+}
+
+fn refund_at_counter(d: &Draw<'_>) -> Option<()> {
+    let order = d.order()?;
+    let ask = Box::new(CounterRefund {
+        order,
+        places: d.places(),
+        terms: d.pick([RefundTerms::Void, RefundTerms::Policy, RefundTerms::Full])?,
+        difference: None,
+        note: None,
+        tender: d.tender(),
+    });
+    d.send(Service::RefundAtCounter { ask })?;
+    let (index, note) = (None, Some(d.person()));
+    d.send(Service::NoteReversal { order, index, note })
+}
+
+fn exchange_at_counter(d: &Draw<'_>) -> Option<()> {
+    let ticket = d.ticket()?;
+    let ask = Box::new(CounterExchange {
+        order: ticket.order,
+        places: vec![ticket.number.place],
+        new_order: OrderId(d.id()),
+        seats: vec![d.single_seat()],
+        takes_house_seats: false,
+        is_overridden: d.one_in(2),
+        difference: None,
+        payment: reference(),
+        note: None,
+        tender: d.tender(),
+    });
+    d.send(Service::ExchangeAtCounter { ask })
+}
+
+fn pay_debt(d: &Draw<'_>) -> Option<()> {
+    let debts = d
+        .sale
+        .orders()
+        .map(|it| (it.id, d.sale.debt(Creditor::Buyer { order: it.id })));
+    let (order, amount) = d.pick(debts.filter(|(_, amount)| *amount > 0))?;
+    if d.one_in(2) {
+        return d.send(Service::PayOut {
+            order,
+            amount,
+            tender: d.tender(),
+        });
+    }
+    let debts = vec![(Creditor::Buyer { order }, amount)];
+    d.send(Service::SettleDebts { debts })
+}
+
+fn resell(d: &Draw<'_>) -> Option<()> {
+    let (offered, price) = (d.ticket()?, 2_500);
+    let ticket = offered.number;
+    d.send(Service::OfferTicket {
+        order: offered.order,
+        place: ticket.place,
+        price: Some(price),
+    })?;
+    make_deal(d, HoldId(d.id()), Deal::Resale { ticket, price })
+}
+
+fn spend_voucher(d: &Draw<'_>) -> Option<()> {
+    let key = d.id();
+    d.send(Service::RecordTransfer {
+        reference: format!("{key:x}"),
+        transfer: Transfer::VoucherSold {
+            key,
+            provider: None,
+        },
+        amount: 1_000,
+    })?;
+    make_deal(d, d.place_hold(&d.options())?, Deal::Voucher { key })
+}
+
+fn make_deal(d: &Draw<'_>, hold: HoldId, deal: Deal) -> Option<()> {
+    let payer = Payer::Partner {
+        reference: reference(),
+        most: 100_000,
+    };
+    let ask = MakeDeal {
+        order: OrderId(d.id()),
+        hold,
+        buyer: BuyerId(hold.0),
+        deal,
+        payer,
+    };
+    d.send(Service::MakeDeal { ask })
+}
+
+#[rustfmt::skip] // A table.
+fn lease(d: &Draw<'_>) -> Option<()> {
+    let order = OrderId(d.id());
+    d.send(Service::LeaseSeats { order, seats: vec![standing(3)], until_ms: d.now_ms })?;
+    d.send(Service::ReportLease { order, sold: vec![0], is_last: d.one_in(2) })?;
+    d.send(Service::EndLease { order, unreported: 2 })
+}

@@ -1,0 +1,78 @@
+//! Generators for tickets, check-in, personal data and notifications.
+
+use std::sync::Arc;
+
+use domain::check_in::Scan;
+use domain::command::{Attempts, Command, Delivery, Resolution, Service};
+use domain::vault::DisclosureKind;
+
+use super::Generator;
+use crate::product::draw::Draw;
+use crate::product::fixture::DESTINATION;
+
+#[rustfmt::skip] // A table.
+pub const GENERATORS: &[Generator] = &[
+    (3, change_ticket),
+    (2, scan),
+    (3, handle_envelope),
+    (3, notify),
+    (1, |d| d.send(Service::DescribeOrder { order: d.order()?, contact: Some(d.person()), referral: String::new() })),
+    (1, |d| d.send(Service::ResendOrder { order: d.order()? })),
+    (1, |d| d.send(Service::AskReminder { contact: d.person() })),
+    (1, |d| d.send(Service::JoinWaitlist { contact: d.person(), party: 2 })),
+    (1, |d| d.send(Service::DropCheckouts { orders: vec![d.pick(d.sale.unsettled_payments())?.order] })),
+];
+
+#[rustfmt::skip] // A table.
+fn change_ticket(d: &Draw<'_>) -> Option<()> {
+    let ticket = d.ticket()?;
+    let (order, place, holder) = (ticket.order, ticket.number.place, Some(d.person()));
+    match d.below(4) {
+        0 => d.send(Command::ReissueTicket { order, place }),
+        1 => d.send(Service::GiveTicket { order, place, holder }),
+        2 => d.send(Service::SendTicket { order, place, holder, recipient: d.person() }),
+        _ => d.send(Service::DescribeTicket { order, place, holder, medium: None, by_staff: d.one_in(2) }),
+    }
+}
+
+#[rustfmt::skip] // A table.
+fn scan(d: &Draw<'_>) -> Option<()> {
+    let ticket = d.ticket()?;
+    let scan = Scan { id: d.id() as u64, at_ms: d.now_ms, gate: "north".into(), ..Scan::default() };
+    d.send(Service::RecordScan { ticket: ticket.number, generation: ticket.generation, scan })?;
+    match d.below(3) {
+        0 => d.send(Service::UndoScan { ticket: ticket.number, scan: None }),
+        1 => d.send(Service::CheckOut { tickets: vec![ticket.number] }),
+        _ => Some(()),
+    }
+}
+
+#[rustfmt::skip] // A table.
+fn handle_envelope(d: &Draw<'_>) -> Option<()> {
+    let vault = d.sale.vault();
+    let (number, entry) = d.pick((0..vault.total_stored()).filter_map(|it| Some((it, vault.get(it)?))))?;
+    d.send(match d.below(6) {
+        0 => Service::EraseEnvelopes { numbers: vec![number] },
+        1 => Service::NoteReading { reading: DisclosureKind::Export, numbers: vec![number] },
+        2 => Service::RecordCheck { envelope: number, is_match: d.one_in(2) },
+        3 => Service::RewrapEnvelopes { keys: vec![((number, entry.envelope.print), vec![7])] },
+        4 => Service::ExpireEnvelopes { starts_at_ms: d.sale.policy().starts_at_ms },
+        _ => Service::SetPrivacy { terms: Arc::new(vault.terms().clone()) },
+    })
+}
+
+#[rustfmt::skip] // A table.
+fn notify(d: &Draw<'_>) -> Option<()> {
+    let (destination, trials) = (DESTINATION.to_owned(), d.sale.reset_count());
+    let (from, next) = (d.sale.pending_destinations().next()?.next, d.sale.outbox_len());
+    d.send(match d.below(6) {
+        0 => Service::RecordDelivery {
+            delivery: Delivery { destination, trials, from, next, previous: from, set_aside: vec![next] },
+        },
+        1 => Service::RecordAttempts { attempts: Attempts { destination, trials, from, next, ..Attempts::default() } },
+        2 => Service::ResolveMessages { resolution: Resolution { destination, ..Resolution::default() } },
+        3 => Service::RewindPost { destination, next: from / 2 },
+        4 => Service::RecordReceipt { order: d.order()?, destination, text: "received".into() },
+        _ => Service::SetDefaultEmail { destination },
+    })
+}
