@@ -118,7 +118,7 @@ fn single_use_code_works_once_over_added_dates() {
     send(
         put(
             &path("/codes/shared"),
-            r#"{"rule": "guests", "scope": "event"}"#,
+            r#"{"rule": "guests", "scope": "event", "allow_reuse": true}"#,
         ),
         1,
     );
@@ -126,6 +126,39 @@ fn single_use_code_works_once_over_added_dates() {
     until("the other dates have lost the codes", || {
         (cart(dates[0], code(2), 0)["reason"] == "UNKNOWN_CODE").then_some(())
     });
+}
+
+#[test]
+fn limits_saved_for_a_series_are_not_lost_by_accident() {
+    let event = create_event("SharedSaved");
+    let path = |tail: &str| format!("/v1/events/{event}{tail}");
+    let total = |event, code: &str| cart(event, code, 0)["price"]["total"].clone();
+    send(patch(&path(""), r#"{"starts_at": "2099-01-01"}"#), 0);
+    send(post(&path("/series"), r#"{"every": "day", "count": 2}"#), 0);
+    let rule = RULE.replace("uses_per_code", "codes = ['ONE', 'TWO'], uses_per_code");
+    let change = json!({ "prices": format!("{PRICES}{rule}"), "state": "open" });
+    send(patch(&path("/series"), &change.to_string()), 0);
+    let series = send(get(&path("/series")), 0);
+    let other = series["events"][1]["event_id"].as_u64().unwrap();
+    assert_eq!([total(event, "one"), total(other, "one")], [1500, 3000]);
+
+    let share = r#"{"rule": "guests", "scope": "series", "uses": 1}"#;
+    send(put(&path("/codes/shared"), share), 0);
+    let end = r#"{"rule": "guests", "scope": "event"}"#;
+    assert_eq!(put(&path("/codes/shared"), end).send(0).status, 409);
+    let transfer = r#"{"organiser": "Next company"}"#;
+    assert_eq!(patch(&path(""), transfer).send(0).status, 409);
+
+    let copy = post(&path("/copy"), r#"{"name": "SharedCopy"}"#)
+        .send(0)
+        .json();
+    assert!(
+        copy["warnings"].to_string().contains("as its own"),
+        "{copy}"
+    );
+    let copy = copy["event_id"].as_u64().unwrap();
+    send(post(&format!("/v1/events/{copy}/open"), ""), 0);
+    assert_eq!([total(copy, "one"), total(copy, "two")], [1500, 3000]);
 }
 
 #[test]
@@ -166,6 +199,9 @@ fn organisers_limit_covers_later_events_until_they_are_handed_over() {
         (cart["price"]["total"] == 1500).then_some(())
     });
     assert_eq!(total(first), 3000);
+
+    hand_over(later, "Sharing company");
+    assert_eq!(total(later), 3000);
 
     // The report that a new price list causes does not stand in the way of a deletion.
     let unused = create_event("SharedUnused");

@@ -58,6 +58,10 @@ pub struct ShareCodes {
     /// The most discount in all these events, such as `500.00` in this event's currency, or `unlimited`.
     #[arg(long, value_name = "AMOUNT")]
     pub budget: Option<String>,
+    /// End or narrow the sharing even though used codes may then work again.
+    #[arg(long)]
+    #[serde(default)]
+    pub allow_reuse: bool,
 }
 
 #[derive(Serialize, Deserialize, JsonSchema)]

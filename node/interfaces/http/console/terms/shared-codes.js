@@ -4,7 +4,7 @@
 import { get, send } from "../api.js";
 import { formDialog, notify, problemBox, showMessage, submit } from "../ask.js";
 import { badge, panel } from "../components.js";
-import { button, field, fill, h, input, mutedText, select } from "../dom.js";
+import { button, check, field, fill, h, input, mutedText, select } from "../dom.js";
 import { table } from "../table.js";
 import { detail, money, number, t } from "../text.js";
 
@@ -61,13 +61,15 @@ function shareDialog({ page }, initial) {
   const hint = mutedText(t("shared.hint"));
   const scopes = ["event", "series", "organiser"].map((scope) => [scope, t(`shared.scope.${scope}`)]);
   const choice = select({ name: "scope" }, scopes, initial.scope);
+  const reuse = h("div", { hidden: true }, check(t("shared.reuse"), "allow_reuse", false));
   choice.addEventListener("change", () => {
+    reuse.hidden = [initial.scope, "organiser"].includes(choice.value);
     limits.hidden = choice.value === "event";
     fill(hint, t(limits.hidden ? "shared.hint.event" : "shared.hint"));
   });
   formDialog(
     t("shared.share"),
-    [field(t("shared.scope"), choice), hint, limits],
+    [field(t("shared.scope"), choice), hint, limits, reuse],
     async (values, key) => {
       const scope = /** @type {Offer["scope"]} */ (values.scope);
       // An unchanged budget is left out, so that it keeps its currency.
@@ -76,7 +78,7 @@ function shareDialog({ page }, initial) {
       const { warnings } = await send(
         "PUT",
         `${page.path}/codes/shared`,
-        { rule, ticket_type, scope, ...Object.fromEntries(entries) },
+        { rule, ticket_type, scope, allow_reuse: Boolean(values.allow_reuse), ...Object.fromEntries(entries) },
         key,
       );
       notify([t("shared.done"), ...warnings.map((warning) => detail(warning))].join(" "));

@@ -77,7 +77,23 @@ impl Admin {
         self.require_created(event_id).await?;
         self.leading_replica(event_id)?;
         let _guard = self.event_locks.lock(event_id).await;
-        self.change_locked(caller, event_id, key, change).await
+        let sets_owner = change.organiser.is_some() && self.has_feature(Feature::Organisers);
+        let owner = self.event_entry(event_id)?.organiser;
+        let is_transfer = sets_owner && change.organiser != Some(owner);
+        let mut warnings = Vec::new();
+        if is_transfer {
+            warnings = Box::pin(self.check_transfer(event_id)).await?;
+        }
+        let mut changed = self.change_locked(caller, event_id, key, change).await?;
+        if is_transfer {
+            warnings.extend(Box::pin(self.share_saved_codes(event_id)).await?);
+        }
+        // A retry also waits until the new organiser's limits apply.
+        if sets_owner {
+            Box::pin(self.join_offers(event_id)).await?;
+        }
+        changed.warnings.extend(warnings);
+        Ok(changed)
     }
 
     /// Does the work of `change`. The caller has checked that the cluster supports it, and holds the event's lock.

@@ -171,6 +171,11 @@ impl Admin {
             notes = applied.await?.warnings;
             is_changed = true;
         }
+        let shared = if change.prices.is_some() {
+            Box::pin(self.share_saved_codes(event_id)).await?
+        } else {
+            Vec::new()
+        };
         if let Some(text) = policy.filter(|text| old_policy.source != *text) {
             let mut applied = self
                 .set_policy(caller, event_id, step(key, 0x20), text.as_bytes())
@@ -184,6 +189,7 @@ impl Admin {
             notes = applied?.warnings;
             is_changed = true;
         }
+        notes.extend(shared);
         if change.leave_test_mode {
             let result = Box::pin(self.leave_test_mode(event_id)).await?;
             is_changed |= result.changed;

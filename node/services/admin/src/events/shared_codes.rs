@@ -1,6 +1,7 @@
 //! Shares promo codes and their limits between events, and reports their total use. See `domain::shared_codes`.
 
 mod members;
+mod safeguards;
 
 use std::sync::Arc;
 
@@ -8,7 +9,6 @@ use domain::Feature;
 use domain::command::Service;
 use domain::ids::IdempotencyKey;
 use domain::organiser::offers::{CODES_MAX, GetOfferCodes, ListOffers, OfferSummary};
-use domain::price::List;
 use domain::promo_codes::{Codes, Target, TargetKind};
 use domain::protocol::Serial;
 use domain::shared_codes::Terms;
@@ -18,7 +18,6 @@ use onsale_api::requests::code_target;
 use onsale_api::shared_codes::{CodeScope, ShareCodes, SharedOffer, SharedOfferUse, SharedOffers};
 use units::message;
 use units::text::find;
-use xxhash_rust::xxh3::xxh3_64;
 
 use crate::Admin;
 use crate::commands::step;
@@ -32,12 +31,7 @@ const ALL_OFFERS: ListOffers = ListOffers {
 impl Admin {
     /// Lists the offers that cover an event, with their total use.
     pub async fn shared_offers(&self, event_id: u64) -> Answer<SharedOffers> {
-        let (organiser, series) = self.offer_scope(event_id)?;
-        let query = ListOffers {
-            series: Some(series),
-            with_members: true,
-        };
-        let offers = self.query_organiser(&organiser, &query).await?.offers;
+        let offers = self.offers_with_members(event_id).await?;
         let test_mode = self.event_entry(event_id)?.test_mode;
         Ok(SharedOffers {
             offers: offers
@@ -99,6 +93,13 @@ impl Admin {
         if codes.len() > CODES_MAX {
             return Err(conflict(message!("shared.many", CODES_MAX, codes.len())).into());
         }
+        if let Some(old) = old
+            && old.terms.series.is_none()
+            && terms.series.is_some()
+            && !request.allow_reuse
+        {
+            self.check_unused(event_id, old.id).await?;
+        }
         let warnings = own_limit_warnings(&own, &terms);
 
         self.update_offer_events(&organiser, &overview).await?;
@@ -143,6 +144,9 @@ impl Admin {
         };
         let (offer, target) = (offers[at].id, offers[at].terms.target.clone());
         let _guard = self.lock_codes(caller, event_id, &target.id).await?;
+        if !request.allow_reuse {
+            self.check_unused(event_id, offer).await?;
+        }
         // Generated and imported codes stay valid in one event, so that they are neither lost nor multiplied.
         let codes = self
             .query_organiser(&organiser, &GetOfferCodes { offer })
@@ -159,32 +163,6 @@ impl Admin {
         self.run_for_organiser(&organiser, key, Service::EndOffer { offer })
             .await?;
         self.await_offer_end(event_id, offer).await
-    }
-
-    /// Shares the single-use codes of a price list with the event's series, before new dates copy it. Returns warnings.
-    pub async fn share_single_use_codes(&self, event_id: u64, list: &List) -> Answer<Vec<String>> {
-        let (organiser, series) = self.offer_scope(event_id)?;
-        let targets = list.single_use_targets();
-        let wanted =
-            Vec::from_iter(targets.filter_map(|it| Terms::from_list(list, it, Some(series))));
-        let mut warnings = Vec::new();
-        for terms in wanted {
-            if !self.has_feature(Feature::Organisers) {
-                warnings.push(message!("shared.upgrade", terms.target.id));
-                continue;
-            }
-            let overview = self.query_organiser(&organiser, &ALL_OFFERS).await?;
-            if overview.offers.iter().all(|it| !it.terms.overlaps(&terms)) {
-                warnings.push(message!("shared.dates", terms.target.id));
-                self.update_offer_events(&organiser, &overview).await?;
-                // Each attempt compares states afresh, so it has its own key. The top 48 bits are the time.
-                let hash = xxh3_64(format!("{terms:?}").as_bytes());
-                let key = IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | u128::from(hash));
-                self.run_for_organiser(&organiser, key, Service::ShareOffer { offer: None, terms })
-                    .await?;
-            }
-        }
-        Ok(warnings)
     }
 
     /// Returns the offer that keeps a target's generated and imported codes, or `None` if the event does.
@@ -223,15 +201,16 @@ impl Admin {
     }
 }
 
+fn limits(terms: &Terms) -> [Option<i64>; 3] {
+    [
+        terms.uses.map(i64::from),
+        terms.uses_per_code.map(i64::from),
+        terms.budget,
+    ]
+}
+
 /// Warns if this event cannot use all that is shared.
 fn own_limit_warnings(own: &Terms, shared: &Terms) -> Vec<String> {
-    let limits = |it: &Terms| {
-        [
-            it.uses.map(i64::from),
-            it.uses_per_code.map(i64::from),
-            it.budget,
-        ]
-    };
     let mut pairs = limits(own).into_iter().zip(limits(shared));
     if shared.budget.is_some() && own.currency != shared.currency {
         vec![message!("shared.currency", shared.currency.0)]

@@ -49,6 +49,8 @@ pub struct SourceEvent {
     /// Whether it has discounts that the caller may not grant.
     is_funded_by_platform: bool,
     moved_slots: MovedSlots,
+    /// The shared limits that a copy outside the series gets as its own.
+    offers: Vec<domain::shared_codes::Terms>,
     privacy: Arc<Terms>,
     /// The blocked seats, grouped by purpose.
     blocked: Vec<(Option<String>, Vec<SeatRef>)>,
@@ -140,7 +142,11 @@ impl Admin {
             zone.local(start_ms).clock_ms() - zone.local(from_ms).clock_ms()
         };
         let entry = &mut source.summary.entry;
-        entry.test_mode = copy.test_mode || copy.rehearsal;
+        let is_test = copy.test_mode || copy.rehearsal;
+        if entry.test_mode && !is_test {
+            source.warnings.push(units::message!("setup.test").into());
+        }
+        entry.test_mode = is_test;
         if source.has_slots && by_ms == 0 && !entry.test_mode {
             return Err(Problem::bad_request(units::message!("setup.slots")).into());
         }
@@ -182,6 +188,12 @@ impl Admin {
         if copy.rehearsal {
             (entry.ends_at, entry.sale_opens_at, entry.sale_closes_at) = (None, None, None);
             (source.policy, source.warnings) = (None, Vec::new());
+        } else {
+            source.offers = self.series_limits(event_id).await?;
+            for terms in &source.offers {
+                let warning = units::message!("shared.copy", terms.target.id);
+                source.warnings.push(warning);
+            }
         }
         Ok((source, start_ms))
     }
@@ -244,6 +256,7 @@ impl Admin {
             is_funded_by_platform: !policy.platform_pays.is_empty()
                 && self.funding(caller, event_id).await?.is_some(),
             moved_slots: MovedSlots::default(),
+            offers: Vec::new(),
             price_list: prices.as_ref().map(|(_, list)| Arc::clone(list)),
             zone: event.zone,
             summary: self.summary(event_id).await?,
@@ -351,6 +364,9 @@ impl Admin {
         key: impl Fn() -> IdempotencyKey,
     ) -> Answer<()> {
         self.require_created(sale_id).await?;
+        for terms in &original.offers {
+            Box::pin(self.copy_offer(sale_id, terms.clone())).await?;
+        }
         // A retry keeps the listing, which may have been edited since.
         let has_listing = self.map().listings.contains_key(&sale_id);
         if let Some(listing) = original.listing.as_ref().filter(|_| !has_listing) {

@@ -121,7 +121,12 @@ impl Admin {
     ) -> Answer<(bool, Vec<String>)> {
         let applied = match edit {
             EventEdit::Terms(change) => {
-                let saved = Box::pin(self.change_terms(caller, event_id, key, *change)).await?;
+                let has_prices = change.prices.is_some();
+                let mut saved = Box::pin(self.change_terms(caller, event_id, key, *change)).await?;
+                if has_prices {
+                    let shared = Box::pin(self.share_saved_codes(event_id)).await?;
+                    saved.warnings.extend(shared);
+                }
                 return Ok((saved.changed, saved.warnings));
             }
             EventEdit::PaymentAccounts(accounts) => {
