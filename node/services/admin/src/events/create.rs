@@ -25,7 +25,7 @@ use proto::log::v1 as log;
 use proto::log::v1::SetSaleState;
 use proto::log::v1::map_change::Change;
 use tokio::sync::oneshot;
-use tokio::time::timeout;
+use tokio::time::{Instant, sleep, timeout};
 
 use self::blueprint::Blueprint;
 use crate::Admin;
@@ -36,6 +36,9 @@ use crate::refusals::{
 
 /// How far this node's map may be behind another's.
 const MAP_DELAY_MAX: Duration = Duration::from_secs(2);
+/// How long a new event waits for the emptiest group to elect a leader.
+const ELECTION_WAIT: Duration = Duration::from_secs(3);
+const ELECTION_POLL: Duration = Duration::from_millis(50);
 
 impl Admin {
     pub async fn create(&self, mut event: NewEvent) -> Answer<responses::EventSummary> {
@@ -190,7 +193,9 @@ impl Admin {
         let entry = match existing {
             Some(existing) => existing,
             None => {
-                let group = emptiest_group(&cluster.map()).ok_or_else(|| {
+                let groups = emptiest_first(&cluster.map());
+                let group = choose_group(&groups, |it| cluster.leader(it).is_some()).await;
+                let group = group.ok_or_else(|| {
                     let reason = "the cluster has no sale groups yet. Try again shortly";
                     Problem::new(Reason::NotReady, reason)
                 })?;
@@ -222,13 +227,30 @@ impl Admin {
     }
 }
 
-fn emptiest_group(map: &Map) -> Option<GroupId> {
+fn emptiest_first(map: &Map) -> Vec<GroupId> {
     let mut counts = BTreeMap::<GroupId, usize>::new();
     for sale in map.sales.values() {
         *counts.entry(sale.group).or_default() += 1;
     }
-    let groups = map.groups.keys().copied();
-    groups.min_by_key(|group| counts.get(group).copied())
+    let mut groups = Vec::from_iter(map.groups.keys().copied());
+    groups.sort_by_key(|group| counts.get(group).copied());
+    groups
+}
+
+/// Returns the first group, unless it stays without a leader while another has one.
+async fn choose_group(groups: &[GroupId], has_leader: impl Fn(GroupId) -> bool) -> Option<GroupId> {
+    let (first, deadline) = (*groups.first()?, Instant::now() + ELECTION_WAIT);
+    loop {
+        let group = groups
+            .iter()
+            .copied()
+            .find(|it| has_leader(*it))
+            .unwrap_or(first);
+        if group == first || Instant::now() >= deadline {
+            return Some(group);
+        }
+        sleep(ELECTION_POLL).await;
+    }
 }
 
 fn entry(sale_id: u64, group: GroupId, event: &NewEvent) -> SaleEntry {
@@ -278,6 +300,15 @@ fn part_key(key: IdempotencyKey, part: usize) -> IdempotencyKey {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn group_is_skipped_only_if_it_stays_without_a_leader() {
+        let start = Instant::now();
+        let is_elected = |group| group == 2 || start.elapsed() > ELECTION_WAIT / 2;
+        assert_eq!(choose_group(&[1, 2], is_elected).await, Some(1));
+        assert_eq!(choose_group(&[1, 2, 3], |it| it > 1).await, Some(2));
+        assert_eq!(choose_group(&[1, 2], |_| false).await, Some(1));
+    }
 
     #[test]
     fn unfreezing_fails_if_the_sale_is_still_frozen() {
