@@ -18,6 +18,9 @@ pub trait SeriesEditor: Send + Sync {
     /// Carries out an update, which an earlier attempt may have begun. Returns a report that fits a command record, or
     /// `None` to be called again.
     async fn apply(&self, event: SaleId, update: SeriesUpdate) -> Option<Vec<u8>>;
+
+    /// Returns whether an update changes nothing but the inherited details.
+    fn only_inherits(&self, update: &SeriesUpdate) -> bool;
 }
 
 /// Set once, when the node has started.
@@ -27,9 +30,14 @@ const BACK_OFF: Duration = Duration::from_millis(500);
 
 /// Runs until no update waits, or this replica no longer leads the sale.
 pub(crate) async fn run(sale: SaleHandle, editor: SeriesEditorSlot) {
+    // Details wait for the root group. After a failure, an edit such as a pause gets a turn.
+    let mut may_overtake = false;
     loop {
-        let read = sale.read_as_leader(|sale, _| {
-            sale.next_series_update()
+        let classifier = editor.get().filter(|_| may_overtake).cloned();
+        let read = sale.read_as_leader(move |sale, _| {
+            classifier
+                .and_then(|editor| sale.overtaking_series_update(|it| editor.only_inherits(it)))
+                .or_else(|| sale.next_series_update())
                 .map(|(number, update)| (number, update.clone()))
         });
         let Ok(Some(Some((number, update)))) = read.await else {
@@ -41,6 +49,7 @@ pub(crate) async fn run(sale: SaleHandle, editor: SeriesEditorSlot) {
         {
             continue;
         }
+        may_overtake = !may_overtake;
         sleep(BACK_OFF).await;
     }
     sale.shared.leader_tasks.mark_stopped(LeaderTask::Series);

@@ -18,7 +18,7 @@ pub struct SeriesInbox {
     /// By organiser, because an event can be handed over while messages are under way.
     pub inherited: BTreeMap<SaleId, Inherited>,
     pub updates: VecDeque<SeriesUpdate>,
-    /// The number of the first of `updates`.
+    /// The number of the first of `updates`. Finishing one gives the others new numbers.
     pub finished: u64,
 }
 
@@ -69,6 +69,20 @@ impl Sale {
     pub fn next_series_update(&self) -> Option<(u64, &SeriesUpdate)> {
         let inbox = &self.extensions.series;
         inbox.updates.front().map(|update| (inbox.finished, update))
+    }
+
+    /// Returns an edit that can overtake the updates before it, because they only change details and it changes none.
+    #[doc(hidden)]
+    pub fn overtaking_series_update(
+        &self,
+        only_inherits: impl Fn(&SeriesUpdate) -> bool,
+    ) -> Option<(u64, &SeriesUpdate)> {
+        let inbox = &self.extensions.series;
+        let (index, update) = (0_u64..)
+            .zip(&inbox.updates)
+            .find(|(_, it)| !only_inherits(it))?;
+        (index > 0 && update.details.version <= update.since)
+            .then_some((inbox.finished.wrapping_add(index), update))
     }
 
     pub(crate) fn series_inbox_mut(&mut self) -> &mut SeriesInbox {

@@ -118,6 +118,34 @@ fn edits_run_once_in_order_and_again_only_where_they_were_lost() {
 }
 
 #[test]
+fn edit_overtakes_waiting_details_once() {
+    let (mut actors, date) = (Actors::new(), DATES[0]);
+    actors.rename(7, "Twelfth");
+    for id in [8, 9] {
+        let change = Box::new(SeriesChange {
+            id,
+            series: 1,
+            dates: DATES.into(),
+            selected: [date].into(),
+            ..SeriesChange::default()
+        });
+        actors.run(organiser(), Service::ChangeSeries { change });
+    }
+    for batch in Vec::from_iter(actors.0[&organiser()].deliveries(organiser())) {
+        actors.run(batch.to, batch.delivery());
+    }
+    let sale = &actors.0[&date];
+    assert_eq!(sale.overtaking_series_update(|_| false), None);
+    let (number, _) = sale
+        .overtaking_series_update(|it| it.details.version > it.since)
+        .unwrap();
+    for report in [vec![1], vec![2]] {
+        actors.run(date, Service::FinishSeriesUpdate { number, report });
+    }
+    assert_eq!(actors.settle(), [(1, 7), (1, 9), (2, 7)]);
+}
+
+#[test]
 fn lost_details_come_back_from_any_date() {
     let mut actors = Actors::new();
     actors.rename(7, "Twelfth");

@@ -6,15 +6,15 @@ use crate::sale::Sale;
 
 impl Sale {
     pub(super) fn finish_series_update(&mut self, number: u64, report: &[u8]) -> SeatsResult {
-        if self
-            .next_series_update()
-            .is_none_or(|(due, _)| due != number)
-        {
+        let inbox = &self.extensions.series;
+        let index = usize::try_from(number.wrapping_sub(inbox.finished)).unwrap_or(usize::MAX);
+        if index >= inbox.updates.len() {
             return no_seats();
         }
         let inbox = self.series_inbox_mut();
-        inbox.finished = number.wrapping_add(1);
-        if let Some(update) = inbox.updates.pop_front()
+        // No number is used again, so a repeated command ends no other update.
+        inbox.finished = inbox.finished.wrapping_add(inbox.updates.len() as u64);
+        if let Some(update) = inbox.updates.remove(index)
             && let Some(edit) = update.edit
         {
             let (id, report) = (edit.id, report.to_vec());

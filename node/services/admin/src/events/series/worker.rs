@@ -30,6 +30,8 @@ const CONCURRENCY: usize = 8;
 const REPORT_BYTES_MAX: usize = 16_000;
 /// How long after an edit its retries share idempotency keys. A sale refuses a key that is too old.
 const SAME_KEY_MS: u64 = 60_000;
+/// How long an edit that waits for the root group may delay later ones.
+const BLOCKING_MS_MAX: u64 = 30_000;
 
 /// The request in an edit.
 #[derive(Serialize, Deserialize)]
@@ -41,6 +43,12 @@ pub(super) struct Request {
     pub roles: Vec<String>,
     pub organiser: Option<String>,
     pub author: Option<Vec<u8>>,
+}
+
+impl Request {
+    fn of(update: &SeriesUpdate) -> Option<Request> {
+        serde_json::from_slice(&update.edit.as_ref()?.request).ok()
+    }
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -87,15 +95,16 @@ impl Worker {
 
 #[async_trait::async_trait]
 impl SeriesEditor for Worker {
+    fn only_inherits(&self, update: &SeriesUpdate) -> bool {
+        Request::of(update).is_none_or(|it| matches!(it.task, SeriesTask::Describe(_)))
+    }
+
     async fn apply(&self, SaleId(event_id): SaleId, update: SeriesUpdate) -> Option<Vec<u8>> {
         let _permit = self.permits.acquire().await.ok()?;
         let admin = self.admin.upgrade()?;
         // Wait if this node's map does not have the event yet, or the node no longer leads it.
         admin.fresh_replica(event_id).await.ok()?;
-        let request: Option<Request> = update
-            .edit
-            .as_ref()
-            .and_then(|it| serde_json::from_slice(&it.request).ok());
+        let request = Request::of(&update);
         let record = request
             .as_ref()
             .and_then(|it| Byline::decode(it.author.as_deref()?).ok());
@@ -110,7 +119,16 @@ impl SeriesEditor for Worker {
             Err(Refusal::Problem(problem)) if problem.status < 502 && !problem.is_transient() => {
                 (result.outcome, result.error) = (Failed, Some(problem));
             }
-            Err(_) => return None,
+            Err(_) => {
+                if self.only_inherits(&update) || !admin.blocks_later_edits(event_id, &update).await
+                {
+                    return None;
+                }
+                let reason = "the change may be incomplete, because the root group is unavailable and later \
+                     changes were waiting. Check the performance, and send a new request";
+                (result.outcome, result.error) =
+                    (Failed, Some(Problem::new(Reason::Conflict, reason)));
+            }
         }
         let messages = std::mem::take(&mut *collector.messages()).into_iter();
         report
@@ -121,6 +139,30 @@ impl SeriesEditor for Worker {
 }
 
 impl Admin {
+    /// Returns whether a failing edit has to be given up. One that brings new details never is.
+    async fn blocks_later_edits(&self, event_id: u64, update: &SeriesUpdate) -> bool {
+        let Some(edit) = &update.edit else {
+            return false;
+        };
+        let version = edit.version;
+        let has_later = self.query(event_id, move |sale, _| {
+            let updates = sale.extensions().series.updates.iter();
+            updates
+                .flat_map(|it| &it.edit)
+                .any(|it| it.version > version)
+        });
+        update.details.version <= update.since
+            && self.confirmed_ms().saturating_sub(version) >= BLOCKING_MS_MAX
+            && has_later.await.unwrap_or(false)
+            && self.await_latest_map().await.is_err()
+    }
+
+    /// Brings this node's map up to date with an empty change.
+    async fn await_latest_map(&self) -> Answer<()> {
+        let barrier = self.change_map(Change::ExtendTrail(Default::default()));
+        author::scope(None, barrier).await
+    }
+
     async fn apply_update(
         &self,
         event_id: u64,
@@ -209,9 +251,8 @@ impl Admin {
         request: &DescribeSeries,
     ) -> Answer<(bool, Vec<String>)> {
         let _guard = self.event_locks.lock(event_id).await;
-        // An empty change brings this node's map up to date, so that a recent override is seen.
-        let barrier = self.change_map(Change::ExtendTrail(Default::default()));
-        author::scope(None, barrier).await?;
+        // A recent override must be seen.
+        self.await_latest_map().await?;
         self.flush_schedule(event_id).await?;
         let (listing, change) =
             self.inherited_changes(event_id, &update.details, update.since, request)?;
