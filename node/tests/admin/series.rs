@@ -306,6 +306,12 @@ fn dates_inherit_details_unless_they_override_them() {
     );
     let overrides = json!([{ "event_id": second, "fields": ["address", "name", "venue"] }]);
     expect(first, "/series/details", json!({ "overrides": overrides }));
+    describe(json!({ "reset": [{ "event_id": second, "fields": ["venue"] }] }));
+    expect(
+        second,
+        "",
+        json!({ "name": "Timon", "venue": "Globe", "address": "Bankside" }),
+    );
     ctl(&format!("series details {first} --reset {second}"));
     expect(first, "/series/details", json!({ "overrides": [] }));
 

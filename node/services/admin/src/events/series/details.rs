@@ -207,8 +207,12 @@ impl Admin {
             .get(&event_id)
             .map_or(0, |it| it.details_version);
         let resets = request.reset.iter().filter(|it| it.event_id == event_id);
-        let reset = BTreeSet::from_iter(resets.flat_map(|it| &it.fields).map(String::as_str));
+        let mut reset = BTreeSet::from_iter(resets.flat_map(|it| &it.fields).map(String::as_str));
         let (is_move, venue) = (details.moved_version > since, get(&own, "venue"));
+        // The address and city of another venue go with it.
+        if reset.contains("venue") && venue != get(&details.values, "venue") {
+            reset.extend(PLACE);
+        }
         let last_ms = entry.starts_at_ms.max(entry.details.ends_at_ms);
         let has_taken_place = (1..self.confirmed_ms() as i64).contains(&last_ms);
         // A performance at another venue does not take the series' address, and one in the past cannot move.
