@@ -121,6 +121,28 @@ fn series_keeps_a_picture_that_none_of_its_dates_shows() {
 }
 
 #[test]
+fn event_keeps_its_picture_under_another_organiser() {
+    let node = TestNode::start();
+    let (id, event_id) = (upload(&node), node.add_event(OPERA));
+    let event = format!("/v1/events/{event_id}");
+    let listing = json!({ "media": [{ "upload": id }] }).to_string();
+    node.put(&format!("{event}/listing"), &listing);
+    let refused = node.call("DELETE", &format!("/v1/uploads/{id}"), "").json();
+    assert_eq!(refused["in_the_way"]["event_id"], event_id.to_string());
+    node.call_ok("PATCH", &event, r#"{"organiser": "Ballet"}"#);
+    node.put(&format!("{event}/listing"), &listing);
+    let copy = node.post(&format!("{event}/copy"), r#"{"name": "Again"}"#);
+    let copied = node.get(&format!("/v1/events/{}/listing", copy["event_id"]));
+    assert_eq!(copied["media"][0]["upload"], id);
+    let request = pb::GetUploadRequest {
+        event_id,
+        upload_id: id,
+    };
+    let file: pb::GetUploadResponse = node.shop_rpc("get_upload", request).unwrap();
+    assert_eq!(file.content.to_vec(), picture());
+}
+
+#[test]
 fn order_email_contains_the_logo() {
     let node = TestNode::start();
     let profile = json!({ "logo_id": upload(&node) }).to_string();

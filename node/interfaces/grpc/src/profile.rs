@@ -46,9 +46,13 @@ pub async fn upload(
         upload_id,
     } = request.get_ref();
     let (map, organiser) = organiser(port, request, *event_id)?;
+    // An event keeps its pictures when it changes organiser.
+    let listing = map.listings.get(event_id);
+    let is_shown =
+        |id: &str| listing.is_some_and(|it| it.0.media.iter().any(|medium| medium.upload_id == id));
     let upload = map
         .upload(&upload_id.to_ascii_lowercase())
-        .filter(|upload| upload.organiser == organiser);
+        .filter(|upload| upload.organiser == organiser || is_shown(&upload.id));
     let upload = upload.ok_or_else(status::unknown_upload)?;
     let cluster = port.router().cluster().cloned();
     let cluster = cluster.ok_or_else(status::unknown_upload)?;

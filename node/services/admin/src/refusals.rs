@@ -236,10 +236,18 @@ pub(crate) fn rejected(rejection: MapRejection) -> Problem {
         MapRejection::TillAlreadyOpen => "till.name",
         _ => return Problem::new(reason, rejection.to_string()),
     };
-    Problem::new(
+    let mut problem = Problem::new(
         reason,
         units::message::tag(message_id, &rejection.to_string()),
-    )
+    );
+    // Waiting does not end these conflicts.
+    if matches!(
+        rejection,
+        MapRejection::UploadInUse | MapRejection::UploadQuotaExceeded
+    ) {
+        (problem.retry, problem.retry_after_ms) = ("never".into(), None);
+    }
+    problem
 }
 
 #[cfg(test)]
@@ -267,6 +275,14 @@ mod tests {
             pass_tickets: 1,
             ceilings: AdmissionLimits::default(),
             lanes: vec![everybody],
+        }
+    }
+
+    #[test]
+    fn upload_conflicts_advise_no_retry() {
+        for rejection in [MapRejection::UploadInUse, MapRejection::UploadQuotaExceeded] {
+            let problem = rejected(rejection);
+            assert_eq!((&*problem.retry, problem.retry_after_ms), ("never", None));
         }
     }
 

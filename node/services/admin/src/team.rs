@@ -8,5 +8,5 @@ mod passwords;
 mod profile;
 pub(crate) mod session;
 mod sso;
-mod uploads;
+pub(crate) mod uploads;
 mod usernames;

@@ -82,7 +82,12 @@ impl Admin {
 
     pub(super) fn check_pictures(&self, put: &PutListing, organiser: &str) -> Result<(), Problem> {
         let map = self.map();
-        let is_own = |id: &str| map.upload(id).is_some_and(|it| it.organiser == organiser);
+        // An event keeps its pictures when it changes organiser.
+        let is_own = |id: &str| {
+            map.upload(id).is_some_and(|it| it.organiser == organiser)
+                || crate::team::uploads::events_showing(&map, id)
+                    .any(|it| it.organiser == organiser)
+        };
         let mut ids = put.media.iter().map(|medium| &medium.upload_id);
         match ids.find(|id| !id.is_empty() && !is_own(id)) {
             Some(id) => Err(Problem::bad_request(format!(

@@ -2,10 +2,10 @@
 
 use bytes::Bytes;
 use cluster::author;
-use cluster::map::MapRejection;
+use cluster::map::{Map, MapRejection, SaleEntry};
 use cluster::uploads::UploadFailure;
 use domain::Feature;
-use onsale_api::operation::{Answer, Operator};
+use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::uploads::{
     UnusedUpload, UnusedUploads, UploadList, UploadQuery, UploadSettings, UploadedPicture,
@@ -135,8 +135,18 @@ impl Admin {
 
     pub async fn remove_upload(&self, id: &str, caller: &Operator) -> Answer<()> {
         let PutUpload { id, organiser, .. } = self.find_upload(id, caller)?;
-        self.change_for_organiser(&organiser, Change::RemoveUpload(RemoveUpload { id }))
-            .await
+        let shown_by = events_showing(&self.map(), &id)
+            .find(|it| caller.can_access(&it.organiser))
+            .map(|it| it.sale_id);
+        let result = self
+            .change_for_organiser(&organiser, Change::RemoveUpload(RemoveUpload { id }))
+            .await;
+        match (result, shown_by) {
+            (Err(Refusal::Problem(problem)), Some(event_id)) if problem.is(Reason::Conflict) => {
+                Err(problem.with("event_id", event_id).into())
+            }
+            (result, _) => result,
+        }
     }
 
     /// Changes the cluster map, with an audit record that the organiser can read.
@@ -145,6 +155,14 @@ impl Admin {
         let result = author::with_organiser(organiser, self.parts.cluster.change_map(change)).await;
         result.map(drop).map_err(map_change_failed)
     }
+}
+
+/// Returns the events whose listings have an upload.
+pub(crate) fn events_showing<'a>(map: &'a Map, id: &'a str) -> impl Iterator<Item = &'a SaleEntry> {
+    map.sales.values().filter(move |event| {
+        let listing = map.listings.get(&event.sale_id);
+        listing.is_some_and(|it| it.0.media.iter().any(|medium| medium.upload_id == id))
+    })
 }
 
 fn with_content(upload: PutUpload, content: Option<Bytes>) -> Result<PutUpload, Problem> {
