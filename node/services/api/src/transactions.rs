@@ -3,11 +3,15 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use domain::Sale;
 use domain::ids::{OrderId, SaleId};
-use domain::protocol::{DIRECTORY, Discrepancy, Finding, Pending, Serial};
+use domain::protocol::{DIRECTORY, Discrepancy, Finding, Pending, Serial, Status, Work};
+use domain::rejection::Rejection;
+use domain::season::round::{Goal, Round};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::ledger::format_amount;
 use crate::problem::Problem;
 use crate::text::id_text;
 
@@ -128,23 +132,15 @@ impl PendingWork {
 }
 
 impl DiscrepancyView {
-    pub fn new(actor: SaleId, found: &Discrepancy, now_ms: u64) -> DiscrepancyView {
-        let (finding, peer, result) = match found.finding {
-            Finding::Redone => ("redone", None, "was lost, and has been carried out again. If it sold tickets, send them again, because their codes may have changed".into()),
-            Finding::Lost { why } => {
-                let reason = Problem::rejected(why).detail;
-                ("lost", None, format!("is lost, and cannot be carried out again ({reason}). Check the tickets and the money with the buyer"))
-            }
-            Finding::Compensated { peer } => {
-                let name = name_actor(peer.0);
-                ("compensated", Some(peer.0), format!("has been undone, because the part of {name} is lost. Notify the buyer"))
-            }
-Finding::Overspent { excess } => ("overspent", None, format!("exceeds a shared limit by {excess} uses, or minor units of a budget. The orders keep their prices")),
-            Finding::Kept { peer } => {
-                let name = name_actor(peer.0);
-                ("kept", Some(peer.0), format!("stays in effect, although the part of {name} is lost. Enter the missing part without taking money again, or cancel this one"))
-            }
+    pub fn new(actor: SaleId, sale: &Sale, found: &Discrepancy, now_ms: u64) -> DiscrepancyView {
+        let (finding, peer) = match found.finding {
+            Finding::Redone => ("redone", None),
+            Finding::Lost { .. } => ("lost", None),
+            Finding::Compensated { peer } => ("compensated", Some(peer.0)),
+            Finding::Kept { peer } => ("kept", Some(peer.0)),
+            Finding::Overspent { .. } => ("overspent", None),
         };
+        let result = describe_finding(actor, sale, found);
         let (Serial { epoch, number }, orders) = (found.serial, AffectedOrder::list(&found.orders));
         let work = name_work(&found.subject, &orders);
         DiscrepancyView {
@@ -168,6 +164,74 @@ Finding::Overspent { excess } => ("overspent", None, format!("exceeds a shared l
             ))),
         }
     }
+}
+
+/// Says what has become of the actor's part, and what to do.
+fn describe_finding(actor: SaleId, sale: &Sale, found: &Discrepancy) -> String {
+    match found.finding {
+        Finding::Redone => {
+            "was lost, and has been carried out again. If it sold any, send the tickets again, \
+            because their codes may have changed"
+                .into()
+        }
+        Finding::Lost {
+            why: Rejection::ImportAborted,
+        } => "is lost, but other events may have kept their rows. \
+            Import the same file again, which adds only the missing rows"
+            .into(),
+        Finding::Lost { why } => {
+            let reason = match why {
+                Rejection::SeatTaken { .. } => "one of its seats is now held or sold".into(),
+                Rejection::SeatBlocked { .. } => "one of its seats is no longer for sale".into(),
+                _ => Problem::rejected(why).detail,
+            };
+            let money = describe_lost_money(actor, sale, found);
+            let advice = money
+                .as_deref()
+                .unwrap_or("Check the tickets and the money with the buyer");
+            format!("is lost, and cannot be carried out again ({reason}). {advice}")
+        }
+        Finding::Compensated { peer } => format!(
+            "is compensated, because the part of {} is lost. Its tickets are cancelled. Notify the buyer, and pay \
+             any refund that the order shows. The lost part's discrepancy says whether more is due",
+            name_actor(peer.0)
+        ),
+        Finding::Kept { peer } => format!(
+            "stays in effect, although the part of {} is lost. Enter the missing part without taking money again, \
+             or cancel this one",
+            name_actor(peer.0)
+        ),
+        Finding::Overspent { excess } => format!(
+            "exceeds a shared limit by {excess} uses, or minor units of a budget. The orders keep their prices"
+        ),
+    }
+}
+
+/// Says what to return of the money whose record was lost with the actor's part of a reversed transaction.
+fn describe_lost_money(actor: SaleId, sale: &Sale, found: &Discrepancy) -> Option<String> {
+    let (_, record) = sale.protocol().transactions().find(|(_, it)| {
+        matches!(it.status, Status::Reversed { .. }) && it.plan.orders() == found.orders
+    })?;
+    if let Work::Exchange(work) = &record.plan.work {
+        let trade_in = &work.exchange.trade_in;
+        let difference = trade_in.total.saturating_sub(trade_in.credit);
+        let amount = format_amount(difference, work.exchange.price.currency());
+        return (actor == trade_in.new_event && difference > 0).then(|| format!(
+            "The buyer paid a difference of {amount}, which no order or till shows. Return it in addition to the \
+             old order's refund"
+        ));
+    }
+    let Goal::Buy { purchase } = &Round::of(record)?.goal else {
+        return None;
+    };
+    Some(match &purchase.charge {
+        Some((_, paid)) => format!(
+            "The buyer paid {} for all dates. Check that the payment provider refunds all of it",
+            format_amount(paid.amount, paid.currency())
+        ),
+        None => "The refunds that the other events show lack this date's share. Have the seller return the whole \
+            price that it collected for the season ticket".into(),
+    })
 }
 
 impl AffectedOrder {

@@ -137,6 +137,17 @@ pub fn settle_restore_point(restore: &mut RestoreState) -> anyhow::Result<Vec<St
     Ok(notes)
 }
 
+/// Returns a note if some group's log has the end of an upgrade that the root group's log lacks.
+pub(crate) fn describe_lost_upgrade(restore: &RestoreState) -> Option<String> {
+    let is_ahead = restore.later_groups.values().any(|group| {
+        cluster::level::from_proto(group.log_level.as_ref())
+            .is_ok_and(|level| level > restore.later_map.log_level())
+    });
+    let note = "the backup has only a part of the last upgrade. When all nodes are up, \
+        run `onsale ctl upgrade finish` again";
+    is_ahead.then(|| note.into())
+}
+
 fn scan(events: &Events<'_>) -> anyhow::Result<(Exchanges, Imports)> {
     let (mut exchanges, mut imports) = (Exchanges::default(), Imports::default());
     events.for_each(|event, sale| {

@@ -21,6 +21,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use domain::extensions::Extensions;
 use domain::ids::{HoldId, OrderId};
+use domain::protocol::{Status, Transaction};
 use domain::state::{ActorState, SaleState};
 use domain::{Sale, invariants};
 use onsale_api::problem::Problem;
@@ -122,7 +123,7 @@ impl Recording {
              cluster's"
         );
         let versions = Versions::new(&self.base, &self.recorded, current);
-        let mut plan = plan::make(&versions, choices);
+        let mut plan = plan::make(&versions, choices, &self.reversed_orders(current));
         let mut state = assemble::merged_state(&versions, &mut plan);
         let is_resumed =
             plan.report.unfit.is_empty() && crate::rewind::resume_reinstated(&mut state);
@@ -149,6 +150,22 @@ impl Recording {
         }
         self.check(&sale, current)?;
         Ok((sale, plan.report))
+    }
+
+    /// Returns this event's orders in the transactions that the resolver has reversed since the recording was made.
+    fn reversed_orders(&self, current: &ActorState) -> BTreeSet<OrderId> {
+        let is_reversed = |it: &Transaction| matches!(it.status, Status::Reversed { .. });
+        let mut orders = BTreeSet::new();
+        for (id, record) in current.extensions.protocol.transactions() {
+            let recorded = self.recorded.extensions.protocol.transaction(*id);
+            if is_reversed(record) && !recorded.is_some_and(is_reversed) {
+                let all = record.plan.orders().into_iter();
+                orders.extend(
+                    all.filter_map(|(event, order)| (event == record.actor).then_some(order)),
+                );
+            }
+        }
+        orders
     }
 
     /// Refuses a result that violates an invariant which both sides satisfy.

@@ -113,6 +113,7 @@ pub(crate) async fn restore_into(
     notes.extend(premature::undo(&backup, &mut state, options.at_ms).await?);
     let converged = converge::settle_sales(&backup, complete_ms, &mut state.later_groups)?;
     notes.extend(converged);
+    notes.extend(converge::describe_lost_upgrade(&state));
     if options.at_ms.is_none() {
         state.groups.clone_from(&state.later_groups);
     } else {

@@ -47,7 +47,7 @@ impl Admin {
                     .map(|it| PendingWork::new(actor, &it, now_ms))
                     .collect(),
                 discrepancies: found
-                    .map(|it| DiscrepancyView::new(actor, it, now_ms))
+                    .map(|it| DiscrepancyView::new(actor, sale, it, now_ms))
                     .collect(),
                 ..TransactionList::default()
             }

@@ -10,7 +10,7 @@ use domain::command::Service;
 use domain::extensions::Extensions;
 use domain::ids::{PartnerId, SaleId};
 use domain::outcome::Outcome;
-use domain::protocol::{Batch, Channel, DIRECTORY, Message, Packet, TransactionId};
+use domain::protocol::{Batch, Channel, DIRECTORY, Message, Packet, Status, TransactionId};
 use domain::{Feature, Sale};
 use onsale_api::transactions::{AffectedOrder, DiscrepancyView, name_work};
 
@@ -161,7 +161,12 @@ impl Run<'_, '_> {
                 .and_then(|it| it.protocol().transaction(id));
             notes.extend(record.map(|it| {
                 let work = name_work(it.plan.work.name(), &AffectedOrder::list(&it.plan.orders()));
-                format!("{work} was in progress, and is now {}", it.status.name())
+                let mut note = format!("{work} was in progress, and is now {}", it.status.name());
+                if it.status == Status::Committed {
+                    note += ". If it sold any, send the tickets again, \
+                        because their codes may have changed";
+                }
+                note
             }));
         }
         for actor in self.started {
@@ -171,10 +176,11 @@ impl Run<'_, '_> {
                 apply_with_imports(sale, actor, abort)?;
                 notes.push(format!("an unfinished import into event {} is undone. Import the file again, after any `orders reinstate`", actor.0));
             }
-            let sale = self.actors.get(actor)?.into_iter();
-            let found = sale.flat_map(|it| &it.protocol().discrepancies);
-            let new = found.filter(|it| it.serial.epoch == self.epoch);
-            notes.extend(new.map(|it| DiscrepancyView::new(actor, it, 0).detail));
+            if let Some(sale) = self.actors.get(actor)? {
+                let found = sale.protocol().discrepancies.iter();
+                let new = found.filter(|it| it.serial.epoch == self.epoch);
+                notes.extend(new.map(|it| DiscrepancyView::new(actor, sale, it, 0).detail));
+            }
         }
         Ok(notes)
     }

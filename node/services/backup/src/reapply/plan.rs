@@ -29,14 +29,15 @@ pub struct Plan {
 /// The order that prevents its family from being reinstated, and the reason.
 type Conflict = (OrderId, String);
 
-pub fn make(versions: &Versions<'_>, choices: &Choices) -> Plan {
+/// The lost parts of `reversed` orders are refused, because other events have compensated the buyer for them.
+pub fn make(versions: &Versions<'_>, choices: &Choices, reversed: &BTreeSet<OrderId>) -> Plan {
     let mut plan = Plan {
         is_complete: true,
         ..Plan::default()
     };
     let mut families = Vec::new();
     for family in family::all(versions) {
-        match merge_family(versions, &family, choices) {
+        match merge_family(versions, &family, choices, reversed) {
             Ok(records) => families.push(records),
             Err(conflict) => plan.refuse(versions, family, &conflict, choices),
         }
@@ -184,6 +185,7 @@ fn merge_family(
     versions: &Versions<'_>,
     family: &[OrderId],
     choices: &Choices,
+    reversed: &BTreeSet<OrderId>,
 ) -> Result<Vec<(OrderId, Record)>, Conflict> {
     let members = || family.iter().map(|id| (*id, versions.get(*id)));
     // One version is ahead of another if it has a sale, return, exchange or ledger posting that the other lacks. The
@@ -222,6 +224,11 @@ fn merge_family(
         }
         if choices.skipped.contains(&id.0) {
             return Err((id, "is left out".into()));
+        }
+        if reversed.contains(&id) && (is_backup_ahead || current.order.is_none()) {
+            let reason = "belongs to an exchange or season ticket that was reversed after the loss, so the buyer \
+                may already have a refund (see `onsale ctl transactions list`)";
+            return Err((id, reason.into()));
         }
         let mut rebooked = recorded.rebookings_missing_from(current).into_iter();
         if let Some(new) = rebooked.find(|new| choices.skipped.contains(&new.order.0)) {

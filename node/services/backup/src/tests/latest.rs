@@ -52,6 +52,20 @@ async fn newest_copy_of_a_moved_event_wins_regardless_of_the_map() {
     assert_eq!(Map::decode(state.map.encode()).unwrap(), state.map);
 }
 
+#[tokio::test]
+async fn upgrade_that_the_root_log_lacks_is_reported() {
+    let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
+    let mut state = RestoreState::latest(&fixture.backup()).await.unwrap();
+    let root = state.later_map.log_level();
+    for (level, is_reported) in [(root, false), (root + 1, true)] {
+        state.later_groups.get_mut(&1).unwrap().log_level = cluster::level::to_proto(level);
+        assert_eq!(
+            converge::describe_lost_upgrade(&state).is_some(),
+            is_reported
+        );
+    }
+}
+
 const ORDER: OrderId = OrderId(9);
 const SHOP: PartnerId = PartnerId(1);
 
@@ -174,7 +188,10 @@ async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
             let can_be_sold =
                 backed_up[0].season(ORDER).is_some() && backed_up.iter().all(has_seats);
             assert_eq!(paid == 3, can_be_sold, "{case}");
-            assert_eq!(notes.is_empty(), can_be_sold, "{case}");
+            let was_split = any_was(SeasonStatus::Unsold);
+            assert_eq!(notes.is_empty(), !was_split, "{case}");
+            let asks_to_resend = notes.concat().contains("send the tickets again");
+            assert_eq!(asks_to_resend, can_be_sold && was_split, "{case}");
         }
     }
 }

@@ -2,6 +2,7 @@
 //! and then order 3 of event 3. While an exchange is open, another buyer takes the new event's next order number.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use actors::codec::snapshot;
 use cluster::level::HIGHEST;
@@ -13,7 +14,9 @@ use domain::ids::{HoldId, OrderId, PartnerId, SaleId, SeatRef};
 use domain::order::OrderState;
 use domain::organiser::tills::Session;
 use domain::outcome::Outcome;
+use domain::protocol::Work;
 use onsale_api::text::id_text;
+use onsale_api::transactions::DiscrepancyView;
 use proto::log::v1 as log;
 
 use super::Fixture;
@@ -279,6 +282,50 @@ fn interrupted_reinstatement_is_completed_after_a_delay() {
         assert_eq!(paid(&sales), [3], "{events:?}");
         assert_ne!(discrepancies(&sales), 0);
     }
+}
+
+/// Loses event 3's part of the chain, and lets another cart take its seat before the resolver runs.
+fn reverse_last_exchange(history: &[Groups]) -> Sale {
+    let last = history.last().unwrap();
+    let mut sales = unpack_all([&last[&1], &last[&2], &history[0][&3]]);
+    run(sales.get_mut(&SaleId(3)).unwrap(), hold(20, 0));
+    resolve_sales(&mut sales, START_MS, NOW_MS).unwrap();
+    sales.remove(&SaleId(3)).unwrap()
+}
+
+#[test]
+fn lost_part_of_a_reversed_exchange_is_not_reinstated() {
+    let history = history();
+    let [base, last] = [&history[0], history.last().unwrap()]
+        .map(|it| unpack(&it[&3].sales[0]).unwrap().actor_state());
+    // The seat is free again.
+    let mut current = base.clone();
+    current.extensions = reverse_last_exchange(&history).extensions().clone();
+    let recording = Recording::of_actor(base, last).unwrap();
+    let (merged, report) = recording
+        .merge_actor(&current, &Choices::default(), NOW_MS)
+        .unwrap();
+    assert!(report.unfit[&OrderId(3)].contains("was reversed"));
+    assert!(merged.order(OrderId(3)).is_none());
+    assert!(merged.order(OrderId(13)).is_some());
+}
+
+#[test]
+fn lost_part_of_a_reversed_exchange_names_the_difference_paid() {
+    let mut state = reverse_last_exchange(&history()).actor_state();
+    let protocol = Arc::make_mut(&mut state.extensions.protocol);
+    let (id, record) = protocol.transactions().next().unwrap();
+    let (id, mut record) = (*id, record.clone());
+    if let Work::Exchange(work) = &mut Arc::make_mut(&mut record.plan).work {
+        work.exchange.price = domain::Money::new("EUR", 6_000);
+        (work.exchange.trade_in.total, work.exchange.trade_in.credit) = (6_000, 5_000);
+    }
+    protocol.closed.insert(id, record);
+    let sale = Sale::from_state(state).unwrap();
+    let detail =
+        DiscrepancyView::new(SaleId(3), &sale, &sale.protocol().discrepancies[0], 0).detail;
+    assert!(detail.contains("a difference of 10.00 EUR"), "{detail}");
+    assert!(detail.contains("one of its seats"), "{detail}");
 }
 
 #[test]

@@ -82,7 +82,8 @@ impl Imports {
             }
             if import.may_lack_rows {
                 let result = if is_committed {
-                    "may be incomplete. These parts are kept"
+                    "may be incomplete. Remove any season ticket that is listed as cancelled from \
+                     its file. Apart from those, these parts are kept"
                 } else {
                     "was undecided. These parts are undone"
                 };

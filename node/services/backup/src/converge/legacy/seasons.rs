@@ -36,7 +36,7 @@ struct Ticket<'a> {
     others: BTreeSet<SaleId>,
 }
 
-/// Returns a note for each season ticket that could not be completed.
+/// Returns a note for each season ticket about which the operator has to act.
 pub fn settle(groups: &mut BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<Vec<String>> {
     let stored = groups.values().flat_map(|state| &state.sales);
     let stored = stored.filter(|sale| sale.frozen.is_none());
@@ -138,6 +138,7 @@ impl Ticket<'_> {
     fn repair(&mut self) -> Option<String> {
         let first = self.terms.first;
         let mut note = None;
+        let was_partly_sold = self.any_is(SeasonStatus::Sold) && self.any_is(SeasonStatus::Unsold);
         // A cancellation always follows the sale, so it wins. Otherwise complete the sale, and cancel it if that fails.
         if self.any_is(SeasonStatus::Cancelled) {
             if !self.cancel() {
@@ -156,6 +157,9 @@ impl Ticket<'_> {
                 "is sold in only some of its events. Refund those parts, or sell the \
                  remaining ones"
             });
+        } else if was_partly_sold {
+            note =
+                Some("has been completed. Its codes may have changed, so send the tickets again");
         }
         // Abort the rounds that the first event has ended or has no record of, because no decision will come for them.
         let busy_first_part = self.part(first).filter(|it| !it.is_idle());
