@@ -33,6 +33,10 @@ pub const MESSAGES: &[&str] = &[
     "TakeStepRequest",
     "GetKeyStatusRequest",
     "RelayShopRequest",
+    "CallActorRequest",
+    "StoreFileRequest",
+    "FetchFileRequest",
+    "CountFilesRequest",
 ];
 
 pub fn run(data: &[u8]) {
@@ -62,7 +66,11 @@ pub fn run(data: &[u8]) {
         12 => round_trip::<pb::TakeOverRequest>(bytes),
         13 => round_trip::<pb::TakeStepRequest>(bytes),
         14 => round_trip::<pb::GetKeyStatusRequest>(bytes),
-        _ => round_trip::<pb::RelayShopRequest>(bytes),
+        15 => round_trip::<pb::RelayShopRequest>(bytes),
+        16 => round_trip::<pb::CallActorRequest>(bytes),
+        17 => round_trip::<pb::StoreFileRequest>(bytes),
+        18 => round_trip::<pb::FetchFileRequest>(bytes),
+        _ => round_trip::<pb::CountFilesRequest>(bytes),
     }
 }
 
