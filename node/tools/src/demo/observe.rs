@@ -86,6 +86,9 @@ const RUNBOOKS: &[(&str, &str)] = pages![
     "shop-errors.md",
     "slow-answers-burn.md",
     "standby-behind.md",
+    "transaction-discrepancies.md",
+    "transactions-stuck.md",
+    "uploads.md",
     "watchdog.md",
     "webhooks-rejected.md",
 ];
