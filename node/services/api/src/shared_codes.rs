@@ -17,8 +17,11 @@ const USES_MAX: u32 = 10_000_000;
 )]
 #[serde(rename_all = "snake_case")]
 pub enum CodeScope {
+    #[value(help = "This event alone")]
     Event,
+    #[value(help = "All dates of its series")]
     Series,
+    #[value(help = "All events of its organiser")]
     Organiser,
 }
 
