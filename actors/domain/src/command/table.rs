@@ -384,7 +384,7 @@ commands! {
     185 DismissDiscrepancy "dismiss_discrepancy" Operator Neither Repeated Other 4 =>
         { serial: Serial }
         seasons: Ok(()), apply: sale.dismiss_discrepancy(*serial);
-    200 ChangeSeries "change_series" Operator Neither Repeated Other 4 =>
+    199 ChangeSeries "change_series" Operator Neither Repeated Other 4 =>
         { change: Box<crate::organiser::series::SeriesChange> }
         seasons: Ok(()), apply: sale.change_series(change);
     201 LeaveSeries "leave_series" Operator Neither Repeated Other 4 =>
