@@ -169,7 +169,7 @@ groups:
           runbook_url: "{{ $externalURL }}/user/office-waits.md"
       - alert: UploadQuotaNearlyUsed
         expr: >-
-          max(onsale_uploads_used_bytes / (onsale_uploads_quota_bytes > 0)) > 0.9
+          max(onsale_uploads_stored_bytes / (onsale_uploads_quota_bytes > 0)) > 0.9
           or max(onsale_uploads_fullest_organiser_ratio) > 0.9
         for: 10m
         labels:

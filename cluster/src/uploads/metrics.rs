@@ -26,7 +26,7 @@ impl UploadMetrics {
         )?;
         Ok(UploadMetrics {
             used: gauge(
-                "onsale_uploads_used_bytes",
+                "onsale_uploads_stored_bytes",
                 "How much of the cluster's quota for uploads is used.",
             )?,
             quota: gauge(

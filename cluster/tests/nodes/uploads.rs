@@ -192,5 +192,8 @@ fn replaced_logo_is_deleted_from_the_disk() {
     }
     test.wait_until("the old file is gone", |test| !has_file(test, 1, &old));
     assert!(has_file(&test, 1, &new));
-    assert_eq!(test.metric(1, "onsale_uploads_used_bytes", None), 32_768.0);
+    assert_eq!(
+        test.metric(1, "onsale_uploads_stored_bytes", None),
+        32_768.0
+    );
 }

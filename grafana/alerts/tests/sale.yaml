@@ -490,7 +490,7 @@ tests:
   - name: "Uploads: either quota fires, and a repair has half an hour"
     interval: 1m
     input_series:
-      - series: 'onsale_uploads_used_bytes{instance="n1",job="onsale"}'
+      - series: 'onsale_uploads_stored_bytes{instance="n1",job="onsale"}'
         values: '95x15 50x30'
       - series: 'onsale_uploads_quota_bytes{instance="n1",job="onsale"}'
         values: '100x46'

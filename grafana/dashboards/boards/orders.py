@@ -84,7 +84,7 @@ BOARD = board("onsale-orders", "Orders and payments", "Orders, payments, refunds
             "{{kind}} {{outcome}}")],
           unit="ops", steps=Why("it depends on the number of orders"), runbook="email-not-sent", width=24),
     panel("How much of their quotas do uploads use?", "Below 90%.",
-          [("max(onsale_uploads_used_bytes / onsale_uploads_quota_bytes)", "cluster"),
+          [("max(onsale_uploads_stored_bytes / onsale_uploads_quota_bytes)", "cluster"),
            ("max(onsale_uploads_fullest_organiser_ratio)", "fullest organiser")],
           unit="percentunit", steps=above(red=0.9), runbook="uploads", width=12),
     panel("Are uploaded files missing?", "0, except while a new node fetches them.",
