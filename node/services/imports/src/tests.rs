@@ -220,6 +220,7 @@ impl Theatre {
             } else {
                 changes.begin_commands(id)
             };
+            let coordinator = commands.first().map_or(0, |it| it.0 as usize - 1);
             for (event_id, begin) in commands {
                 assert_eq!(self.ask(SaleId(event_id), &begin).await, StepReply::Done);
             }
@@ -230,7 +231,8 @@ impl Theatre {
             } else {
                 let result = changes.submit(self, id).await;
                 self.run_relays().await;
-                result.is_ok() && self.sale(0).after_sale_header().imports.outcome(id) == Some(true)
+                let sale = self.sale(coordinator);
+                result.is_ok() && sale.after_sale_header().imports.outcome(id) == Some(true)
             }
         };
         let is_done = tokio::select! {
