@@ -165,7 +165,10 @@ impl Staff {
 
     #[track_caller]
     fn get(&self, path: &str) -> Value {
-        self.send("GET", path, b"").json()
+        // A till's report omits an event while its leader changes.
+        until(&format!("{path} covers all events"), || {
+            Some(self.send("GET", path, b"").json()).filter(|it| it["unavailable"][0].is_null())
+        })
     }
 
     /// Returns the till's path.
