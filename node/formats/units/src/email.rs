@@ -1,4 +1,4 @@
-//! Validates email addresses. The same rules apply on input and when a message is sent.
+//! Validates and compares email addresses. The same rules apply on input and when a message is sent.
 
 use unicode_normalization::UnicodeNormalization as _;
 
@@ -39,6 +39,42 @@ pub fn to_ascii(input: &str) -> Result<String, &'static str> {
     Ok(address)
 }
 
+/// Returns the form that identifies an address, and so gives access to its owner's data. Only letter case and the
+/// spelling of the domain are ignored, because a dot or a tag can make it another person's address.
+#[doc(hidden)]
+pub fn address(input: &str) -> Option<String> {
+    Some(to_ascii(input).ok()?.to_ascii_lowercase())
+}
+
+/// Returns one key for the addresses that commonly reach one inbox. It is for limits, and must never give access.
+///
+/// Sales store digests of these keys, so a change here lets the affected buyers start again from zero.
+#[doc(hidden)]
+pub fn inbox(input: &str) -> Option<String> {
+    let address = to_ascii(input).ok()?.to_lowercase();
+    let (local, domain) = address.split_once('@')?;
+    let (local, domain) = match domain {
+        "googlemail.com" => (local, "gmail.com"),
+        "me.com" | "mac.com" => (local, "icloud.com"),
+        "protonmail.com" | "protonmail.ch" | "pm.me" => (local, "proton.me"),
+        "ya.ru" | "yandex.com" | "yandex.by" | "yandex.kz" => (local, "yandex.ru"),
+        _ => match domain.split_once('.') {
+            Some((user, parent @ ("fastmail.com" | "fastmail.fm"))) => (user, parent),
+            _ => (local, domain),
+        },
+    };
+    let (tag_marks, ignored): (&[char], &[char]) = match domain {
+        "yahoo.com" => (&['+', '-'], &['.']),
+        "proton.me" | "yandex.ru" => (&['+'], &['.', '-', '_']),
+        _ => (&['+'], &['.']),
+    };
+    let untagged = local.split(tag_marks).find(|part| !part.is_empty());
+    Some(format!(
+        "{}@{domain}",
+        untagged.unwrap_or(local).replace(ignored, "")
+    ))
+}
+
 fn ascii_domain(input: &str) -> Option<String> {
     let domain = idna::domain_to_ascii(input).ok()?;
     let is_label = |label: &str| {
@@ -72,6 +108,27 @@ mod tests {
         ] {
             assert_eq!(to_ascii(input).as_deref(), Ok(expected));
         }
+    }
+
+    #[test]
+    fn aliases_share_an_inbox_but_not_an_address() {
+        assert_eq!(
+            address(" Fan＠MÜNCHEN.test").as_deref(),
+            Some("fan@xn--mnchen-3ya.test")
+        );
+        for (one, other) in [
+            ("A.da+1@München.test", "ada@xn--mnchen-3ya.test"),
+            ("ada@googlemail.com", "ada@gmail.com"),
+            ("ada@me.com", "ada@icloud.com"),
+            ("a_da@pm.me", "ada@protonmail.com"),
+            ("ada-1@yahoo.com", "ada-2@yahoo.com"),
+            ("opera@ada.fastmail.com", "ada@fastmail.com"),
+        ] {
+            assert_eq!(inbox(one).unwrap(), inbox(other).unwrap());
+            assert_ne!(address(one), address(other));
+        }
+        assert_ne!(inbox("ada-1@example.org"), inbox("ada-2@example.org"));
+        assert_ne!(inbox("+491@example.org"), inbox("+492@example.org"));
     }
 
     #[test]

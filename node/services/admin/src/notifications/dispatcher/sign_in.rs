@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use domain::after_sale::hash_key;
 use domain::ids::{IdempotencyKey, PartnerId};
-use onsale_api::privacy::normalize;
 use onsale_auth::RateLimit;
 use onsale_auth::breaker::BreakerState;
 use onsale_engine::notifier::{NotQueued, Notifications, SignInEmail};
@@ -56,8 +55,9 @@ impl Notifications for Dispatcher {
         }
         let slot = Arc::clone(waiting).try_acquire_owned();
         let slot = slot.map_err(|_| NotQueued::Busy)?;
+        let inbox = units::email::inbox(&email.to.mail).unwrap_or_default();
         limit
-            .check((email.partner, mailbox(&email.to.mail)), 1)
+            .check((email.partner, hash_key(inbox)), 1)
             .map_err(NotQueued::OverLimit)?;
         recent.push_front((email.partner, email.key));
         recent.truncate(WAITING_MAX);
@@ -129,28 +129,5 @@ impl Dispatcher {
             }),
             ..Notification::default()
         }
-    }
-}
-
-/// Returns the same rate-limit key for all aliases of an address, which many servers deliver to one inbox.
-fn mailbox(address: &str) -> u128 {
-    let address = units::email::to_ascii(address)
-        .map_or_else(|_| address.to_owned(), |it| normalize::mail(&it));
-    let (name, host) = address.rsplit_once('@').unwrap_or_default();
-    let name = name.split('+').next().unwrap_or_default();
-    hash_key(format!("{}@{host}", name.replace('.', "")))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn aliases_count_against_one_mailbox() {
-        assert_eq!(
-            mailbox("A.da+1@München.example"),
-            mailbox("ada@xn--mnchen-3ya.example")
-        );
-        assert_ne!(mailbox("ada@example.org"), mailbox("bob@example.org"));
     }
 }
