@@ -120,6 +120,7 @@ mod set_beacon;
 mod set_default_email;
 mod set_note;
 mod set_policy;
+mod set_policy_with_options;
 mod set_prices;
 mod set_privacy;
 mod set_room;

@@ -18,6 +18,7 @@ pub struct Extensions {
     /// Set if this actor is an organiser, not an event.
     pub organiser: Option<Arc<Organiser>>,
     pub series: Arc<SeriesInbox>,
+    pub options: Arc<crate::options::EventOptions>,
     pub directory_entry: Option<DirectoryEntry>,
 }
 
@@ -26,6 +27,7 @@ stored!(Extensions:
     shares
     organiser
     series
+    options
     directory_entry
 );
 

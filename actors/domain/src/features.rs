@@ -135,6 +135,7 @@ features! {
     4 UploadFiles "Uploads are files, their quota is a setting, and replaced pictures are freed.";
     4 OpenEndedEvents "An event from before schedules does not end a day after its start.";
     4 OffStepAmounts "Refunds, exchanges and face values are not rounded to the step if a fee or discount is off it.";
+    4 EventOptions "A policy can have the settings of release 0.4, such as questions at checkout.";
     4 Protocol "Work that spans events uses one protocol of messages and transactions.";
     4 Organisers "Each organiser has an actor, which owns its series, shared codes, halls and cash sessions.";
 }

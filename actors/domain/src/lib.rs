@@ -79,6 +79,8 @@ pub mod invariants;
 pub mod inventory;
 pub mod ledger;
 mod legacy;
+#[doc(hidden)]
+pub mod options;
 pub mod order;
 mod orders;
 #[doc(hidden)]
@@ -91,6 +93,8 @@ pub mod price;
 pub mod promo_codes;
 #[doc(hidden)]
 pub mod protocol;
+#[doc(hidden)]
+pub mod questions;
 mod recent;
 pub mod rejection;
 pub mod rules;

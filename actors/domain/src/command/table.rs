@@ -117,7 +117,7 @@ commands! {
     66 ClosePayment "close_payment" Provider Neither Repeated Other 2;
     70 SetPolicy "set_policy" Operator Frees Remembered Other 2 =>
         { policy: Arc<Policy> }
-        seasons: Ok(()), apply: sale.set_policy(policy);
+        seasons: Ok(()), apply: sale.set_policy_with_options(policy, &Arc::default());
     71 TakeBack "take_back" Operator Frees Remembered Other 2 =>
         { order: OrderId, places: Vec<u16> }
         seasons: Ok(()), apply: sale.take_back_tickets(*order, places, changes);
@@ -320,6 +320,9 @@ commands! {
     145 PayOut "pay_out" Operator Neither Remembered Other 3 =>
         { order: OrderId, amount: i64, tender: Tender }
         seasons: Ok(()), apply: sale.pay_out(*order, *amount, tender);
+    146 SetPolicyWithOptions "set_policy_with_options" Operator Frees Remembered Other 4 =>
+        { policy: Arc<Policy>, options: Arc<crate::options::EventOptions> }
+        seasons: Ok(()), apply: sale.set_policy_with_options(policy, options);
     150 UndoScan "undo_scan" Operator Neither Remembered Other 3 =>
         {
             ticket: TicketNumber,

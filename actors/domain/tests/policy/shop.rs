@@ -123,9 +123,9 @@ impl Shop {
     }
 
     pub fn set_policy(&mut self, policy: &str) {
-        self.run(Service::SetPolicy {
-            policy: Arc::new(parse_policy(policy).unwrap()),
-        });
+        let (policy, options, _) =
+            prices::policy::read_with_options(policy, &context(), parse_time).unwrap();
+        self.run(Service::for_policy(Arc::new(policy), options));
     }
 
     pub fn next_id(&mut self) -> u128 {

@@ -132,8 +132,9 @@ impl TestEvent {
     }
 
     pub fn set_policy(&mut self, policy: &str) -> Result<SeatRuns, Rejection> {
-        let policy = Arc::new(self.parse_policy(policy).unwrap());
-        self.apply(Service::SetPolicy { policy })
+        let (policy, options, _) =
+            prices::policy::read_with_options(policy, &self.context, parse_time).unwrap();
+        self.apply(Service::for_policy(Arc::new(policy), options))
     }
 
     pub fn section(&self, name: &str) -> u16 {

@@ -74,6 +74,7 @@ pub(super) fn all() -> Vec<Service> {
     let delivery = Delivery { destination: text("shop"), trials: 0, from: 0, next: 3, previous: 2, set_aside: vec![1] };
     vec![
         SetPolicy { policy: Arc::new(policy) },
+        SetPolicyWithOptions { policy: Arc::default(), options: Arc::default() },
         AskReminder { contact: contact.clone() },
         DescribeOrder { order, contact: Some(contact.clone()), referral: text("radio") },
         GiveTicket { order, place: 0, holder: Some(contact) },

@@ -6,10 +6,13 @@ mod inventory;
 mod line;
 mod money;
 mod names;
+mod options;
 mod payments;
+mod questions;
 mod reschedule;
 
 use domain::ids::PartnerId;
+use domain::options::EventOptions;
 use domain::policy::{AnomalyThresholds, PARTNERS_MAX, Policy, ROWS_MAX, TransferPolicy};
 use toml::de::DeTable;
 
@@ -60,6 +63,16 @@ pub fn read_with_warnings(
     cx: &PolicyContext,
     parse_time: TimeParser,
 ) -> Result<(Policy, Vec<String>), ParseErrors> {
+    read_with_options(text, cx, parse_time).map(|(policy, _, warnings)| (policy, warnings))
+}
+
+/// Works like `read_with_warnings`, and also returns the settings that `Policy` has no fields for.
+#[doc(hidden)]
+pub fn read_with_options(
+    text: &str,
+    cx: &PolicyContext,
+    parse_time: TimeParser,
+) -> Result<(Policy, EventOptions, Vec<String>), ParseErrors> {
     read_with(text, cx, |text| Reader::new(text, parse_time))
 }
 
@@ -70,14 +83,14 @@ pub fn read_strictly(
     cx: &PolicyContext,
     parse_time: TimeParser,
 ) -> Result<Policy, ParseErrors> {
-    read_with(text, cx, |text| Reader::strict(text, parse_time)).map(|(policy, _)| policy)
+    read_with(text, cx, |text| Reader::strict(text, parse_time)).map(|(policy, ..)| policy)
 }
 
 fn read_with<'t>(
     text: &'t str,
     cx: &'t PolicyContext,
     reader: impl FnOnce(&'t str) -> Reader<'t>,
-) -> Result<(Policy, Vec<String>), ParseErrors> {
+) -> Result<(Policy, EventOptions, Vec<String>), ParseErrors> {
     let text = text.trim_start_matches('\u{feff}');
     let partners = cx.partners.iter();
     let partners = partners.flat_map(|(id, name)| [id.0.to_string(), name.clone()]);
@@ -87,7 +100,7 @@ fn read_with<'t>(
         sections: Names::new(&cx.sections),
         partners: units::text::Names::new(partners),
     };
-    let mut policy = Policy::default();
+    let (mut policy, mut options) = Default::default();
     match (text.len() <= BYTES_MAX).then(|| DeTable::parse(text)) {
         None => parser.error(0..0, "a policy can be at most 128 KiB"),
         Some(Err(error)) => parser.error(error.span().unwrap_or_default(), error.message()),
@@ -96,13 +109,16 @@ fn read_with<'t>(
                 let message = "the policy is empty, so the event has only the default rules";
                 parser.reader.warn(0..0, message);
             }
-            policy = parser.policy(text, Fields::root(&table));
+            let mut fields = Fields::root(&table);
+            policy = parser.policy(text, &mut fields);
+            options = parser.options(&mut fields);
+            fields.finish(&mut parser.reader);
         }
     }
     let warnings = parser.reader.warnings();
     let errors = parser.reader.into_errors();
     if errors.is_empty() {
-        Ok((policy, warnings))
+        Ok((policy, options, warnings))
     } else {
         Err(ParseErrors(errors))
     }
@@ -126,7 +142,7 @@ impl Parser<'_> {
         self.reader.error(span, message);
     }
 
-    fn policy(&mut self, source: &str, mut fields: Fields<'_, '_>) -> Policy {
+    fn policy(&mut self, source: &str, fields: &mut Fields<'_, '_>) -> Policy {
         let transfer_modes = [
             ("none", TransferPolicy::None),
             ("gift", TransferPolicy::Gift),
@@ -147,14 +163,14 @@ impl Parser<'_> {
             Some((at_ms, opens_ms))
         });
         let (remind_at_ms, opens_at_ms) = reminder.unwrap_or_default();
-        let mut entry = self.entry(&mut fields);
+        let mut entry = self.entry(fields);
         let transfer = fields.get_aliased("transfer", "handover", &mut self.reader);
         let destinations = fields.get_aliased("notifications", "post", &mut self.reader);
         let names = self.destinations(destinations);
         let policy = Policy {
             source: source.to_owned(),
             starts_at_ms: self.cx.starts_at_ms,
-            inventory: self.inventory(&mut fields, &mut entry),
+            inventory: self.inventory(fields, &mut entry),
             groups: self.table(fields.get("groups"), Self::groups),
             entry,
             returns: self.table(fields.get("returns"), Self::returns),
@@ -178,7 +194,7 @@ impl Parser<'_> {
                 .table(fields.get("unusual"), Self::unusual_order_thresholds)
                 .unwrap_or_default(),
         };
-        self.check_sale_starts(&mut fields, &policy);
+        self.check_sale_starts(fields, &policy);
         let (sellers, referrals) = (policy.sellers.iter(), policy.referrals.iter());
         let sellers = sellers.map(|it| format!("the seller {}", it.partner.0));
         let codes = referrals.map(|it| format!("the referral code {}", it.code.to_uppercase()));
@@ -188,7 +204,6 @@ impl Parser<'_> {
                 self.error(0..0, format!("{name} is listed twice"));
             }
         }
-        fields.finish(&mut self.reader);
         policy
     }
 

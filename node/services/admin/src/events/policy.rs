@@ -67,10 +67,13 @@ impl Admin {
         let event = self.event_entry(event_id)?;
         let list = prices.as_ref().map(|(_, prices)| &prices.list);
         let names = self.policy_names(&event, &venue.map, list, &before);
-        let parse = move || prices::policy::read_with_warnings(&source, &names, timestamp::parse);
+        let parse = move || prices::policy::read_with_options(&source, &names, timestamp::parse);
         let parsed = self.parse(event_id, parse).await?;
-        let (mut policy, warnings) = parsed
+        let (mut policy, options, warnings) = parsed
             .map_err(|errors| Problem::bad_request(errors.to_string().replace('\n', "; ")))?;
+        if options != Default::default() {
+            self.require_feature(Feature::EventOptions)?;
+        }
         if policy.slow_payment_ms > 0 || policy.bank_transfer.is_some() {
             self.require_feature(Feature::SlowPayments)?;
         }
@@ -94,7 +97,7 @@ impl Admin {
             funding.check_policy(&policy)?;
         }
         let mut applied = self
-            .run_service(event_id, key, Service::SetPolicy { policy })
+            .run_service(event_id, key, Service::for_policy(policy, options))
             .await?;
         applied
             .warnings

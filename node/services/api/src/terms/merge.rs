@@ -28,7 +28,7 @@ impl Merge {
             return saved.clone();
         }
         // A row that both sides added, or whose kind differs, is merged as a unit, because its keys must not be mixed.
-        let is_row = matches!(path, [_, "type" | "rule" | "fee", _]);
+        let is_row = matches!(path, [_, "type" | "rule" | "fee" | "question", _]);
         let is_atomic = is_row && (base.is_null() || edited["kind"] != saved["kind"]);
         if !is_atomic && let (Value::Object(ours), Value::Object(theirs)) = (edited, saved) {
             let keys = BTreeSet::from_iter(ours.keys().chain(theirs.keys()));

@@ -119,6 +119,8 @@ impl<'a> Notation<'a> {
         };
         Value::String(match path {
             ["rule" | "fee" | "entry", "types"] | ["returns", "never"] => self.types.resolve(&text),
+            ["question", "types"] => self.types.resolve(&text),
+            ["question", "kind" | "per"] => text.to_lowercase(),
             ["rule" | "entry", "sections"] => self.sections.resolve(&text),
             ["rule", "kind"] | ["fee", "per"] | ["entry", "times"] | ["transfer"] => {
                 text.to_lowercase()
@@ -162,7 +164,8 @@ impl<'a> Notation<'a> {
 pub(super) fn is_list(path: &[&str]) -> bool {
     matches!(
         path,
-        ["type" | "fee" | "rule" | "entry"]
+        ["type" | "fee" | "rule" | "entry" | "question"]
+            | ["question", "types" | "choices"]
             | ["returns", "refund_tiers" | "never"]
             | [
                 "type" | "fee" | "rule" | "entry",

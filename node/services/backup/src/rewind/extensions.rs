@@ -20,6 +20,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         organiser,
         // Undone.
         shares,
+        // Undone with the policy, whose rule lists the change.
+        options: _,
         // Undone. The rules for the settings that follow from these list them.
         series: _,
         directory_entry: _,
@@ -69,6 +71,7 @@ pub fn settings_of(last: Extensions) -> Extensions {
         protocol: Arc::default(),
         organiser: None,
         shares: last.shares,
+        options: last.options,
         // The organiser's series is undone, and would take later details back from this date.
         series: Arc::new(last.series.without_details()),
         directory_entry: last.directory_entry,
@@ -88,6 +91,7 @@ pub fn reinstate(
         organiser: _,
         // The current settings are kept, and the resolver counts the uses of shared codes again.
         shares: _,
+        options: _,
         series: _,
         directory_entry: _,
     } = recorded;

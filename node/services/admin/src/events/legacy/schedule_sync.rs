@@ -50,8 +50,9 @@ impl Admin {
         if let Some((_, stored)) = latest.await? {
             let policy = self.policy_for(&entry, &stored).await?;
             if policy != stored {
-                self.run_service(event_id, step(key, 2), Service::SetPolicy { policy })
-                    .await?;
+                let options = self.query(event_id, |sale, _| sale.options().clone());
+                let command = Service::for_policy(policy, options.await?);
+                self.run_service(event_id, step(key, 2), command).await?;
             }
         }
         Ok(())

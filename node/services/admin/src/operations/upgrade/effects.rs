@@ -48,7 +48,7 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         Listings | EventEditing | Prices | PurchaseOptions | Payments | PersonalData | OrderFeed | BlockPurposes
         | PairedPhones | Branding | Series | Imports | LeavingTestMode | ExtendedPolicies | PromoCodeUses
         | FreeCheckout | SlowPayments | GoodwillRefunds | QuotedDeals | OrderHistory | OrderDetails | ContactDetails
-        | EmailChanges => vec![],
+        | EmailChanges | EventOptions => vec![],
         // Existing events and price lists keep their behaviour.
         UploadFiles => vec![],
         PlanDrawings | CorrectedPrices | DefaultEmails | OpenEndedEvents => vec![],

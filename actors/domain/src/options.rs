@@ -1,0 +1,27 @@
+//! The settings that a policy file has gained since release 0.3. The released `Policy` cannot take new fields.
+
+use crate::questions::{self, Question};
+use crate::sale::Sale;
+
+/// The default is the behaviour of release 0.3. Unlike a policy, only the latest options are kept.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct EventOptions {
+    pub questions: Vec<Question>,
+}
+
+stored!(EventOptions:
+    questions
+);
+
+impl EventOptions {
+    pub(crate) fn is_valid(&self) -> bool {
+        questions::are_valid(&self.questions)
+    }
+}
+
+impl Sale {
+    #[doc(hidden)]
+    pub fn options(&self) -> &EventOptions {
+        &self.extensions.options
+    }
+}
