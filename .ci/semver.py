@@ -16,6 +16,11 @@ from pathlib import Path
 
 from rust_api import TYPES, Api, Item
 
+STORED_MAP = ": impl domain::stored::Stored for alloc::collections::btree::map::BTreeMap"
+# Released implementations, and the generic one that now covers each. The workspace must still use the released one,
+# so that the compiler checks the bounds: `promo_codes::Codes` is such a map.
+GENERALISED = {f"{STORED_MAP}<alloc::string::String, alloc::string::String>": f"{STORED_MAP}<K, V>"}
+
 
 def may_grow(api: Api, item: Item, growing: list[str]) -> bool:
     labels = [f"trait {api.names[item]}"]
@@ -28,6 +33,8 @@ def may_grow(api: Api, item: Item, growing: list[str]) -> bool:
 def changes(old: Api, before: Item, new: Api, after: Item, growing: list[str]) -> Iterator[str]:
     name, was, now = old.names[before], old.shapes[before], new.shapes[after]
     for key, signature in was.facts.items():
+        if key in GENERALISED and GENERALISED[key] in now.facts:
+            continue
         if key not in now.facts:
             yield f"{name}{key} was removed or hidden"
         elif now.facts[key] != signature:
