@@ -1,48 +1,57 @@
-//! An exchange between dates: staff trade tickets of the *old* event in for a cart in the *new* one.
+//! An exchange between dates: tickets of the *old* event are traded in for a cart in the *new* one.
 //!
 //! It is a transaction that the old event coordinates. The new event pins the cart, and can then no longer refuse. The
 //! old event checks its tickets again in the step that decides and takes them back. They therefore need no lock: an
 //! earlier scan, refund, dispute or cancellation aborts the exchange, and a later one finds them gone.
 //!
-//! The *credit* is the value of the old tickets that goes towards the new ones. It passes through the counter's account
-//! in both ledgers. Personal data waits in the events' vaults, where an erasure finds it.
+//! The *credit* is the value of the old tickets that goes towards the new ones. It keeps its sources, as
+//! `crate::purchase` describes. Personal data waits in the events' vaults, where an erasure finds it.
 
+mod cost;
+mod inherit;
 mod new_event;
 mod old_event;
 
+pub use cost::Basis;
+pub use inherit::Inheritance;
+
 use crate::after_sale::{Rebooking, TradeIn};
-use crate::ids::{ChannelId, HoldId, OrderId, PartnerId, SaleId};
+use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, SaleId};
 use crate::orders::Money;
 use crate::outcome::SeatRun;
 use crate::payment_reference::PaymentReference;
 use crate::price::{AppliedDiscount, Price, PricedTicket};
 use crate::protocol::{Context, Finding, Part, Plan, Status, Transaction, Work};
+use crate::purchase::Link;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::season::Refusal;
-use crate::till::{Method, Tender};
 
 const SUBJECT: &str = "exchange";
 
-/// What the clerk asks for.
+/// What the clerk or the buyer asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exchange {
     pub old_event: SaleId,
-    /// Without its note.
+    /// Without its note. Its total is that of `Sale::exchange_cost`.
     pub trade_in: TradeIn,
     /// The type of each old ticket.
     pub ticket_types: Vec<String>,
     pub hold: HoldId,
     /// The partner that owns the hold.
     pub seller: PartnerId,
+    /// The price of the hold.
     pub price: Money,
     pub payment: PaymentReference,
+    /// The order's own partner asks for it, so no till is involved.
+    pub by_buyer: bool,
 }
 
 /// All that either event needs to carry out its half, also after it has lost the transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExchangeWork {
     pub exchange: Exchange,
+    pub inheritance: Inheritance,
     /// The deadlines and fees of this time apply.
     pub at_ms: u64,
     pub is_test: bool,
@@ -55,15 +64,20 @@ pub struct ExchangeWork {
 /// The contents of the hold before it was pinned.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cart {
+    pub buyer: BuyerId,
     pub channel: ChannelId,
     pub deadline_ms: u64,
     pub seats: Vec<SeatRun>,
     pub price: Option<Price>,
+    /// The new tickets get the old ones' discount from a shared code.
+    pub has_old_discount: bool,
+    /// A provider has collected the difference.
+    pub is_prepaid: bool,
 }
 
-stored!(Exchange: old_event trade_in ticket_types hold seller price payment);
-stored!(ExchangeWork: exchange at_ms is_test note cart);
-stored!(Cart: channel deadline_ms seats price);
+stored!(Exchange: old_event trade_in ticket_types hold seller price payment by_buyer);
+stored!(ExchangeWork: exchange inheritance at_ms is_test note cart);
+stored!(Cart: buyer channel deadline_ms seats price has_old_discount is_prepaid);
 stored!(Price: version origin at_ms open tickets off tax total codes);
 stored!(AppliedDiscount: rule ticket amount);
 stored_as! {
@@ -90,7 +104,22 @@ impl Exchange {
             seller,
             price,
             payment,
+            by_buyer: false,
         }
+    }
+
+    /// Returns the old order and the new one.
+    fn links(&self) -> [Link; 2] {
+        let trade_in = &self.trade_in;
+        [
+            (self.old_event, trade_in.order),
+            (trade_in.new_event, trade_in.new_order),
+        ]
+    }
+
+    /// Returns what the buyer pays on top of the credit.
+    fn due(&self) -> i64 {
+        self.trade_in.total.saturating_sub(self.trade_in.credit)
     }
 }
 
@@ -100,15 +129,11 @@ impl Part for ExchangeWork {
     }
 
     fn orders(&self, _plan: &Plan) -> Vec<(SaleId, OrderId)> {
-        let trade_in = &self.exchange.trade_in;
-        vec![
-            (self.exchange.old_event, trade_in.order),
-            (trade_in.new_event, trade_in.new_order),
-        ]
+        self.exchange.links().into()
     }
 
     fn with_details(&self, sale: &Sale) -> Option<Work> {
-        let cart = sale.cart_of(self.exchange.hold);
+        let cart = sale.cart_of(self);
         Some(Work::Exchange(Box::new(ExchangeWork {
             cart,
             ..self.clone()
@@ -120,8 +145,7 @@ impl Part for ExchangeWork {
     }
 
     fn check_commit(&self, sale: &Sale, _cx: &Context<'_>) -> Result<(), Rejection> {
-        sale.check_quoted_trade_in(&self.exchange.trade_in, self.at_ms)
-            .map(drop)
+        sale.check_unchanged(self).map(drop)
     }
 
     fn commit(&self, sale: &mut Sale, cx: &mut Context<'_>) {
@@ -178,7 +202,7 @@ impl Part for ExchangeWork {
 
     fn undo(&self, sale: &mut Sale, cx: &mut Context<'_>) -> bool {
         if cx.is_coordinator() {
-            sale.owe_credit(&self.exchange.trade_in)
+            sale.refund_credit(&self.exchange)
         } else {
             sale.cancel_uncredited(&self.exchange, cx.changes)
         }
@@ -200,15 +224,5 @@ impl Sale {
         let open = self.protocol().open.values();
         open.filter(move |it| it.status == Status::Prepared && it.is_coordinator() == is_old_event)
             .filter_map(Transaction::exchange)
-    }
-}
-
-/// Returns the tender (clerk and payment method) for the credit, which involves neither cash nor a card.
-fn on_account(tender: &Tender) -> Tender {
-    Tender {
-        method: Method::Other,
-        tendered: 0,
-        defers_refund: false,
-        ..tender.clone()
     }
 }

@@ -13,6 +13,7 @@ use crate::shared_codes::Shares;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Extensions {
     pub protocol: Arc<Protocol>,
+    pub purchases: Arc<crate::purchase::Purchases>,
     /// The event's parts in its organiser's shared promo codes.
     pub shares: Shares,
     /// Set if this actor is an organiser, not an event.
@@ -24,6 +25,7 @@ pub struct Extensions {
 
 stored!(Extensions:
     protocol
+    purchases
     shares
     organiser
     series

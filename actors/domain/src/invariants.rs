@@ -34,6 +34,7 @@ pub fn check(sale: &Sale) -> Vec<Violation> {
     if sale.has_after_sale {
         sale.check_after_sale(&mut claim);
         sale.check_reversals(&mut claim);
+        sale.check_purchases(&mut claim);
     }
     check_idempotency(sale, &mut claim);
     check_room(sale, &mut claim);

@@ -94,6 +94,8 @@ pub mod promo_codes;
 #[doc(hidden)]
 pub mod protocol;
 #[doc(hidden)]
+pub mod purchase;
+#[doc(hidden)]
 pub mod questions;
 mod recent;
 pub mod rejection;

@@ -81,6 +81,7 @@ pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<St
         violations.extend(difference.map(|it| format!("{it}: {intent:?}")));
     }
     violations.extend(check_clearing(actors, intents, &found));
+    violations.extend(check_loans(actors, &is_reported));
     violations.extend(
         actors
             .iter()
@@ -123,6 +124,11 @@ fn check_exchange(actors: &Actors, old: SaleId, trade_in: &TradeIn) -> Option<St
     let reversal = decision.and_then(|it| old.reversals(trade_in.order).get(it.reversal? as usize));
     let given = reversal.map(|it| (it.tickets, it.credit));
 
+    if let Some((_, credit)) = new.exchanged_from(trade_in.new_order) {
+        let taken = (new.issued_ticket_count(trade_in.new_order), credit);
+        return (given != Some(taken))
+            .then(|| format!("tickets and credit of {given:?} were exchanged for {taken:?}"));
+    }
     let entries = new.till_entries(trade_in.new_order);
     // Release 0.3 sells first, and voids the sale if the old event refuses.
     let is_voided = entries.clone().any(|it| it.purpose == Purpose::Void);
@@ -184,7 +190,7 @@ fn check_clearing(actors: &Actors, intents: &[Intent], found: &[&Discrepancy]) -
             .legs
             .iter()
             .filter(|it| it.account == Account::Seasons);
-        legs.map(|leg| ("season shares", posting.order, leg.amount))
+        legs.map(|leg| ("shares", posting.order, leg.amount))
     });
     let entries = actors.values().flat_map(Sale::all_till_entries);
     let credits = entries
@@ -210,6 +216,19 @@ fn check_clearing(actors: &Actors, intents: &[Intent], found: &[&Discrepancy]) -
     sums.iter()
         .map(|((what, order), sum)| format!("the {what} of {order:?} sum to {sum}"))
         .collect()
+}
+
+/// Checks that both events agree on each loan, and that no claim on it is outstanding.
+fn check_loans(actors: &Actors, is_reported: &dyn Fn(OrderId) -> bool) -> Option<String> {
+    let all = actors.values().map(|it| &it.extensions().purchases);
+    all.flat_map(|it| it.loans()).find_map(|loan| {
+        let (event, order) = loan.borrower;
+        let share = actors[&event].extensions().purchases.shares.get(&loan.id)?;
+        let agrees = share.left == loan.left
+            && share.status >= loan.claim.status
+            && (share.left <= loan.claim.limit || discrepancies(actors).next().is_some());
+        (!agrees && !is_reported(order)).then(|| format!("{loan:?} differs from {share:?}"))
+    })
 }
 
 /// Maps each order that came of an exchange, between events or within one, to the order that it replaced.

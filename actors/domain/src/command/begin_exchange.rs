@@ -13,7 +13,7 @@ use crate::sale::Sale;
 use crate::vault::{Envelope, Origin};
 
 impl Sale {
-    pub(super) fn begin_exchange(
+    pub(crate) fn begin_exchange(
         &mut self,
         exchange: &Exchange,
         note: Option<&Arc<Envelope>>,
@@ -30,18 +30,26 @@ impl Sale {
             return Err(Rejection::UnknownHold);
         }
         self.check_protocol_capacity()?;
+        if exchange.by_buyer {
+            self.orders.check_paid(order, exchange.seller)?;
+            if trade_in.is_overridden {
+                return Err(Rejection::NotReturnable { until_ms: 0 });
+            }
+        }
         let old = self.check_quoted_trade_in(trade_in, self.now_ms)?;
         let (given, taken) = (old.tickets.len() as u32, exchange.ticket_types.len() as u32);
         if given != taken {
             return Err(Rejection::ExchangeUneven { given, taken });
         }
         self.vault.check_all(note.into_iter())?;
+        let inheritance = self.inheritance(exchange, &old, self.now_ms)?;
 
         self.changing = true;
         let (origin, by_staff) = (Origin::Note { order }, true);
         let owner = (old.order.partner, by_staff);
         let mut work = ExchangeWork {
             exchange: exchange.clone(),
+            inheritance,
             at_ms: self.now_ms,
             is_test: self.rules().test_mode,
             note: note.map(|note| self.store_envelope(owner, origin, note, None, Vec::new())),

@@ -66,8 +66,10 @@ impl Sale {
             premium_order = ids.find(|id| self.has_premium_from(*id, order));
             premium = premium_order.map_or(0, |holder| self.premium(holder));
         }
+        let mut lent = 0;
         if pays {
             self.dispute_season(order, dispute.stage);
+            lent = self.dispute_loans(order, dispute.stage);
         }
         let now_ms = self.now_ms;
         let season_loss = if pays && dispute.stage == DisputeStage::Lost {
@@ -77,7 +79,7 @@ impl Sale {
         };
         // Store the dispute, with the total that the charge still pays for.
         let amounts = funded.iter().map(|(_, amount)| *amount);
-        let claimed = sum(amounts.chain([season_loss, premium]));
+        let claimed = sum(amounts.chain([season_loss, lent, premium]));
         self.update_payment_and_draft(order, |orders| {
             if let Ok(payments) = orders.payments_mut() {
                 payments.record_dispute(order, index, dispute, claimed, now_ms);
@@ -113,10 +115,11 @@ impl Sale {
         self.post(Cause::Dispute, order);
         let seats = self.revoke_if_charged_back(order, changes);
         if settles_loss && let Some(charge) = self.charge_at(order, index) {
-            // Update the orders' refunded totals, except for the shares that a season ticket's other events update.
+            // Update the orders' refunded totals, except for the shares that other events update.
             let elsewhere = self
                 .season(order)
-                .map_or(0, |it| it.dispute.on_hold_for_others);
+                .map_or(0, |it| it.dispute.on_hold_for_others)
+                .saturating_add(self.on_hold_for_borrowers(order));
             let change = charge.owed().saturating_sub(owed_before);
             self.adjust_refunded_totals(&related, change.saturating_add(elsewhere));
         }
@@ -177,8 +180,8 @@ impl Sale {
                 case.returned = case.returned.saturating_add(part);
                 change = change.saturating_sub(part);
             });
-            // The other events of a season ticket count their whole shares as disputed.
-            if change > 0 && self.season(order).is_some() {
+            // Other events count their whole shares as disputed.
+            if change > 0 && (self.season(order).is_some() || !self.loans(order).is_empty()) {
                 let rest = core::mem::take(&mut change);
                 self.change_case(order, |case| {
                     case.returned = case.returned.saturating_add(rest)

@@ -13,6 +13,7 @@ use crate::ids::OrderId;
 use crate::ledger::Cause;
 use crate::orders::{Charge, ChargeDisposition, ChargeName, OutsideKind, OutsideRefund, Payment};
 use crate::outcome::SeatRuns;
+use crate::purchase::SourceStatus;
 use crate::rejection::Rejection;
 use crate::sale::{Repricing, Sale};
 use crate::season::{DisputeStatus, Season, SeasonStatus};
@@ -77,9 +78,18 @@ impl Sale {
     }
 
     /// Returns an order and the orders that its payment has funded through exchanges.
-    pub(super) fn orders_funded_by(&self, order: OrderId) -> Vec<OrderId> {
+    pub(crate) fn orders_funded_by(&self, order: OrderId) -> Vec<OrderId> {
         let heirs = self.case(order).into_iter().flat_map(|case| &case.heirs);
         [&order].into_iter().chain(heirs).copied().collect()
+    }
+
+    /// Works like `assign_advance` for the charge that pays for an order.
+    pub(crate) fn assign_paying_advance(&mut self, order: OrderId, changes: &mut Vec<Change>) {
+        let mut charges = self.payment(order).into_iter().flat_map(|it| &it.charges);
+        if let Some(index) = charges.position(|it| it.lot == ChargeDisposition::Pays) {
+            // Only a season ticket can fail, and its payment is never lent.
+            let _seats = self.assign_advance(order, index, changes);
+        }
     }
 
     /// Assigns a charge's advance to owed refunds, cancellations or goodwill.
@@ -111,12 +121,20 @@ impl Sale {
                     return no_seats();
                 }
                 seats = self.end_refunded_season(order, season, changes)?;
+            } else if self.parked(order).is_some() {
+                return no_seats();
             } else {
+                let source = FundSource::Payment { order };
                 if amount >= refundable && !self.is_waived_surcharge(order, index) {
+                    self.announce_source(source, SourceStatus::Refunded);
                     seats = self.end_refunded_orders(order, changes);
                 }
                 for id in self.orders_funded_by(order) {
-                    self.refund_from(id, FundSource::Payment { order }, advance(self));
+                    self.refund_from(id, source, advance(self));
+                }
+                // The advance waits to offset the refunds of the orders in other events.
+                if self.reclaim(source, advance(self)) {
+                    return Ok(seats);
                 }
             }
         }
@@ -170,7 +188,7 @@ impl Sale {
     }
 
     /// Refunds up to `max` of one source's funds for an order, as goodwill.
-    fn refund_from(&mut self, order: OrderId, source: FundSource, max: i64) {
+    pub(crate) fn refund_from(&mut self, order: OrderId, source: FundSource, max: i64) {
         if max <= 0 || self.orders.get(order).is_none() {
             return;
         }

@@ -27,6 +27,7 @@ impl Sale {
         }
         self.ticket_codes.clear();
         self.forget_season_orders();
+        self.reset_purchases();
         if self.has_after_sale {
             self.reopen_after_sale();
         }

@@ -1,12 +1,13 @@
-//! The new event's half of an exchange: it pins the clerk's cart, and sells it for the credit and the difference.
+//! The new event's half of an exchange: it pins the cart, and sells it for the credit and the difference.
 
 use std::sync::Arc;
 
-use super::{Cart, Exchange, ExchangeWork, on_account};
-use crate::after_sale::TradeIn;
+use super::{Cart, Exchange, ExchangeWork};
+use crate::after_sale::{Fund, FundSource, TradeIn};
 use crate::bounds::{PINNED_MS, TIME_MAX_MS};
 use crate::change::Change;
-use crate::ids::{BuyerId, HoldId, OrderId, PartnerId};
+use crate::ids::{HoldId, OrderId, PartnerId};
+use crate::ledger::{Account, Cause};
 use crate::orders::{NewOrder, NewPrice};
 use crate::outcome::SeatRuns;
 use crate::price::Price;
@@ -37,20 +38,18 @@ impl Sale {
         &self,
         exchange: &Exchange,
     ) -> Result<(CheckedHold, NewOrder), Rejection> {
-        let (hold, partner, price) = (exchange.hold, exchange.seller, exchange.price);
+        let (hold, price) = (exchange.hold, exchange.price);
         let TradeIn {
             new_order: order,
             total,
             credit,
             ..
         } = exchange.trade_in;
-        // Unlike a sale, an exchange cannot take another seller's reservation.
-        let _own = self.seating.check_hold(hold, partner)?;
-        let held = self.check_cart(hold, partner)?;
+        let held = self.check_own_cart(exchange)?;
         self.check_checkout(held.hold())?;
         self.orders.check_no_open_payment(hold)?;
         self.check_unclaimed(order)?;
-        let new = self.orders.check_new(order)?;
+        let new = self.check_exchange_order(exchange)?;
         let given = exchange.ticket_types.len() as u32;
         let taken = self.seating.tickets_in(&held.hold().seats);
         if given != taken {
@@ -60,8 +59,7 @@ impl Sale {
             return Err(Rejection::AnotherCurrency);
         }
         let cost = self.price_of_hold(hold).map_or(0, |it| it.price.total);
-        // Both quoted amounts must equal the hold's price, and the credit cannot exceed it.
-        if [price.amount, total] != [cost; 2] || !(0..=cost).contains(&credit) {
+        if price.amount != cost || !(0..=total).contains(&credit) {
             return Err(Rejection::AmountNotAllowed {
                 most: cost.unsigned_abs(),
             });
@@ -69,9 +67,44 @@ impl Sale {
         Ok((held, new))
     }
 
-    pub(super) fn cart_of(&self, id: HoldId) -> Option<Cart> {
+    fn check_own_cart(&self, exchange: &Exchange) -> Result<CheckedHold, Rejection> {
+        let (hold, partner) = (exchange.hold, exchange.seller);
+        // Unlike a sale, an exchange cannot take another seller's reservation.
+        let own = self.seating.check_hold(hold, partner)?;
+        if exchange.by_buyer && own.hold().deadline_ms != PINNED_MS {
+            self.orders.check_no_open_payment(hold)?;
+            return Ok(own);
+        }
+        self.check_cart(hold, partner)
+    }
+
+    /// Checks that the new order's ID is unused, except by the payment of the difference.
+    fn check_exchange_order(&self, exchange: &Exchange) -> Result<NewOrder, Rejection> {
+        let order = exchange.trade_in.new_order;
+        if self.is_prepaid(exchange) {
+            self.orders.check_unplaced(order)
+        } else {
+            self.orders.check_new(order)
+        }
+    }
+
+    fn is_prepaid(&self, exchange: &Exchange) -> bool {
+        let order = exchange.trade_in.new_order;
+        let paid = self.payment(order).map(|it| (it.hold, it.money.amount));
+        exchange.by_buyer
+            && self.parked(order).is_some()
+            && paid == Some((exchange.hold, exchange.due()))
+    }
+
+    pub(super) fn cart_of(&self, work: &ExchangeWork) -> Option<Cart> {
+        let id = work.exchange.hold;
         let hold = self.seating.hold(id)?;
         Some(Cart {
+            has_old_discount: self
+                .cost_of_cart(id, &work.inheritance.basis)
+                .has_old_discount,
+            is_prepaid: self.is_prepaid(&work.exchange),
+            buyer: hold.buyer,
             channel: hold.channel,
             deadline_ms: hold.deadline_ms,
             seats: hold.seats.as_slice().to_vec(),
@@ -88,6 +121,15 @@ impl Sale {
             return Err(Rejection::OnlyInTestMode);
         }
         let (held, _) = self.check_exchange_cart(&work.exchange)?;
+        let cost = self.cost_of_cart(work.exchange.hold, &work.inheritance.basis);
+        if cost.payable != work.exchange.trade_in.total {
+            let most = cost.payable.unsigned_abs();
+            return Err(Rejection::AmountNotAllowed { most });
+        }
+        // A failed group purchase is refunded in full, which would bypass the refund tiers.
+        if cost.price.is_some_and(|price| self.needs_group(&price)) {
+            return Err(Rejection::GroupOpen);
+        }
         self.move_deadline(held, PINNED_MS, changes);
         Ok(())
     }
@@ -97,9 +139,12 @@ impl Sale {
         held.filter(|it| it.hold().deadline_ms == PINNED_MS)
     }
 
-    /// Gives the cart back to the clerk, and removes the personal data that waited with it.
+    /// Gives the cart and any payment for it back, and removes the personal data that waited with it.
     pub(super) fn unpin_cart(&mut self, work: &ExchangeWork, changes: &mut Vec<Change>) {
         self.take_exchange_people(&work.exchange);
+        if self.is_prepaid(&work.exchange) {
+            self.refund_parked(work.exchange.trade_in.new_order);
+        }
         if let Some(held) = self.pinned_cart(&work.exchange) {
             // The deadline may have passed meanwhile, and that of a live hold must be in the future.
             let deadline_ms = work
@@ -122,7 +167,11 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
         let (exchange, order) = (&work.exchange, work.exchange.trade_in.new_order);
-        let new = self.orders.check_new(order).inspect_err(|_| {
+        // If the payment of the difference is lost, the provider reports it again, and it is refunded.
+        if work.cart.as_ref().is_some_and(|it| it.is_prepaid) && !self.is_prepaid(exchange) {
+            return Err(Rejection::UnknownPayment);
+        }
+        let new = self.check_exchange_order(exchange).inspect_err(|_| {
             if is_prepared {
                 self.unpin_cart(work, changes);
             }
@@ -141,9 +190,15 @@ impl Sale {
         };
         let holders = (0..=u16::MAX).map(|place| person(Some(place)));
         let holders = Vec::from_iter(exchange.ticket_types.iter().cloned().zip(holders));
-        self.sell_for_credit(exchange, held, new, changes);
-        self.copy_personal_data(exchange.seller, order, &holders, person(None).as_ref());
+        self.sell_for_credit(work, held, new, changes)?;
+        self.copy_personal_data(
+            work.inheritance.seller,
+            order,
+            &holders,
+            person(None).as_ref(),
+        );
         self.retry_lost_trade_ins(changes);
+        self.catch_up_with_sources(order, changes);
         Ok(())
     }
 
@@ -157,15 +212,14 @@ impl Sale {
             hold: id, seller, ..
         } = work.exchange;
         let cart = work.cart.as_ref().ok_or(Rejection::UnknownHold)?;
-        if let Some(found) = self.cart_of(id) {
-            let _own = self.seating.check_hold(id, seller)?;
-            let held = self.check_cart(id, seller)?;
+        if let Some(found) = self.cart_of(work) {
+            let held = self.check_own_cart(&work.exchange)?;
             if found.seats == cart.seats && found.price == cart.price {
                 return Ok(held);
             }
             self.release_held(held, changes);
         }
-        let hold = self.transient_hold(id, BuyerId(0), seller, cart.channel);
+        let hold = self.transient_hold(id, cart.buyer, seller, cart.channel);
         let places = self.check_exact_seats(&hold, &cart.seats)?;
         self.seating.check_valid_combination(&places)?;
         let price = self.check_lost_price(&work.exchange, cart, &places)?;
@@ -173,7 +227,7 @@ impl Sale {
             sale.hold_exact_seats(hold, &places, None, changes)
         })?;
         if let Some((prices, price)) = self.orders.prices_mut().zip(price) {
-            prices.reserve(price, id, self.seating.buyer(seller, BuyerId(0)));
+            prices.reserve(price, id, self.seating.buyer(seller, cart.buyer));
         }
         Ok(held)
     }
@@ -204,41 +258,76 @@ impl Sale {
                     && exchange.price.currency == self.currency()
                     && price.tickets.len() == self.seating.tickets_in(places) as usize;
                 fits.then(|| {
-                    prices.check_late(price, self.seating.buyer(exchange.seller, BuyerId(0)))
+                    prices.check_late(price, self.seating.buyer(exchange.seller, cart.buyer))
                 })?
             });
         price.map(Some).ok_or(Rejection::NoPrices)
     }
 
-    pub(crate) fn sell_for_credit(
+    /// Gives the cart to the purchase's seller, buyer and channel, at the price for that channel.
+    fn adopt_cart(
         &mut self,
-        exchange: &Exchange,
+        work: &ExchangeWork,
+        held: CheckedHold,
+    ) -> Result<CheckedHold, Rejection> {
+        let (hold, old) = (held.hold(), &work.inheritance);
+        let price = self.cost_of_cart(hold.id, &old.basis).price;
+        // A buyer's own hold already counts towards their limits in this event.
+        let buyer = if work.exchange.by_buyer {
+            hold.buyer
+        } else {
+            old.buyer
+        };
+        let mut detached = self.seating.detach(hold.id)?;
+        detached.assign(old.seller, buyer, old.basis.channel);
+        self.seating.reattach(detached, None);
+        if let Some((prices, price)) = self.orders.prices_mut().zip(price) {
+            prices.release(hold.id, self.seating.buyer(hold.partner, hold.buyer));
+            prices.reserve_unchecked(price, hold.id, self.seating.buyer(old.seller, buyer));
+        }
+        self.seating.check_hold(hold.id, old.seller)
+    }
+
+    fn sell_for_credit(
+        &mut self,
+        work: &ExchangeWork,
         held: CheckedHold,
         new: NewOrder,
         changes: &mut Vec<Change>,
-    ) -> SeatRuns {
-        let TradeIn {
-            new_order: order,
-            total,
-            credit,
-            ref tender,
-            ..
-        } = exchange.trade_in;
-        let seats = self
-            .sell(held, (order, new), &exchange.payment, changes)
-            .seats;
+    ) -> Result<(), Rejection> {
+        let (exchange, partner) = (&work.exchange, work.inheritance.seller);
+        let [old, own @ (_, order)] = exchange.links();
+        let held = self.adopt_cart(work, held)?;
+        let charge = self.charge_of(FundSource::Payment { order });
+        let reference = charge.map_or(&exchange.payment, |it| &it.reference).clone();
+        self.place_order(held, (order, new), &reference, changes);
         self.take_reservation_contact(exchange.hold);
-        // The till records what clerks take. New tickets of 100 with a credit of 60 give a book entry of 60 and a
-        // payment of 40.
-        for (tender, amount) in [
-            (&on_account(tender), credit),
-            (tender, total.saturating_sub(credit)),
-        ] {
-            if amount > 0 {
-                self.add_till_entry(tender, Purpose::Exchange, order, amount);
+
+        let mut funds = self.borrow(own, old, &work.inheritance.credits);
+        self.inherit(order, work);
+        let prepaid = self.unpark(order, 0);
+        let collected = prepaid.map_or(exchange.due(), |_| 0);
+        funds.push(prepaid.unwrap_or(Fund {
+            source: FundSource::Partner,
+            amount: collected,
+        }));
+        self.draft(Account::Partner { partner }, collected);
+        let price = self.orders.price_of(order).map_or(0, |it| it.total);
+        let goodwill = price.saturating_sub(exchange.trade_in.total);
+        self.post_funded(order, funds, goodwill, Cause::Exchange);
+        if collected > 0 {
+            let now_ms = self.now_ms;
+            self.change_case(order, |case| case.at_partner.push((now_ms, collected)));
+            if !exchange.by_buyer {
+                self.add_till_entry(
+                    &exchange.trade_in.tender,
+                    Purpose::Exchange,
+                    order,
+                    collected,
+                );
             }
         }
-        seats
+        Ok(())
     }
 
     /// Removes and returns the personal data that `StageExchange` has stored.
@@ -271,20 +360,14 @@ impl Sale {
         let _refusal = self.describe_order(partner, order, contact, &String::new());
     }
 
-    /// Cancels the new order, because the old event cannot give the credit. The buyer is owed any difference paid.
+    /// Cancels the new order, because the old event cannot give the credit. Any difference paid is refunded.
     /// Returns `false` if the order has been used or changed.
     pub(super) fn cancel_uncredited(
         &mut self,
         exchange: &Exchange,
         changes: &mut Vec<Change>,
     ) -> bool {
-        let TradeIn {
-            new_order: order,
-            total,
-            credit,
-            ref tender,
-            ..
-        } = exchange.trade_in;
+        let (order, credit) = (exchange.trade_in.new_order, exchange.trade_in.credit);
         let Ok(removal) = self.check_take_back(order, &[]) else {
             return false;
         };
@@ -294,16 +377,16 @@ impl Sale {
         {
             return false;
         }
-        self.refund(removal, changes);
-        self.set_unpaid(order, total.saturating_sub(credit));
-        if credit > 0 {
-            self.add_till_entry(
-                &on_account(tender),
-                Purpose::Void,
-                order,
-                credit.saturating_neg(),
-            );
+        let tally = &mut self.after_sale.header.tally;
+        tally.returned = tally.returned.saturating_add(removal.tickets.len() as u32);
+        let (_, uncredited) = self.apply_removal(removal, credit, changes);
+        for fund in uncredited {
+            self.drop_borrowed(fund);
+            if let FundSource::Season { order: id } = fund.source {
+                self.purchases_mut().shares.remove(&id);
+            }
         }
+        self.post(Cause::Return, order);
         true
     }
 }

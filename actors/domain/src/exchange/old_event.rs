@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use super::{ExchangeWork, SUBJECT, on_account};
-use crate::after_sale::{RebookDecision, TradeIn};
+use super::{Exchange, ExchangeWork, SUBJECT};
+use crate::after_sale::{Fund, OutboxTopic, RebookDecision, TradeIn};
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
@@ -71,55 +71,70 @@ impl Sale {
         Ok(old)
     }
 
+    /// Plans the removal of the tickets, if their credit still has the sources that the new event was told.
+    pub(super) fn check_unchanged(&self, work: &ExchangeWork) -> Result<Removal, Rejection> {
+        let cmd = &work.exchange.trade_in;
+        let old = self.check_quoted_trade_in(cmd, work.at_ms)?;
+        if self.credits(&old, cmd.credit) != work.inheritance.credits {
+            let most = cmd.credit.unsigned_abs();
+            return Err(Rejection::AmountNotAllowed { most });
+        }
+        Ok(old)
+    }
+
+    /// Takes the tickets back and lends their credit to the new order, or changes nothing.
     pub(super) fn accept_trade_in(
         &mut self,
         work: &ExchangeWork,
         note: Option<&Arc<Envelope>>,
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
-        self.trade_in_with_note(&work.exchange.trade_in, work.at_ms, note, changes)
+        let (cmd, [own, new]) = (&work.exchange.trade_in, work.exchange.links());
+        let old = self.check_unchanged(work)?;
+        let fee = old.retained().saturating_sub(old.withheld);
+        let pass_on = |sale: &mut Sale| {
+            let remove = |sale: &mut Sale| sale.apply_removal(old, cmd.credit, changes);
+            let (seats, funds) = if work.cart.as_ref().is_some_and(|it| it.has_old_discount) {
+                sale.keeping_shared_use(cmd.order, remove)
+            } else {
+                remove(sale)
+            };
+            sale.lend(own, new, &funds, fee);
+            sale.draft(Account::Seasons, Fund::total(&funds).saturating_neg());
+            sale.post(Cause::Exchange, cmd.order);
+            Ok(seats)
+        };
+        self.trade_in(cmd, note, |sale| {
+            if work.exchange.by_buyer {
+                pass_on(sale)
+            } else {
+                sale.with_till_entries(&cmd.tender, Purpose::Exchange, &[cmd.order], pass_on)
+            }
+        })
     }
 
-    /// Takes the tickets back and records the decision, or changes nothing.
-    pub(crate) fn trade_in_with_note(
+    /// Runs `take_back`, which removes the old tickets, and records the decision.
+    pub(crate) fn trade_in(
         &mut self,
         cmd: &TradeIn,
-        at_ms: u64,
         note: Option<&Arc<Envelope>>,
-        changes: &mut Vec<Change>,
+        take_back: impl FnOnce(&mut Sale) -> Result<SeatRuns, Rejection>,
     ) -> Result<(), Rejection> {
         // The trade-in appends a reversal, the record of the returned tickets, at this index.
-        let index = self.reversals(cmd.order).len() as u32;
-        self.with_reversal_note(cmd.order, note, |sale| sale.trade_in(cmd, at_ms, changes))?;
-        self.record_rebooking(cmd, Some(index));
-        Ok(())
-    }
-
-    fn trade_in(
-        &mut self,
-        cmd: &TradeIn,
-        at_ms: u64,
-        changes: &mut Vec<Change>,
-    ) -> Result<SeatRuns, Rejection> {
-        let (order, credit, now_ms) = (cmd.order, cmd.credit, self.now_ms);
-        let old = self.check_quoted_trade_in(cmd, at_ms)?;
-
-        let (partner, tickets) = (old.order.partner, old.tickets.len() as u32);
-        let seats = self.with_till_entries(&cmd.tender, Purpose::Exchange, &[order], |sale| {
-            let (seats, _) = sale.apply_removal(old, credit, changes);
-            sale.draft(Account::Partner { partner }, credit.saturating_neg());
-            sale.post(Cause::Exchange, order);
+        let index = self.reversals(cmd.order).len();
+        self.with_reversal_note(cmd.order, note, |sale| {
+            let seats = take_back(sale)?;
+            let tickets = sale
+                .reversals(cmd.order)
+                .get(index)
+                .map_or(0, |it| it.tickets);
+            let tally = &mut sale.after_sale.header.tally;
+            tally.exchanged = tally.exchanged.saturating_add(tickets);
+            sale.release_withheld(cmd.order);
             Ok(seats)
         })?;
-        if credit > 0 {
-            let amount = credit.saturating_neg();
-            self.change_case(order, |case| case.at_partner.push((now_ms, amount)));
-            self.add_till_entry(&on_account(&cmd.tender), Purpose::Exchange, order, amount);
-        }
-        let tally = &mut self.after_sale.header.tally;
-        tally.exchanged = tally.exchanged.saturating_add(tickets);
-        self.release_withheld(order);
-        Ok(seats)
+        self.record_rebooking(cmd, Some(index as u32));
+        Ok(())
     }
 
     /// Records the decision with the old order, if that exists. Only the resolver replaces a refusal.
@@ -161,26 +176,49 @@ impl Sale {
         self.vault.check_new(&note).is_ok().then_some(note)
     }
 
-    /// Turns the credit into a refund that the buyer is owed, because the new tickets are lost. Returns whether there
-    /// was any.
-    pub(super) fn owe_credit(&mut self, cmd: &TradeIn) -> bool {
-        let (order, credit) = (cmd.order, cmd.credit);
+    /// Refunds the credit to its sources, because the new tickets are lost. The record of a difference that was paid at
+    /// the counter is lost with them, so this order takes it over, and owes it. Returns whether there was any money.
+    pub(super) fn refund_credit(&mut self, exchange: &Exchange) -> bool {
+        let (cmd, [_, new]) = (&exchange.trade_in, exchange.links());
+        let order = cmd.order;
+        let due = if exchange.by_buyer { 0 } else { exchange.due() };
         let mut money = self.money_of(order);
-        let reversal = self
+        let Some(number) = self
             .rebooked(order, cmd.new_order)
-            .and_then(|it| money.reversals.get_mut(it.reversal? as usize));
-        let Some(reversal) = reversal.filter(|it| credit > 0 && it.credit == credit) else {
+            .and_then(|it| it.reversal)
+        else {
             return false;
         };
-        (reversal.credit, reversal.by_partner) = (0, reversal.by_partner.saturating_add(credit));
-        money.unpaid = money.unpaid.saturating_add(credit);
+        let reversal = money.reversals.get_mut(number as usize);
+        // An earlier compensation has changed these amounts.
+        let Some(reversal) =
+            reversal.filter(|it| (it.credit, it.amount()) == (cmd.credit, cmd.refund))
+        else {
+            return false;
+        };
+        let mut repaid = self.recall_from(order, new);
+        if due > 0 {
+            let flows = [due, due.saturating_neg()].map(|amount| (self.now_ms, amount));
+            self.change_case(order, |case| case.at_partner.extend(flows));
+            self.add_till_entry(&cmd.tender, Purpose::Exchange, order, due);
+            repaid.by_partner = repaid.by_partner.saturating_add(due);
+        }
+        reversal.credit = 0;
+        for (total, more) in [
+            (&mut reversal.to_provider, repaid.to_provider),
+            (&mut reversal.to_voucher, repaid.to_voucher),
+            (&mut reversal.by_partner, repaid.by_partner),
+            (&mut money.unpaid, repaid.by_partner),
+        ] {
+            *total = total.saturating_add(more);
+        }
         self.put_money(order, money);
         self.change_case(order, |case| {
-            case.returned = case.returned.saturating_add(credit)
+            case.returned = case.returned.saturating_add(repaid.amount())
         });
-        self.add_till_entry(&on_account(&cmd.tender), Purpose::Exchange, order, credit);
         self.mark_order_changed(order);
-        true
+        self.notify(order, OutboxTopic::PaymentChanged);
+        cmd.credit > 0 || due > 0
     }
 
     /// Redoes the trade-ins whose orders were lost and have come back since. The resolver can hear of an exchange before
@@ -203,7 +241,14 @@ impl Sale {
                 && let Some(work) = record.exchange().cloned()
                 && self.accept_trade_in(&work, None, changes).is_ok()
             {
-                self.protocol_mut().discrepancies.retain(|it| *it != lost);
+                // The new order may have been refunded meanwhile. Its event answers a claim with its balance.
+                for loan in self.loans(order).to_vec() {
+                    self.send_claim(loan);
+                }
+                let found = &mut self.protocol_mut().discrepancies;
+                found.retain(|it| {
+                    it.orders != lost.orders || !matches!(it.finding, Finding::Lost { .. })
+                });
                 self.report_discrepancy(SUBJECT, lost.orders, Finding::Redone);
             }
         }

@@ -98,7 +98,10 @@ impl Sale {
         }
         let mut payments = self.all_payments();
         let overdrawn = payments.find(|payment| {
-            payment.refundable() < claimed.get(&payment.order).copied().unwrap_or(0)
+            let order = payment.order;
+            let here = [claimed.get(&order).copied(), self.parked(order)];
+            let lent = self.lent(FundSource::Payment { order });
+            payment.refundable() < sum(here.into_iter().flatten().chain([lent]))
         });
         overdrawn.map(|payment| format!("{payment:?}"))
     }

@@ -1,21 +1,33 @@
 //! The exchange between dates before `Feature::Protocol`, in three idempotent steps.
 //!
 //! The new event sells its tickets first. The old event then accepts or refuses the trade-in, and the new event keeps or
-//! voids the order. The new event's relay completes an interrupted exchange.
+//! voids the order. The new event's relay completes an interrupted exchange. The credit passes through
+//! the counter's account in both ledgers.
 
 use crate::after_sale::{Rebooking, TradeIn};
 use crate::change::Change;
 use crate::exchange::Exchange;
 use crate::ids::{HoldId, OrderId, PartnerId, SeatRef};
+use crate::ledger::{Account, Cause};
 use crate::orders::Money;
 use crate::outcome::SeatRuns;
 use crate::payment_reference::PaymentReference;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::till::Purpose;
+use crate::till::{Method, Purpose, Tender};
 
 /// The most unfinished exchanges into one event.
 const PENDING_MAX: u32 = 100;
+
+/// Returns the tender (clerk and payment method) for the credit, which involves neither cash nor a card.
+fn on_account(tender: &Tender) -> Tender {
+    Tender {
+        method: Method::Other,
+        tendered: 0,
+        defers_refund: false,
+        ..tender.clone()
+    }
+}
 
 impl Sale {
     /// Refuses the new order of an unfinished exchange. The old event may still deny the credit that pays for it.
@@ -51,8 +63,25 @@ impl Sale {
         }
         let exchange = Exchange::new(rebooking, hold, partner, price, payment.clone());
         let (held, new) = self.check_exchange_cart(&exchange)?;
+        let cmd = &rebooking.trade_in;
+        if cmd.total != price.amount {
+            let most = price.amount.unsigned_abs();
+            return Err(Rejection::AmountNotAllowed { most });
+        }
 
-        let seats = self.sell_for_credit(&exchange, held, new, changes);
+        let seats = self
+            .sell(held, (cmd.new_order, new), payment, changes)
+            .seats;
+        self.take_reservation_contact(hold);
+        // New tickets of 100 with a credit of 60 give a book entry of 60 and a payment of 40.
+        for (tender, amount) in [
+            (&on_account(&cmd.tender), cmd.credit),
+            (&cmd.tender, cmd.total.saturating_sub(cmd.credit)),
+        ] {
+            if amount > 0 {
+                self.add_till_entry(tender, Purpose::Exchange, cmd.new_order, amount);
+            }
+        }
         self.after_sale.header.rebookings.push(rebooking.clone());
         Ok(seats)
     }
@@ -65,7 +94,9 @@ impl Sale {
         // Decide only once. A repeated command returns the stored decision.
         if self.rebooked(cmd.order, cmd.new_order).is_none()
             && self
-                .trade_in_with_note(cmd, self.now_ms, cmd.note.as_ref(), changes)
+                .trade_in(cmd, cmd.note.as_ref(), |sale| {
+                    sale.credit_counter(cmd, changes)
+                })
                 .is_err()
         {
             self.record_rebooking(cmd, None);
@@ -77,6 +108,36 @@ impl Sale {
         let seats = reversal.into_iter().flat_map(|it| &it.seats);
         let seats = seats.map(|&(section, seat)| SeatRef { section, seat });
         Ok(self.seating.runs_of(seats))
+    }
+
+    fn credit_counter(
+        &mut self,
+        cmd: &TradeIn,
+        changes: &mut Vec<Change>,
+    ) -> Result<SeatRuns, Rejection> {
+        let (order, amount, now_ms) = (cmd.order, cmd.credit.saturating_neg(), self.now_ms);
+        let old = self.check_quoted_trade_in(cmd, now_ms)?;
+        // These steps cannot pass a share on, and only a repeat from before the upgrade still uses them.
+        if self
+            .funds(order)
+            .iter()
+            .any(|it| self.borrowed(it.source).is_some())
+        {
+            return Err(Rejection::AmountNotAllowed { most: 0 });
+        }
+
+        let partner = old.order.partner;
+        let seats = self.with_till_entries(&cmd.tender, Purpose::Exchange, &[order], |sale| {
+            let (seats, _) = sale.apply_removal(old, cmd.credit, changes);
+            sale.draft(Account::Partner { partner }, amount);
+            sale.post(Cause::Exchange, order);
+            Ok(seats)
+        })?;
+        if amount < 0 {
+            self.change_case(order, |case| case.at_partner.push((now_ms, amount)));
+            self.add_till_entry(&on_account(&cmd.tender), Purpose::Exchange, order, amount);
+        }
+        Ok(seats)
     }
 
     pub(crate) fn finish_rebooking(

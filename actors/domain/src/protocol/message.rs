@@ -35,6 +35,21 @@ pub enum Message {
     SeasonShares {
         shares: Vec<(crate::ids::OrderId, i64)>,
     },
+    /// From a borrower to its lender: what is left of a share.
+    ShareBalance {
+        id: crate::purchase::ShareId,
+        share: crate::purchase::Share,
+    },
+    /// From a lender to its borrower: what has happened to the source of a share.
+    ShareClaim {
+        id: crate::purchase::ShareId,
+        claim: crate::purchase::Claim,
+    },
+    /// From the new event of an exchange to the old one: the tickets have ended in a cancelled event.
+    RefundExchangeFee {
+        order: crate::ids::OrderId,
+        child: crate::ids::OrderId,
+    },
     SeasonDispute {
         order: crate::ids::OrderId,
         status: crate::season::DisputeStatus,
@@ -61,6 +76,9 @@ stored!(Message:
     23 DirectoryEntry { entry test_mode },
     10 SeasonShares { shares },
     11 SeasonDispute { order status },
+    60 ShareBalance { id share },
+    61 ShareClaim { id claim },
+    62 RefundExchangeFee { order child },
     30 Offer { offer body },
     31 OfferUse { offer body },
 );
@@ -85,6 +103,13 @@ impl Sale {
             Message::DirectoryEntry { .. } => {}
             Message::SeasonShares { shares } => self.receive_season_shares(from, &shares),
             Message::SeasonDispute { order, status } => self.note_dispute(order, from, status),
+            Message::ShareBalance { id, share } => {
+                self.receive_share_balance(from, id, share, changes);
+            }
+            Message::ShareClaim { id, claim } => self.receive_claim(id, claim, changes),
+            Message::RefundExchangeFee { order, child } => {
+                self.refund_exchange_fee(order, (from, child));
+            }
             Message::Offer { offer, body } => self.receive_offer((from, offer), to, body),
             Message::OfferUse { offer, body } => self.receive_offer_use(from, offer, body),
             Message::Transaction { id, update } => {
@@ -102,6 +127,7 @@ impl Sale {
         self.send_directory_entry();
         self.restate_transactions(since_ms, changes);
         self.restate_seasons();
+        self.restate_purchases();
         self.restate_shares();
         self.restate_offers();
     }

@@ -115,7 +115,7 @@ impl Sale {
         }
         // `chosen_at_ms` marks an order from an exchange or resale. An imported purchase was sold in another system.
         let is_purchase = case.is_none_or(|case| case.chosen_at_ms.is_none());
-        if is_purchase && self.is_imported(order) {
+        if is_purchase && self.is_imported(order) && self.exchanged_from(order).is_none() {
             return;
         }
         let at_ms = self.orders.get(order).map_or(0, |it| it.placed_at_ms);

@@ -169,6 +169,7 @@ impl Sale {
             (Some(charge), _) => charge.is_disputed(),
             (None, FundSource::Season { order }) => {
                 self.season(order).is_some_and(|it| it.is_disputed())
+                    || self.has_share_status(source, crate::purchase::SourceStatus::Disputed)
             }
             (None, _) => false,
         }

@@ -37,7 +37,8 @@ impl Sale {
             // `kept` lists each event's unrefunded share of the payment, and is set only in the first event.
             let has_shares = self
                 .season(payment.order)
-                .is_some_and(|it| !it.kept.is_empty());
+                .is_some_and(|it| !it.kept.is_empty())
+                || self.purchase(payment.order).is_some();
             if payment.paying_charge().is_some() && !has_shares {
                 let detail = format!("{payment:?}");
                 report("a season payment is divided into shares", false, detail);

@@ -4,13 +4,21 @@ use super::runs::{push_seats, seats_of};
 use super::{HoldEntry, Picked, Seating};
 use crate::change::SeatState;
 use crate::hold::Hold;
-use crate::ids::{HoldId, SeatRef};
+use crate::ids::{BuyerId, ChannelId, HoldId, PartnerId, SeatRef};
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::rejection::Rejection;
 
 /// A hold that was removed from everything but the deadline queue. The same command must reattach it.
 #[must_use]
 pub(crate) struct DetachedHold(HoldEntry);
+
+impl DetachedHold {
+    /// Gives the hold to another owner, whose limits are not checked.
+    pub(crate) fn assign(&mut self, partner: PartnerId, buyer: BuyerId, channel: ChannelId) {
+        let hold = &mut self.0.hold;
+        (hold.partner, hold.buyer, hold.channel) = (partner, buyer, channel);
+    }
+}
 
 impl Seating {
     pub(crate) fn detach(&mut self, id: HoldId) -> Result<DetachedHold, Rejection> {

@@ -8,7 +8,7 @@ use super::{
     Amounts, Counter, Participation, Terms, ToEvent, ToOrganiser, VersionedCodes, VersionedTerms,
     add, amount_of,
 };
-use crate::ids::{HoldId, SaleId};
+use crate::ids::{HoldId, OrderId, SaleId};
 use crate::orders::Prices;
 use crate::promo_codes::{Target, TargetKind};
 use crate::protocol::{Finding, Message, Serial};
@@ -33,10 +33,12 @@ pub(super) struct Share {
     /// The use that was reported. Between commands, it is the actual use.
     pub reported: Amounts,
     pub reservations: BTreeMap<HoldId, Reservation>,
+    /// The use by tickets that were exchanged for another event, where they keep their discount.
+    moved: Amounts,
 }
 
 stored!(Shares: all stated_for due_ms);
-stored!(Share: current added reported reservations);
+stored!(Share: current added reported reservations moved);
 
 impl Shares {
     /// Returns whether one of these offers has since ended, changed its terms or lost a code.
@@ -50,6 +52,25 @@ impl Shares {
         })
     }
 
+    pub(crate) fn forget_moved(&mut self) {
+        for share in self.all.values_mut() {
+            Arc::make_mut(share).moved.clear();
+        }
+    }
+
+    pub(crate) fn reinstate_moved(&mut self, recorded: &Shares) {
+        for (id, share) in &mut self.all {
+            for (counter, amount) in recorded.all.get(id).iter().flat_map(|it| &it.moved) {
+                let share = Arc::make_mut(share);
+                let lost = amount
+                    .saturating_sub(amount_of(&share.moved, counter))
+                    .max(0);
+                add(&mut share.moved, counter.clone(), lost);
+                add(&mut share.reported, counter.clone(), lost);
+            }
+        }
+    }
+
     #[inline]
     pub fn is_empty(&self) -> bool {
         self.all.is_empty()
@@ -60,7 +81,8 @@ impl Share {
     /// Returns the event's use of a counter. A rule of the same name that needs no code adds nothing.
     pub fn used(&self, prices: &Prices, counter: &Counter) -> i64 {
         let target = &self.current.terms.target;
-        let used = prices.used(target, counter);
+        let moved = amount_of(&self.moved, counter);
+        let used = prices.used(target, counter).saturating_add(moved);
         if prices.is_automatic(target) {
             used.min(amount_of(&self.reported, counter))
         } else {
@@ -71,6 +93,7 @@ impl Share {
     pub fn usage(&self, prices: &Prices) -> Amounts {
         let target = &self.current.terms.target;
         let counters = prices.counters(prices.codes.in_use(target));
+        let counters = counters.chain(self.moved.keys().cloned());
         let all = counters.map(|counter| (counter.clone(), self.used(prices, &counter)));
         all.filter(|(_, used)| *used != 0).collect()
     }
@@ -108,6 +131,7 @@ impl Sale {
                         current,
                         added: VersionedCodes::default(),
                         reported: Amounts::new(),
+                        moved: Amounts::new(),
                         reservations: BTreeMap::new(),
                     };
                     self.extensions.shares.all.insert(id, Arc::new(share));
@@ -191,6 +215,32 @@ impl Sale {
     pub fn shared_offers(&self) -> impl Iterator<Item = (SaleId, Serial, &Terms)> {
         let shares = self.extensions.shares.all.iter();
         shares.map(|((organiser, id), share)| (*organiser, *id, &share.current.terms))
+    }
+
+    /// Runs `work`, and keeps counting the uses of shared codes that it releases from an order.
+    pub(crate) fn keeping_shared_use<T>(
+        &mut self,
+        order: OrderId,
+        work: impl FnOnce(&mut Sale) -> T,
+    ) -> T {
+        let mut before = Vec::new();
+        if let Some((prices, price)) = self.orders.prices().zip(self.orders.price_of(order)) {
+            for (id, share) in &self.extensions.shares.all {
+                let counters = prices
+                    .demand(&share.current.terms.target, price)
+                    .into_keys();
+                before.extend(counters.map(|it| (*id, share.used(prices, &it), it)));
+            }
+        }
+        let result = work(self);
+        for (id, used, counter) in before {
+            let both = self.share(id).zip(self.orders.prices());
+            let left = both.map_or(used, |(share, prices)| share.used(prices, &counter));
+            if let Some(share) = self.share_mut(id).filter(|_| left < used) {
+                add(&mut share.moved, counter, used.saturating_sub(left));
+            }
+        }
+        result
     }
 
     /// Reports what has changed, and ends the reservations of the `decided` holds.

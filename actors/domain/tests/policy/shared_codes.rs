@@ -1,5 +1,6 @@
 //! Tests promo codes whose limits span events. Tickets cost 100 in section 0, 200 in section 1 and 40 in section 2.
 
+mod other_date;
 mod restore;
 mod theatre;
 

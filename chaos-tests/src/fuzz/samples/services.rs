@@ -264,7 +264,7 @@ pub(super) fn counter_refunds() -> [Service; 7] {
     };
     let other_date = Box::new(domain::exchange::Exchange {
         old_event: SaleId(1), trade_in, ticket_types: vec!["a".into()], hold: domain::ids::HoldId(4), seller: domain::ids::PartnerId(1),
-        price: domain::Money::new("EUR", 3), payment: PaymentReference::default(),
+        price: domain::Money::new("EUR", 3), payment: PaymentReference::default(), by_buyer: false,
     });
     let parts = vec![domain::import::StagedPart { event: SaleId(1), batches: 1, orders: vec![OrderId(77)] }];
     [

@@ -103,8 +103,8 @@ fn reverse_charge(d: &Draw<'_>) -> Option<()> {
     let (order, amount) = (payment.order, payment.money.amount);
     if d.one_in(3) {
         let refund = OutsideRefund {
-            reference: "dashboard".into(),
-            amount,
+            reference: format!("dashboard {}", d.below(2)),
+            amount: d.pick([amount, amount / 2])?,
             kind: OutsideKind::Reversal,
             has_failed: false,
         };

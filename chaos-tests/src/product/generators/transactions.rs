@@ -51,7 +51,15 @@ fn exchange(old: &Draw<'_>) -> Option<()> {
         count: places.len() as u16,
         ..seats
     };
-    let (total, is_overridden) = (cost(new.sale, seats)?, old.one_in(3));
+    let (price, is_overridden) = (cost(new.sale, seats)?, old.one_in(3));
+    // The cart does not exist yet, so estimate `Sale::exchange_cost`. A wrong total aborts the exchange.
+    let mut total = price;
+    if old.sale.has(Feature::Protocol) {
+        let basis = old.sale.exchange_basis(order, &places).ok()?;
+        let discount: i64 = basis.discounts.iter().map(|(_, amount)| amount).sum();
+        total = (price - basis.goodwill).max(0);
+        total -= discount.min(total - basis.worth).max(0);
+    }
     let quote = old
         .sale
         .quote_trade_in((order, &places), total, is_overridden, old.now_ms)
@@ -81,7 +89,7 @@ fn exchange(old: &Draw<'_>) -> Option<()> {
     let (hold, cart, price) = (
         HoldId(old.id()),
         Box::new(cart(seats)),
-        Money::new("EUR", total),
+        Money::new("EUR", price),
     );
     new.send(Service::HoldAtCounter { hold, cart })?;
     if !old.sale.has(Feature::Protocol) {

@@ -169,6 +169,11 @@ impl DiscrepancyView {
 /// Says what has become of the actor's part, and what to do.
 fn describe_finding(actor: SaleId, sale: &Sale, found: &Discrepancy) -> String {
     match found.finding {
+        Finding::Kept { peer } if found.subject == domain::purchase::SUBJECT => format!(
+            "disagrees with {}: a return or a chargeback that one of them knows is lost in the other. Take those \
+             tickets back again, or have the provider send the dispute again. Nothing is refunded twice",
+            name_actor(peer.0)
+        ),
         Finding::Redone => {
             "was lost, and has been carried out again. If it sold any, send the tickets again, \
             because their codes may have changed"
@@ -216,10 +221,13 @@ fn describe_lost_money(actor: SaleId, sale: &Sale, found: &Discrepancy) -> Optio
         let trade_in = &work.exchange.trade_in;
         let difference = trade_in.total.saturating_sub(trade_in.credit);
         let amount = format_amount(difference, work.exchange.price.currency());
-        return (actor == trade_in.new_event && difference > 0).then(|| format!(
-            "The buyer paid a difference of {amount}, which no order or till shows. Return it in addition to the \
-             old order's refund"
-        ));
+        let advice = if work.exchange.by_buyer {
+            "Check that the shop or its payment provider refunds it"
+        } else {
+            "The old order now shows it as owed"
+        };
+        return (actor == trade_in.new_event && difference > 0)
+            .then(|| format!("The buyer paid a difference of {amount}. {advice}"));
     }
     let Goal::Buy { purchase } = &Round::of(record)?.goal else {
         return None;

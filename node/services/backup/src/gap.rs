@@ -110,7 +110,9 @@ fn exchange_obstacle(base: Option<&Sale>, last: &Sale, id: OrderId) -> Option<&'
         let paid = sale
             .till_entries(id)
             .filter(|it| it.purpose == Purpose::Exchange);
-        paid.count() + sale.case(id).map_or(0, |case| case.rebooked.len())
+        paid.count()
+            + usize::from(sale.exchanged_from(id).is_some())
+            + sale.case(id).map_or(0, |case| case.rebooked.len())
     };
     (exchanges(last) > base.map_or(0, exchanges))
         .then_some("it is half of an exchange at the counter")
@@ -125,6 +127,7 @@ fn purchase_obstacle(sale: &Sale, id: OrderId) -> Option<&'static str> {
     let (case, payment) = (sale.case(id), sale.payment(id));
     if funds.len() > 1
         || sale.season(id).is_some()
+        || sale.purchase(id).is_some()
         || funds.iter().any(|fund| !is_plain(fund.source))
         || payment.is_some_and(|it| it.deal.is_some())
     {

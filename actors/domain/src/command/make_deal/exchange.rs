@@ -239,7 +239,7 @@ impl Sale {
         at_ms: u64,
     ) {
         let order = old.order.id;
-        let policy = self.after_sale.policy_at(self.terms_number(order));
+        let policy = self.return_policy(order);
         let returns = policy.returns.as_ref();
         let Some(returns) =
             returns.filter(|_| !old.is_overridden && !self.has_full_refund(order, at_ms))
@@ -263,7 +263,7 @@ impl Sale {
     }
 
     /// Adds the new order's shares to the draft posting, and records its inherited goodwill refunds and resale premium.
-    pub(super) fn draft_exchange(
+    pub(crate) fn draft_exchange(
         &mut self,
         order: OrderId,
         goodwill: i64,

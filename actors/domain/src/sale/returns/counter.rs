@@ -48,7 +48,9 @@ impl Sale {
         let (mut funds, mut money) = (self.funds(old.order.id), self.money_of(old.order.id));
         // A season ticket is paid in the season's first event, and each other event gets a share of that money. A share
         // is refunded, never credited: if it funded a new order, the first event could refund it a second time.
-        let is_season_share = |fund: &Fund| matches!(fund.source, FundSource::Season { .. });
+        let is_season_share = |fund: &Fund| {
+            matches!(fund.source, FundSource::Season { .. }) && self.borrowed(fund.source).is_none()
+        };
         let credit = if funds.iter().any(is_season_share) {
             0
         } else {
@@ -71,6 +73,13 @@ impl Sale {
             at_counter: sum(repaid.iter().map(|fund| fund.amount)),
             kept: old.retained(),
         }
+    }
+
+    /// Returns the funds that `apply_removal` would pass on as `credit`.
+    pub(crate) fn credited_funds(&self, old: &Removal, credit: i64) -> Vec<Fund> {
+        let mut funds = self.funds(old.order.id);
+        withdraw_funds(&mut funds, old.price_refund().saturating_sub(credit));
+        withdraw_funds(&mut funds, credit)
     }
 
     /// Plans the removal of the old tickets in an exchange whose deadline and fee are waived.

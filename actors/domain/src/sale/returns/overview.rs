@@ -96,7 +96,7 @@ impl Sale {
         now_ms: u64,
     ) -> Result<BuyerTerms, Rejection> {
         let number = self.orders.check_paid(order, partner)?.index();
-        let policy = self.after_sale.policy_at(self.terms_number(order));
+        let policy = self.return_policy(order);
         let mut terms = self.terms_under(policy);
         terms.transfer = self.transfer_under(self.after_sale.policy_at(number));
         if let EventStatus::Postponed {
@@ -146,7 +146,7 @@ impl Sale {
             .and_then(|record| record.offer)
             .ok_or(Rejection::NotOnOffer)?;
         let ticket = self.ticket(number)?;
-        let policy = self.after_sale.policy_at(self.terms_number(ticket.order));
+        let policy = self.return_policy(ticket.order);
         let mut terms = self.terms_under(policy);
         terms.transfer = self.transfer_under(self.policy());
         let only_ticket = Some((0, self.ticket_class(&ticket).kind));

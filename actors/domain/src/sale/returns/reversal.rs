@@ -4,13 +4,14 @@
 //! money that remains, so a fully refunded order leaves no balance on any account.
 
 use crate::after_sale::{
-    Fund, FundSource, OrderMoney, OutboxTopic, Premium, Reversal, ReversalReason,
+    EventStatus, Fund, FundSource, OrderMoney, OutboxTopic, Premium, Reversal, ReversalReason,
 };
 use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
 use crate::ledger::{Account, Cause, PostedShares, Shares};
 use crate::orders::{Charge, Payment};
 use crate::price::{Price, prorate};
+use crate::purchase::{SourceKind, SourceStatus};
 use crate::sale::Sale;
 use crate::sale::postings::withdraw_funds;
 
@@ -198,6 +199,7 @@ impl Sale {
     /// Returns the charge behind a fund, if this event has it.
     pub(crate) fn charge_of(&self, source: FundSource) -> Option<&Charge> {
         match source {
+            _ if self.borrowed(source).is_some() => None,
             FundSource::Payment { order } | FundSource::Season { order } => {
                 self.payment(order).and_then(Payment::paying_charge)
             }
@@ -208,6 +210,7 @@ impl Sale {
     /// Returns whether a lost dispute prevents refunds to a source.
     pub(crate) fn has_lost_dispute(&self, source: FundSource) -> bool {
         self.charge_of(source).is_some_and(Charge::is_lost)
+            || self.has_share_status(source, SourceStatus::Lost)
     }
 
     /// Splits `funds` into ledger shares, in the proportions of `price`.
@@ -319,6 +322,9 @@ impl Sale {
         self.change_case(order, |case| {
             case.returned = case.returned.saturating_add(record.amount())
         });
+        if record.tickets > 0 && self.after_sale_header().fate == EventStatus::Cancelled {
+            self.reclaim_exchange_fees(order);
+        }
         let number = money.reversals.len() as u32;
         money.reversals.reserve_exact(1);
         money.reversals.push(record);
@@ -327,7 +333,7 @@ impl Sale {
     }
 
     /// Adds a repaid amount to the total for its destination in `record`.
-    fn record_repayment(
+    pub(crate) fn record_repayment(
         &mut self,
         order: OrderId,
         Fund { source, amount }: Fund,
@@ -356,7 +362,10 @@ impl Sale {
                     .update(key, |label| label.order = Some(order));
                 &mut record.to_voucher
             }
-            FundSource::Season { .. } if record.reason == ReversalReason::Dispute => {
+            _ if self.source_kind(source) == SourceKind::Voucher => &mut record.to_voucher,
+            FundSource::Season { .. }
+                if record.reason == ReversalReason::Dispute && self.borrowed(source).is_none() =>
+            {
                 &mut record.disputed
             }
             _ if self.has_lost_dispute(source) => &mut record.disputed,

@@ -31,7 +31,7 @@ impl Sale {
     /// Returns a ticket's refund tiers with their end times (`u64::MAX` for never), and whether booking fees are
     /// refunded. A *tier* is the share that is refunded until a deadline, and the policy's `ladder` lists them.
     pub fn refund_terms(&self, ticket: &Ticket) -> (Vec<(u64, RefundTier)>, bool) {
-        let policy = self.after_sale.policy_at(self.terms_number(ticket.order));
+        let policy = self.return_policy(ticket.order);
         let kind = self.ticket_class(ticket).kind;
         let is_final =
             |returns: &ReturnPolicy| returns.never.iter().any(|it| it.eq_ignore_ascii_case(kind));
@@ -82,7 +82,7 @@ impl Sale {
         // difference of two refunds avoids charging a tier's fixed fee twice.
         if removal.premium > 0 && !self.has_full_refund(order, now_ms) {
             removal.premium = self.premium_within_price(order);
-            if let Some(returns) = &self.after_sale.policy_at(self.terms_number(order)).returns {
+            if let Some(returns) = &self.return_policy(order).returns {
                 let by_tiers =
                     |amount| self.refund_by_tiers(&removal, amount, &returns.ladder, now_ms);
                 let extra = by_tiers(removal.worth.saturating_add(removal.premium))?
@@ -146,7 +146,6 @@ impl Sale {
         terms: fn(&ReturnPolicy) -> (&[RefundTier], bool),
     ) -> Result<Removal, Rejection> {
         self.orders.check_paid(order, partner)?;
-        let policy_number = self.terms_number(order);
         let has_full_refund = self.has_full_refund(order, now_ms);
         // The organiser caused this return, so the remaining tickets keep their discounts.
         let repricing = if has_full_refund && self.has(Feature::ExcusedReturns) {
@@ -166,11 +165,11 @@ impl Sale {
             return Err(Rejection::TicketGivenAway);
         }
         // Use the policy of the purchase. Only mutation tests plant the bug of using the newest one.
-        let policy = self.after_sale.policy_at(if planted(Bug::PolicyNotLocked) {
-            u32::MAX
+        let policy = if planted(Bug::PolicyNotLocked) {
+            self.policy()
         } else {
-            policy_number
-        });
+            self.return_policy(order)
+        };
         let (tiers, with_fees) = match &policy.returns {
             _ if has_full_refund => return Ok(removal),
             None if !self.has(Feature::TicketRefundDeadlines) => return Ok(removal),

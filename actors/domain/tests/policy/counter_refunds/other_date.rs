@@ -1,8 +1,11 @@
 //! Tests the exchange between dates as a transaction. An event's ID is its index plus 1.
 
+mod sources;
+
 use domain::check_in::Scan;
 use domain::command::Command;
 use domain::exchange::Exchange;
+use domain::ledger::Account;
 use domain::protocol::{DECIDE_WITHIN_MS, Finding};
 use domain::{Dispute, DisputeStage};
 
@@ -52,12 +55,17 @@ impl Dates {
 
     fn begin(&mut self, old: usize, order: OrderId, new: usize, section: u16) -> Exchange {
         let hold = cart(&mut self.shops[new], section, 1, false);
-        let total = self.shops[new]
+        let price = self.shops[new]
             .sale
             .price_of_hold(hold)
             .unwrap()
             .price
             .total;
+        let basis = self.shops[old].sale.exchange_basis(order, &[]).unwrap();
+        let total = self.shops[new]
+            .sale
+            .exchange_cost(hold, PARTNER, &basis)
+            .unwrap();
         let quote = self.shops[old]
             .sale
             .quote_trade_in((order, &[]), total, false, 0)
@@ -79,7 +87,8 @@ impl Dates {
             ticket_types: vec!["adult".into()],
             hold,
             seller: PARTNER,
-            price: Money::new("EUR", total),
+            price: Money::new("EUR", price),
+            by_buyer: false,
             payment: charge().reference,
         };
         let (exchange, note) = (Box::new(terms.clone()), envelope());
@@ -132,8 +141,12 @@ impl Dates {
 
     /// Returns the cash taken, and the credit that one event has booked without the other.
     fn money(&self) -> [i64; 2] {
-        [Method::Cash, Method::Other]
-            .map(|method| self.shops.iter().map(|it| takings(it, method)).sum())
+        let balances = self.shops.iter().flat_map(|it| it.sale.ledger().balances());
+        let clearing = balances.filter(|it| it.account == Account::Seasons);
+        [
+            self.shops.iter().map(|it| takings(it, Method::Cash)).sum(),
+            clearing.map(|it| it.amount).sum(),
+        ]
     }
 
     fn findings(&self, event: usize) -> Vec<Finding> {
@@ -291,7 +304,7 @@ fn new_event_can_refuse_only_before_it_has_voted() {
     dates.settle();
     assert_eq!((dates.sold(), dates.money()), (vec![1, 0, 0], [0, 0]));
 
-    let (mut dates, Exchange { hold, .. }) = Dates::exchanging(1);
+    let (mut dates, Exchange { hold, trade_in, .. }) = Dates::exchanging(1);
     dates.deliver(OLD);
     let new = &mut dates.shops[NEW];
     new.now_ms += 86_400_000;
@@ -313,9 +326,11 @@ fn new_event_can_refuse_only_before_it_has_voted() {
     new.run(Service::SweepOrders);
     dates.settle();
     dates.shops[NEW].run(Service::SweepOrders);
+    dates.settle();
+    assert_eq!(dates.shops[OLD].owed(trade_in.order), 10_300);
     assert_eq!(
         (dates.money(), dates.debt(NEW, NEW_ORDER)),
-        ([10_200, 0], 20_300)
+        ([10_200, 0], 10_200)
     );
 }
 
@@ -348,7 +363,7 @@ fn personal_data_follows_the_exchange_unless_it_is_erased_meanwhile() {
 }
 
 #[test]
-fn credit_is_owed_if_the_lost_new_seat_is_taken() {
+fn credit_and_difference_are_refunded_if_the_lost_new_seat_is_taken() {
     let (mut dates, order) = lose_half(NEW);
     // The complimentary cart must not get the lost cart's ID.
     dates.shops[NEW].next_id();
@@ -359,7 +374,11 @@ fn credit_is_owed_if_the_lost_new_seat_is_taken() {
         dates.findings(OLD),
         [Finding::Compensated { peer: id(NEW) }]
     );
-    assert_eq!((dates.money(), dates.debt(OLD, order)), ([0, 0], 10_100));
+    assert_eq!(
+        (dates.money(), dates.debt(OLD, order)),
+        ([10_200, 0], 10_200)
+    );
+    assert_eq!(dates.shops[OLD].owed(order), 10_100);
 }
 
 #[test]

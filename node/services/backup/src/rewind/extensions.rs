@@ -17,6 +17,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
     let Extensions {
         // Open transactions are ended by `converge`, and later ones are reinstated.
         protocol: _,
+        // Undone with their orders, and reinstated with them.
+        purchases: _,
         organiser,
         // Undone.
         shares,
@@ -69,6 +71,7 @@ pub fn remove_opening_time(extensions: &mut Extensions) {
 pub fn settings_of(last: Extensions) -> Extensions {
     Extensions {
         protocol: Arc::default(),
+        purchases: Arc::default(),
         organiser: None,
         shares: last.shares,
         options: last.options,
@@ -87,6 +90,8 @@ pub fn reinstate(
 ) {
     let Extensions {
         protocol,
+        // `reinstate_purchases` takes those of the changed orders.
+        purchases: _,
         // Only events are reinstated.
         organiser: _,
         // The current settings are kept, and the resolver counts the uses of shared codes again.
@@ -97,6 +102,7 @@ pub fn reinstate(
     } = recorded;
     // Before log level 4 both are empty, and must stay so.
     if [recorded, merged.extensions()] != [&Extensions::default(); 2] {
+        merged.reinstate_purchases(recorded, |order| changed.contains(&order));
         merged.reinstate_transactions(protocol, |order| changed.contains(&order), now_ms);
     }
 }

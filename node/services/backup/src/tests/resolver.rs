@@ -81,6 +81,7 @@ fn exchange(old: u64, new: u64) -> Service {
         hold: HoldId(new.into()),
         seller: PartnerId(0),
         price: domain::Money::new("", 0),
+        by_buyer: false,
         payment: Default::default(),
     });
     Service::BeginExchange {

@@ -1,0 +1,124 @@
+//! Keeps loans and shares consistent through a loss of data, a reinstatement and a reset, and checks them.
+
+use std::sync::Arc;
+
+use super::{Loan, Purchase, Purchases, ShareId, SourceStatus};
+use crate::after_sale::{EventStatus, FundSource};
+use crate::extensions::Extensions;
+use crate::ids::OrderId;
+use crate::price::sum;
+use crate::protocol::Message;
+use crate::sale::{OrderEnding, Sale};
+use crate::violation::InvariantReporter;
+
+impl Purchases {
+    pub fn loans(&self) -> impl Iterator<Item = &Loan> {
+        self.orders.values().flat_map(|it| &it.loans)
+    }
+}
+
+impl Sale {
+    /// Sends the loans and shares that have changed since they were made again.
+    pub(crate) fn restate_purchases(&mut self) {
+        let purchases = Arc::clone(&self.extensions.purchases);
+        for loan in purchases.loans() {
+            let has_fallen = loan.left.min(loan.claim.limit) < loan.amount;
+            if has_fallen || loan.claim.status != SourceStatus::Undisputed {
+                self.send_claim(*loan);
+            }
+        }
+        for (id, share) in &purchases.shares {
+            if share.left < share.amount {
+                self.send_share_balance(*id);
+            }
+        }
+        if self.after_sale_header().fate == EventStatus::Cancelled {
+            for order in purchases.orders.keys() {
+                if self.order_history(*order).and_then(|it| it.ending)
+                    == Some(OrderEnding::EventCancelled)
+                {
+                    self.reclaim_exchange_fees(*order);
+                }
+            }
+        }
+    }
+
+    /// Ends all loans and shares, because a reset in test mode deletes the orders and refunds their payments.
+    pub(crate) fn reset_purchases(&mut self) {
+        self.extensions.shares.forget_moved();
+        let purchases = core::mem::take(&mut self.extensions.purchases);
+        // A payment outlives the reset, and its record tells it from that of a season ticket.
+        for order in purchases.orders.keys() {
+            if self.payment(*order).is_some() {
+                self.purchase_mut(*order);
+            }
+        }
+        for mut loan in purchases.loans().copied().filter(|it| it.left > 0) {
+            (loan.claim.status, loan.claim.limit) = (SourceStatus::Refunded, 0);
+            self.send_claim(loan);
+        }
+        for (&id, share) in purchases.shares.iter().filter(|(_, it)| it.left > 0) {
+            let mut share = *share;
+            (share.left, share.status) = (0, SourceStatus::Refunded);
+            self.send(share.lender.0, Message::ShareBalance { id, share });
+        }
+    }
+
+    /// Brings back the records of reinstated orders.
+    #[doc(hidden)]
+    pub fn reinstate_purchases(
+        &mut self,
+        recorded: &Extensions,
+        is_reinstated: impl Fn(OrderId) -> bool,
+    ) {
+        self.extensions.shares.reinstate_moved(&recorded.shares);
+        let recorded = &recorded.purchases;
+        for (order, purchase) in recorded.orders.iter().filter(|(it, _)| is_reinstated(**it)) {
+            let mut purchase = Purchase::clone(purchase);
+            // Keep what has happened since the restore.
+            for current in self.loans(*order) {
+                match purchase.loans.iter_mut().find(|it| it.id == current.id) {
+                    Some(loan) => {
+                        loan.left = loan.left.min(current.left);
+                        loan.claim.limit = loan.claim.limit.min(current.claim.limit);
+                        loan.claim.status = loan.claim.status.max(current.claim.status);
+                    }
+                    None => purchase.loans.push(*current),
+                }
+            }
+            for child in self.purchase(*order).iter().flat_map(|it| &it.children) {
+                if purchase.children.iter().all(|it| it.0 != child.0) {
+                    purchase.children.push(*child);
+                }
+            }
+            *self.purchase_mut(*order) = purchase;
+        }
+        for (&id, share) in &recorded.shares {
+            if is_reinstated(share.order) {
+                self.purchases_mut().shares.entry(id).or_insert(*share);
+            }
+            let left = self.money_from_share(id);
+            if let Some(current) = self.purchases_mut().shares.get_mut(&id) {
+                current.left = left;
+            }
+        }
+    }
+
+    /// Returns how much of a share pays for tickets, is retained, or is lent again.
+    fn money_from_share(&self, id: ShareId) -> i64 {
+        let source = FundSource::Season { order: id };
+        let holders = self.share_holders(source).into_iter();
+        let funds = holders.flat_map(|it| [self.funds(it), self.money_of(it).kept].concat());
+        let here = funds.filter(|it| it.source == source).map(|it| it.amount);
+        sum(here.chain([self.lent(source)]))
+    }
+
+    pub(crate) fn check_purchases(&self, report: &mut InvariantReporter<'_>) {
+        for (id, share) in &self.extensions.purchases.shares {
+            if share.left != self.money_from_share(*id) {
+                let detail = format!("{share:?}");
+                report("a share equals the money that comes from it", false, detail);
+            }
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! Places orders whose money comes from another event, or is shared with one.
+//!
+//! A charge that arrives before its transaction is decided is *parked* in the clearing account. What happens to it
+//! meanwhile takes effect once its orders exist.
+
+use super::{Link, SourceKind, SourceStatus};
+use crate::after_sale::{Fund, FundSource};
+use crate::change::Change;
+use crate::ids::{OrderId, PartnerId};
+use crate::ledger::{Account, Cause};
+use crate::orders::NewOrder;
+use crate::outcome::SeatRuns;
+use crate::payment_reference::PaymentReference;
+use crate::sale::Sale;
+use crate::seating::CheckedHold;
+
+impl Sale {
+    /// Returns what is left of a payment that waits for a transaction's decision.
+    #[doc(hidden)]
+    pub fn parked(&self, order: OrderId) -> Option<i64> {
+        self.purchase(order)?.parked
+    }
+
+    /// Posts a drafted charge that has no order yet.
+    pub(crate) fn park_payment(&mut self, order: OrderId, amount: i64) {
+        self.purchase_mut(order).parked = Some(amount);
+        self.draft(Account::Seasons, amount.saturating_neg());
+        self.post(Cause::Sale, order);
+    }
+
+    /// Ends the wait of a payment, and drafts all of it but `lent` out of the clearing account.
+    pub(crate) fn unpark(&mut self, order: OrderId, lent: i64) -> Option<Fund> {
+        let amount = self.parked(order)?.saturating_sub(lent).max(0);
+        self.purchase_mut(order).parked = None;
+        self.draft(Account::Seasons, amount);
+        let source = FundSource::Payment { order };
+        Some(Fund { source, amount })
+    }
+
+    pub(crate) fn refund_parked(&mut self, order: OrderId) {
+        if let Some(fund) = self.unpark(order, 0) {
+            self.repay(PartnerId(0), fund);
+            self.post(Cause::Return, order);
+        }
+    }
+
+    /// Divides a parked payment between this event's order and the `others`.
+    pub(crate) fn sell_parked(
+        &mut self,
+        held: CheckedHold,
+        own: Link,
+        reference: &PaymentReference,
+        others: &[(Link, i64)],
+        changes: &mut Vec<Change>,
+    ) -> SeatRuns {
+        let order = own.1;
+        let Ok(new) = self.orders.check_unplaced(order) else {
+            return SeatRuns::default();
+        };
+        let source = FundSource::Payment { order };
+        for &(borrower, amount) in others {
+            let fund = (amount > 0).then_some(Fund { source, amount });
+            self.lend(own, borrower, fund.as_slice(), 0);
+        }
+        let seats = self.place_order(held, (order, new), reference, changes);
+        let fund = self.unpark(order, self.lent(source));
+        self.post_funded(order, Vec::from_iter(fund), 0, Cause::Sale);
+        self.apply_checkout(order);
+        self.catch_up_with_sources(order, changes);
+        seats
+    }
+
+    /// Places an order for which the payment of `payer` has `amount`.
+    pub(crate) fn sell_for_share(
+        &mut self,
+        held: CheckedHold,
+        (own, new): (Link, NewOrder),
+        reference: &PaymentReference,
+        payer: Link,
+        amount: i64,
+        changes: &mut Vec<Change>,
+    ) -> SeatRuns {
+        let order = own.1;
+        let seats = self.place_order(held, (order, new), reference, changes);
+        let credit = (amount > 0).then_some((SourceKind::Provider, amount));
+        let funds = self.borrow(own, payer, credit.as_slice());
+        self.post_funded(order, funds, 0, Cause::Sale);
+        self.apply_checkout(order);
+        self.catch_up_with_sources(order, changes);
+        seats
+    }
+
+    /// Posts a new order whose funds are drafted. `goodwill` is the part of its price that the buyer need not pay.
+    pub(crate) fn post_funded(
+        &mut self,
+        order: OrderId,
+        mut funds: Vec<Fund>,
+        goodwill: i64,
+        cause: Cause,
+    ) {
+        self.has_after_sale = true;
+        funds.retain(|fund| fund.amount > 0);
+        let price = self.orders.price_of(order).map_or(0, |it| it.total);
+        let is_paid_in_full = Fund::total(&funds) == price;
+        self.change_case(order, |case| {
+            (case.funds, case.at_partner) = (funds, Vec::new())
+        });
+        if is_paid_in_full {
+            self.draft_earnings(order);
+        } else {
+            self.draft_exchange(order, goodwill, None);
+        }
+        self.post(cause, order);
+    }
+
+    /// Applies the disputes and refunds that reached a new order's money before the order existed.
+    pub(crate) fn catch_up_with_sources(&mut self, order: OrderId, changes: &mut Vec<Change>) {
+        for fund in self.funds(order) {
+            if let FundSource::Season { order: id } = fund.source
+                && let Some(claim) = self.purchases_mut().early_claims.remove(&id)
+            {
+                self.receive_claim(id, claim, changes);
+            }
+        }
+        let source = FundSource::Payment { order };
+        if self.has_lost_dispute(source) {
+            // The dispute has written off all that was parked.
+            self.clear_loans(source);
+            self.announce_source(source, SourceStatus::Lost);
+            self.cancel_charged_back(order, changes);
+        } else if self.has_open_dispute(source) {
+            self.announce_source(source, SourceStatus::Disputed);
+        }
+        self.assign_paying_advance(order, changes);
+    }
+}

@@ -1,0 +1,169 @@
+//! The borrower's side: it reports refunds to the lender, and applies what has happened to the source.
+
+use super::{Claim, Link, Share, ShareId, SourceKind, SourceStatus, share_id};
+use crate::after_sale::{Fund, FundSource, OutboxTopic, ReversalReason};
+use crate::change::Change;
+use crate::ids::OrderId;
+use crate::ledger::{Account, Cause};
+use crate::price::sum;
+use crate::protocol::Message;
+use crate::sale::{Repricing, Sale};
+
+impl Sale {
+    /// Returns the share behind a fund, if its money is in another event. A season ticket keeps its own record.
+    #[doc(hidden)]
+    pub fn borrowed(&self, source: FundSource) -> Option<&Share> {
+        match source {
+            FundSource::Season { order } => self.extensions.purchases.shares.get(&order),
+            _ => None,
+        }
+    }
+
+    /// Returns where a refund of this source ends up.
+    #[doc(hidden)]
+    pub fn source_kind(&self, source: FundSource) -> SourceKind {
+        match source {
+            FundSource::Partner => SourceKind::Seller,
+            FundSource::Voucher { .. } => SourceKind::Voucher,
+            FundSource::Payment { .. } | FundSource::Season { .. } => self
+                .borrowed(source)
+                .map_or(SourceKind::Provider, |it| it.kind),
+        }
+    }
+
+    pub(crate) fn has_share_status(&self, source: FundSource, status: SourceStatus) -> bool {
+        self.borrowed(source).is_some_and(|it| it.status == status)
+    }
+
+    /// Returns the order that got a share, and those that it was exchanged for in this event.
+    pub(super) fn share_holders(&self, source: FundSource) -> Vec<OrderId> {
+        let mut holders = Vec::new();
+        let mut unvisited = Vec::from_iter(self.borrowed(source).map(|it| it.order));
+        while let Some(order) = unvisited.pop() {
+            let exchanges = self.case(order).into_iter().flat_map(|it| &it.exchanges);
+            unvisited.extend(exchanges.map(|(_, new)| *new));
+            holders.push(order);
+        }
+        holders
+    }
+
+    /// Accepts the money that a lender has passed to an order, and drafts it. Returns it as funds.
+    pub(crate) fn borrow(
+        &mut self,
+        own: Link,
+        lender: Link,
+        credits: &[(SourceKind, i64)],
+    ) -> Vec<Fund> {
+        let (order, mut funds) = (own.1, Vec::new());
+        for (index, &(kind, amount)) in (0..).zip(credits) {
+            let source = if kind == SourceKind::Seller {
+                FundSource::Partner
+            } else {
+                let id = share_id(lender, own, index);
+                let share = Share {
+                    lender,
+                    order,
+                    kind,
+                    amount,
+                    left: amount,
+                    status: SourceStatus::Undisputed,
+                };
+                self.purchases_mut().shares.insert(id, share);
+                FundSource::Season { order: id }
+            };
+            funds.push(Fund { source, amount });
+            self.draft(Account::Seasons, amount);
+        }
+        let purchase = self.purchase_mut(order);
+        (purchase.id, purchase.parent) = (Some(lender), Some(lender));
+        purchase.credit = Fund::total(&funds);
+        funds
+    }
+
+    /// Lowers a share and drafts that, without telling the lender.
+    pub(crate) fn drop_borrowed(&mut self, Fund { source, amount }: Fund) {
+        self.draft(Account::Seasons, amount.saturating_neg());
+        if let FundSource::Season { order: id } = source
+            && let Some(share) = self.purchases_mut().shares.get_mut(&id)
+        {
+            share.left = share.left.saturating_sub(amount);
+        }
+    }
+
+    pub(crate) fn send_share_balance(&mut self, id: ShareId) {
+        if let Some(&share) = self.extensions.purchases.shares.get(&id) {
+            self.send(share.lender.0, Message::ShareBalance { id, share });
+        }
+    }
+
+    pub(crate) fn receive_claim(&mut self, id: ShareId, claim: Claim, changes: &mut Vec<Change>) {
+        let source = FundSource::Season { order: id };
+        let purchases = self.purchases_mut();
+        let Some(share) = purchases.shares.get_mut(&id) else {
+            purchases.early_claims.insert(id, claim);
+            return;
+        };
+        let before = *share;
+        share.status = before.status.max(claim.status);
+        let holders = self.share_holders(source);
+        if before.status < claim.status {
+            self.announce_source(source, claim.status);
+            for &order in &holders {
+                self.apply_source_status(order, source, claim.status, changes);
+            }
+        }
+        let left = |sale: &Sale| sale.borrowed(source).map_or(0, |it| it.left);
+        for order in holders {
+            self.refund_from(order, source, left(self).saturating_sub(claim.limit));
+        }
+        self.reclaim(source, left(self).saturating_sub(claim.limit));
+        // A refund has reported the balance. Otherwise, report it for a lender that is recovering from a loss of data.
+        if left(self) == before.left {
+            self.send_share_balance(id);
+        }
+    }
+
+    /// Announces a dispute about an order's money, or cancels the order if that money is gone.
+    fn apply_source_status(
+        &mut self,
+        order: OrderId,
+        source: FundSource,
+        status: SourceStatus,
+        changes: &mut Vec<Change>,
+    ) {
+        let funds = self.funds(order);
+        // Partial refunds may have used up the order's part of a payment that is now fully refunded.
+        let is_affected = funds.iter().any(|it| it.source == source)
+            || status == SourceStatus::Refunded && funds.is_empty() && self.is_paid(order);
+        if is_affected {
+            self.mark_order_changed(order);
+            self.notify(order, OutboxTopic::PaymentChanged);
+        }
+        if status == SourceStatus::Lost {
+            // The chargeback replaces the refunds that were waiting for the dispute to end.
+            let on_hold = sum(self.reversals(order).iter().map(|it| it.on_hold));
+            self.change_case(order, |case| {
+                case.returned = case.returned.saturating_sub(on_hold).max(0)
+            });
+            if is_affected {
+                self.cancel_charged_back(order, changes);
+            }
+            let mut reversal = self.begin_reversal(order, ReversalReason::Dispute);
+            reversal.repay_retained(i64::MAX, |it| it == source);
+            self.reverse(reversal);
+            self.post(Cause::Dispute, order);
+        } else if status == SourceStatus::Refunded
+            && is_affected
+            && let Ok(plan) = self.check_take_back(order, &[])
+        {
+            self.refund(plan, changes);
+        }
+    }
+
+    pub(super) fn cancel_charged_back(&mut self, order: OrderId, changes: &mut Vec<Change>) {
+        if let Ok(plan) = self.check_removal(order, &[], Repricing::Keep) {
+            self.apply_removal(plan.with_reason(ReversalReason::Dispute), 0, changes);
+            self.post(Cause::Dispute, order);
+        }
+    }
+}
