@@ -70,6 +70,7 @@ mod offer_ticket;
 mod open_room;
 mod open_sale;
 mod pause_sale;
+mod pay_basket;
 mod pay_out;
 mod pay_season;
 mod place_composed_hold;

@@ -19,6 +19,7 @@ pub struct Extensions {
     /// Set if this actor is an organiser, not an event.
     pub organiser: Option<Arc<Organiser>>,
     pub series: Arc<SeriesInbox>,
+    pub baskets: Arc<crate::basket::Baskets>,
     pub options: Arc<crate::options::EventOptions>,
     pub directory_entry: Option<DirectoryEntry>,
 }
@@ -29,6 +30,7 @@ stored!(Extensions:
     shares
     organiser
     series
+    baskets
     options
     directory_entry
 );

@@ -48,6 +48,8 @@ pub mod stored;
 
 pub mod after_sale;
 pub mod audit_log;
+#[doc(hidden)]
+pub mod basket;
 mod bits;
 mod bounds;
 #[cfg(feature = "bugs")]

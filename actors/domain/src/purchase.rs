@@ -161,6 +161,11 @@ impl Sale {
             links.extend(purchase.parent);
             links.extend(purchase.children.iter().map(|(child, _)| *child));
         }
+        // A basket's parts are connected while its payment is awaited too.
+        match self.coordinated_basket(order) {
+            Some(basket) => links.extend(basket.others().map(|part| (part.event, order))),
+            None => links.extend(self.basket(order).map(|basket| (basket.first(), order))),
+        }
         links.sort_unstable();
         links.dedup();
         links

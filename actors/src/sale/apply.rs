@@ -377,6 +377,9 @@ impl DetailRequest {
                     Some(DetailRequest::Payment(deal.order, partner))
                 }
                 Service::PaySeason { order, .. } => Some(DetailRequest::Payment(*order, partner)),
+                Service::PayBasket { basket, .. } => {
+                    Some(DetailRequest::Payment(basket.order, partner))
+                }
                 _ => None,
             },
             _ => None,

@@ -3,6 +3,7 @@
 //! To cover a new command, send it from a generator here, or from `memory::relays` if the engine's leader sends it.
 //! The test `every_command_is_generated_or_exempt` fails until it succeeds in some run, or is listed in `EXEMPT`.
 
+mod baskets;
 mod events;
 mod organiser;
 mod selling;
@@ -28,6 +29,7 @@ type Generator = (u32, fn(&Draw<'_>) -> Option<()>);
 pub(crate) fn any(d: &Draw<'_>) -> Option<()> {
     let tables = [
         selling::GENERATORS,
+        baskets::GENERATORS,
         transactions::GENERATORS,
         organiser::GENERATORS,
         tickets::GENERATORS,

@@ -25,6 +25,7 @@ pub enum Intent {
     Exchange(SaleId, Box<TradeIn>),
     Season(OrderId, Vec<SaleId>),
     Import(OrderId, Vec<SaleId>),
+    Basket(OrderId, Vec<SaleId>),
 }
 
 /// Describes work that is still under way.
@@ -76,6 +77,7 @@ pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<St
             }
             Intent::Season(order, events) => (*order, check_season(actors, *order, events)),
             Intent::Import(order, events) => (*order, check_all_or_none(actors, *order, events)),
+            Intent::Basket(order, events) => (*order, check_all_or_none(actors, *order, events)),
         };
         let difference = difference.filter(|_| !is_reported(order));
         violations.extend(difference.map(|it| format!("{it}: {intent:?}")));

@@ -15,6 +15,7 @@ impl Sale {
         if header.fate != EventStatus::Cancelled {
             (header.fate, header.swept) = (EventStatus::Cancelled, 0);
         }
+        self.withdraw_from_baskets();
         if self.phase != Phase::Closed {
             self.set_phase(Phase::Closed, changes);
         }

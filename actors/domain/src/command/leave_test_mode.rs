@@ -24,6 +24,7 @@ impl Sale {
         self.check_no_import()?;
 
         self.changing = true;
+        self.withdraw_from_baskets();
         self.release_all_holds(request, changes);
         self.orders.end_test_payments(self.hash_seed);
         // Force a phase in which `reopen_sale` can reset the sale. The final phase is set below.

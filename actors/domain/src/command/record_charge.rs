@@ -26,6 +26,7 @@ use crate::seating::CheckedHold;
 enum Purchase {
     Hold(CheckedHold),
     Deal(Box<CheckedDeal>),
+    Basket(std::sync::Arc<crate::basket::Basket>, CheckedHold),
     Season(CheckedHold, Box<Season>),
 }
 
@@ -84,6 +85,11 @@ impl Sale {
                         Err(_) => Err(ChargeDisposition::Owed),
                     }
                 }
+                Some(Deal::Season { .. }) if self.basket(order).is_some() => {
+                    let checked = self.check_paid_basket(order);
+                    let wrap = |(basket, held)| Purchase::Basket(basket, held);
+                    checked.map(wrap).ok_or(ChargeDisposition::Owed)
+                }
                 Some(Deal::Season { parts }) => {
                     let checked = self.check_paid_season(payment, parts, &name.reference);
                     let wrap = |(held, season)| Purchase::Season(held, Box::new(season));
@@ -133,6 +139,11 @@ impl Sale {
             }
             Ok(Purchase::Deal(checked)) => {
                 self.execute_deal(*checked, (order, new), &name.reference, changes)
+            }
+            Ok(Purchase::Basket(basket, held)) => {
+                self.park_payment(order, money.amount);
+                self.begin_basket(basket, held, Some(name.clone()), changes);
+                SeatRuns::default()
             }
             Ok(Purchase::Season(held, season)) => {
                 self.draft(Account::Seasons, money.amount.saturating_neg());

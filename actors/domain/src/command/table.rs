@@ -440,4 +440,7 @@ commands! {
         seasons: Ok(()), apply: sale.abort_import(*id, changes);
     230 AdvanceSeasons "advance_seasons" Leader Frees Repeated Other 4 =>
         seasons: Ok(()), apply: sale.advance_seasons(changes);
+    231 PayBasket "pay_basket" Partner Neither Remembered Checkout 4 =>
+        { event: SaleId, basket: Arc<crate::basket::Basket>, provider: ShortString }
+        seasons: Ok(()), apply: sale.pay_basket(partner, *event, basket, *provider, changes);
 }

@@ -58,6 +58,10 @@ pub enum Message {
         offer: Serial,
         body: ToEvent,
     },
+    Basket {
+        basket: std::sync::Arc<crate::basket::Basket>,
+        update: crate::basket::BasketUpdate,
+    },
     OfferUse {
         offer: Serial,
         body: ToOrganiser,
@@ -81,6 +85,7 @@ stored!(Message:
     62 RefundExchangeFee { order child },
     30 Offer { offer body },
     31 OfferUse { offer body },
+    65 Basket { basket update },
 );
 
 impl Sale {
@@ -100,6 +105,9 @@ impl Sale {
             } => self.receive_series_update(from, details, edit, is_restated),
             Message::SeriesReport { id, report } => self.receive_series_report(from, id, report),
             Message::InheritedDetails { details } => self.receive_inherited_details(from, details),
+            Message::Basket { basket, update } => {
+                self.receive_basket_update(to, &basket, update, changes);
+            }
             Message::DirectoryEntry { .. } => {}
             Message::SeasonShares { shares } => self.receive_season_shares(from, &shares),
             Message::SeasonDispute { order, status } => self.note_dispute(order, from, status),
@@ -127,6 +135,7 @@ impl Sale {
         self.send_directory_entry();
         self.restate_transactions(since_ms, changes);
         self.restate_seasons();
+        self.restate_baskets();
         self.restate_purchases();
         self.restate_shares();
         self.restate_offers();

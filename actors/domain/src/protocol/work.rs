@@ -48,6 +48,7 @@ work! {
     1 Exchange(crate::exchange::ExchangeWork);
     2 Import(crate::import::Manifest);
     3 Season(crate::season::round::Round);
+    65 Basket(crate::basket::BasketWork);
 }
 
 impl Work {

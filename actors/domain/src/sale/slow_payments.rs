@@ -256,6 +256,7 @@ impl Sale {
             self.store_unused_charge(order, &name, (money, ChargeDisposition::Owed));
         }
         self.set_wait(order, WaitStage::Ended { at_ms: self.now_ms });
+        self.announce_basket_payment(order);
         if let Some(stage) = notice {
             self.notify_payer(order, stage);
         }

@@ -20,7 +20,7 @@ use crate::ticket::TicketNumber;
 impl Sale {
     #[inline]
     pub(crate) fn needs_guard(&self) -> bool {
-        self.seasons.is_some() || !self.protocol().open.is_empty()
+        self.seasons.is_some() || !self.protocol().open.is_empty() || self.has_awaited_baskets()
     }
 
     /// Runs the guard, then `decide`.
@@ -62,6 +62,9 @@ impl Sale {
 
     /// Refuses while any season ticket is being bought or cancelled, or an exchange has pinned a cart.
     pub(crate) fn check_seasons_idle(&self) -> Result<(), Rejection> {
+        if !self.basket_holds().is_empty() {
+            return Err(Rejection::SeasonUnderWay);
+        }
         if self.seasons.iter().any(|it| !it.is_idle()) || self.exchange_holds().next().is_some() {
             return Err(Rejection::SeasonUnderWay);
         }
@@ -112,6 +115,9 @@ impl Sale {
         partner: PartnerId,
     ) -> Result<(), Rejection> {
         match self.seating.hold(id) {
+            Some(hold) if hold.partner == partner && self.awaited_basket(id).is_some() => {
+                Err(Rejection::PaymentOpen)
+            }
             Some(hold) if hold.deadline_ms == PINNED_MS && hold.partner == partner => {
                 Err(Rejection::SeasonUnderWay)
             }
@@ -129,6 +135,7 @@ impl Sale {
     /// Rejects an order ID that an exchange or a season-ticket purchase in progress has claimed.
     pub(crate) fn check_unclaimed(&self, order: OrderId) -> Result<(), Rejection> {
         self.check_no_exchange_into(order)?;
+        self.check_no_basket_into(order)?;
         self.check_unpinned_order(order)
             .map_err(|_| Rejection::OrderIdInUse)
     }

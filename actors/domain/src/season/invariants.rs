@@ -47,6 +47,7 @@ impl Sale {
         // Imports and exchanges pin holds too. A pinned hold's deadline is `PINNED_MS`, which never arrives.
         pinned_holds.extend(self.after_sale_header().imports.pinned_holds());
         pinned_holds.extend(self.exchange_holds());
+        pinned_holds.extend(self.basket_holds());
         pinned_holds.sort_unstable();
         let without_deadline = self.holds().filter(|hold| hold.deadline_ms == PINNED_MS);
         let without_deadline: Vec<_> = without_deadline

@@ -44,6 +44,7 @@ impl Sale {
         let held = self.seating.check_hold(hold, partner)?;
         self.check_unpinned_hold(hold, partner)?;
         self.check_no_exchange_into(order)?;
+        self.check_no_basket_into(order)?;
         if self.after_sale_header().fate == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }

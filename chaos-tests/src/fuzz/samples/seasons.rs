@@ -3,6 +3,7 @@
 //! A season ticket spans several events, which agree on it by two-phase commit. The values only exercise the encoding.
 
 use domain::Money;
+use domain::basket::{Basket, BasketPart};
 use domain::command::{PaymentReference, Service};
 use domain::ids::{HoldId, OrderId, PartnerId, SaleId};
 use domain::outcome::SeatRun;
@@ -18,6 +19,8 @@ pub(super) fn all() -> Vec<Service> {
     let payment = PaymentReference::new(b"s").unwrap_or_default();
     let terms = Terms { first: SaleId(7), partner: PartnerId(1), hold, payment: payment.clone() };
     let refusal = Refusal { event: SaleId(8), why: Rejection::NotReturnable { until_ms: 9 } };
+    let parts = [7, 8].map(|event| BasketPart { event: SaleId(event), hold, total: 500 }).into();
+    let basket = Basket { order: OrderId(44), partner: PartnerId(1), currency: *b"EUR", is_test: false, parts };
     vec![
         BuySeason { hold, order, events: vec![SaleId(7), SaleId(8)], payment },
         DecideSeason { order, round, refusal: Some(refusal) },
@@ -30,5 +33,6 @@ pub(super) fn all() -> Vec<Service> {
         NoteShare { order, left: 200 },
         NoteDispute { order: OrderId(42), first: SaleId(7), status: DisputeStatus::Open },
         AdvanceSeasons,
+        PayBasket { event: SaleId(7), basket: basket.into(), provider: charge().provider },
     ]
 }

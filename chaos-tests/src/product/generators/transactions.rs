@@ -30,7 +30,7 @@ pub const GENERATORS: &[Generator] = &[
 ];
 
 /// Returns this date, followed by one or both of the others.
-fn some_dates(d: &Draw<'_>) -> Vec<SaleId> {
+pub(super) fn some_dates(d: &Draw<'_>) -> Vec<SaleId> {
     let mut dates = Vec::from_iter(DATES.into_iter().filter(|it| *it != d.event));
     dates.rotate_left(d.below(2) as usize);
     dates.truncate(1 + usize::from(!d.one_in(3)));

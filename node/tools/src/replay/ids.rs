@@ -17,6 +17,9 @@ pub fn hold_of(command: &Command<'_>) -> Option<HoldId> {
         Command::Service(service) => match &**service {
             Service::MakeDeal { ask: args } if args.deal.has_hold() => Some(args.hold),
             Service::BuySeason { hold, .. } | Service::PaySeason { hold, .. } => Some(*hold),
+            Service::PayBasket { event, basket, .. } => {
+                Some(basket.parts.iter().find(|it| it.event == *event)?.hold)
+            }
             _ => None,
         },
         _ => None,
@@ -36,6 +39,7 @@ pub fn order_of(command: &Command<'_>) -> Option<OrderId> {
         | Command::RefundCharge { order, .. } => Some(*order),
         Command::Service(service) => match &**service {
             Service::MakeDeal { ask: args } => Some(args.order),
+            Service::PayBasket { basket, .. } => Some(basket.order),
             Service::RefundAtCounter { ask: args } => Some(args.order),
             Service::ExchangeAtCounter { ask: args } => Some(args.new_order),
             Service::StageExchange { exchange, .. } => Some(exchange.trade_in.new_order),

@@ -393,6 +393,7 @@ fn pins_season(sale: &Sale, service: &Service) -> bool {
 fn is_season(service: &Service) -> bool {
     use Service::{BuySeason, PaySeason};
     matches!(service, BuySeason { .. } | PaySeason { .. })
+        || matches!(service, Service::PayBasket { .. })
 }
 
 /// Returns the highest admission rate in any window of `PEAK_MS`. `admissions` are sorted times.
