@@ -16,6 +16,7 @@ pub struct Extensions {
     pub purchases: Arc<crate::purchase::Purchases>,
     /// The event's parts in its organiser's shared promo codes.
     pub shares: Shares,
+    pub corrections: Arc<crate::corrections::Corrections>,
     /// Set if this actor is an organiser, not an event.
     pub organiser: Option<Arc<Organiser>>,
     pub series: Arc<SeriesInbox>,
@@ -28,6 +29,7 @@ stored!(Extensions:
     protocol
     purchases
     shares
+    corrections
     organiser
     series
     baskets

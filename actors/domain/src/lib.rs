@@ -61,6 +61,8 @@ pub mod check_in;
 mod chunked_vec;
 pub mod command;
 mod compat;
+#[doc(hidden)]
+pub mod corrections;
 mod digest;
 mod digest_words;
 #[doc(hidden)]

@@ -19,6 +19,7 @@ mod invoices;
 mod lineage;
 mod on_sale;
 mod order_history;
+mod ownership;
 mod payments;
 mod postings;
 mod prices;

@@ -47,6 +47,8 @@ pub struct Vault {
     /// The number of orders for each address, if the policy counts them.
     orders_by_address: BTreeMap<Tag, u32>,
     checkouts: BTreeSet<(OrderId, u32)>,
+    /// The envelopes of orders that have been placed.
+    by_order: BTreeSet<(OrderId, u32)>,
     /// The envelope of each visitor who has a contact, by the visitor's number.
     visitors: BTreeMap<u32, u32>,
     waitlist: BTreeSet<u32>,
@@ -161,6 +163,21 @@ stored!(Origin: 1 Order { order }, 2 Ticket { order place }, 3 Reminder { row },
 stored!(DisclosureKind: 1 Export, 2 List, 3 Order, 4 Kit);
 
 impl Origin {
+    #[doc(hidden)]
+    pub fn order(self) -> Option<OrderId> {
+        match self {
+            Origin::Order { order }
+            | Origin::Note { order }
+            | Origin::Ticket { order, .. }
+            | Origin::Checkout { order, .. }
+            | Origin::Recipient { order, .. } => Some(order),
+            Origin::Reminder { .. }
+            | Origin::Visitor { .. }
+            | Origin::Entrant { .. }
+            | Origin::Waitlist { .. } => None,
+        }
+    }
+
     pub fn purpose(self) -> Purpose {
         match self {
             Origin::Order { .. }
@@ -229,6 +246,15 @@ impl Vault {
     pub fn tagged(&self, tag: Tag, from: u32) -> impl DoubleEndedIterator<Item = u32> {
         let found = self.tagged.range((tag, from)..=(tag, u32::MAX));
         found.map(|(_, number)| *number)
+    }
+
+    /// Returns the numbers of the envelopes that were stored for an order, paid or not.
+    #[doc(hidden)]
+    pub fn of_order(&self, order: OrderId) -> impl DoubleEndedIterator<Item = u32> {
+        [&self.checkouts, &self.by_order]
+            .into_iter()
+            .flat_map(move |index| index.range((order, 0)..=(order, u32::MAX)))
+            .map(|(_, number)| *number)
     }
 
     /// Returns the tags of all envelopes, sorted.
@@ -362,7 +388,7 @@ impl Vault {
                     number: visitor, ..
                 } => _ = self.visitors.insert(visitor, number),
                 Origin::Waitlist { .. } => _ = self.waitlist.insert(number),
-                _ => {}
+                origin => self.by_order.extend(origin.order().map(|it| (it, number))),
             }
             for address in &entry.counted {
                 let orders = self.orders_by_address.entry(*address).or_default();
@@ -395,7 +421,7 @@ impl Vault {
             Origin::Checkout { order, .. } => _ = self.checkouts.remove(&(order, number)),
             Origin::Visitor { number, .. } => _ = self.visitors.remove(&number),
             Origin::Waitlist { .. } => _ = self.waitlist.remove(&number),
-            _ => {}
+            origin => _ = origin.order().map(|it| self.by_order.remove(&(it, number))),
         }
         for address in &entry.counted {
             match self.order_count_for_address(*address).saturating_sub(1) {

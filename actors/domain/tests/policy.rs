@@ -8,6 +8,7 @@
 mod baskets;
 mod caches;
 mod contacts;
+mod corrections;
 mod counter;
 mod counter_refunds;
 mod delivery;

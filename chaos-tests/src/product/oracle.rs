@@ -49,10 +49,18 @@ pub fn unfinished(actors: &Actors) -> Option<String> {
     })
 }
 
+/// Returns whether an envelope belongs to a contact whose export or erasure would miss it.
+fn escapes_erasure(sale: &Sale, number: u32) -> bool {
+    let owner = sale.owner_of(number).filter(|it| *it != number);
+    owner.is_some_and(|it| sale.owner_of(it) != Some(it) || !sale.owned_by(it).contains(&number))
+}
+
 /// Returns the violations among actors that have finished their work.
 pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<String> {
     let mut violations = Vec::from_iter(unfinished(actors));
     for (id, sale) in actors {
+        let lost = (0..sale.vault().total_stored()).filter(|it| escapes_erasure(sale, *it));
+        violations.extend(lost.map(|it| format!("{id:?}: no person leads to envelope {it}")));
         let broken = domain::invariants::check(sale);
         violations.extend(broken.iter().map(|it| format!("{id:?}: {it:?}")));
     }

@@ -26,6 +26,7 @@ impl Sale {
             self.orders.start_feed_epoch();
         }
         self.ticket_codes.clear();
+        self.extensions.corrections = Default::default();
         self.forget_season_orders();
         self.reset_purchases();
         if self.has_after_sale {

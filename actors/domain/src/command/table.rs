@@ -317,6 +317,12 @@ commands! {
     130 Import "import" Operator Frees Repeated Other 3 =>
         { id: u128, step: Step }
         seasons: Ok(()), apply: sale.import(*id, step, changes);
+    133 CorrectContact "correct_contact" Partner Neither Repeated Other 4 =>
+        { correction: super::Correction }
+        seasons: Ok(()), apply: sale.correct_order_contact(correction);
+    134 DisownOrder "disown_order" Partner Neither Repeated Other 4 =>
+        { order: OrderId, contact: u128, is_disowned: bool }
+        seasons: Ok(()), apply: sale.disown_order(*order, *contact, *is_disowned);
     145 PayOut "pay_out" Operator Neither Remembered Other 3 =>
         { order: OrderId, amount: i64, tender: Tender }
         seasons: Ok(()), apply: sale.pay_out(*order, *amount, tender);

@@ -16,12 +16,38 @@ pub const GENERATORS: &[Generator] = &[
     (2, scan),
     (3, handle_envelope),
     (3, notify),
+    (2, wrong_address),
     (1, |d| d.send(Service::DescribeOrder { order: d.order()?, contact: Some(d.person()), referral: String::new() })),
     (1, |d| d.send(Service::ResendOrder { order: d.order()? })),
     (1, |d| d.send(Service::AskReminder { contact: d.person() })),
     (1, |d| d.send(Service::JoinWaitlist { contact: d.person(), party: 2 })),
     (1, |d| d.send(Service::DropCheckouts { orders: vec![d.pick(d.sale.unsettled_payments())?.order] })),
 ];
+
+/// Corrects or reports the address of an order, paid or not.
+fn wrong_address(d: &Draw<'_>) -> Option<()> {
+    let vault = d.sale.vault();
+    let orders = (0..vault.total_stored()).filter_map(|it| vault.get(it)?.origin.order());
+    let order = d.pick(orders.filter(|it| d.sale.contact_entry(*it).is_some()))?;
+    let replaces = d.sale.contact_entry(order)?.envelope.fingerprint();
+    if d.one_in(2) {
+        return d.send(Service::DisownOrder {
+            order,
+            contact: replaces,
+            is_disowned: !d.one_in(4),
+        });
+    }
+    let correction = domain::command::Correction {
+        order,
+        replaces,
+        contact: d.person(),
+        email_changes: 0,
+        keeps_codes: d.one_in(4),
+        by_staff: d.one_in(2),
+        is_dry_run: d.one_in(8),
+    };
+    d.send(Service::CorrectContact { correction })
+}
 
 #[rustfmt::skip] // A table.
 fn change_ticket(d: &Draw<'_>) -> Option<()> {

@@ -16,6 +16,7 @@ impl Service {
             DescribeOrder { contact, .. } | SellAtCounter { contact, .. } => contact.as_mut(),
             ResolveMessages { resolution } => resolution.contact.as_mut(),
             NoteReversal { note, .. } => note.as_mut(),
+            CorrectContact { correction } => Some(&mut correction.contact),
             RefundAtCounter { ask } => ask.note.as_mut(),
             ExchangeAtCounter { ask } => ask.note.as_mut(),
             AskReminder { contact } | ReserveHold { contact, .. } => Some(contact),

@@ -17,6 +17,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
     let Extensions {
         // Open transactions are ended by `converge`, and later ones are reinstated.
         protocol: _,
+        // Undone, with the contacts that they describe.
+        corrections: _,
         // Undone, and reinstated with their orders and payments.
         baskets: _,
         // Undone with their orders, and reinstated with them.
@@ -73,6 +75,7 @@ pub fn remove_opening_time(extensions: &mut Extensions) {
 pub fn settings_of(last: Extensions) -> Extensions {
     Extensions {
         protocol: Arc::default(),
+        corrections: Arc::default(),
         baskets: Arc::default(),
         purchases: Arc::default(),
         organiser: None,
@@ -96,6 +99,7 @@ pub fn reinstate(
         // `reinstate_purchases` takes those of the changed orders.
         purchases: _,
         baskets,
+        corrections,
         // Only events are reinstated.
         organiser: _,
         // The current settings are kept, and the resolver counts the uses of shared codes again.
@@ -104,6 +108,7 @@ pub fn reinstate(
         series: _,
         directory_entry: _,
     } = recorded;
+    merged.reinstate_corrections(corrections, changed);
     merged.reinstate_baskets(baskets);
     // Before log level 4 both are empty, and must stay so.
     if [recorded, merged.extensions()] != [&Extensions::default(); 2] {

@@ -1,0 +1,136 @@
+//! `CorrectContact`: replaces the contact of an order that is paid, has ended or awaits its payment.
+//!
+//! A new email address ends the links and ticket codes that the old one was sent. The calling node checks who may read
+//! the contact, and sends this command for each order of the purchase.
+
+use std::sync::Arc;
+
+use super::service::{SeatsResult, no_seats};
+use crate::after_sale::{OutboxTopic, SlowPaymentStage};
+use crate::ids::OrderId;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::vault::{Envelope, Origin, Tag};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Correction {
+    pub order: OrderId,
+    /// The fingerprint of the present contact, so that a late repeat undoes neither a newer change nor an erasure.
+    pub replaces: u128,
+    pub contact: Arc<Envelope>,
+    /// The most address changes that any order of the purchase has had. They all accept the same links.
+    pub email_changes: u32,
+    pub keeps_codes: bool,
+    pub by_staff: bool,
+    /// Only checks the limits of the new address, so that one event does not refuse after another has changed.
+    pub is_dry_run: bool,
+}
+
+stored!(Correction: order replaces contact email_changes keeps_codes by_staff is_dry_run);
+
+impl Sale {
+    pub(super) fn correct_order_contact(&mut self, correction: &Correction) -> SeatsResult {
+        let (order, contact) = (correction.order, &correction.contact);
+        self.vault.check_new(contact)?;
+        let number = self.contact_number(order).ok_or(Rejection::UnknownOrder)?;
+        let old = self
+            .vault
+            .get(number)
+            .ok_or(Rejection::UnknownOrder)?
+            .clone();
+        if old.envelope.print == contact.print {
+            return no_seats();
+        } else if old.envelope.fingerprint() != correction.replaces {
+            return Err(Rejection::AlreadyNamed);
+        }
+        let email_changes = self
+            .email_changes(order)
+            .max(correction.email_changes)
+            .saturating_add(1);
+        let (seller, source) = (
+            self.orders.get(order).map(|it| it.partner),
+            (old.partner, old.by_staff),
+        );
+        if correction.is_dry_run {
+            return no_seats();
+        }
+
+        match seller {
+            Some(seller) if self.is_paid(order) => {
+                self.describe_order(seller, order, Some(contact), &String::new())?;
+            }
+            Some(_) => {
+                self.changing = true;
+                let new = self.store_envelope(
+                    source,
+                    Origin::Order { order },
+                    contact,
+                    Some(number),
+                    Vec::new(),
+                );
+                self.change_case(order, |case| case.contact = Some(new));
+            }
+            None => {
+                self.changing = true;
+                self.vault.remove(number);
+                self.store_envelope(source, old.origin, contact, None, Vec::new());
+                if self.payment(order).is_some_and(|it| it.is_processing()) {
+                    self.notify_payer(order, SlowPaymentStage::Started);
+                }
+            }
+        }
+        if old.envelope.tags.mail != contact.tags.mail {
+            self.drop_earlier_attempts(order, old.origin, old.envelope.tags.mail);
+            self.corrections_mut().disowned.remove(&order);
+            if seller.is_some() {
+                self.change_case(order, |case| case.email_changes = email_changes);
+            } else {
+                self.corrections_mut().unpaid.insert(order, email_changes);
+            }
+            if !correction.keeps_codes && self.check_unleased(order).is_ok() {
+                self.replace_buyers_codes(order);
+            }
+        }
+        no_seats()
+    }
+
+    /// Removes the details of abandoned attempts to pay for the same hold, which have the old address too.
+    fn drop_earlier_attempts(&mut self, order: OrderId, origin: Origin, mail: Tag) {
+        let own = match origin {
+            Origin::Checkout { hold, .. } => hold,
+            _ => self.orders.get(order).map(|it| it.hold),
+        };
+        let attempt = |number| match self.vault.get(number)?.origin {
+            Origin::Checkout { order, hold, .. } if hold.is_some() && hold == own => Some(order),
+            _ => None,
+        };
+        for attempt in Vec::from_iter(self.vault.tagged(mail, 0).filter_map(attempt)) {
+            if attempt != order && !self.is_awaited(attempt) {
+                self.take_checkout(
+                    attempt,
+                    |_, entry| matches!(entry.origin, Origin::Checkout { hold, .. } if hold == own),
+                );
+            }
+        }
+    }
+
+    /// The old address was never sent the code of a ticket that has been given away.
+    fn replace_buyers_codes(&mut self, order: OrderId) {
+        let mut tickets = self.tickets(order).unwrap_or_default();
+        tickets.retain(|ticket| {
+            let record = self.ticket_record(ticket.number);
+            record.is_none_or(|it| !it.is_given) && self.check_reissue(ticket).is_ok()
+        });
+        for ticket in &tickets {
+            self.ticket_codes.reissue(ticket.number);
+            let records = &mut self.after_sale.ticket_records;
+            records.update(ticket.number, |record| record.reissued_ms = self.now_ms);
+            self.send_gift(ticket.number);
+        }
+        if !tickets.is_empty() {
+            self.mark_order_changed(order);
+            // One notification covers the whole order.
+            self.notify(order, OutboxTopic::Reissued);
+        }
+    }
+}

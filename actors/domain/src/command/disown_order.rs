@@ -1,0 +1,31 @@
+//! `DisownOrder`: records that the owner of an order's email address did not place it, or withdraws that report.
+//!
+//! The order keeps its tickets and still counts towards limits. Otherwise touts would report their own orders.
+
+use super::service::{SeatsResult, no_seats};
+use crate::ids::OrderId;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+
+impl Sale {
+    /// `contact` is the fingerprint of the contact that the calling node has checked.
+    pub(super) fn disown_order(
+        &mut self,
+        order: OrderId,
+        contact: u128,
+        is_disowned: bool,
+    ) -> SeatsResult {
+        let current = self.contact_entry(order);
+        if current.is_none_or(|it| it.envelope.fingerprint() != contact) {
+            return Err(Rejection::UnknownOrder);
+        }
+
+        self.changing = true;
+        if is_disowned {
+            self.corrections_mut().disowned.insert(order);
+        } else {
+            self.corrections_mut().disowned.remove(&order);
+        }
+        no_seats()
+    }
+}

@@ -1,0 +1,89 @@
+//! What an event records about wrong email addresses. It contains no personal data, and outlives an erasure.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crate::ids::{OrderId, SaleId};
+use crate::sale::Sale;
+use crate::season::SeasonStatus;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Corrections {
+    /// How often an order's address has changed before its payment, when it had no `Case` to count in.
+    pub(crate) unpaid: BTreeMap<OrderId, u32>,
+    /// The orders that the owner of their address has reported as somebody else's.
+    pub(crate) disowned: BTreeSet<OrderId>,
+}
+
+stored!(Corrections: unpaid disowned);
+
+#[doc(hidden)]
+impl Sale {
+    /// Returns how often an order's email address has changed. Links that were sent before a change are invalid.
+    pub fn email_changes(&self, order: OrderId) -> u32 {
+        let unpaid = self.extensions.corrections.unpaid.get(&order).copied();
+        unpaid
+            .max(self.case(order).map(|it| it.email_changes))
+            .unwrap_or(0)
+    }
+
+    pub fn is_disowned(&self, order: OrderId) -> bool {
+        self.extensions.corrections.disowned.contains(&order)
+    }
+
+    /// Returns the reported orders that staff have neither moved nor cancelled.
+    pub fn disowned_orders(&self) -> impl Iterator<Item = OrderId> {
+        let all = self.extensions.corrections.disowned.iter().copied();
+        all.filter(|order| self.is_paid(*order) || self.is_awaited(*order))
+    }
+
+    /// Returns whether an order waits for a bank transfer or a debit, in this event or in the first of its basket.
+    pub fn is_awaited(&self, order: OrderId) -> bool {
+        self.payment(order).is_some_and(|it| it.is_processing())
+            || self.awaited_basket_parts().any(|(it, _)| it == order)
+    }
+
+    /// Returns the orders of the same purchase that this event, `own`, knows of. They may know of further ones.
+    pub fn purchase_neighbours(&self, own: SaleId, order: OrderId) -> BTreeSet<(SaleId, OrderId)> {
+        let mut found = BTreeSet::from_iter(self.linked_orders(order));
+        found.extend(self.exchange_family(order).into_iter().map(|it| (own, it)));
+        if let Some(season) = self
+            .season(order)
+            .filter(|it| it.standing != SeasonStatus::Unsold)
+        {
+            found.extend(
+                season
+                    .others
+                    .iter()
+                    .chain([&season.terms.first])
+                    .map(|it| (*it, order)),
+            );
+        }
+        found
+    }
+
+    /// Copies the records of reinstated orders from a backup.
+    pub fn reinstate_corrections(&mut self, recorded: &Corrections, orders: &BTreeSet<OrderId>) {
+        let own = self.corrections_mut();
+        own.disowned.extend(recorded.disowned.intersection(orders));
+        own.unpaid.extend(
+            recorded
+                .unpaid
+                .iter()
+                .filter(|(order, _)| orders.contains(order)),
+        );
+    }
+
+    /// Moves the count of a new order's address changes to its case.
+    pub(crate) fn carry_email_changes(&mut self, order: OrderId) {
+        if self.extensions.corrections.unpaid.contains_key(&order) {
+            let count = self.email_changes(order);
+            self.corrections_mut().unpaid.remove(&order);
+            self.change_case(order, |case| case.email_changes = count);
+        }
+    }
+
+    pub(crate) fn corrections_mut(&mut self) -> &mut Corrections {
+        Arc::make_mut(&mut self.extensions.corrections)
+    }
+}
