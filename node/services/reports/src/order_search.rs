@@ -1,5 +1,5 @@
 //! Free-text search of an event's orders. The text is tried as a name, contact detail, number, code, ID, payment
-//! reference and seat.
+//! reference, seat and section, such as a festival day or a time slot.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -26,12 +26,13 @@ pub struct OrderSearch {
     /// The text as an order ID, hold ID or buyer key.
     id: Option<u128>,
     seats: Vec<SeatRange>,
-    /// The orders that match the text as an order number, ticket number, ticket code or wristband ID.
+    sections: BTreeSet<u16>,
+    /// The orders that match the text as an order number, ticket number, ticket code, imported barcode or wristband ID.
     numbers: BTreeSet<u32>,
 }
 
 impl OrderSearch {
-    /// `map` is only needed if `Filter::may_name_seats` is true. Without `master`, personal data is not searched.
+    /// `map` is only needed if the text may name seats or a section. Without `master`, personal data is not searched.
     pub fn new(
         filter: Filter,
         (event_id, map): (u64, &SeatMap),
@@ -53,12 +54,14 @@ impl OrderSearch {
         });
         let tickets = by_medium
             .into_iter()
+            .chain(sale.imported_ticket(domain::import::barcode_key(text)))
             .chain(TicketId::find(sale, event_id, text))
             .chain(decoded.map(|code| code.ticket.number));
         OrderSearch {
             person: master.map(|master| PersonSearch::new(master, event_id, text)),
             id: parse_partner_key("q", text).ok().filter(|id| *id != 0),
             seats: plan::names::resolve_all(map, text),
+            sections: named_sections(map.sections.iter().map(|it| it.name.as_str()), text),
             numbers: tickets.map(|ticket| ticket.order).chain(number).collect(),
             filter,
         }
@@ -83,6 +86,7 @@ impl OrderSearch {
             && (filter.words.trim().is_empty()
                 || self.numbers.contains(&number)
                 || self.matches_id_or_seat(&order)
+                || self.matches_section(sale, &order)
                 || self.matches_person(sale, number, &order))
     }
 
@@ -105,6 +109,21 @@ impl OrderSearch {
         people.any(|envelope| person.matches(envelope))
     }
 
+    fn matches_section(&self, sale: &Sale, order: &Order) -> bool {
+        let is_named = |section: u16| self.sections.contains(&section);
+        // A pass also takes a place on each of its days, but refunding one day must not refund the passes.
+        order
+            .seats
+            .as_slice()
+            .iter()
+            .any(|run| is_named(run.section))
+            && (sale.inventory().passes.is_empty()
+                || sale
+                    .tickets(order.id)
+                    .ok()
+                    .is_none_or(|all| all.iter().any(|it| is_named(it.place.section))))
+    }
+
     fn matches_id_or_seat(&self, order: &Order) -> bool {
         let has_seat = |range: &SeatRange| {
             let mut runs = order.seats.as_slice().iter();
@@ -124,5 +143,47 @@ impl OrderSearch {
     #[deprecated = "renamed to `matches`"]
     pub fn finds(&self, sale: &Sale, number: u32) -> bool {
         self.matches(sale, number)
+    }
+}
+
+/// Returns whether a search text is neither an email address nor a plain number.
+#[doc(hidden)]
+pub fn may_name_section(text: &str) -> bool {
+    !text.contains('@') && text.contains(|it: char| it.is_alphabetic() || "-:".contains(it))
+}
+
+/// Returns the sections with this name or, if there is none, those whose names contain its words in order.
+fn named_sections<'a>(names: impl Iterator<Item = &'a str>, text: &str) -> BTreeSet<u16> {
+    let wanted = units::text::words(text);
+    if wanted.is_empty() || !may_name_section(text) {
+        return BTreeSet::new();
+    }
+    let mut found = Vec::from_iter((0..=u16::MAX).zip(names.map(units::text::words)));
+    found.retain(|(_, words)| words.windows(wanted.len()).any(|it| it == wanted));
+    if found.iter().any(|(_, words)| *words == wanted) {
+        found.retain(|(_, words)| *words == wanted);
+    }
+    found.into_iter().map(|(section, _)| section).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn days_and_slots_are_found_by_whole_words() {
+        let names = [
+            "Saturday",
+            "Saturday parking",
+            "Entry 2027-01-14 11:00",
+            "Entry 2027-01-14 14:00",
+        ];
+        let found = |text| Vec::from_iter(named_sections(names.into_iter(), text));
+        assert_eq!(found("saturday"), [0]);
+        assert_eq!(found("Entry 2027-01-14 11:00"), [2]);
+        assert_eq!(found("2027-01-14"), [2, 3]);
+        for text in ["Sat", "14", "-", ""] {
+            assert!(found(text).is_empty(), "{text}");
+        }
     }
 }

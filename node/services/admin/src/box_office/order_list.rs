@@ -5,13 +5,15 @@
 use std::sync::Arc;
 
 use actors::SaleHandle;
+use domain::Sale;
 use domain::vault::DisclosureKind;
+use domain::venue::SectionPlan;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::reports::Filter;
 use onsale_auth::role::Right;
 use onsale_reports::lists::List;
-use onsale_reports::order_search::OrderSearch;
+use onsale_reports::order_search::{self, OrderSearch};
 use onsale_reports::{EventFacts, OrderFacts, Provenance, Row};
 
 use crate::Admin;
@@ -33,6 +35,7 @@ pub struct OrderScan {
     filter: Filter,
     /// Whether personal data is masked, because the caller lacks the permission to read it.
     is_masked: bool,
+    is_one_event: bool,
     scope: Option<OrderScope>,
     /// A stack of the remaining events' IDs, each with the order number below which its scan starts.
     events: Vec<(u64, u32)>,
@@ -90,6 +93,7 @@ impl Admin {
             about,
             filter,
             is_masked: !caller.role.may(Right::ReadPersonal),
+            is_one_event: event.is_some(),
             events: events.collect(),
             current: None,
         })
@@ -170,7 +174,16 @@ impl OrderScan {
             let reason = format!("event {event_id} has just moved off this node. Try again");
             return Err(Problem::new(Reason::NotReady, reason).into());
         };
-        if self.filter.may_name_seats() && event.orders > 0 {
+        // A search of all events does not load every hall's plan for a name. Days and slots are standing sections.
+        let has_standing = |sale: &Sale, _: u64| {
+            sale.venue()
+                .sections
+                .iter()
+                .any(|it| matches!(it, SectionPlan::General { .. }))
+        };
+        let may_name_section = order_search::may_name_section(&self.filter.words)
+            && (self.is_one_event || self.admin.read(&replica, has_standing).await?);
+        if (self.filter.may_name_seats() || may_name_section) && event.orders > 0 {
             event = self.admin.with_plan(&replica, event).await?;
         }
         // The master key is needed only to search personal data, which a masked caller may not do.
