@@ -56,6 +56,8 @@ mod bounds;
 pub mod bugs;
 #[cfg(not(feature = "bugs"))]
 mod bugs;
+#[doc(hidden)]
+pub mod buyer_limits;
 pub mod change;
 pub mod check_in;
 mod chunked_vec;

@@ -7,9 +7,11 @@ use crate::sale::Sale;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EventOptions {
     pub questions: Vec<Question>,
+    pub limits: crate::buyer_limits::CheckoutLimits,
 }
 
 stored!(EventOptions:
+    limits
     questions
 );
 

@@ -336,6 +336,15 @@ rejections! {
     127 CodeUnconfirmed { wait_ms: u64 => a }
         Conflict Later "the promo code is shared with other events, and cannot be checked right now. Try again \
              shortly, or continue without it";
+    128 AddressUnverified
+        Conflict Never "the buyer must verify this email address before they can continue";
+    129 UnpaidOrders
+        Conflict Later "unpaid orders with this email address use up a limit per buyer. Pay for or replace them";
+    130 DiscountUsed
+        Conflict Never "the buyer has used up a discount. Read the hold's new price, and start the payment again";
+    /// `max` is the limit per buyer, or 0 if the event's limit is reached.
+    131 TransferLimit { max: u32 => a }
+        Conflict Later "too many tickets would await a bank transfer. Choose another payment method";
 }
 
 impl Rejection {

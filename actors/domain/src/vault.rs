@@ -374,6 +374,15 @@ impl Vault {
         self.orders_by_address.get(&address).copied().unwrap_or(0)
     }
 
+    /// Adds an envelope to the count of an address until it is removed.
+    pub(crate) fn count_under(&mut self, number: u32, address: Tag) {
+        if let Some(Some(entry)) = self.entries.get_mut(number as usize) {
+            entry.counted.push(address);
+            let orders = self.orders_by_address.entry(address).or_default();
+            *orders = orders.saturating_add(1);
+        }
+    }
+
     /// Adds an envelope, or a gap where one was erased. Returns its number.
     pub(crate) fn push(&mut self, entry: Option<VaultEntry>) -> u32 {
         let number = self.total_stored();

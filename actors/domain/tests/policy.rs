@@ -6,6 +6,7 @@
 #![allow(clippy::disallowed_macros, clippy::disallowed_types)]
 
 mod baskets;
+mod buyer_limits;
 mod caches;
 mod contacts;
 mod corrections;

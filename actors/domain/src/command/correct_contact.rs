@@ -43,6 +43,13 @@ impl Sale {
         } else if old.envelope.fingerprint() != correction.replaces {
             return Err(Rejection::AlreadyNamed);
         }
+        if !correction.by_staff && old.envelope.tags.mailbox != contact.tags.mailbox {
+            let hold = match old.origin {
+                Origin::Checkout { hold, .. } => hold,
+                _ => None,
+            };
+            self.check_new_contact(old.partner, order, hold, contact)?;
+        }
         let email_changes = self
             .email_changes(order)
             .max(correction.email_changes)
@@ -73,7 +80,7 @@ impl Sale {
             None => {
                 self.changing = true;
                 self.vault.remove(number);
-                self.store_envelope(source, old.origin, contact, None, Vec::new());
+                self.store_envelope(source, old.origin, contact, None, old.counted);
                 if self.payment(order).is_some_and(|it| it.is_processing()) {
                     self.notify_payer(order, SlowPaymentStage::Started);
                 }

@@ -88,7 +88,9 @@ impl Sale {
                 (it.stage, it.lapsed) = (Stage::Awaiting, None);
             }
         });
-        if keeps_seats {
+        // Beyond the caps, the hold expires as usual, and the money buys its seats if they are still available.
+        let hold = self.seating.hold(payment.hold);
+        if keeps_seats && hold.is_some_and(|hold| self.may_wait(payment.order, hold)) {
             self.start_wait(payment.order, None, changes);
         }
     }

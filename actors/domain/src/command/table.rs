@@ -323,6 +323,22 @@ commands! {
     134 DisownOrder "disown_order" Partner Neither Repeated Other 4 =>
         { order: OrderId, contact: u128, is_disowned: bool }
         seasons: Ok(()), apply: sale.disown_order(*order, *contact, *is_disowned);
+    141 DescribeBuyer "describe_buyer" Partner Frees Remembered Other 4 =>
+        {
+            order: OrderId,
+            /// `None` for a resale.
+            hold: Option<HoldId>,
+            contact: Arc<Envelope>,
+            holders: Vec<(u16, Arc<Envelope>)>,
+            group: u64,
+            check: crate::buyer_limits::BuyerCheck,
+            is_transfer: bool,
+        }
+        seasons: sale.check_unclaimed(*order),
+        apply: sale.describe_buyer(request, (*order, *hold, *group), contact, holders, (*check, *is_transfer), changes);
+    142 DropUsedDiscounts "drop_used_discounts" Partner Frees Repeated Other 4 =>
+        { hold: HoldId, inbox: crate::buyer_limits::Inbox }
+        seasons: sale.check_unpinned_hold(*hold, partner), apply: sale.drop_used_discounts(partner, *hold, *inbox);
     145 PayOut "pay_out" Operator Neither Remembered Other 3 =>
         { order: OrderId, amount: i64, tender: Tender }
         seasons: Ok(()), apply: sale.pay_out(*order, *amount, tender);

@@ -79,7 +79,7 @@ impl EnteredCodes {
         self.0.as_deref().map_or(&[], Vec::as_slice)
     }
 
-    pub(super) fn all_mut(&mut self) -> impl Iterator<Item = &mut EnteredCode> {
+    pub(crate) fn all_mut(&mut self) -> impl Iterator<Item = &mut EnteredCode> {
         self.0
             .iter_mut()
             .flat_map(|all| Arc::make_mut(all).iter_mut())

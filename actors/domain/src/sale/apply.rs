@@ -6,7 +6,7 @@
 use crate::bounds::TIME_MAX_MS;
 use crate::bugs::{Bug, planted};
 use crate::change::Change;
-use crate::command::{Command, Request, Retry, Service};
+use crate::command::{Command, CommandKind, Request, Retry, Service};
 use crate::digest::mix;
 use crate::digest_words::rejection_words;
 use crate::features::Feature;
@@ -126,6 +126,9 @@ impl Sale {
             Ok(done) => Outcome::Done(done),
             // The command will be sent again with this key.
             Err(rejection) if rejection.is_pending() => return Outcome::Rejected(rejection),
+            Err(rejection) if request.command.kind() == CommandKind::DescribeBuyer => {
+                return Outcome::Rejected(rejection);
+            }
             Err(rejection) => Outcome::Rejected(rejection),
         };
         self.changing = true;

@@ -111,7 +111,10 @@ impl Sale {
         deal: Option<&Deal>,
     ) -> Result<Option<Box<PaymentDetails>>, Rejection> {
         let is_plain = matches!(deal, None | Some(Deal::Voucher { .. }));
-        let end = |wait_ms| self.end_of_wait(hold, wait_ms).filter(|_| is_plain);
+        let end = |wait_ms| {
+            self.end_of_wait(hold, wait_ms)
+                .filter(|_| is_plain && self.may_wait(order, hold))
+        };
         let details = |keep_until_ms, transfer| {
             Box::new(PaymentDetails {
                 keep_until_ms,

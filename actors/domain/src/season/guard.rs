@@ -109,7 +109,7 @@ impl Sale {
     }
 
     /// Rejects the partner's own pinned hold. The command itself rejects another partner's hold.
-    pub(super) fn check_unpinned_hold(
+    pub(crate) fn check_unpinned_hold(
         &self,
         id: HoldId,
         partner: PartnerId,

@@ -183,6 +183,11 @@ impl Seating {
         usage
     }
 
+    /// Returns whether a channel is exempt from the limits on a buyer's tickets.
+    pub(crate) fn is_corporate(&self, channel: ChannelId) -> bool {
+        self.corporate(channel).is_some()
+    }
+
     pub(crate) fn recount_usage(&mut self) {
         self.usage = self.counted_usage();
     }
@@ -200,7 +205,7 @@ impl Seating {
         if limit > 0 {
             let already = self.usage.of_buyer(partner, buyer);
             // Corporate channels are exempt from the buyer limit.
-            if already.saturating_add(tickets) > limit && self.corporate(channel).is_none() {
+            if already.saturating_add(tickets) > limit && !self.is_corporate(channel) {
                 return Err(Rejection::LimitPerBuyer { limit, already });
             }
         }

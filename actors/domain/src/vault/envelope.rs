@@ -27,7 +27,7 @@ pub struct Tags {
     pub subject: Tag,
     pub name: Tag,
     pub mail: Tag,
-    /// The email address without punctuation, used to count orders per address.
+    /// The inbox of the email address, by which orders are counted. It gives no access.
     pub mailbox: Tag,
     pub phone: Tag,
     /// The postal address for paper tickets.
@@ -91,6 +91,7 @@ impl Tags {
 
     pub(super) fn indexed(&self) -> impl Iterator<Item = Tag> {
         self.all()
+            .chain((self.mailbox != 0).then_some(self.mailbox))
             .chain(self.is_unfolded().then_some(Tags::UNFOLDED))
     }
 

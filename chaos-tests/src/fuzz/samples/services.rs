@@ -180,10 +180,15 @@ pub(super) fn refunds() -> [Service; 4] {
 }
 
 #[rustfmt::skip] // A table.
-pub(super) fn contacts() -> [Service; 4] {
+pub(super) fn contacts() -> [Service; 6] {
     let order = OrderId(31);
     let person = || Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], print: 4, tags: Tags::default() });
     [
+        Service::DescribeBuyer {
+            order, hold: Some(HoldId(2)), contact: person(), holders: vec![(1, person())], group: 7,
+            check: domain::buyer_limits::BuyerCheck::ReplaceUnpaid, is_transfer: true,
+        },
+        Service::DropUsedDiscounts { hold: HoldId(2), inbox: domain::buyer_limits::Inbox { mailbox: 8, mail: 7 } },
         Service::DescribeCheckout { order, hold: Some(HoldId(2)), contact: None, holders: vec![(1, person())], group: 7 },
         Service::SendTicket { order, place: 1, holder: None, recipient: person() },
         Service::DescribeVisitor { visitor: VisitorId(5), contact: person() },

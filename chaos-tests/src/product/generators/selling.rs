@@ -1,6 +1,7 @@
 //! Generators for holds, orders, payments and counter sales.
 
 use domain::after_sale::{Creditor, Deal};
+use domain::buyer_limits::{BuyerCheck, Inbox};
 use domain::command::{
     ChangeHold, Command, CounterCart, CounterExchange, CounterRefund, HoldLine, MakeDeal, Payer,
     PaymentNote, RefundTerms, Service, Transfer,
@@ -18,6 +19,7 @@ use crate::product::draw::{Draw, cart, charge, provider, reference, standing, wo
 pub const GENERATORS: &[Generator] = &[
     (12, |d| d.confirm(d.place_hold(&d.options())?).map(drop)),
     (8, pay_online),
+    (3, pay_within_limit),
     (8, sell_at_counter),
     (1, join_group),
     (1, change_hold),
@@ -48,6 +50,32 @@ fn pay_online(d: &Draw<'_>) -> Option<()> {
         contact: Some(d.person()),
         holders: Vec::new(),
         group: 0,
+    })?;
+    d.send(Command::StartPayment {
+        hold,
+        order,
+        provider: provider(),
+    })
+}
+
+/// Checks out under an inbox that all such buyers share, so that they reach its limit and replace each other.
+fn pay_within_limit(d: &Draw<'_>) -> Option<()> {
+    use BuyerCheck::{ReplaceUnpaid, Unverified, Verified};
+    let (hold, order) = (d.place_hold(&d.options())?, OrderId(d.id()));
+    let (mut rules, mut contact) = (d.sale.rules().clone(), d.person());
+    rules.buyer_limit = 4;
+    d.send(Command::SetRules(Box::new(rules)))?;
+    std::sync::Arc::make_mut(&mut contact).tags.mailbox = 77;
+    let inbox = Inbox::from(&contact.tags);
+    d.send(Service::DropUsedDiscounts { hold, inbox })?;
+    d.send(Service::DescribeBuyer {
+        order,
+        hold: Some(hold),
+        contact,
+        holders: Vec::new(),
+        group: 0,
+        check: d.pick([Unverified, Verified, ReplaceUnpaid])?,
+        is_transfer: false,
     })?;
     d.send(Command::StartPayment {
         hold,

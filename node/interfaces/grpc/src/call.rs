@@ -1,11 +1,17 @@
 //! Keeps the metadata and the authenticated caller of a request, so that further requests can be made on its behalf.
 
+use domain::Payment;
+use domain::buyer_limits::BuyerCheck;
+use proto::channel::v1 as pb;
 use tonic::metadata::MetadataMap;
 use tonic::{Extensions, Request};
 
 pub(crate) struct Call {
     metadata: MetadataMap,
     extensions: Extensions,
+    /// Set if the limits per buyer apply to the contact of this call's purchase.
+    pub buyer_check: Option<BuyerCheck>,
+    pub is_transfer: bool,
 }
 
 impl Call {
@@ -13,6 +19,23 @@ impl Call {
         Call {
             metadata: request.metadata().clone(),
             extensions: request.extensions().clone(),
+            buyer_check: None,
+            is_transfer: false,
+        }
+    }
+
+    /// Takes the check that a purchase's contact asks for.
+    pub fn checking(self, contact: Option<&pb::Contact>, provider: &str) -> Call {
+        let buyer_check = contact.and_then(|contact| match contact.buyer_check() {
+            pb::BuyerCheck::Unspecified => None,
+            pb::BuyerCheck::Unverified => Some(BuyerCheck::Unverified),
+            pb::BuyerCheck::Verified => Some(BuyerCheck::Verified),
+            pb::BuyerCheck::ReplaceUnpaid => Some(BuyerCheck::ReplaceUnpaid),
+        });
+        Call {
+            buyer_check,
+            is_transfer: provider == Payment::BANK_TRANSFER,
+            ..self
         }
     }
 

@@ -1,10 +1,13 @@
 //! Encrypts the contact details that come with a payment, a gift or a waiting-room join, and builds their commands.
 
+use domain::buyer_limits::Inbox;
 use domain::command::{CommandKind, Service};
-use domain::ids::OrderId;
+use domain::ids::{HoldId, OrderId};
+use domain::rejection::Rejection;
 use onsale_engine::input::{
     Checkout, EncryptedCommand, HasPersonalData as _, ToRecord, Violations,
 };
+use onsale_engine::routing::peer::is_rejected_with;
 use proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
@@ -15,6 +18,7 @@ use crate::{Port, status};
 
 /// The log level (version of the replicated log) that the cluster needs for these commands.
 const LEVEL: u32 = CommandKind::DescribeCheckout.about().level;
+pub(crate) const BUYER_CHECK_LEVEL: u32 = CommandKind::DescribeBuyer.about().level;
 
 /// Stores the people that a payment names, if any. The payment starts afterwards, so it never exists without them.
 pub(crate) async fn store_for_payment(
@@ -33,7 +37,7 @@ pub(crate) async fn store_for_payment(
         return Ok(());
     };
     checkout.group = payment.group_number;
-    let call = Call::new(request);
+    let call = Call::new(request).checking(payment.contact.as_deref(), &payment.provider);
     // Boxed, so that calls without a contact do not carry this future.
     Box::pin(store(port, &call, payment.event_id, &checkout)).await
 }
@@ -52,19 +56,70 @@ pub(crate) async fn store(
         let envelope = seal_person(port, call, event_id, person, LEVEL).await?;
         holders.push((*place, envelope));
     }
-    let request = call.new_request(EncryptedCommand {
-        event_id,
-        key: Some(checkout.key.clone()),
-        service: Service::DescribeCheckout {
-            order: checkout.order,
-            hold: checkout.hold,
+    let Checkout {
+        order, hold, group, ..
+    } = *checkout;
+    let check = call
+        .buyer_check
+        .filter(|_| port.router().log_level() >= BUYER_CHECK_LEVEL);
+    let buyer = hold.zip(contact.as_ref().map(|it| Inbox::from(&it.tags)));
+    let service = match (contact, check) {
+        (Some(contact), Some(check)) => Service::DescribeBuyer {
+            order,
+            hold,
             contact,
             holders,
-            group: checkout.group,
+            group,
+            check,
+            is_transfer: call.is_transfer,
         },
-    });
-    Sales::new(port.clone()).execute(request).await?;
-    Ok(())
+        (contact, _) => Service::DescribeCheckout {
+            order,
+            hold,
+            contact,
+            holders,
+            group,
+        },
+    };
+    let key = Some(checkout.key.clone());
+    check_out(
+        port,
+        call,
+        EncryptedCommand {
+            event_id,
+            key,
+            service,
+        },
+        buyer,
+    )
+    .await
+}
+
+/// Sends a command that may check its buyer. If they have used up a discount, it is removed from their hold.
+pub(crate) async fn check_out(
+    port: &Port,
+    call: &Call,
+    command: EncryptedCommand,
+    buyer: Option<(HoldId, Inbox)>,
+) -> Result<(), Status> {
+    let event_id = command.event_id;
+    let sales = Sales::new(port.clone());
+    let send = |key, service| {
+        sales.execute(call.new_request(EncryptedCommand {
+            event_id,
+            key,
+            service,
+        }))
+    };
+    let Err(refusal) = send(command.key, command.service).await else {
+        return Ok(());
+    };
+    if is_rejected_with(&refusal, Rejection::DiscountUsed)
+        && let Some((hold, inbox)) = buyer
+    {
+        send(None, Service::DropUsedDiscounts { hold, inbox }).await?;
+    }
+    Err(refusal)
 }
 
 /// Gives a ticket to a recipient, and returns the log index.

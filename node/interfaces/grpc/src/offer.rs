@@ -92,6 +92,7 @@ pub(crate) async fn get(
     };
     if let Port::Partners(partners) = port {
         add_node_settings(&mut offer, &event, partners);
+        offer.checks_buyers = partners.router.log_level() >= crate::contacts::BUYER_CHECK_LEVEL;
     }
     let mut response = pb::GetOfferResponse {
         etag: String::new(),
@@ -116,6 +117,8 @@ fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
     };
     pb::SaleOffer {
         buyer_limit: limits.buyer_limit,
+        has_discounts_per_buyer: sale.has_discounts_per_buyer(),
+        post_cutoff_ms: sale.options().limits.post_cutoff_ms(),
         hold_seats_max: limits.hold_seats_max,
         hold_ttl_ms: limits.hold_ttl_ms,
         hold_life_max_ms: limits.hold_life_max_ms,

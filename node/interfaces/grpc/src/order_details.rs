@@ -195,6 +195,7 @@ fn contact(person: Person) -> pb::Contact {
         invoice_to: person.invoice_to,
         subject: person.subject,
         order_url: person.order_url,
+        buyer_check: pb::BuyerCheck::Unspecified.into(),
         vat_number: person.vat_number,
     }
 }

@@ -165,7 +165,7 @@ impl SeasonService for Seasons {
         let message = request.get_ref();
         let checkout = Checkout::read(message, "", message.contact.as_ref(), &message.holders);
         if let Some(checkout) = checkout.map_err(status::bad_request)? {
-            let call = Call::new(&request);
+            let call = Call::new(&request).checking(message.contact.as_ref(), "");
             self.store_checkout(&call, first, &message.other_event_ids, &checkout)
                 .await?;
         }

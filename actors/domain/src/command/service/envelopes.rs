@@ -38,6 +38,25 @@ impl Service {
     /// differ, because each is encrypted with a new key, and its `Tender` names the clerk's current cash session.
     pub fn canonical_bytes(&self) -> Option<Vec<u8>> {
         use CommandKind::*;
+        // The buyer may sign in between two attempts.
+        if let Service::DescribeBuyer {
+            order,
+            hold,
+            contact,
+            holders,
+            group,
+            ..
+        } = self
+        {
+            let unchecked = Service::DescribeCheckout {
+                order: *order,
+                hold: *hold,
+                contact: Some(Arc::clone(contact)),
+                holders: holders.clone(),
+                group: *group,
+            };
+            return unchecked.canonical_bytes();
+        }
         let has_tender = matches!(
             self.kind(),
             PayOut | SellAtCounter | RefundAtCounter | ExchangeAtCounter

@@ -164,6 +164,12 @@ impl Payment {
 }
 
 impl Payments {
+    /// Returns the slow payments that are still awaited.
+    pub(crate) fn in_transit(&self) -> impl Iterator<Item = &Payment> {
+        let slow = self.slow.iter().filter_map(|(_, order)| self.get(*order));
+        slow.filter(|payment| payment.is_processing())
+    }
+
     /// Returns a slow payment that needs `SweepOrders` at this time.
     pub(crate) fn slow_due(&self, now_ms: u64) -> Option<&Payment> {
         let (_, order) = self.slow.first().filter(|(at_ms, _)| *at_ms <= now_ms)?;

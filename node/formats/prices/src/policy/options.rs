@@ -1,14 +1,25 @@
 //! Parses the settings of a policy that belong to `EventOptions`.
 
+use domain::buyer_limits::CheckoutLimits;
 use domain::options::EventOptions;
 
 use super::Parser;
 use crate::fields::Fields;
 
 impl Parser<'_> {
+    fn checkout_limits(&mut self, fields: &mut Fields<'_, '_>) -> CheckoutLimits {
+        let mut count = |key, allowed| self.reader.count(fields.get(key)?, allowed);
+        CheckoutLimits {
+            awaited_per_buyer: count("awaited_per_buyer", 1..10_001),
+            awaited_percent: count("awaited_percent", 1..101),
+            post_cutoff_days: count("post_cutoff_days", 0..61),
+        }
+    }
+
     pub(super) fn options(&mut self, fields: &mut Fields<'_, '_>) -> EventOptions {
         EventOptions {
             questions: self.questions(fields.get("question")),
+            limits: self.checkout_limits(fields),
         }
     }
 }

@@ -62,7 +62,7 @@ impl Seasons {
         let checkout = Checkout::read(message, "payment.", contact, &payment.holders);
         let checkout = checkout.map_err(status::bad_request)?;
 
-        let call = Call::new(&request);
+        let call = Call::new(&request).checking(contact, &payment.provider);
         let result = timeout_at(deadline, self.check_holds(&call, payment, &parts)).await;
         result.map_err(|_| status::failed(FailureReason::DeadlinePassed, 0))??;
         if let Some(checkout) = checkout {

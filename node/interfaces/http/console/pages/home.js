@@ -26,6 +26,7 @@ const ISSUE_PAGES = {
   // Messages that could not be delivered.
   post_set_aside: "/orders",
   room_shut: "/queue",
+  awaited_at_cap: "/payments",
 };
 
 /** @param {Api["Attention"]} attention */

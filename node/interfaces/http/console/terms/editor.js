@@ -32,7 +32,17 @@ const TABS = {
   prices: { keys: ["currency", "type", "prices"], form: pricesForm },
   fees: { keys: ["tax", "fee"], form: feesForm },
   codes: { keys: ["rule"], form: discountsForm },
-  payments: { keys: ["statement_descriptor", "slow_payments", "bank_transfer"], form: paymentsForm },
+  payments: {
+    keys: [
+      "statement_descriptor",
+      "slow_payments",
+      "bank_transfer",
+      "awaited_per_buyer",
+      "awaited_percent",
+      "post_cutoff_days",
+    ],
+    form: paymentsForm,
+  },
   refunds: { keys: ["returns", "transfer"], form: refundsForm },
   entry: { keys: ["entry", "time_zone"], form: entryForm },
   window: { keys: ["sale_opens_at", "sale_closes_at"], form: windowForm },

@@ -46,5 +46,13 @@ export function paymentsForm(draft) {
         grid(["pay_within", "remind_before", "grace"].map((key) => fields.duration(key, hint(key)))),
       ]),
     ),
+    panel(
+      { title: t("payments.limits"), icon: "clock", ...hint("limits") },
+      grid(
+        Object.entries({ awaited_per_buyer: "10", awaited_percent: "20", post_cutoff_days: "5" }).map(
+          ([key, placeholder]) => policy.count(key, { placeholder, ...hint(key) }),
+        ),
+      ),
+    ),
   );
 }

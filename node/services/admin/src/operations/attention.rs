@@ -3,6 +3,7 @@
 use actors::sale::ReadFailure;
 use onsale_api::operation::Operator;
 use onsale_api::responses::{Attention, Matter};
+use onsale_auth::role::Right;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::attention::{KINDS, counts};
 
@@ -16,21 +17,26 @@ impl Admin {
         for event in self.events_visible_to(caller) {
             let totals = match self.replica(event.sale_id) {
                 Ok(replica) => {
-                    let if_archived = |note: &ArchiveSummary| Some(note.attention);
-                    replica.read_or_cached(counts, if_archived).await
+                    let if_archived = |note: &ArchiveSummary| Some((note.attention, 0));
+                    let read = |sale: &domain::Sale, now_ms| {
+                        (counts(sale, now_ms), sale.awaited_places_at_cap())
+                    };
+                    replica.read_or_cached(read, if_archived).await
                 }
                 Err(_) => Err(ReadFailure::Stopped),
             };
-            let totals = match totals {
+            let (totals, awaited) = match totals {
                 Ok(totals) => totals,
                 // The first and most urgent kind is a frozen sale.
-                Err(ReadFailure::Frozen) => std::array::from_fn(|kind| u64::from(kind == 0)),
+                Err(ReadFailure::Frozen) => (std::array::from_fn(|kind| u64::from(kind == 0)), 0),
                 Err(_) => {
                     events_elsewhere += 1;
                     continue;
                 }
             };
-            for (urgency, ((kind, right), count)) in KINDS.into_iter().zip(totals).enumerate() {
+            let at_cap = (("awaited_at_cap", Right::ReadOrders), u64::from(awaited));
+            let kinds = KINDS.into_iter().zip(totals).chain([at_cap]);
+            for (urgency, ((kind, right), count)) in kinds.enumerate() {
                 if count > 0 && caller.role.may(right) {
                     let issue = Matter {
                         what: kind,

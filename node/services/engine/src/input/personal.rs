@@ -104,6 +104,7 @@ impl Violations {
             subject,
             order_url,
             vat_number,
+            buyer_check: _,
         } = contact;
         let joined = |address: &str| address.lines().collect::<Vec<_>>().join(", ");
         let mut line = |name: &str, text: &str| self.text_line(&format!("{field}.{name}"), text);

@@ -236,8 +236,12 @@ impl MasterKeys {
         if matches!(field, Field::Subject(_)) {
             return vec![self.tag(event_id, field, text)];
         }
-        let encodings = units::text::normal_forms(text).into_iter();
+        let mut encodings = units::text::normal_forms(text);
+        if matches!(field, Field::Mail) {
+            encodings.extend(units::email::spellings(text));
+        }
         encodings
+            .into_iter()
             .map(|text| self.tag(event_id, field, &text))
             .collect()
     }
@@ -272,7 +276,7 @@ impl MasterKeys {
             subject: tag(Field::Subject(partner), &person.subject),
             name: tag(Field::Name, &person.name),
             mail: tag(Field::Mail, &person.mail),
-            mailbox: tag(Field::Address, &person.mail),
+            mailbox: self.inbox_tag(event_id, &person.mail),
             phone: tag(Field::Phone, &person.phone),
             paper_to: tag(Field::Address, &person.paper_to),
             // A change of this tag makes the invoice be corrected, so it also covers the VAT number, and the separators
@@ -287,6 +291,17 @@ impl MasterKeys {
             },
             document: tag(Field::Document, &person.document),
             words: self.with_folded(event_id, person, words),
+        }
+    }
+
+    /// Tags a plain address as releases before 0.4 did. That tag would confuse `a-b` with `ab`, so others get a new one.
+    fn inbox_tag(&self, event_id: u64, mail: &str) -> Tag {
+        let inbox = units::email::inbox(mail).unwrap_or_else(|| normalize::mail(mail));
+        let mut local_part = inbox.chars().take_while(|it| *it != '@');
+        if local_part.all(char::is_alphanumeric) {
+            self.tag(event_id, Field::Address, &inbox)
+        } else {
+            self.hash(event_id, "inbox", inbox.as_bytes())
         }
     }
 

@@ -1,0 +1,207 @@
+//! Applies the limits per buyer to a person, who is identified by the inbox of their email address.
+//!
+//! Nothing is counted in advance. The vault finds a person's contacts by `Tags::mailbox`, and their orders and holds
+//! say what they have now. Refunds, restores and erasure therefore need no bookkeeping here.
+
+mod awaited;
+mod claims;
+
+use crate::change::Change;
+use crate::hold::Hold;
+use crate::ids::{ChannelId, HoldId, OrderId, PartnerId};
+use crate::orders::Stage;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::vault::{Envelope, Tags};
+pub(crate) use awaited::CAPPED;
+use claims::{Claim, Standing};
+
+/// The keyed hashes by which a person is found.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Inbox {
+    pub mailbox: u128,
+    /// Finds the contacts from before release 0.4, whose `mailbox` ignored no aliases.
+    pub mail: u128,
+}
+
+/// What the partner knows about a buyer's address.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BuyerCheck {
+    Unverified,
+    Verified,
+    /// It is verified, and its owner gives up the unpaid orders that are in the way.
+    ReplaceUnpaid,
+}
+
+/// The organiser's settings. `None` stands for the default.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct CheckoutLimits {
+    pub awaited_per_buyer: Option<u32>,
+    pub awaited_percent: Option<u32>,
+    pub post_cutoff_days: Option<u32>,
+}
+
+stored!(Inbox: mailbox mail);
+stored!(BuyerCheck: 1 Unverified, 2 Verified, 3 ReplaceUnpaid);
+stored!(CheckoutLimits: awaited_per_buyer awaited_percent post_cutoff_days);
+
+impl From<&Tags> for Inbox {
+    fn from(tags: &Tags) -> Inbox {
+        Inbox {
+            mailbox: tags.mailbox,
+            mail: tags.mail,
+        }
+    }
+}
+
+impl CheckoutLimits {
+    pub fn post_cutoff_ms(&self) -> u64 {
+        u64::from(self.post_cutoff_days.unwrap_or(5)).saturating_mul(86_400_000)
+    }
+}
+
+impl Sale {
+    /// Returns whether a rule of the current price list is limited per buyer.
+    #[doc(hidden)]
+    pub fn has_discounts_per_buyer(&self) -> bool {
+        self.price_list().is_some_and(|(_, it)| {
+            it.list
+                .limits
+                .iter()
+                .any(|rule| rule.uses_per_buyer.is_some())
+        })
+    }
+
+    /// Checks a checkout against its buyer's other orders. Returns the unpaid ones that must end to make room.
+    pub(crate) fn check_buyer(
+        &self,
+        (partner, channel): (PartnerId, ChannelId),
+        (order, hold): (OrderId, Option<HoldId>),
+        inbox: Inbox,
+        check: BuyerCheck,
+        is_transfer: bool,
+    ) -> Result<Vec<(OrderId, Option<HoldId>)>, Rejection> {
+        let held = hold
+            .map(|id| self.seating.check_hold(id, partner))
+            .transpose()?;
+        let new = Claim {
+            is_awaited: is_transfer,
+            ..match &held {
+                Some(held) => self.hold_claim(order, held.hold()),
+                None => Claim::resale(order, channel),
+            }
+        };
+        // These rejections do not depend on the address, so anybody may see them.
+        self.check_claim(&new, &[])?;
+        if is_transfer && held.is_some_and(|it| !self.has_room_to_wait(it.hold())) {
+            return Err(Rejection::TransferLimit { max: 0 });
+        }
+        if !is_transfer && self.rules().buyer_limit == 0 && !self.has_discounts_per_buyer() {
+            return Ok(Vec::new());
+        }
+        let mut others = self.claims_beside(&new, partner, inbox);
+        if check != BuyerCheck::Unverified {
+            others.retain(|it| it.standing != Standing::Readdressed);
+        }
+        let (mut displaced, mut needs_consent) = (Vec::new(), false);
+        while let Err(limit) = self.check_claim(&new, &others) {
+            let in_the_way = others
+                .iter()
+                .rposition(|it| it.standing >= Standing::Unpaid && it.adds_to(limit, &new));
+            let other = in_the_way.map(|at| others.remove(at));
+            let is_expired = other
+                .as_ref()
+                .is_some_and(|it| it.standing == Standing::Expired);
+            if check == BuyerCheck::Unverified && !is_expired {
+                return Err(Rejection::AddressUnverified);
+            }
+            let other = other.ok_or(limit)?;
+            needs_consent |= !is_expired;
+            displaced.push((other.order, other.hold));
+        }
+        if needs_consent && check != BuyerCheck::ReplaceUnpaid {
+            return Err(Rejection::UnpaidOrders);
+        }
+        Ok(displaced)
+    }
+
+    /// Checks that a buyer may put an order under this address. `hold` is that of an unpaid order.
+    pub(crate) fn check_new_contact(
+        &self,
+        partner: PartnerId,
+        order: OrderId,
+        hold: Option<HoldId>,
+        contact: &Envelope,
+    ) -> Result<(), Rejection> {
+        let moved = match hold.and_then(|id| self.seating.hold(id)) {
+            Some(hold) => vec![self.hold_claim(order, hold)],
+            None => Vec::from_iter(
+                self.exchange_family(order)
+                    .into_iter()
+                    .filter_map(|it| self.order_claim(it)),
+            ),
+        };
+        let Some(first) = moved.first() else {
+            return Ok(());
+        };
+        let mut others = self.claims_beside(first, partner, Inbox::from(&contact.tags));
+        others.retain(|it| {
+            it.standing != Standing::Readdressed && moved.iter().all(|own| own.order != it.order)
+        });
+        // An order that exceeds a limit on its own, because staff sold it or lowered the limit, can still be corrected.
+        if others.is_empty() {
+            return Ok(());
+        }
+        for claim in moved {
+            self.check_claim(&claim, &others)
+                .map_err(|_| Rejection::AddressUnverified)?;
+            others.push(claim);
+        }
+        Ok(())
+    }
+
+    /// Returns the rules of a hold's price that the person has used up in orders that cannot be replaced.
+    pub(crate) fn used_discounts(&self, hold: &Hold, inbox: Inbox) -> Vec<u8> {
+        let new = self.hold_claim(OrderId(0), hold);
+        let mut others = self.claims_beside(&new, hold.partner, inbox);
+        others.retain(|it| it.standing == Standing::Firm);
+        new.used_up(&others).collect()
+    }
+
+    fn check_claim(&self, new: &Claim<'_>, others: &[Claim<'_>]) -> Result<(), Rejection> {
+        let tickets = |only_awaited: bool| {
+            let counted = others.iter().filter(|it| {
+                (it.is_awaited || !only_awaited) && !self.seating.is_corporate(it.channel)
+            });
+            counted.map(|it| it.tickets).fold(0, u32::saturating_add)
+        };
+        if !self.seating.is_corporate(new.channel) {
+            let (limit, already) = (self.rules().buyer_limit, tickets(false));
+            // The hold alone was checked when it was placed, and is honoured if the limit was lowered since.
+            if limit > 0 && already > 0 && already.saturating_add(new.tickets) > limit {
+                return Err(Rejection::LimitPerBuyer { limit, already });
+            }
+            let max = self.awaited_per_buyer();
+            if new.is_awaited && tickets(true).saturating_add(new.tickets) > max {
+                return Err(Rejection::TransferLimit { max });
+            }
+        }
+        new.used_up(others)
+            .next()
+            .map_or(Ok(()), |_| Err(Rejection::DiscountUsed))
+    }
+
+    /// Ends an unpaid order. Money that still arrives for it is refunded.
+    pub(crate) fn displace(
+        &mut self,
+        partner: PartnerId,
+        (order, hold): (OrderId, Option<HoldId>),
+        changes: &mut Vec<Change>,
+    ) {
+        if let Some(held) = hold.and_then(|id| self.seating.check_hold(id, partner).ok()) {
+            self.release_held(held, changes);
+        } else if self.payment(order).is_some() {
+            self.change_payment(order, |it| (it.stage, it.lapsed) = (Stage::Over, None));
+        }
+    }
+}

@@ -1,0 +1,264 @@
+//! Tests the limits that follow a buyer's inbox. Every hold has a buyer key of its own, like a guest's in the shop.
+
+use std::sync::Arc;
+
+use domain::after_sale::Deal;
+use domain::buyer_limits::BuyerCheck::{self, ReplaceUnpaid, Unverified, Verified};
+use domain::buyer_limits::Inbox;
+use domain::command::{Command, Correction, HoldLine, PlaceHold, Service};
+use domain::ids::{BuyerId, HoldId, OrderId};
+use domain::price::ShortString;
+use domain::rejection::Rejection::{self, *};
+use domain::vault::Envelope;
+use domain::{Payment, PaymentNote};
+
+use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, Rng, Shop, charge};
+use crate::policy::vault::envelope;
+
+const PRICES: &str =
+    "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { A = 10, B = 10, C = 10 }\n";
+/// The event has 1,200 places, so 12 can be awaited.
+const POLICY: &str = "awaited_percent = 1
+slow_payments = { keep_seats = '10 days' }
+bank_transfer = { account_holder = 'Theatre', iban = 'DE89370400440532013000', pay_within = '7 days' }";
+const CARD: &str = "bank";
+const TRANSFER: &str = Payment::BANK_TRANSFER;
+
+fn shop(buyer_limit: u32, rule: &str) -> Shop {
+    let mut shop = Shop::at_level(NEWEST_LEVEL, &format!("{PRICES}{rule}"), POLICY);
+    let mut rules = shop.sale.rules().clone();
+    rules.buyer_limit = buyer_limit;
+    shop.run(Command::SetRules(Box::new(rules)));
+    shop
+}
+
+fn contact(name: &str) -> Arc<Envelope> {
+    envelope(name, |tags, tag| (tags.mail, tags.mailbox) = (tag, tag / 2))
+}
+
+fn hold(shop: &mut Shop, quantity: u16) -> HoldId {
+    let hold = HoldId(shop.next_id());
+    shop.run(Command::PlaceHold(PlaceHold {
+        hold,
+        buyer: BuyerId(hold.0),
+        ttl_ms: 0,
+        lines: &[HoldLine::General {
+            section: 0,
+            quantity,
+        }],
+        seats: &[],
+        sections: &[],
+        token: None,
+        wishes: None,
+    }));
+    hold
+}
+
+fn describe(
+    shop: &mut Shop,
+    hold: HoldId,
+    name: &str,
+    check: BuyerCheck,
+    provider: &str,
+) -> Result<(), Rejection> {
+    shop.apply(Service::DescribeBuyer {
+        order: OrderId(hold.0),
+        hold: Some(hold),
+        contact: contact(name),
+        holders: Vec::new(),
+        group: 0,
+        check,
+        is_transfer: provider == TRANSFER,
+    })
+}
+
+fn start(shop: &mut Shop, hold: HoldId, provider: &str) -> Result<OrderId, Rejection> {
+    let (order, provider) = (OrderId(hold.0), ShortString::new(provider).unwrap());
+    shop.apply(Command::StartPayment {
+        hold,
+        order,
+        provider,
+    })
+    .map(|()| order)
+}
+
+fn order(
+    shop: &mut Shop,
+    quantity: u16,
+    name: &str,
+    check: BuyerCheck,
+    provider: &str,
+) -> Result<OrderId, Rejection> {
+    let hold = hold(shop, quantity);
+    describe(shop, hold, name, check, provider)?;
+    start(shop, hold, provider)
+}
+
+fn buy(
+    shop: &mut Shop,
+    quantity: u16,
+    name: &str,
+    check: BuyerCheck,
+) -> Result<OrderId, Rejection> {
+    order(shop, quantity, name, check, CARD).map(|order| shop.pay(order))
+}
+
+#[test]
+fn ticket_limit_follows_the_inbox_through_exchange_and_refund() {
+    let shop = &mut shop(2, "");
+    let old = buy(shop, 2, "ada", Unverified).unwrap();
+    let new = shop
+        .deal(
+            Deal::Exchange {
+                old,
+                places: vec![0],
+            },
+            1,
+        )
+        .unwrap();
+    assert_eq!(buy(shop, 1, "ada", Unverified), Err(AddressUnverified));
+    assert_eq!(
+        buy(shop, 1, "ada", ReplaceUnpaid),
+        Err(LimitPerBuyer {
+            limit: 2,
+            already: 2
+        })
+    );
+    buy(shop, 2, "bob", Unverified).unwrap();
+    shop.refund(new, &[]).unwrap();
+    buy(shop, 1, "ada", Unverified).unwrap();
+}
+
+#[test]
+fn owner_replaces_a_strangers_unpaid_order() {
+    for provider in [CARD, TRANSFER] {
+        let shop = &mut shop(2, "");
+        let strangers = HoldId(order(shop, 2, "ada", Unverified, provider).unwrap().0);
+        assert_eq!(buy(shop, 2, "ada", Unverified), Err(AddressUnverified));
+        assert_eq!(buy(shop, 2, "ada", Verified), Err(UnpaidOrders));
+        assert!(shop.sale.hold(strangers).is_some());
+        buy(shop, 2, "ada", ReplaceUnpaid).unwrap();
+        assert!(shop.sale.hold(strangers).is_none());
+    }
+}
+
+#[test]
+fn late_money_cannot_exceed_the_limit() {
+    let shop = &mut shop(2, "");
+    let late = order(shop, 2, "ada", Unverified, CARD).unwrap();
+    shop.now_ms += DAY_MS;
+    buy(shop, 2, "ada", Unverified).unwrap();
+    shop.pay(late);
+    assert_eq!((shop.sale.order(late), shop.owed(late)), (None, 2_000));
+}
+
+#[test]
+fn correction_counts_against_both_addresses() {
+    let shop = &mut shop(2, "");
+    buy(shop, 2, "ada", Unverified).unwrap();
+    let order = buy(shop, 2, "bob", Unverified).unwrap();
+    let correct = |name| Service::CorrectContact {
+        correction: Correction {
+            order,
+            replaces: contact("bob").fingerprint(),
+            contact: contact(name),
+            email_changes: 0,
+            keeps_codes: false,
+            by_staff: false,
+            is_dry_run: false,
+        },
+    };
+    assert_eq!(shop.apply(correct("ada")), Err(AddressUnverified));
+    shop.run(correct("cy"));
+    for name in ["bob", "cy"] {
+        assert_eq!(buy(shop, 1, name, Unverified), Err(AddressUnverified));
+    }
+    // Somebody else may have typed his address.
+    buy(shop, 2, "bob", Verified).unwrap();
+}
+
+#[test]
+fn used_discount_is_dropped_from_the_next_order() {
+    let shop = &mut shop(
+        0,
+        "rule = { id = 'first', kind = 'percent', off = 50, uses_per_buyer = 1 }",
+    );
+    let first = buy(shop, 1, "ada", Unverified).unwrap();
+    let (hold, inbox) = (hold(shop, 1), Inbox::from(&contact("ada").tags));
+    assert_eq!(
+        describe(shop, hold, "ada", Unverified, CARD),
+        Err(AddressUnverified)
+    );
+    assert_eq!(
+        describe(shop, hold, "ada", Verified, CARD),
+        Err(DiscountUsed)
+    );
+    shop.run(Service::DropUsedDiscounts { hold, inbox });
+    describe(shop, hold, "ada", Verified, CARD).unwrap();
+    let second = start(shop, hold, CARD).unwrap();
+    assert_eq!(
+        [first, second].map(|it| shop.sale.payment(it).unwrap().money.amount),
+        [500, 1_000]
+    );
+}
+
+#[test]
+fn awaited_seats_are_capped_by_person_and_by_event() {
+    let shop = &mut shop(0, "");
+    assert_eq!(
+        order(shop, 11, "ada", Unverified, TRANSFER),
+        Err(TransferLimit { max: 10 })
+    );
+    order(shop, 6, "ada", Unverified, TRANSFER).unwrap();
+    assert_eq!(
+        order(shop, 5, "ada", Unverified, TRANSFER),
+        Err(AddressUnverified)
+    );
+    assert_eq!(shop.sale.awaited_places_at_cap(), 0);
+
+    // A debit and two transfers all begin while there is room for one of them.
+    let debit = order(shop, 6, "bob", Unverified, CARD).unwrap();
+    let slower = hold(shop, 6);
+    describe(shop, slower, "cy", Unverified, TRANSFER).unwrap();
+    order(shop, 6, "di", Unverified, TRANSFER).unwrap();
+    assert_eq!(start(shop, slower, TRANSFER), Err(BankTransferNotOffered));
+    shop.run(Service::NotePayment {
+        order: debit,
+        provider: charge().provider,
+        note: PaymentNote::Pending,
+    });
+    assert_eq!(shop.sale.awaited_places_at_cap(), 12);
+    assert_eq!(
+        order(shop, 1, "ed", Verified, TRANSFER),
+        Err(TransferLimit { max: 0 })
+    );
+    buy(shop, 11, "ada", Unverified).unwrap();
+
+    // A partner that does not ask for the limits sells as before.
+    let unchecked = hold(shop, 20);
+    start(shop, unchecked, TRANSFER).unwrap();
+}
+
+#[test]
+fn no_sequence_of_checkouts_and_payments_exceeds_the_limit() {
+    for seed in 0..20 {
+        let (shop, mut rng, mut orders) = (&mut shop(3, ""), Rng(seed), Vec::new());
+        for _ in 0..30 {
+            let (quantity, check) = (
+                1 + rng.below(2) as u16,
+                [Unverified, Verified, ReplaceUnpaid][rng.below(3)],
+            );
+            orders.extend(order(shop, quantity, "ada", check, CARD));
+            let some = orders[rng.below(orders.len())];
+            match rng.below(5) {
+                0 => shop.now_ms += 3_600_000,
+                1 => _ = shop.refund(some, &[]),
+                _ => _ = shop.pay(some),
+            }
+            let tickets = orders
+                .iter()
+                .map(|it| shop.sale.tickets(*it).unwrap_or_default().len());
+            assert!(tickets.sum::<usize>() <= 3, "seed {seed}");
+        }
+    }
+}
