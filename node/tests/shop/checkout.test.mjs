@@ -233,7 +233,7 @@ check(
     }
     await page.goto(`${picker}?quantity=9`);
     await page.click("#continue");
-    await page.getByText(text("checkout.too_many_baskets")).waitFor();
+    await page.getByText(text("sign_in.at_limit")).waitFor();
     await page.goto(basket);
     await checkOut(page);
     await pay(page);
@@ -251,7 +251,7 @@ check(
       prices: 'currency = "EUR"\ntype = { id = "adult" }\nprices = { Hall = 0 }',
     });
     const page = await tab();
-    for (const outcome of ["article.ticket", "#notices [role=alert]"]) {
+    for (const outcome of ["article.ticket", "#limit"]) {
       await hold(page, url(`/e/${id}/tickets`), 10);
       await page.fill("[name=name]", "Ada");
       await page.fill("[name=email]", "ada@example.org");

@@ -91,6 +91,11 @@ async fn submit(cx: Context) -> Reply {
         {
             None
         }
+        // Come back to a link that has what the buyer typed.
+        Err(Error::Refused(refusal)) if refusal.is(crate::sign_in::NEEDED) => {
+            let back = cx.url(basket.path(&cx));
+            Some(crate::sign_in::prompt_url(&cx, &back, basket.id.event_id))
+        }
         Err(error) => {
             problems.add_error(&cx, error)?;
             None

@@ -2,9 +2,9 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use crate::LOG_TARGET;
 use crate::language::fill;
 use crate::prelude::*;
+use crate::{LOG_TARGET, sign_in};
 
 impl Context {
     /// Returns what a refusal means for the buyer, and what they can do.
@@ -13,6 +13,8 @@ impl Context {
             "NOT_ON_SALE" => refusal.get("phase"),
             "SOLD_OUT" if refusal.number("free") > Some(0) => "few",
             "SOLD_OUT" if refusal.number("held") > Some(0) => "held",
+            "LIMIT_PER_BUYER" if refusal.number("already") == Some(0) => "first",
+            "TRANSFER_LIMIT" if refusal.number("max") > Some(0) => "buyer",
             _ => "",
         };
         let key = format!("refusal.{}", refusal.reason);
@@ -35,9 +37,7 @@ impl Context {
         match error.into() {
             Error::Invalid(message) => Ok(message),
             Error::TooMany(wait) => Ok(wait_message(self, wait)),
-            Error::Refused(refusal) if !refusal.is_unavailable() && !is_not_found(&refusal) => {
-                Ok(self.explain(&refusal))
-            }
+            Error::Refused(refusal) if !needs_page(self, &refusal) => Ok(self.explain(&refusal)),
             other => Err(other),
         }
     }
@@ -47,6 +47,12 @@ impl Context {
 pub async fn show(cx: &Context, error: Error) -> Response {
     let (status, name, message) = match error {
         Error::TooMany(wait) => return try_again(cx, 429, &wait_message(cx, wait), wait).await,
+        Error::Refused(refusal) if needs_sign_in(cx, &refusal) => {
+            return Response::redirect(&sign_in_url(cx));
+        }
+        Error::Refused(refusal) if refusal.is("UNPAID_ORDERS") => {
+            return offer_replacement(cx).await;
+        }
         Error::Refused(refusal) if refusal.is_unavailable() => {
             log(cx, &refusal);
             let message = if cx.is_post() {
@@ -82,6 +88,40 @@ pub async fn unreadable(cx: &Context, status: u16) -> Response {
     render(cx, status, title, message, navigation(cx)).await
 }
 
+/// Returns the sign-in prompt, which leads back to this page. A form keeps its choices, unless they are personal.
+fn sign_in_url(cx: &Context) -> String {
+    let next = if cx.is_post() && !cx.has("email") {
+        format!(
+            "{}?{}",
+            cx.path(),
+            serde_urlencoded::to_string(cx.fields()).unwrap_or_default()
+        )
+    } else {
+        cx.target().to_owned()
+    };
+    sign_in::prompt_url(cx, &next, cx.id("event").unwrap_or(0))
+}
+
+/// Asks a signed-in buyer whether to give up the unpaid orders that keep them from placing this one.
+async fn offer_replacement(cx: &Context) -> Response {
+    let actions = html! {
+        form method="post" action=(cx.target()) {
+            (cx.repeated_fields())
+            button.button.primary id="replace" name=(sign_in::REPLACE_UNPAID) value="1" { (cx.t("sign_in.unpaid.replace")) }
+        }
+        a.button href=(cx.target()) { (cx.t("core.back")) }
+        a.button href=(cx.url("/orders")) { (cx.t("core.my_tickets")) }
+    };
+    render(
+        cx,
+        409,
+        cx.t("sign_in.unpaid.title"),
+        cx.t("refusal.UNPAID_ORDERS"),
+        actions,
+    )
+    .await
+}
+
 /// Offers to repeat the request. A form keeps its key, so it takes effect at most once.
 async fn try_again(cx: &Context, status: u16, message: &str, wait: Duration) -> Response {
     let wait_s = (wait.as_secs() + 1).max(3);
@@ -94,6 +134,7 @@ async fn try_again(cx: &Context, status: u16, message: &str, wait: Duration) -> 
         } @else {
             a.button.primary href=(cx.target()) data-retry-after=[(status == 503).then_some(wait_s)] { (cx.t("core.error.try_again")) }
         }
+        @if status == 429 && sign_in::email(cx).is_none() { a.button href=(sign_in_url(cx)) { (cx.t("sign_in.title")) } }
     };
     let page = render(cx, status, cx.t("core.error.wait_title"), message, action).await;
     page.header("retry-after", &wait_s.to_string())
@@ -138,6 +179,18 @@ fn navigation(cx: &Context) -> Markup {
 
 fn wait_message(cx: &Context, wait: Duration) -> String {
     cx.tn("core.error.too_many", wait.as_secs().div_ceil(60).max(1))
+}
+
+/// Signing in again would not help a buyer who has already verified the address in the form.
+fn needs_sign_in(cx: &Context, refusal: &Refusal) -> bool {
+    refusal.is(sign_in::NEEDED) && !sign_in::is_signed_in_as(cx, cx.value("email"))
+}
+
+fn needs_page(cx: &Context, refusal: &Refusal) -> bool {
+    refusal.is_unavailable()
+        || is_not_found(refusal)
+        || needs_sign_in(cx, refusal)
+        || refusal.is("UNPAID_ORDERS")
 }
 
 fn is_not_found(refusal: &Refusal) -> bool {

@@ -25,7 +25,7 @@ use crate::response::{HttpResponse, PublicResponse, Reply, Response};
 use crate::routes::{Kind, Route, Routes, split_language};
 use crate::shop::Shop;
 use crate::starting::StartupState;
-use crate::{LOG_TARGET, address, assets, error_page};
+use crate::{LOG_TARGET, address, assets, error_page, sign_in};
 
 const CACHE_BYTES: usize = 32 << 20;
 const BODY_BYTES_MAX: usize = 64 << 10;
@@ -34,7 +34,7 @@ const DISCARDED_BYTES_MAX: usize = 16 << 20;
 const FIELDS_MAX: usize = 2000;
 const BODY_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Limits for each client address, which many buyers may share. Cached pages are not counted.
+/// Limits for each client. Cached pages are not counted.
 const PAGES: Limit = Limit::new("pages", 3000, Duration::from_secs(60));
 const FORMS: Limit = Limit::new("forms", 600, Duration::from_secs(60));
 
@@ -239,7 +239,7 @@ impl Server {
         ttl_s: u64,
     ) -> Result<Value, Error> {
         if !self.0.pages.contains(target(head)) {
-            visitor.check_rate_limit(&PAGES, &visitor.client_key(), 1)?;
+            limit_requests(visitor, route, &PAGES)?;
         }
         let load = Box::pin(async move {
             let page = run(route, self.context(head, Some(route), &[], None))
@@ -259,7 +259,7 @@ impl Server {
 
     async fn serve_post(&self, cx: &Context, route: &'static Route) -> Reply {
         cx.check_form()?;
-        cx.check_rate_limit(&FORMS, &cx.client_key(), 1)?;
+        limit_requests(cx, route, &FORMS)?;
         let permit = self.0.posts.clone().try_acquire_owned();
         let permit = permit.map_err(|_| Refusal::new("BUSY"))?;
         let handler = run(route, cx.clone());
@@ -272,8 +272,14 @@ impl Server {
     }
 }
 
+/// Counts the sign-in pages apart, so that they stay open to a network that has used up its allowance.
+fn limit_requests(cx: &Context, route: &Route, limit: &Limit) -> Result<(), Error> {
+    let scope = route.pattern.starts_with("/sign-in").into();
+    cx.check_rate_limit(limit, &sign_in::client(cx, scope), 1)
+}
+
 async fn serve_private(cx: &Context, route: &Route) -> Reply {
-    cx.check_rate_limit(&PAGES, &cx.client_key(), 1)?;
+    limit_requests(cx, route, &PAGES)?;
     run(route, cx.clone()).await
 }
 

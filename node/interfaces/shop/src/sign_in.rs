@@ -1,4 +1,4 @@
-//! The buyer's verified email address, and the limits on emails to addresses that are not verified.
+//! The buyer's verified email address, and the rate limits that count a signed-in person apart from their network.
 
 use crate::prelude::*;
 
@@ -6,7 +6,15 @@ const COOKIE: &str = "account";
 const HOUR: Duration = Duration::from_secs(3_600);
 const SESSION: Duration = Duration::from_secs(12 * 3_600);
 const REMEMBERED: Duration = Duration::from_secs(30 * 24 * 3_600);
-const ADDRESS_BYTES_MAX: usize = 254;
+
+/// The refusal that leads to the sign-in prompt. All limits share it, so it does not reveal which was reached.
+pub const NEEDED: &str = "ADDRESS_UNVERIFIED";
+/// The form field with which a buyer gives up their unpaid orders.
+pub const REPLACE_UNPAID: &str = "replace_unpaid";
+/// The longest path that the link in a sign-in email can lead to. The browser keeps a longer one in a cookie.
+pub const NEXT_BYTES_MAX: usize = 300;
+const LONG_NEXT_COOKIE: &str = "next";
+const LONG_NEXT: &str = "/basket?signed_in=1";
 
 const BY_CLIENT: Limit = Limit::new("emails_by_client", 60, HOUR);
 const BY_CLIENT_TO_MAILBOX: Limit = Limit::new(
@@ -15,12 +23,11 @@ const BY_CLIENT_TO_MAILBOX: Limit = Limit::new(
     Duration::from_secs(24 * 3_600),
 );
 const TO_MAILBOX: Limit = Limit::new("emails_to_mailbox", 8, HOUR);
-/// This exceeds one client's allowance, so that a single client cannot lock a buyer out.
 const SIGN_INS_TO_MAILBOX: Limit = Limit::new("sign_ins_to_mailbox", 16, HOUR);
 
 /// Returns the address with which this browser is signed in.
 pub fn email(cx: &Context) -> Option<String> {
-    cx.unseal(COOKIE, cx.cookie(COOKIE)?).ok()
+    normalize_email(&cx.unseal::<String>(COOKIE, cx.cookie(COOKIE)?).ok()?)
 }
 
 pub fn start_session(cx: &Context, email: &str, is_remembered: bool) {
@@ -30,7 +37,9 @@ pub fn start_session(cx: &Context, email: &str, is_remembered: bool) {
 }
 
 pub fn end_session(cx: &Context) {
-    cx.set_cookie(COOKIE, "", Some(Duration::ZERO));
+    for cookie in [COOKIE, LONG_NEXT_COOKIE] {
+        cx.set_cookie(cookie, "", Some(Duration::ZERO));
+    }
 }
 
 /// Returns the path of the sign-in page, which leads on to `next`. Both include the language.
@@ -38,6 +47,27 @@ pub fn url(cx: &Context, next: &str, event_id: u64) -> String {
     let query =
         serde_urlencoded::to_string([("event", event_id.to_string().as_str()), ("next", next)]);
     cx.url(format!("/sign-in?{}", query.unwrap_or_default()))
+}
+
+/// Returns the path of the sign-in page for a buyer who has reached a limit.
+pub fn prompt_url(cx: &Context, next: &str, event_id: u64) -> String {
+    let mut next = next.to_owned();
+    if next.len() > NEXT_BYTES_MAX {
+        let token = cx.seal(LONG_NEXT_COOKIE, &next, u64::MAX);
+        cx.set_cookie(LONG_NEXT_COOKIE, &token, Some(HOUR));
+        next = cx.url(LONG_NEXT);
+    }
+    url(cx, &next, event_id) + "&limit=1"
+}
+
+/// Returns `next`, or the longer path that it stands for in this browser.
+pub fn destination(cx: &Context, next: &str) -> String {
+    let token = cx
+        .cookie(LONG_NEXT_COOKIE)
+        .filter(|_| next.ends_with(LONG_NEXT));
+    token
+        .and_then(|it| cx.unseal(LONG_NEXT_COOKIE, it).ok())
+        .unwrap_or_else(|| next.to_owned())
 }
 
 /// Reads the full-width forms of East Asian keyboards as ASCII.
@@ -48,26 +78,14 @@ pub fn half_width(c: char) -> char {
     }
 }
 
-/// Returns an address in the form by which the engine compares it. The engine validates it fully.
+/// Returns an address in the form that gives access to its orders.
 pub fn normalize_email(typed: &str) -> Option<String> {
-    let chars = typed.trim().chars().map(half_width);
-    let address: String = chars.map(|c| c.to_ascii_lowercase()).collect();
-    let (name, host) = address.split_once('@')?;
-    let is_valid = address.len() <= ADDRESS_BYTES_MAX
-        && !name.is_empty()
-        && host.split('.').all(|label| !label.is_empty())
-        && host.contains('.')
-        && !host.contains('@')
-        && !address.contains(|c: char| c.is_whitespace() || c.is_control() || ",;<>\"".contains(c));
-    is_valid.then_some(address)
+    units::email::address(typed).filter(|address| !address.ends_with("@localhost"))
 }
 
-/// Returns one key for the spellings that many servers deliver to one inbox.
+/// Returns the key by which limits count an address.
 pub fn mailbox_key(email: &str) -> String {
-    let email = normalize_email(email).unwrap_or_default().to_lowercase();
-    let (name, host) = email.split_once('@').unwrap_or_default();
-    let untagged = name.split('+').next().unwrap_or_default();
-    format!("{}@{host}", untagged.replace('.', ""))
+    units::email::inbox(email).unwrap_or_default()
 }
 
 /// Returns the ID that joins a buyer's contact and ticket holders, so that an export or erasure finds them together.
@@ -76,47 +94,71 @@ pub fn subject_id(shop: &Shop, email: &str) -> String {
     normalize_email(email).map(hash).unwrap_or_default()
 }
 
+pub fn is_signed_in_as(cx: &Context, address: &str) -> bool {
+    email(cx).is_some_and(|own| mailbox_key(&own) == mailbox_key(address))
+}
+
+/// Returns a pseudonym for the inbox with which this browser is signed in.
+pub fn person(cx: &Context) -> Option<[u8; 16]> {
+    let hash = cx.keyed_hash("person", &[mailbox_key(&email(cx)?).as_bytes()]);
+    hash.first_chunk().copied()
+}
+
+/// Returns the `Contact.buyer_check` of a purchase under this address.
+pub fn buyer_check(cx: &Context, address: &str) -> i32 {
+    let check = if !is_signed_in_as(cx, address) {
+        api::BuyerCheck::Unverified
+    } else if cx.has(REPLACE_UNPAID) {
+        api::BuyerCheck::ReplaceUnpaid
+    } else {
+        api::BuyerCheck::Verified
+    };
+    check.into()
+}
+
+/// Returns the key of a limit per client: the signed-in person, or else the network address.
+pub fn client(cx: &Context, scope: u64) -> Vec<u8> {
+    let client = person(cx).unwrap_or_else(|| cx.client_key());
+    [&client[..], &scope.to_be_bytes()[..]].concat()
+}
+
+/// Replaces the error of a limit with the sign-in prompt, unless the buyer is signed in already.
+pub fn prompt_or(cx: &Context, error: Error) -> Error {
+    email(cx).map_or_else(|| Refusal::new(NEEDED).into(), |_| error)
+}
+
+/// Counts against a limit per client. `scope` is an event's ID, or 0 for the whole shop.
+pub fn limit_client(cx: &Context, limit: &Limit, scope: u64, cost: u32) -> Result<(), Error> {
+    cx.check_rate_limit(limit, &client(cx, scope), cost)
+        .map_err(|error| prompt_or(cx, error))
+}
+
+/// Counts against a limit per inbox, and returns the key. The signed-in owner has an allowance of their own.
+pub fn limit_inbox(cx: &Context, limit: &Limit, address: &str) -> Result<Vec<u8>, Error> {
+    let key = if is_signed_in_as(cx, address) {
+        client(cx, 0)
+    } else {
+        mailbox_key(address).into_bytes()
+    };
+    cx.check_rate_limit(limit, &key, 1)
+        .map_err(|error| prompt_or(cx, error))?;
+    Ok(key)
+}
+
 /// Counts one email to an address that anybody could have typed.
 pub fn limit_emails(cx: &Context, email: &str) -> Result<(), Error> {
-    count_email(cx, email, &TO_MAILBOX)
+    count_email(cx, &client(cx, 0), email).map_err(|error| prompt_or(cx, error))?;
+    limit_inbox(cx, &TO_MAILBOX, email).map(drop)
 }
 
+/// Counts one sign-in email. It counts by network even after a sign-in, or each would pay for sixty more.
 pub fn limit_sign_ins(cx: &Context, email: &str) -> Result<(), Error> {
-    count_email(cx, email, &SIGN_INS_TO_MAILBOX)
+    count_email(cx, &cx.client_key(), email)?;
+    cx.check_rate_limit(&SIGN_INS_TO_MAILBOX, mailbox_key(email).as_bytes(), 1)
 }
 
-fn count_email(cx: &Context, email: &str, to_mailbox: &Limit) -> Result<(), Error> {
-    let (client, mailbox) = (cx.client_key(), mailbox_key(email));
-    cx.check_rate_limit(&BY_CLIENT, &client, 1)?;
-    let pair = [&client[..], mailbox.as_bytes()].concat();
-    cx.check_rate_limit(&BY_CLIENT_TO_MAILBOX, &pair, 1)?;
-    cx.check_rate_limit(to_mailbox, mailbox.as_bytes(), 1)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn aliases_share_a_mailbox_but_not_an_address() {
-        assert_eq!(
-            normalize_email(" A.da+1＠Example.org ").as_deref(),
-            Some("a.da+1@example.org")
-        );
-        assert_eq!(
-            mailbox_key("A.da+1@Example.org"),
-            mailbox_key("ada@example.org")
-        );
-        for typo in [
-            "ada",
-            "ada@",
-            "ada@example",
-            "@example.org",
-            "ada@example,org",
-            "a@@b.org",
-            "a@b.org\nBcc: c",
-        ] {
-            assert_eq!(normalize_email(typo), None, "{typo}");
-        }
-    }
+fn count_email(cx: &Context, client: &[u8], email: &str) -> Result<(), Error> {
+    cx.check_rate_limit(&BY_CLIENT, client, 1)?;
+    let pair = [client, mailbox_key(email).as_bytes()].concat();
+    cx.check_rate_limit(&BY_CLIENT_TO_MAILBOX, &pair, 1)
 }

@@ -189,13 +189,14 @@ async fn form(cx: &Context, sale: &Sale, person: &Person<'_>) -> Result<Markup, 
 }
 
 async fn buy(cx: &Context, sale: &Sale, person: &Person<'_>) -> Reply {
-    let (contact, price) = (person.contact()?, quoted_amount(cx, "asking")?);
+    let (mut contact, price) = (person.contact()?, quoted_amount(cx, "asking")?);
     // A purchase that costs no real money could be used to flood a mailbox.
     if price == 0 || sale.event.test_mode {
         sign_in::limit_emails(cx, &contact.mail)?;
     }
-    let client = [&cx.client_key()[..], &sale.event.event_id.to_be_bytes()[..]].concat();
-    cx.check_rate_limit(&PURCHASES, &client, 1)?;
+    let client = sign_in::client(cx, sale.event.event_id);
+    sign_in::limit_client(cx, &PURCHASES, sale.event.event_id, 1)?;
+    contact.buyer_check = sign_in::buyer_check(cx, &contact.mail);
     let holder = sale.offer.real_names.then(|| api::Holder {
         place: 1,
         name: contact.name.clone(),
@@ -205,7 +206,7 @@ async fn buy(cx: &Context, sale: &Sale, person: &Person<'_>) -> Reply {
     // The ticket counts towards the same buyer limit as the visitor's others.
     let buyer = match sale.event.waiting_room {
         Some(_) => queue::buyer(cx, sale.event.event_id),
-        None => cx.buyer(),
+        None => crate::buyer_key::for_purchase(cx, sale, cx.buyer(), &cx.idempotency_key("resale")),
     };
     let resale = api::Resale {
         ticket: cx.param("ticket").into(),

@@ -26,7 +26,7 @@ pub async fn apply(
         return Err(Error::Invalid(cx.t("checkout.companion_first").into()));
     }
     let (code, had_post) = (cx.value("code"), held.hold.by_post);
-    let by_post = cx.value("delivery") == "post" && !held.sale.offer.paper_carriers.is_empty();
+    let by_post = cx.value("delivery") == "post" && limits::can_post(&held);
     // Resolves to whether anything changed. `limit_code_attempts` below runs it under the rate limit for wrong codes.
     let apply_changes = async {
         if !code.is_empty() {

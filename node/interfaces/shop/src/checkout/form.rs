@@ -390,7 +390,7 @@ impl Form<'_> {
         html! {
             section id="delivery" class="card" {
                 h2 id="delivery-title" { (cx.t("checkout.delivery")) }
-                @if !offer.paper_carriers.is_empty() && !basket.id.is_season() {
+                @if super::limits::can_post(held) && !basket.id.is_season() {
                     fieldset id="ways" class="choices" aria-labelledby="delivery-title" data-update data-live {
                         (ui::choice("radio", "delivery", "email", !by_post,
                             method(cx.t("checkout.digital"), digital, 0)))

@@ -6,6 +6,7 @@ use super::basket::{Basket, BasketId};
 use super::details::Holder;
 use super::limits::{self, UnpaidHolds};
 use super::state::{is_hold_gone, is_pending};
+use crate::buyer_key;
 use crate::metrics::{Outcome, Step};
 use crate::offer;
 use crate::prelude::*;
@@ -115,13 +116,15 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
         total_max,
         ..
     } = selection;
-    if offer::load(cx, event_id).await?.offer.currency.is_empty() {
+    let sale = offer::load(cx, event_id).await?;
+    let buyer = buyer_key::for_purchase(cx, &sale, basket.browser, &cx.idempotency_key("hold"));
+    if sale.offer.currency.is_empty() {
         return Err(Refusal::new("NO_PRICES").into());
     }
     let mut request = api::PlaceHoldRequest {
         event_id,
         idempotency_key: cx.idempotency_key("hold"),
-        buyer: Bytes::copy_from_slice(&basket.browser),
+        buyer: Bytes::copy_from_slice(&buyer),
         member: if other_event_ids.is_empty() {
             ""
         } else {
@@ -153,7 +156,12 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
     // Reuse or change the browser's earlier basket, if it has one.
     let mut unpaid = UnpaidHolds::lock(cx, event_id).await?;
     let earlier = earlier_basket(cx, &unpaid, &basket).await?;
-    if let Some((id, hold)) = earlier.filter(|(_, hold)| hold.buyer == request.buyer) {
+    let is_own = |(id, hold): &(BasketId, api::GetHoldResponse)| {
+        hold.buyer == request.buyer
+            || request.pass_token.is_empty()
+                && buyer_key::is_guest(cx, &hold.buyer, basket.browser, &id.hold)
+    };
+    if let Some((id, hold)) = earlier.filter(is_own) {
         // Keep the earlier basket as it is if this form was resubmitted, or if its payment has started.
         if id == basket.id || hold.open_payment.is_some() {
             basket.id = id;

@@ -1,7 +1,7 @@
 //! Keeps one client from holding a whole hall, taking all free tickets, or guessing codes.
 //!
-//! Only unpaid tickets count against the first limit, so that buyers who share an address do not use it up. An instance
-//! remembers the holds that it placed, and asks the engine about them when a client reaches the limit.
+//! A client is a signed-in person, or else a network address. Only unpaid tickets count against the first limit. An
+//! instance remembers the holds that it placed, and asks the engine about them when a client reaches the limit.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
@@ -10,7 +10,7 @@ use futures::future::join_all;
 use tokio::sync::OwnedMutexGuard;
 
 use super::basket::{Basket, BasketId};
-use super::state::{is_hold_gone, is_pending};
+use super::state::{HeldBasket, is_hold_gone, is_pending};
 use crate::prelude::*;
 use crate::{offer, sign_in};
 
@@ -24,6 +24,8 @@ const BASKETS_MAX: usize = 200;
 const HOUR: Duration = Duration::from_secs(3_600);
 const HOLDS: Limit = Limit::new("holds", 60, Duration::from_secs(60));
 const WRONG_CODES: Limit = Limit::new("wrong_codes", 30, HOUR);
+/// This is lower, because somebody who guesses codes can have many addresses.
+const OWN_WRONG_CODES: Limit = Limit::new("own_wrong_codes", 8, HOUR);
 const FREE_TICKETS: Limit = Limit::new("free_tickets", TICKETS_MAX, HOUR);
 const FREE_ORDERS: Limit = Limit::new("free_orders", 10, HOUR);
 
@@ -34,7 +36,7 @@ struct Entry {
     tickets: u32,
 }
 
-/// Unpaid holds by client address and event ID.
+/// Unpaid holds by client and event ID.
 type Clients = HashMap<([u8; 16], u64), Arc<tokio::sync::Mutex<Vec<Entry>>>>;
 
 /// The clients seen most recently, and the generation before them.
@@ -46,11 +48,11 @@ pub struct UnpaidHolds(OwnedMutexGuard<Vec<Entry>>);
 
 impl UnpaidHolds {
     pub async fn lock(cx: &Context, event_id: u64) -> Result<UnpaidHolds, Error> {
-        cx.check_rate_limit(&HOLDS, &cx.client_key(), 1)?;
+        sign_in::limit_client(cx, &HOLDS, 0, 1)?;
         // With limits disabled, lock per browser, so that buyers who share an address do not wait for each other.
         let client = match cx.config().limit_factor {
             0 => cx.buyer(),
-            _ => cx.client_key(),
+            _ => sign_in::person(cx).unwrap_or_else(|| cx.client_key()),
         };
         let key = (client, event_id);
         let recent = cx.state::<Recent>();
@@ -83,7 +85,8 @@ impl UnpaidHolds {
         browser: Option<[u8; 16]>,
         tickets: u32,
     ) -> Result<(), Error> {
-        let available = offer::load(cx, id.event_id).await?.offer.tickets;
+        let sale = offer::load(cx, id.event_id).await?;
+        let available = sale.offer.tickets;
         let max = basket_max(available);
         if tickets > max {
             return Err(too_many(cx, max));
@@ -93,9 +96,10 @@ impl UnpaidHolds {
             .clamp(ALLOWANCE_MIN, 200)
             .saturating_mul(cx.config().limit_factor);
         if self.would_exceed(id, tickets, allowed) {
-            self.refresh(cx).await?;
+            self.refresh(cx, sale.offer.checks_buyers).await?;
             if self.would_exceed(id, tickets, allowed) {
-                return Err(Error::Invalid(cx.t("checkout.too_many_baskets").into()));
+                let error = Error::Invalid(cx.t("checkout.too_many_baskets").into());
+                return Err(sign_in::prompt_or(cx, error));
             }
         }
         // Keep the larger count for a hold that is being changed, because the change may fail.
@@ -121,7 +125,7 @@ impl UnpaidHolds {
     }
 
     /// Reads the holds from the engine, and forgets those that are paid or have ended.
-    async fn refresh(&mut self, cx: &Context) -> Result<(), Error> {
+    async fn refresh(&mut self, cx: &Context, caps_transfers: bool) -> Result<(), Error> {
         let calls: Vec<_> = self
             .0
             .iter()
@@ -130,10 +134,11 @@ impl UnpaidHolds {
         let holds = join_all(calls).await;
         for (entry, hold) in self.0.iter_mut().zip(holds) {
             entry.tickets = match hold {
-                // A pending debit counts as paid, because it has been authorised. A bank transfer is only a promise.
+                // A pending debit counts as paid, and so does a bank transfer once the engine caps those.
                 Ok(hold)
                     if is_pending(&hold)
-                        && hold.open_payment.iter().all(|it| it.transfer.is_none()) =>
+                        && (caps_transfers
+                            || hold.open_payment.iter().all(|it| it.transfer.is_none())) =>
                 {
                     0
                 }
@@ -155,6 +160,18 @@ pub fn too_many(cx: &Context, max: u32) -> Error {
     Error::Invalid(cx.tn("checkout.too_many_tickets", max))
 }
 
+/// Returns whether paper tickets would arrive by the start or, for an event that is running, by its end.
+pub fn can_post(held: &HeldBasket) -> bool {
+    let (offer, event, now_ms) = (&held.sale.offer, &held.dated_event, held.hold.now_ms as i64);
+    let arrives_ms = now_ms.saturating_add_unsigned(offer.post_cutoff_ms);
+    let is_in_time = match event.starts_at_ms {
+        0 => true,
+        starts_ms if starts_ms > now_ms => arrives_ms <= starts_ms,
+        _ => arrives_ms <= event.ends_at_ms,
+    };
+    is_in_time && !offer.paper_carriers.is_empty()
+}
+
 /// Runs a request that tries `codes` new promo codes. They count against the client's rate limit only if one is
 /// unknown.
 pub async fn limit_code_attempts<T>(
@@ -162,8 +179,9 @@ pub async fn limit_code_attempts<T>(
     codes: usize,
     request: impl Future<Output = Result<T, Error>>,
 ) -> Result<T, Error> {
+    let limit = sign_in::email(cx).map_or(&WRONG_CODES, |_| &OWN_WRONG_CODES);
     if codes > 0 {
-        cx.check_rate_limit(&WRONG_CODES, &cx.client_key(), codes as u32)?;
+        sign_in::limit_client(cx, limit, 0, codes as u32)?;
     }
     let result = request.await.map_err(|error| match error {
         Error::Refused(refusal) if refusal.fields.iter().any(|field| field == "codes") => {
@@ -172,7 +190,7 @@ pub async fn limit_code_attempts<T>(
         error => error,
     });
     if codes > 0 && !matches!(&result, Err(Error::Refused(refusal)) if refusal.is("UNKNOWN_CODE")) {
-        cx.refund_limit(&WRONG_CODES, &cx.client_key(), codes as u32);
+        cx.refund_limit(limit, &sign_in::client(cx, 0), codes as u32);
     }
     result
 }
@@ -184,17 +202,19 @@ pub async fn limit_free_order<T>(
     email: &str,
     order: impl Future<Output = Result<T, Error>>,
 ) -> Result<T, Error> {
-    let client = [&cx.client_key()[..], &basket.id.event_id.to_be_bytes()[..]].concat();
-    let (tickets, mailbox) = (basket.tickets.len() as u32, sign_in::mailbox_key(email));
+    let (client, tickets) = (
+        sign_in::client(cx, basket.id.event_id),
+        basket.tickets.len() as u32,
+    );
     // Scale the cost so that the largest basket allowed uses up the whole limit. A ticket thus costs more when few are
     // left.
     let available = offer::load(cx, basket.id.event_id).await?.offer.tickets;
     let tickets = (tickets * TICKETS_MAX / basket_max(available)).min(TICKETS_MAX);
-    cx.check_rate_limit(&FREE_TICKETS, &client, tickets)?;
-    cx.check_rate_limit(&FREE_ORDERS, mailbox.as_bytes(), 1)
+    sign_in::limit_client(cx, &FREE_TICKETS, basket.id.event_id, tickets)?;
+    let mailbox = sign_in::limit_inbox(cx, &FREE_ORDERS, email)
         .inspect_err(|_| cx.refund_limit(&FREE_TICKETS, &client, tickets))?;
     order.await.inspect_err(|_| {
         cx.refund_limit(&FREE_TICKETS, &client, tickets);
-        cx.refund_limit(&FREE_ORDERS, mailbox.as_bytes(), 1);
+        cx.refund_limit(&FREE_ORDERS, &mailbox, 1);
     })
 }

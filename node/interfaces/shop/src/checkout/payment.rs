@@ -274,6 +274,7 @@ fn contact(
         name: details.name.clone(),
         language: cx.language().code().into(),
         subject: sign_in::subject_id(cx, &mail),
+        buyer_check: sign_in::buyer_check(cx, &mail),
         mail,
         paper_to,
         ..Default::default()

@@ -4,11 +4,10 @@ use serde::{Deserialize, Serialize};
 
 use super::recent;
 use crate::prelude::*;
-use crate::sign_in;
+use crate::{proof_of_work, sign_in};
 
 const VALID_MINUTES: u64 = 15;
 const MINUTE_MS: u64 = 60_000;
-const NEXT_BYTES_MAX: usize = 300;
 /// Crockford's base 32, which has no letters that look like digits.
 const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const CODE_LENGTH: usize = 10;
@@ -36,7 +35,7 @@ struct Attempt {
 impl Attempt {
     fn finish(&self, cx: &Context) -> Reply {
         sign_in::start_session(cx, &self.email, cx.has("remember"));
-        Ok(Response::redirect(&self.next))
+        Ok(Response::redirect(&sign_in::destination(cx, &self.next)))
     }
 
     fn resend_form(&self, cx: &Context) -> Markup {
@@ -62,7 +61,7 @@ fn next(cx: &Context) -> String {
 }
 
 fn is_own_page(path: &str) -> bool {
-    path.len() <= NEXT_BYTES_MAX
+    path.len() <= sign_in::NEXT_BYTES_MAX
         && path
             .bytes()
             .all(|byte| byte.is_ascii_graphic() && byte != b'\\')
@@ -83,11 +82,16 @@ pub async fn address_page(cx: Context) -> Reply {
 
 async fn show_address_page(cx: &Context, error: Option<&str>) -> Reply {
     let body = html! {
-        p.lead { @if next(cx).contains("/o/") { (cx.t("sign_in.for_order")) } @else { (cx.t("sign_in.lead")) } }
+        @if cx.has("limit") {
+            p.lead id="limit" { (cx.t("sign_in.at_limit")) }
+        } @else {
+            p.lead { @if next(cx).contains("/o/") { (cx.t("sign_in.for_order")) } @else { (cx.t("sign_in.lead")) } }
+        }
         @if let Some(email) = sign_in::email(cx) {
             (ui::notice(Tone::Info, cx.tf("sign_in.current", &[("email", &email)])))
         }
         div.card { (address_form(cx, error)) }
+        @if cx.has("limit") { p { a.button.quiet href=(sign_in::destination(cx, &next(cx))) { (ui::icon("left")) (cx.t("core.back")) } } }
     };
     let title = cx.t("sign_in.title");
     show(cx, event_id(cx), title, error.is_some(), body).await
@@ -118,6 +122,9 @@ pub async fn send(cx: Context) -> Reply {
     };
     cx.refund_limit(&EMAILS, attempt.email.as_bytes(), 1);
     let message = match error {
+        Error::TooMany(_) => {
+            return proof_of_work::page(&cx, &attempt.email, attempt.event_id).await;
+        }
         Error::Refused(refusal) if refusal.fields.iter().any(|field| field == "mail") => {
             cx.t("sign_in.bad_email").into()
         }
@@ -127,7 +134,9 @@ pub async fn send(cx: Context) -> Reply {
 }
 
 async fn send_email(cx: &Context, attempt: &Attempt) -> Result<(), Error> {
-    sign_in::limit_sign_ins(cx, &attempt.email)?;
+    if !proof_of_work::is_solved(cx, &attempt.email) {
+        sign_in::limit_sign_ins(cx, &attempt.email)?;
+    }
     let mut code = code(cx, &attempt.email, attempt.minute);
     code.insert(CODE_LENGTH / 2, '-');
     let request = api::SendLinkRequest {

@@ -8,7 +8,7 @@ const PROOFS: Limit = Limit::new("queue_proof", 20, Duration::from_secs(60));
 
 pub async fn page(cx: Context) -> Reply {
     let entry = Entry::from_path(&cx)?;
-    cx.check_rate_limit(&PROOFS, &cx.client_key(), 1)?;
+    cx.check_rate_limit(&PROOFS, &crate::sign_in::client(&cx, 0), 1)?;
     let request = api::ProofRequest {
         event_id: entry.event_id,
         visitor: entry.visitor_key(),

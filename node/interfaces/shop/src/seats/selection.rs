@@ -157,7 +157,7 @@ async fn ticket_type(
     let prices = list.categories.get(index).filter(|_| !code.is_empty());
     // The price list does not say which type a code unlocks, so ask for a quote for each type in turn.
     for price in prices.map_or(&[][..], |category| &category.prices) {
-        cx.check_rate_limit(&CODE_QUOTES, &cx.client_key(), 1)?;
+        crate::sign_in::limit_client(cx, &CODE_QUOTES, 0, 1)?;
         let tickets = Some(api::TicketCount {
             ticket_type: price.ticket_type.clone(),
             count: 1,

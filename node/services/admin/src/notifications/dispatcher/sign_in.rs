@@ -19,6 +19,8 @@ use crate::locks::lock;
 /// The most emails that can wait on one node, and the number of idempotency keys that it remembers.
 const WAITING_MAX: usize = 2_000;
 const PER_MAILBOX_AND_HOUR: u32 = 20;
+/// What an email costs of the reserve, which thus allows one every 15 minutes.
+const RESERVE_COST: usize = 5;
 /// The pause before each attempt.
 const PAUSES_S: [u64; 4] = [0, 5, 30, 120];
 
@@ -58,6 +60,14 @@ impl Notifications for Dispatcher {
         let inbox = units::email::inbox(&email.to.mail).unwrap_or_default();
         limit
             .check((email.partner, hash_key(inbox)), 1)
+            .or_else(|over| {
+                // A stranger can use up the inbox's allowance with tags, so an address without one has a reserve.
+                let address = units::email::address(&email.to.mail).filter(|it| !it.contains('+'));
+                limit.check(
+                    (email.partner, !hash_key(address.ok_or(over)?)),
+                    RESERVE_COST,
+                )
+            })
             .map_err(NotQueued::OverLimit)?;
         recent.push_front((email.partner, email.key));
         recent.truncate(WAITING_MAX);
