@@ -30,6 +30,7 @@ pub(crate) struct SharedMap {
     audit_log: Mutex<RootAuditLog>,
     version: watch::Sender<u64>,
     level: SharedLevel,
+    pub(crate) file_reader: crate::uploads::files::FileReader,
     /// The proposers on this node that await an outcome, by proposer ID and proposal number.
     waiting: Mutex<BTreeMap<(u64, u64), oneshot::Sender<ApplyResult>>>,
 }
@@ -48,6 +49,7 @@ impl SharedMap {
             audit_log: Mutex::default(),
             version: watch::Sender::new(0),
             level,
+            file_reader: Default::default(),
             waiting: Mutex::default(),
         })
     }
@@ -98,8 +100,9 @@ impl SharedMap {
     }
 
     /// `changes` lead from the published map to this one. A map from a snapshot has none.
-    fn publish(&self, map: Map, changes: Option<Vec<Change>>) -> Arc<Map> {
+    fn publish(&self, mut map: Map, changes: Option<Vec<Change>>) -> Arc<Map> {
         self.level.raise(map.log_level());
+        map.uploads.reader.0 = self.file_reader.clone();
         let map = Arc::new(map);
         let old = self.map.swap(map.clone());
         *self.previous() = changes.map(|changes| Previous { map: old, changes });

@@ -26,7 +26,7 @@ impl Map {
     }
 
     pub(super) fn put_profile(&mut self, put: &PutProfile) -> Result<(), MapRejection> {
-        let owner = self.upload(&put.logo_id).map(|logo| &logo.organiser);
+        let owner = self.upload_entry(&put.logo_id).map(|logo| &logo.organiser);
         if !put.logo_id.is_empty() && owner != Some(&put.organiser) {
             return Err(MapRejection::UnknownUpload);
         }

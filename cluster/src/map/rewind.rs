@@ -417,7 +417,10 @@ impl RewindReport {
             self.notes.push("kept: upload settings".into());
         }
         uploads.pins.extend(before.pins.clone());
-        for upload in before.iter().filter(|it| later.upload(&it.id).is_none()) {
+        for upload in before
+            .entries()
+            .filter(|it| later.upload_entry(&it.id).is_none())
+        {
             if used.contains(&upload.id) {
                 uploads.insert(upload);
                 self.note_undone("deletion of upload", [&upload.id]);

@@ -18,7 +18,7 @@ pub struct BadMapSnapshot(String);
 impl Map {
     pub fn encode(&self) -> Bytes {
         self.encode_with(
-            self.uploads.iter().cloned().collect(),
+            self.uploads.entries().cloned().collect(),
             self.halls.of(None).cloned().collect(),
             self.tills.iter().cloned().collect(),
         )

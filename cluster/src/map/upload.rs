@@ -7,7 +7,7 @@ mod usage;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use prost::Message as _;
@@ -16,6 +16,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::{Map, MapRejection};
 use crate::level;
+use crate::uploads::files::FileReader;
 use crate::uploads::{is_file, is_id};
 
 /// All uploads of the cluster, by ID.
@@ -25,13 +26,28 @@ pub struct Uploads {
     pub(super) settings: Option<UploadSettings>,
     /// By series.
     pub(super) pins: BTreeMap<u64, PinUploads>,
+    pub(super) reader: Local<FileReader>,
 }
 
 #[derive(Clone, PartialEq, Eq)]
 struct Stored {
     upload: Arc<PutUpload>,
     checksum: u64,
+    /// The upload with its picture, once a caller of the released API has asked for it.
+    loaded: Local<OnceLock<Arc<PutUpload>>>,
 }
+
+/// A value that belongs to one node, and does not count when maps are compared.
+#[derive(Clone, Default)]
+pub(super) struct Local<T>(pub T);
+
+impl<T> PartialEq for Local<T> {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl<T> Eq for Local<T> {}
 
 impl fmt::Debug for Uploads {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -56,19 +72,43 @@ impl Uploads {
         free_never_shown: false,
     };
 
+    /// Returns the uploads with their pictures, like `Map::upload`.
     pub fn iter(&self) -> impl Iterator<Item = &PutUpload> {
+        self.entries.values().map(|stored| self.load(stored))
+    }
+
+    fn load<'a>(&self, stored: &'a Stored) -> &'a PutUpload {
+        let (entry, loaded) = (&*stored.upload, &stored.loaded.0);
+        if is_file(entry)
+            && loaded.get().is_none()
+            && let Some(content) = self.reader.0.read(entry)
+        {
+            loaded.get_or_init(|| {
+                Arc::new(PutUpload {
+                    content,
+                    file_bytes: 0,
+                    ..entry.clone()
+                })
+            });
+        }
+        loaded.get().unwrap_or(&stored.upload)
+    }
+
+    /// Returns the uploads without reading their files.
+    #[doc(hidden)]
+    pub fn entries(&self) -> impl Iterator<Item = &PutUpload> {
         self.entries.values().map(|stored| &*stored.upload)
     }
 
     /// Returns the uploads whose pictures are in files.
     #[doc(hidden)]
     pub fn files(&self) -> impl Iterator<Item = &PutUpload> {
-        self.iter().filter(|upload| is_file(upload))
+        self.entries().filter(|upload| is_file(upload))
     }
 
     /// Returns the quota used by an organiser, or by the whole cluster for `None`.
     pub fn used_bytes(&self, organiser: Option<&str>) -> usize {
-        self.iter()
+        self.entries()
             .filter(|upload| organiser.is_none_or(|name| name == upload.organiser))
             .map(counted_bytes)
             .sum()
@@ -77,7 +117,7 @@ impl Uploads {
     /// Returns the most that any one organiser uses.
     pub(crate) fn largest_usage(&self) -> usize {
         let mut used = BTreeMap::<&str, usize>::new();
-        for upload in self.iter() {
+        for upload in self.entries() {
             *used.entry(&upload.organiser).or_default() += counted_bytes(upload);
         }
         used.into_values().max().unwrap_or(0)
@@ -99,6 +139,7 @@ impl Uploads {
 
     pub(super) fn insert(&mut self, put: &PutUpload) {
         let stored = Stored {
+            loaded: Local::default(),
             checksum: xxh3_64(&put.encode_to_vec()),
             upload: Arc::new(PutUpload {
                 // A slice would keep the whole entry or snapshot in memory.
@@ -130,8 +171,15 @@ fn counted_bytes(upload: &PutUpload) -> usize {
 }
 
 impl Map {
-    /// Returns an upload. From log level 4 on, its `content` is empty: use `Cluster::read_upload`.
+    /// Returns an upload with its picture, which it reads from this node's disk and then keeps in memory. The `content`
+    /// is empty while the node lacks the file.
     pub fn upload(&self, id: &str) -> Option<&PutUpload> {
+        Some(self.uploads.load(self.uploads.entries.get(id)?))
+    }
+
+    /// Returns an upload without reading its file. `Cluster::read_upload` returns the picture.
+    #[doc(hidden)]
+    pub fn upload_entry(&self, id: &str) -> Option<&PutUpload> {
         self.uploads.entries.get(id).map(|stored| &*stored.upload)
     }
 
@@ -163,7 +211,7 @@ impl Map {
     #[doc(hidden)]
     pub fn check_upload(&self, put: &PutUpload) -> Result<Vec<String>, MapRejection> {
         let mut freed = Vec::new();
-        if self.upload(&put.id).is_some() {
+        if self.upload_entry(&put.id).is_some() {
             return Ok(freed);
         }
         if is_file(put) && !(self.has_upload_files() && is_id(&put.id) && put.content.is_empty()) {
@@ -198,7 +246,7 @@ impl Map {
         for id in self.check_upload(put)? {
             self.uploads.remove(&id);
         }
-        if self.upload(&put.id).is_none() {
+        if self.upload_entry(&put.id).is_none() {
             self.uploads.insert(put);
         } else if !self.uploads_in_use().contains(put.id.as_str()) {
             // The caller is about to use it, so it must not be freed as a replaced picture.
@@ -221,7 +269,8 @@ impl Map {
     }
 
     pub(super) fn remove_upload(&mut self, remove: &RemoveUpload) -> Result<(), MapRejection> {
-        self.upload(&remove.id).ok_or(MapRejection::UnknownUpload)?;
+        self.upload_entry(&remove.id)
+            .ok_or(MapRejection::UnknownUpload)?;
         if self.uploads_in_use().contains(remove.id.as_str()) {
             return Err(MapRejection::UploadInUse);
         }

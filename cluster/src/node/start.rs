@@ -217,7 +217,11 @@ async fn start_inner<R: AsyncRuntime>(
     };
     let (stop, stopped) = watch::channel(false);
     let node = Arc::new(Node {
-        uploads: super::uploads::UploadState::start(&components, registry)?,
+        uploads: super::uploads::UploadState::start(
+            &components,
+            registry,
+            &shared_map.file_reader,
+        )?,
         config,
         dir,
         is_restored,

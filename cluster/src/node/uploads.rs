@@ -25,7 +25,7 @@ use super::{AdminFailure, Cluster, MapFailure, Node};
 use crate::components::Components;
 use crate::network::peers::PeerChannel;
 use crate::types::{NodeId, ROOT_GROUP};
-use crate::uploads::files::Files;
+use crate::uploads::files::{FileReader, Files};
 use crate::uploads::metrics::UploadMetrics;
 use crate::uploads::{UploadFailure, file_entry, is_file, is_intact};
 
@@ -40,9 +40,13 @@ pub(super) struct UploadState {
 }
 
 impl UploadState {
-    pub(super) fn start(components: &Components, registry: &Registry) -> prometheus::Result<Self> {
+    pub(super) fn start(
+        components: &Components,
+        registry: &Registry,
+        for_maps: &FileReader,
+    ) -> prometheus::Result<Self> {
         Ok(UploadState {
-            files: Files::start(components, UploadMetrics::new(registry)?),
+            files: Files::start(components, UploadMetrics::new(registry)?, for_maps),
             has_copied: AtomicBool::new(false),
             is_copying: AtomicBool::new(false),
         })

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 
 use bytes::Bytes;
 use futures::FutureExt as _;
@@ -32,6 +32,16 @@ pub(crate) struct Files {
     writer: Queue,
 }
 
+/// Lets the published maps read their node's files, for as long as it runs.
+#[derive(Clone, Default)]
+pub(crate) struct FileReader(Arc<OnceLock<Weak<Directory>>>);
+
+impl FileReader {
+    pub(crate) fn read(&self, upload: &PutUpload) -> Option<Bytes> {
+        self.0.get()?.upgrade()?.read(upload).now_or_never()?
+    }
+}
+
 struct Directory {
     snapshot_disk: Arc<dyn Disk>,
     index: Mutex<Index>,
@@ -49,7 +59,11 @@ struct Index {
 }
 
 impl Files {
-    pub(crate) fn start(components: &Components, metrics: UploadMetrics) -> Files {
+    pub(crate) fn start(
+        components: &Components,
+        metrics: UploadMetrics,
+        for_maps: &FileReader,
+    ) -> Files {
         let [reader, writer] = ["upload-reads", "upload-writes"].map(|name| {
             let (queue, mut jobs): (Queue, _) = mpsc::channel(QUEUE_LEN);
             let work = async move {
@@ -65,6 +79,7 @@ impl Files {
             index: Mutex::default(),
             metrics,
         });
+        for_maps.0.get_or_init(|| Arc::downgrade(&directory));
         Files {
             directory,
             reader,
@@ -197,7 +212,7 @@ impl Directory {
     }
 
     async fn delete_unlisted(&self, map: &Map, grace: Duration) -> io::Result<()> {
-        let listed = BTreeSet::from_iter(map.uploads.iter().filter_map(|it| key(&it.id)));
+        let listed = BTreeSet::from_iter(map.uploads.entries().filter_map(|it| key(&it.id)));
         let now = Instant::now();
         let due: Vec<u128> = {
             let mut index = self.index();

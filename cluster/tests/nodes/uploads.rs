@@ -43,7 +43,7 @@ fn read(test: &Harness, at: NodeId, upload: &PutUpload) -> Option<bytes::Bytes> 
     let cluster = &test.node(at).cluster;
     test.run_on(
         at,
-        cluster.read_upload(cluster.map().upload(&upload.id).unwrap()),
+        cluster.read_upload(cluster.map().upload_entry(&upload.id).unwrap()),
     )
 }
 
@@ -58,6 +58,16 @@ fn limit_disk(test: &Harness, node: NodeId, capacity_bytes: Option<u64>) {
 /// Leaves room for the map's snapshots, but not for a picture.
 fn fill_disk(test: &Harness, node: NodeId) {
     limit_disk(test, node, Some(10_000));
+}
+
+#[test]
+fn released_accessors_return_the_picture() {
+    let (test, upload) = (Harness::new(1, |_| {}), picture(1));
+    put(&test, 1, &upload).unwrap();
+    let map = test.node(1).cluster.map();
+    assert_eq!(map.upload(&upload.id).unwrap().content, upload.content);
+    assert_eq!(map.uploads.iter().next().unwrap().content, upload.content);
+    assert!(map.upload_entry(&upload.id).unwrap().content.is_empty());
 }
 
 #[test]

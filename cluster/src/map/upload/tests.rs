@@ -119,7 +119,7 @@ fn apply(map: &mut Map, changes: &[Change]) -> Vec<u8> {
     }
     assert_eq!(Map::decode(map.encode()).unwrap(), *map);
     (0..10)
-        .filter(|it| map.upload(&id(*it)).is_some())
+        .filter(|it| map.upload_entry(&id(*it)).is_some())
         .collect()
 }
 

@@ -38,7 +38,7 @@ impl Map {
     /// Returns an organiser's pictures that were shown and no longer are, oldest first.
     pub(super) fn replaced_uploads(&self, organiser: &str) -> Vec<&PutUpload> {
         let used = self.uploads_in_use();
-        let mut replaced = Vec::from_iter(self.uploads.iter().filter(|upload| {
+        let mut replaced = Vec::from_iter(self.uploads.entries().filter(|upload| {
             upload.was_shown && upload.organiser == organiser && !used.contains(upload.id.as_str())
         }));
         replaced.sort_by_key(|upload| (upload.unused_since_ms == 0, upload.unused_since_ms));
@@ -65,7 +65,7 @@ impl Map {
         let was_listed =
             |id: &str| old.is_some_and(|old| old.0.media.iter().any(|it| it.upload_id == id));
         let ids = || put.media.iter().map(|medium| medium.upload_id.as_str());
-        if ids().any(|id| !id.is_empty() && self.upload(id).is_none() && !was_listed(id)) {
+        if ids().any(|id| !id.is_empty() && self.upload_entry(id).is_none() && !was_listed(id)) {
             return Err(MapRejection::UnknownUpload);
         }
         ids().for_each(|id| self.note_upload_shown(id));
@@ -79,7 +79,7 @@ impl Map {
     }
 
     pub(in crate::map) fn pin_uploads(&mut self, pin: &PinUploads) -> Result<(), MapRejection> {
-        if pin.ids.iter().any(|id| self.upload(id).is_none()) {
+        if pin.ids.iter().any(|id| self.upload_entry(id).is_none()) {
             return Err(MapRejection::UnknownUpload);
         }
         pin.ids.iter().for_each(|id| self.note_upload_shown(id));
@@ -115,7 +115,7 @@ impl Map {
 
     fn freeing_steps(&self, now_ms: u64) -> Vec<(String, Step)> {
         let (used, settings) = (self.uploads_in_use(), self.upload_settings());
-        let steps = self.uploads.iter().filter_map(|upload| {
+        let steps = self.uploads.entries().filter_map(|upload| {
             let due_ms = self.upload_freed_at_ms(upload);
             let step = if used.contains(upload.id.as_str()) {
                 // An upgrade or a restore can leave a used picture unmarked.

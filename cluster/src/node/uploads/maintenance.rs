@@ -63,7 +63,7 @@ impl Node {
             files.metrics().observe_quotas(&map);
         }
         let count = map.uploads.files().count();
-        let has_content = map.uploads.iter().count() > count;
+        let has_content = map.uploads.entries().count() > count;
         if std::mem::replace(&mut progress.has_seen_content, has_content) && !has_content {
             // If this fails, the next regular snapshot drops the pictures.
             cluster.snapshot(ROOT_GROUP).await.ok();
@@ -140,7 +140,7 @@ impl Node {
             self.change_map(Change::FreeUploads(FreeUploads { now_ms }))
                 .await?;
         }
-        let old = Vec::from_iter(map.uploads.iter().filter(|upload| !is_file(upload)));
+        let old = Vec::from_iter(map.uploads.entries().filter(|upload| !is_file(upload)));
         for upload in old {
             // A program that embeds the cluster may have chosen an ID that is not the hash.
             if !upload.content.is_empty() && is_intact(upload, &upload.content) {

@@ -51,7 +51,7 @@ pub async fn upload(
     let is_shown =
         |id: &str| listing.is_some_and(|it| it.0.media.iter().any(|medium| medium.upload_id == id));
     let upload = map
-        .upload(&upload_id.to_ascii_lowercase())
+        .upload_entry(&upload_id.to_ascii_lowercase())
         .filter(|upload| upload.organiser == organiser || is_shown(&upload.id));
     let upload = upload.ok_or_else(status::unknown_upload)?;
     let cluster = port.router().cluster().cloned();

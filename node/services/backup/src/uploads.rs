@@ -107,7 +107,7 @@ pub fn verify(backup: &Backup) -> anyhow::Result<Vec<String>> {
     }
     let (stored, map) = (list(&backup.store, UPLOADS)?, backup.map()?);
     for (id, upload) in &listed.uploads {
-        if (stored.contains(id) || listed.expected.contains(id) || map.upload(id).is_some())
+        if (stored.contains(id) || listed.expected.contains(id) || map.upload_entry(id).is_some())
             && let Err(error) = read(&backup.store, upload)
         {
             damaged.push(error.downcast::<Damage>()?.to_string());

@@ -13,7 +13,6 @@ pub struct Profile {
     pub website: String,
     pub address: String,
     pub vat_number: String,
-    /// From log level 4 on, `Cluster::read_upload` returns its content.
     pub logo: Option<PutUpload>,
     texts: Vec<ProfileText>,
 }
@@ -21,6 +20,14 @@ pub struct Profile {
 impl Profile {
     /// Returns the profile of an event's organiser. An organiser that has none is shown by its name alone.
     pub fn of(map: &Map, organiser: &str) -> Profile {
+        let mut profile = Profile::listed(map, organiser);
+        profile.logo = profile.logo.and_then(|logo| map.upload(&logo.id).cloned());
+        profile
+    }
+
+    /// Works like `of`, but does not read the logo's file.
+    #[doc(hidden)]
+    pub fn listed(map: &Map, organiser: &str) -> Profile {
         let stored = map.profile(organiser).cloned().unwrap_or_default();
         Profile {
             name: if stored.name.is_empty() {
@@ -34,7 +41,7 @@ impl Profile {
             website: stored.website,
             address: stored.address,
             vat_number: stored.vat_number,
-            logo: map.upload(&stored.logo_id).cloned(),
+            logo: map.upload_entry(&stored.logo_id).cloned(),
             texts: stored.texts,
         }
     }

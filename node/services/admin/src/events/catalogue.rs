@@ -84,7 +84,8 @@ impl Admin {
         let map = self.map();
         // An event keeps its pictures when it changes organiser.
         let is_own = |id: &str| {
-            map.upload(id).is_some_and(|it| it.organiser == organiser)
+            map.upload_entry(id)
+                .is_some_and(|it| it.organiser == organiser)
                 || crate::team::uploads::events_showing(&map, id)
                     .any(|it| it.organiser == organiser)
         };

@@ -32,7 +32,7 @@ impl Admin {
             .parse_for(&owner, move || upload_record(organiser, name, content))
             .await??;
         self.require_feature(Feature::Branding)?;
-        let uploaded = UploadedPicture::from(self.map().upload(&put.id).unwrap_or(&put));
+        let uploaded = UploadedPicture::from(self.map().upload_entry(&put.id).unwrap_or(&put));
         match author::with_organiser(&owner, self.parts.cluster.put_upload(put)).await {
             Ok(()) => Ok(uploaded),
             Err(UploadFailure::Map(failure)) => Err(map_change_failed(failure)),
@@ -46,7 +46,7 @@ impl Admin {
     pub fn list_uploads(&self, filter: Option<String>, caller: &Operator) -> Answer<UploadList> {
         let (owner, map) = (organiser(filter, caller)?, self.map());
         let owner = owner.as_deref();
-        let all = map.uploads.iter();
+        let all = map.uploads.entries();
         let listed = all.filter(|upload| owner.is_none_or(|own| own == upload.organiser));
         let mut uploads: Vec<_> = listed.map(UploadedPicture::from).collect();
         uploads.sort_by(|a, b| (&a.organiser, &a.name).cmp(&(&b.organiser, &b.name)));
@@ -65,7 +65,7 @@ impl Admin {
     ) -> Answer<UnusedUploads> {
         let (owner, map) = (organiser(filter, caller)?, self.map());
         let used = map.uploads_in_use();
-        let unused = map.uploads.iter().filter(|upload| {
+        let unused = map.uploads.entries().filter(|upload| {
             owner.as_ref().is_none_or(|own| *own == upload.organiser)
                 && !used.contains(upload.id.as_str())
         });
@@ -126,7 +126,7 @@ impl Admin {
     pub fn find_upload(&self, id: &str, caller: &Operator) -> Result<PutUpload, Problem> {
         let map = self.map();
         let upload = map
-            .upload(&id.to_ascii_lowercase())
+            .upload_entry(&id.to_ascii_lowercase())
             .filter(|upload| caller.can_access(&upload.organiser));
         upload
             .cloned()

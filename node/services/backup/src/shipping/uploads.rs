@@ -43,7 +43,7 @@ impl Shared {
             None => list(&self.store, UPLOADS)?,
         };
         // Retention may delete the others.
-        stored.retain(|id| map.upload(id).is_some());
+        stored.retain(|id| map.upload_entry(id).is_some());
         let missing = Vec::from_iter(map.uploads.files().filter(|it| !stored.contains(&it.id)));
         *cached = Some(stored);
         drop(cached);
@@ -61,7 +61,9 @@ impl Shared {
 
     /// Deletes expired pictures. The next round lists the store again, and replaces any that have disappeared.
     pub(super) fn prune_uploads(&self) -> anyhow::Result<usize> {
-        let deleted = prune(&self.store, |id| self.cluster.map().upload(id).is_some());
+        let deleted = prune(&self.store, |id| {
+            self.cluster.map().upload_entry(id).is_some()
+        });
         *lock(&self.stored_uploads) = None;
         deleted
     }
@@ -75,7 +77,10 @@ impl Shared {
             return Ok(());
         }
         for id in list(&self.store, REPAIRS)? {
-            if let Some(content) = map.upload(&id).and_then(|it| cluster.read_local_upload(it)) {
+            if let Some(content) = map
+                .upload_entry(&id)
+                .and_then(|it| cluster.read_local_upload(it))
+            {
                 self.put_upload(&self.claim()?, &id, content)?;
             }
             self.store.delete(&format!("{REPAIRS}/{id}"))?;

@@ -45,7 +45,10 @@ impl Admin {
             let map = self.map();
             // Some dates may have been transferred to another organiser, which has its own details.
             let mut ids = map.pinned_uploads(series);
-            ids.retain(|id| map.upload(id).is_some_and(|it| it.organiser != organiser));
+            ids.retain(|id| {
+                map.upload_entry(id)
+                    .is_some_and(|it| it.organiser != organiser)
+            });
             ids.extend(pictures(&stored.unwrap_or_default().details.values));
             if !self.pin_uploads(organiser, series, ids).await? {
                 break;
@@ -62,7 +65,7 @@ impl Admin {
         mut ids: BTreeSet<String>,
     ) -> Answer<bool> {
         let map = self.map();
-        ids.retain(|id| map.upload(id).is_some());
+        ids.retain(|id| map.upload_entry(id).is_some());
         if ids == map.pinned_uploads(series_id) {
             return Ok(false);
         }
