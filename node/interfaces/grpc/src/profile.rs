@@ -19,7 +19,7 @@ pub fn get(
 ) -> Result<GetProfileResponse, Status> {
     let GetProfileRequest { event_id, language } = request.get_ref();
     let (map, organiser) = organiser(port, request, *event_id)?;
-    let profile = Profile::of(&map, &organiser);
+    let profile = Profile::listed(&map, &organiser);
     Ok(GetProfileResponse {
         message: profile.message(language).to_owned(),
         footer: profile.footer(language).to_owned(),

@@ -145,7 +145,7 @@ impl Tickets {
             .event(sale)
             .ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?;
         if let Some(cluster) = router.cluster() {
-            event.organiser = Profile::of(&cluster.map(), &event.organiser).name;
+            event.organiser = Profile::listed(&cluster.map(), &event.organiser).name;
         }
         pass_content(event, ticket)
     }

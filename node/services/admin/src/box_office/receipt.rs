@@ -111,7 +111,7 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderR
             vat_number: person.vat_number,
         });
     }
-    let profile = Profile::of(&admin.map(), &admin.event_entry(event_id)?.organiser);
+    let profile = Profile::listed(&admin.map(), &admin.event_entry(event_id)?.organiser);
     receipt.seller = ReceiptParty {
         name: profile.name,
         address: profile.address,

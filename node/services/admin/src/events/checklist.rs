@@ -42,7 +42,7 @@ impl Admin {
             has_mail_server: self.sends_email(&entry.organiser),
             sends_email: has_destination
                 && dispatcher.sends_email(&entry.organiser, &policy.destinations),
-            missing_legal: missing_legal(&Profile::of(&self.map(), &entry.organiser)),
+            missing_legal: missing_legal(&Profile::listed(&self.map(), &entry.organiser)),
             shop_url: shop.map(|shop| format!("{}/e/{event_id}", shop.url)),
             shop_is_public: shop.is_some_and(|shop| shop.is_public),
             ..Checklist::default()

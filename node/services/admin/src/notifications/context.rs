@@ -88,7 +88,7 @@ impl RenderContext {
             key: facts.secret.map(|secret| EventKey::new(event_id, secret)),
             calendar_id: hash_key([&b"calendar"[..], &event_id.to_le_bytes(), &secret].concat()),
             performance: Performance::in_map(cluster, event_id).unwrap_or_default(),
-            profile: Profile::of(cluster, &event.organiser),
+            profile: Profile::listed(cluster, &event.organiser),
             resources: Arc::clone(resources),
         }
     }

@@ -81,7 +81,7 @@ impl Admin {
             ))
         })?;
         let id = random::<16>().map_err(internal)?;
-        let profile = Profile::of(&self.map(), &email.organiser);
+        let profile = Profile::listed(&self.map(), &email.organiser);
         let details = Details {
             languages: self.dispatcher().resources().languages.clone(),
             link: email.link,

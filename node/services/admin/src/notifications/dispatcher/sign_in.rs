@@ -73,7 +73,7 @@ impl Notifications for Dispatcher {
         recent.truncate(WAITING_MAX);
         drop(recent);
 
-        let message = self.sign_in_message(&email, Profile::of(&map, &email.organiser));
+        let message = self.sign_in_message(&email, Profile::listed(&map, &email.organiser));
         let attempts = async move {
             let _slot = slot;
             for pause_s in PAUSES_S {
