@@ -139,6 +139,7 @@ features! {
     4 EventOptions "A policy can have the settings of release 0.4, such as questions at checkout.";
     4 Protocol "Work that spans events uses one protocol of messages and transactions.";
     4 Organisers "Each organiser has an actor, which owns its series, shared codes, halls and cash sessions.";
+    4 Customers "An organiser has a record of each customer, across events.";
 }
 
 impl Feature {

@@ -113,7 +113,9 @@ impl SaleImage {
 
     /// Returns whether the sale's vault was ever used.
     pub fn has_vault(&self) -> bool {
-        self.vault.is_some()
+        // The keys of customers are personal data too.
+        let organiser = self.extensions.organiser.as_ref();
+        self.vault.is_some() || organiser.is_some_and(|it| it.customers.was_used())
     }
 
     /// Estimates the image's size from its holds, orders, idempotency keys and visitors.

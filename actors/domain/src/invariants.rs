@@ -38,6 +38,9 @@ pub fn check(sale: &Sale) -> Vec<Violation> {
     }
     check_idempotency(sale, &mut claim);
     check_room(sale, &mut claim);
+    if let Some(organiser) = sale.organiser() {
+        organiser.customers.check(&mut claim);
+    }
     sale.check_seasons(&mut claim);
     violations
 }

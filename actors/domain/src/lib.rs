@@ -60,6 +60,7 @@ mod bugs;
 pub mod buyer_limits;
 pub mod change;
 pub mod check_in;
+mod chunked_set;
 mod chunked_vec;
 pub mod command;
 mod compat;

@@ -16,6 +16,7 @@ macro_rules! stored_empty {
     };
 }
 
+pub mod customers;
 pub mod halls;
 pub mod offers;
 pub mod series;
@@ -46,6 +47,7 @@ pub struct Organiser {
     pub series: Arc<series::SeriesTable>,
     /// Whether it has taken over the cash sessions and halls that an earlier release kept in the cluster map.
     pub is_migrated: bool,
+    pub customers: Arc<customers::Customers>,
 }
 
 stored!(Organiser:
@@ -55,6 +57,7 @@ stored!(Organiser:
     offers
     series
     is_migrated
+    customers
 );
 
 /// A read of an organiser. It is a value, so that a node without a replica can send it to another.
@@ -100,6 +103,10 @@ queries! {
     42 offers::GetOfferCodes,
     20 series::GetSeries,
     21 series::GetReports,
+    50 customers::FindCustomers,
+    51 customers::GetCustomerIds,
+    52 customers::GetMirrors,
+    53 customers::GetChecksums,
 }
 
 pub struct IsMigrated;

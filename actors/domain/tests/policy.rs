@@ -12,6 +12,7 @@ mod contacts;
 mod corrections;
 mod counter;
 mod counter_refunds;
+mod customers;
 mod delivery;
 mod entry;
 mod exchanges;

@@ -191,7 +191,7 @@ impl<'a> Draw<'a> {
         Arc::new(Envelope {
             master: 1,
             key: vec![2],
-            sealed: vec![3],
+            sealed: print.to_be_bytes().into(),
             print,
             tags,
         })

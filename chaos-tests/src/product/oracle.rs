@@ -58,6 +58,7 @@ fn escapes_erasure(sale: &Sale, number: u32) -> bool {
 /// Returns the violations among actors that have finished their work.
 pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<String> {
     let mut violations = Vec::from_iter(unfinished(actors));
+    violations.extend(super::customers::check(actors));
     for (id, sale) in actors {
         let lost = (0..sale.vault().total_stored()).filter(|it| escapes_erasure(sale, *it));
         violations.extend(lost.map(|it| format!("{id:?}: no person leads to envelope {it}")));

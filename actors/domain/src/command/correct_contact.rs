@@ -79,8 +79,8 @@ impl Sale {
             }
             None => {
                 self.changing = true;
+                self.store_envelope(source, old.origin, contact, Some(number), old.counted);
                 self.vault.remove(number);
-                self.store_envelope(source, old.origin, contact, None, old.counted);
                 if self.payment(order).is_some_and(|it| it.is_processing()) {
                     self.notify_payer(order, SlowPaymentStage::Started);
                 }

@@ -83,6 +83,7 @@ impl CommandKind {
             CommandKind::EraseEnvelopes
                 | CommandKind::ExpireEnvelopes
                 | CommandKind::RewrapEnvelopes
+                | CommandKind::EraseCustomers
         )
     }
 

@@ -436,6 +436,18 @@ commands! {
     193 AdoptRecords "adopt_records" Leader Neither Repeated Other 4 =>
         { sessions: Vec<Arc<Session>>, halls: Vec<Hall>, is_last: bool }
         seasons: Ok(()), apply: sale.adopt_records(sessions, halls, *is_last);
+    194 UpdateCustomers "update_customers" Leader Neither Repeated Other 4 =>
+        { update: Box<crate::organiser::customers::Update> }
+        seasons: Ok(()), apply: sale.update_customers(update);
+    195 EraseCustomers "erase_customers" Leader Neither Repeated Other 4 =>
+        { update: Box<crate::organiser::customers::Update> }
+        seasons: Ok(()), apply: sale.erase_customers(update);
+    196 MergeCustomers "merge_customers" Operator Neither Remembered Other 4 =>
+        { customer: u64, duplicate: u64 }
+        seasons: Ok(()), apply: sale.merge_customers(*customer, *duplicate);
+    197 SeparateCustomer "separate_customer" Operator Neither Remembered Other 4 =>
+        { customer: u64 }
+        seasons: Ok(()), apply: sale.separate_customer(*customer);
     210 ListOfferEvents "list_offer_events" Leader Neither Repeated Other 4 =>
         { map_version: u64, events: crate::organiser::offers::Events }
         seasons: Ok(()), apply: sale.list_offer_events(*map_version, events);

@@ -21,6 +21,7 @@ pub const GENERATORS: &[Generator] = &[
     (3, change_offer),
     (4, use_till),
     (1, change_hall),
+    (4, crate::product::customers::generate),
     (5, run_admin_tasks),
 ];
 

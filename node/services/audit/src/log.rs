@@ -270,6 +270,7 @@ fn subject_of(kind: u8, caller: &Byline) -> Option<String> {
     let noun = match CommandKind::from_number(kind)? {
         CommandKind::AppendToTill => "till",
         CommandKind::PutHall | CommandKind::RemoveHall => "hall",
+        CommandKind::MergeCustomers | CommandKind::SeparateCustomer => "customer",
         _ => return None,
     };
     let id = match caller.object.split('/').nth(3) {

@@ -51,7 +51,11 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
         // Undone. The events restate their use of shared codes once their orders are reinstated.
         offers,
         series,
+        // Kept, so that IDs stay, erased keys do not return, and a separated address does not regain access. The feed
+        // then matches the contacts to the restored events.
+        customers,
     } = base;
+    *customers = Arc::clone(&last.customers);
     notes.extend(offers.changes_until(&last.offers));
     if series.all != last.series.all {
         notes.push(format!(

@@ -1,0 +1,13 @@
+//! `EraseCustomers`: works like `UpdateCustomers`, and makes every node scrub the removed keys from its files.
+
+use super::service::{SeatsResult, no_seats};
+use crate::organiser::customers::Update;
+use crate::sale::Sale;
+
+impl Sale {
+    pub(super) fn erase_customers(&mut self, update: &Update) -> SeatsResult {
+        self.update_customers(update)?;
+        self.vault.erase(&[]);
+        no_seats()
+    }
+}
