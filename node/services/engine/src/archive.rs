@@ -83,7 +83,7 @@ impl Archive for DirectoryArchive {
             schedule: ArchiveSummary::schedule_of(sale),
             attention: crate::attention::counts(sale, now_ms),
             expiries: Expiries::of(sale),
-            vault: VaultSummary::of(sale.vault()),
+            vault: VaultSummary::of(sale.vault()).with_mirror(sale),
             revenue_period_ms: sale.revenue_period_ms(),
             till_period_ms: till_times().min().zip(till_times().max()),
         };

@@ -18,6 +18,8 @@ pub mod catalogue;
 pub mod clock;
 pub mod clock_sync;
 #[doc(hidden)]
+pub mod customers;
+#[doc(hidden)]
 pub mod directory;
 #[doc(hidden)]
 pub mod example;

@@ -234,7 +234,7 @@ impl Organisers {
         Ok(select_ok(nodes.into_iter().map(ask)).await?.0)
     }
 
-    async fn call_leader(&self, id: SaleId, call: Call) -> Result<Bytes, FailureReason> {
+    pub(crate) async fn call_leader(&self, id: SaleId, call: Call) -> Result<Bytes, FailureReason> {
         let leader = self.cluster()?.leader(self.group(id)?);
         self.call(leader.ok_or(FailureReason::NoLeader)?, id, call)
             .await

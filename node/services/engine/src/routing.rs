@@ -3,11 +3,15 @@
 pub mod cluster_map;
 pub mod peer;
 
+use std::any::Any;
 use std::sync::Arc;
 
 use actors::SaleHandle;
+use actors::codec::answer::FailureReason;
+use bytes::Bytes;
 use cluster::level::Level;
 use domain::ids::SaleId;
+use futures::future::BoxFuture;
 use proto::log::v1::PutListing;
 
 pub use self::cluster_map::ClusterRouter;
@@ -41,6 +45,13 @@ pub enum LeaderLocation {
     Nobody,
 }
 
+/// The node's `customers::Customers`, which is built on the router.
+#[doc(hidden)]
+pub trait CustomerService: Any + Send + Sync {
+    /// Answers an encoded call for an event's leader.
+    fn serve(&self, event: SaleId, call: Bytes) -> BoxFuture<'_, Result<Bytes, FailureReason>>;
+}
+
 /// Looks up events and their locations in this node's memory.
 pub trait Router: Send + Sync + 'static {
     fn event(&self, sale: SaleId) -> Option<EventEntry>;
@@ -68,6 +79,10 @@ pub trait Router: Send + Sync + 'static {
     /// Returns the separate shop instances that have announced themselves.
     #[doc(hidden)]
     fn shops(&self) -> Option<&crate::shops::Shops> {
+        None
+    }
+    #[doc(hidden)]
+    fn customers(&self) -> Option<Arc<dyn CustomerService>> {
         None
     }
     /// Returns the node's recommendations, if it has an index.

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use domain::Sale;
+use domain::organiser::customers::Mirror;
 use domain::rejection::Rejection;
 use domain::stored::Stored as _;
 use domain::vault::{Tag, Tags, Vault};
@@ -26,6 +28,8 @@ pub struct VaultSummary {
     has_unfolded: bool,
     /// The low bits of all search tags, sorted. Tags are keyed hashes, so collisions are rare.
     tags: Box<[u32]>,
+    /// What the organiser's customers must have of it.
+    pub(crate) mirror: Mirror,
 }
 
 impl VaultSummary {
@@ -37,7 +41,17 @@ impl VaultSummary {
             has_taken_any: vault.total_stored() > 0,
             has_unfolded: vault.tagged(Tags::UNFOLDED, 0).next().is_some(),
             tags: tags.into_iter().collect(),
+            mirror: Mirror::default(),
         }
+    }
+
+    pub(crate) fn with_mirror(self, sale: &Sale) -> VaultSummary {
+        let mirror = sale.customer_mirror();
+        VaultSummary { mirror, ..self }
+    }
+
+    pub(crate) fn may_have(&self, tag: Tag) -> bool {
+        self.tags.binary_search(&(tag as u32)).is_ok()
     }
 
     /// Answers a search that is certain to find nothing. Returns `None` if the event has to be loaded to answer it.
@@ -46,7 +60,7 @@ impl VaultSummary {
             return Some(Err(Rejection::OtherMasterKey));
         }
         let may_find = match Tag::from_bytes(&request.tag) {
-            Some(tag) => self.tags.binary_search(&(tag as u32)).is_ok(),
+            Some(tag) => self.may_have(tag),
             // Without a tag, the request is for the envelope numbered `from`. `u32::MAX` asks for none, and only checks
             // the key.
             None => request.from != u32::MAX && self.master.is_some(),

@@ -57,6 +57,7 @@ pub(super) async fn serve(
         Call::Create(name) => create(router, id, &name).await.map(|()| Bytes::new()),
         Call::Submit(document) => submit(router, id, document).await,
         Call::Query(query) => read(router, id, query).await,
+        Call::Customers(call) => router.customers().ok_or(NoLeader)?.serve(id, call).await,
         Call::ConfirmAbsent(_) => confirm_absent(router, id).await.map(|()| Bytes::new()),
     }
 }

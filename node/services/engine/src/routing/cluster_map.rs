@@ -16,7 +16,7 @@ use onsale_auth::role::{Role, Roles};
 use onsale_auth::{KeyRecord, Keys, PartnerRecord};
 use tokio::sync::watch;
 
-use super::{EventEntry, LeaderLocation, Router};
+use super::{CustomerService, EventEntry, LeaderLocation, Router};
 use crate::clock::NodeClock;
 use crate::gateway::{Directory, PeerChannel, Route, boxed};
 use crate::privacy::MasterKeyFile;
@@ -32,6 +32,7 @@ pub struct ClusterRouter {
     clock: OnceLock<Arc<NodeClock>>,
     /// Weak, so that the router does not keep the index open.
     also_bought: OnceLock<Weak<AlsoBought>>,
+    customers: OnceLock<Weak<dyn CustomerService>>,
     /// Set once the node takes part in the cluster, and so no longer has only a map from before its restart.
     has_joined: AtomicBool,
 }
@@ -52,6 +53,7 @@ impl ClusterRouter {
             cluster: OnceLock::new(),
             clock: OnceLock::new(),
             also_bought: OnceLock::new(),
+            customers: OnceLock::new(),
             has_joined: AtomicBool::new(false),
         }
     }
@@ -76,6 +78,10 @@ impl ClusterRouter {
     #[doc(hidden)]
     pub fn clock(&self) -> Option<&Arc<NodeClock>> {
         self.clock.get()
+    }
+
+    pub(crate) fn set_customers(&self, customers: &Arc<dyn CustomerService>) {
+        let _already_set = self.customers.set(Arc::downgrade(customers));
     }
 
     /// Connects the router at startup. Until then, no sale has a leader.
@@ -208,6 +214,10 @@ impl Router for ClusterRouter {
 
     fn shops(&self) -> Option<&Shops> {
         Some(&self.shops)
+    }
+
+    fn customers(&self) -> Option<Arc<dyn CustomerService>> {
+        self.customers.get()?.upgrade()
     }
 
     fn also_bought(&self) -> Option<Arc<AlsoBought>> {

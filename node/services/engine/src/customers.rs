@@ -1,0 +1,469 @@
+//! Reads an organiser's customers from any node. `domain::organiser::customers` explains keys, contacts and mirrors.
+//!
+//! The leader of each event runs the `feed`, and answers `reads` of its contacts. A reader first asks the leaders to
+//! feed, so it sees what was bought a moment ago. It checks every contact against its key, because a mirror may lag.
+
+mod feed;
+mod reads;
+
+use std::any::Any;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use actors::codec::answer::{Answer, FailureReason};
+use actors::sale::ReadFailure;
+use bytes::Bytes;
+use cluster::map::{Map, SaleState};
+use cluster::node::Indexes;
+use cluster::{Cluster, author};
+use domain::Feature;
+use domain::command::Service;
+use domain::ids::{IdempotencyKey, PartnerId, SaleId};
+use domain::organiser::NumberedQuery;
+use domain::organiser::customers::{
+    Contact, Customer, FindCustomers, Key, Lookup, NodeCall, Selection, Viewer,
+};
+use domain::stored::Stored as _;
+use futures::future::{BoxFuture, join_all};
+use futures::{FutureExt as _, StreamExt as _, stream};
+use onsale_api::privacy::{Person, normalize};
+use proto::cluster::v1::call_actor_request::Call;
+use tokio::time::{Instant, sleep, timeout_at};
+
+use crate::organisers::{Freshness, Organisers};
+use crate::privacy::MasterKeys;
+use crate::routing::{ClusterRouter, CustomerService, Router};
+
+pub const CONCURRENT_CALLS: usize = 16;
+/// The most contacts of one address that an export, an erasure or a correction covers.
+pub const CONTACTS_MAX: u32 = 20_000;
+/// Long enough to outlast an election.
+const TIMEOUT: Duration = Duration::from_secs(8);
+const RETRY_DELAY: Duration = Duration::from_millis(100);
+
+/// The event or organiser with this ID has no leader, is frozen or busy, or needs another master key.
+#[derive(Clone, Copy, Debug)]
+pub struct Unavailable(pub u64);
+
+pub struct Customers {
+    router: Arc<ClusterRouter>,
+    cluster: Cluster,
+    organisers: Organisers,
+    progress: feed::Progress,
+}
+
+/// A decrypted contact.
+pub struct Found {
+    pub event: SaleId,
+    pub contact: Contact,
+    pub person: Person,
+    pub key: Key,
+}
+
+/// Returns the digest that identifies a person to one organiser. Placeholders such as `n/a` identify nobody.
+pub fn key_of(
+    master: &MasterKeys,
+    organiser: &str,
+    partner: PartnerId,
+    person: &Person,
+) -> Option<Key> {
+    let identity = if let Some(address) = units::email::address(&person.mail) {
+        format!("email {address}")
+    } else if units::phone::read(&person.phone).is_ok() {
+        format!("phone {}", normalize::phone(&person.phone))
+    } else if !person.subject.trim().is_empty() {
+        format!("subject {} {}", partner.0, person.subject.trim())
+    } else {
+        return None;
+    };
+    let digest = master.derive("customer", &(organiser.to_owned(), identity).to_bytes());
+    digest.first_chunk().copied().map(Key::from_le_bytes)
+}
+
+pub fn address_key(master: &MasterKeys, organiser: &str, address: &str) -> Option<Key> {
+    let person = Person {
+        mail: address.into(),
+        ..Person::default()
+    };
+    key_of(master, organiser, PartnerId(0), &person)
+}
+
+/// Returns the events of each organiser, oldest first.
+pub fn events_by_organiser(map: &Map) -> BTreeMap<String, Vec<SaleId>> {
+    let mut all = BTreeMap::<String, Vec<SaleId>>::new();
+    for event in map
+        .sales
+        .values()
+        .filter(|it| it.state != SaleState::Reserved)
+    {
+        all.entry(event.organiser.clone())
+            .or_default()
+            .push(SaleId(event.sale_id));
+    }
+    all
+}
+
+fn belongs_to(map: &Map, event: SaleId, organiser: &str) -> bool {
+    map.sales
+        .get(&event.0)
+        .is_some_and(|it| it.organiser == organiser)
+}
+
+/// Returns the contacts of the other addresses that staff have merged with this one.
+///
+/// The address of a duplicate may be a stranger's, so it leads to the others only for staff.
+pub async fn merged_contacts(
+    router: &dyn Router,
+    organiser: &str,
+    address: &str,
+    is_staff: bool,
+) -> Result<Vec<(u64, u32)>, Unavailable> {
+    let master = router.master_file().read().ok();
+    let key = master.and_then(|master| address_key(&master, organiser, address));
+    let Some((customers, key)) = Customers::of(router).zip(key) else {
+        return Ok(Vec::new());
+    };
+    let others = |(_, mut found): (u32, Vec<Customer>)| {
+        let mut customer = found.pop()?;
+        let own = customer.addresses.iter().position(|it| it.key == key)?;
+        let may_reach = !customer.addresses.remove(own).is_merged || is_staff;
+        (may_reach && !customer.addresses.is_empty()).then_some(customer)
+    };
+    let lookup = || Lookup::Keys { keys: vec![key] };
+    if others(customers.find(organiser, lookup(), 0).await?).is_none() {
+        return Ok(Vec::new());
+    }
+    customers.refresh(organiser, true).await?;
+    let customer = others(customers.find(organiser, lookup(), CONTACTS_MAX).await?);
+    let (found, result) = customers
+        .contacts(organiser, customer.as_slice(), None)
+        .await;
+    result?;
+    Ok(found
+        .iter()
+        .map(|it| (it.event.0, it.contact.number))
+        .collect())
+}
+
+/// Follows an erasure in these events: removes the keys that have no contact left, and adds the organisers' files to
+/// those that must be scrubbed.
+pub async fn scrub(
+    router: &dyn Router,
+    events: Vec<u64>,
+    indexes: &mut Indexes,
+) -> Result<(), Unavailable> {
+    let Some(customers) = Customers::of(router) else {
+        return Ok(());
+    };
+    let map = customers.cluster.map();
+    let names = BTreeSet::from_iter(
+        events
+            .iter()
+            .filter_map(|id| Some(map.sales.get(id)?.organiser.clone())),
+    );
+    let refreshes = Vec::from_iter(names.iter().map(|name| customers.refresh(name, false)));
+    for result in run_all(refreshes).await {
+        result?;
+    }
+    let (map, mut covered) = (customers.cluster.map(), BTreeSet::new());
+    for name in &names {
+        let id = SaleId::of_organiser(name, 0);
+        let is_created = map
+            .actor(id.0)
+            .is_some_and(|it| it.state != SaleState::Reserved);
+        let Some(assigned) = map.assignment(id.0).filter(|_| is_created) else {
+            continue;
+        };
+        if assigned.moving.is_some() {
+            return Err(Unavailable(id.0));
+        }
+        let mut files = Vec::from_iter(
+            assigned
+                .traces
+                .iter()
+                .map(|(group, index)| (*group, *index)),
+        );
+        // The log may have a key that ended earlier, so each group is scrubbed even if nothing has changed now.
+        if covered.insert(assigned.group) {
+            let index = customers
+                .submit(
+                    id,
+                    Service::EraseEnvelopes {
+                        numbers: Vec::new(),
+                    },
+                )
+                .await?;
+            files.push((
+                assigned.group,
+                assigned.group_index(index).ok_or(Unavailable(id.0))?,
+            ));
+        }
+        for (group, index) in files {
+            let last = indexes.entry(group).or_default();
+            *last = index.max(*last);
+        }
+    }
+    Ok(())
+}
+
+/// Runs a few of the calls at a time, and returns their results in order.
+pub fn run_all<'a, T: Send + 'a>(calls: Vec<BoxFuture<'a, T>>) -> BoxFuture<'a, Vec<T>> {
+    stream::iter(calls)
+        .buffered(CONCURRENT_CALLS)
+        .collect::<Vec<T>>()
+        .boxed()
+}
+
+impl Customers {
+    /// Starts the feed, and makes this node answer calls about customers.
+    pub fn start(router: &Arc<ClusterRouter>, cluster: Cluster, organisers: Organisers) {
+        let customers = Arc::new(Customers {
+            router: Arc::clone(router),
+            cluster,
+            organisers,
+            progress: Default::default(),
+        });
+        let service: Arc<dyn CustomerService> = Arc::<Customers>::clone(&customers);
+        router.set_customers(&service);
+        tokio::spawn(customers.run_feed());
+    }
+
+    /// Returns `None` until the node has started and the cluster's upgrade has finished.
+    pub fn of(router: &dyn Router) -> Option<Arc<Customers>> {
+        let service: Arc<dyn Any + Send + Sync> = router.customers()?;
+        service
+            .downcast()
+            .ok()
+            .filter(|_| Feature::Customers.is_active_at(router.log_level()))
+    }
+
+    /// Waits until the organiser has every acknowledged contact. Unless it is quick, also every removal.
+    pub fn refresh<'a>(
+        &'a self,
+        organiser: &'a str,
+        is_quick: bool,
+    ) -> BoxFuture<'a, Result<(), Unavailable>> {
+        let attempt = move || {
+            let (map, mut by_node) = (self.cluster.map(), BTreeMap::<_, Vec<SaleId>>::new());
+            for event in map
+                .sales
+                .values()
+                .filter(|it| it.organiser == organiser && it.state != SaleState::Reserved)
+            {
+                by_node
+                    .entry(self.cluster.leader(event.group))
+                    .or_default()
+                    .push(SaleId(event.sale_id));
+            }
+            let calls = by_node.into_values().map(|events| {
+                let (first, organiser) = (events[0], organiser.to_owned());
+                self.call(
+                    first,
+                    &NodeCall::Feed {
+                        organiser,
+                        events,
+                        is_quick,
+                    },
+                )
+            });
+            join_all(calls)
+                .map(|results| results.into_iter().try_for_each(|it| it.map(drop)))
+                .boxed()
+        };
+        retry(SaleId::of_organiser(organiser, 0), attempt).boxed()
+    }
+
+    /// Returns the keys of a text as an email address, and as the subject of each partner.
+    pub fn exact_keys(&self, organiser: &str, text: &str) -> BTreeSet<Key> {
+        let Ok(master) = self.router.master_file().read() else {
+            return BTreeSet::new();
+        };
+        let (map, person) = (
+            self.cluster.map(),
+            Person {
+                subject: text.into(),
+                ..Person::default()
+            },
+        );
+        let partners = map
+            .partners
+            .keys()
+            .map(|id| PartnerId(*id))
+            .chain([PartnerId(0), domain::till::HOUSE_BOX_OFFICE]);
+        partners
+            .filter_map(|partner| key_of(&master, organiser, partner, &person))
+            .chain(address_key(&master, organiser, text))
+            .collect()
+    }
+
+    /// Returns the number of the organiser's customers, and those that were looked up.
+    pub async fn find(
+        &self,
+        organiser: &str,
+        lookup: Lookup,
+        contacts_max: u32,
+    ) -> Result<(u32, Vec<Customer>), Unavailable> {
+        self.query(
+            organiser,
+            &FindCustomers {
+                lookup,
+                contacts_max,
+            },
+        )
+        .await
+    }
+
+    /// Returns the customers' contacts, newest first, and whether all events were read.
+    pub async fn contacts(
+        &self,
+        organiser: &str,
+        customers: &[Customer],
+        viewer: Option<Viewer>,
+    ) -> (Vec<Found>, Result<(), Unavailable>) {
+        let (map, mut keys, mut by_event) = (
+            self.cluster.map(),
+            BTreeSet::new(),
+            BTreeMap::<SaleId, Vec<u32>>::new(),
+        );
+        for address in customers.iter().flat_map(|it| &it.addresses) {
+            keys.insert(address.key);
+            for (event, number) in &address.contacts {
+                by_event.entry(*event).or_default().push(*number);
+            }
+        }
+        by_event.retain(|event, _| belongs_to(&map, *event, organiser));
+        let reads = Vec::from_iter(by_event.into_iter().map(|(event, numbers)| {
+            self.read(organiser, event, Selection::Numbers { numbers }, viewer)
+        }));
+        let (mut all, mut result) = (Vec::new(), Ok(()));
+        for found in run_all(reads).await {
+            match found {
+                Ok(found) => all.extend(found.into_iter().filter(|it| keys.contains(&it.key))),
+                Err(error) => result = Err(error),
+            }
+        }
+        all.sort_by_key(|it| std::cmp::Reverse((it.contact.at_ms, it.contact.number)));
+        (all, result)
+    }
+
+    /// Reads contacts at their event's leader, and decrypts them. It omits those that identify nobody.
+    pub fn read<'a>(
+        &'a self,
+        organiser: &'a str,
+        event: SaleId,
+        selection: Selection,
+        viewer: Option<Viewer>,
+    ) -> BoxFuture<'a, Result<Vec<Found>, Unavailable>> {
+        Box::pin(async move {
+            let (call, failed) = (NodeCall::Read { selection, viewer }, Unavailable(event.0));
+            let bytes = retry(event, move || self.call(event, &call))
+                .boxed()
+                .await?;
+            let mut found = Vec::new();
+            for contact in Vec::<Contact>::from_bytes(&bytes).ok_or(failed)? {
+                let master = self.router.master_file().open().map_err(|_| failed)?;
+                let person = master
+                    .decrypt_person(event.0, &contact.envelope)
+                    .map_err(|_| failed)?;
+                if let Some(key) = key_of(&master, organiser, contact.partner, &person) {
+                    found.push(Found {
+                        event,
+                        contact,
+                        person,
+                        key,
+                    });
+                }
+            }
+            Ok(found)
+        })
+    }
+
+    fn call<'a>(
+        &'a self,
+        event: SaleId,
+        call: &NodeCall,
+    ) -> BoxFuture<'a, Result<Bytes, FailureReason>> {
+        self.organisers
+            .call_leader(event, Call::Customers(call.to_bytes().into()))
+            .boxed()
+    }
+
+    async fn query<Q: NumberedQuery>(
+        &self,
+        organiser: &str,
+        query: &Q,
+    ) -> Result<Q::Output, Unavailable> {
+        let result = self
+            .organisers
+            .query(organiser, query, Freshness::Latest)
+            .await;
+        result.map_err(|_| Unavailable(SaleId::of_organiser(organiser, 0).0))
+    }
+
+    /// Returns the command's log index. It is not audited as part of the request that waits for it.
+    async fn submit(&self, organiser: SaleId, command: Service) -> Result<u64, Unavailable> {
+        match author::scope(
+            None,
+            self.organisers
+                .submit(organiser, IdempotencyKey(0), command),
+        )
+        .await
+        {
+            Answer::Done { log_index, .. } => Ok(log_index),
+            _ => Err(Unavailable(organiser.0)),
+        }
+    }
+}
+
+impl CustomerService for Customers {
+    fn serve(&self, event: SaleId, call: Bytes) -> BoxFuture<'_, Result<Bytes, FailureReason>> {
+        Box::pin(async move {
+            match NodeCall::from_bytes(&call).ok_or(FailureReason::BadRequest)? {
+                NodeCall::Feed {
+                    organiser,
+                    events,
+                    is_quick,
+                } => self
+                    .feed(&organiser, events, is_quick)
+                    .await
+                    .map(|()| Bytes::new()),
+                NodeCall::Read { selection, viewer } => {
+                    reads::read(&self.router, event, selection, viewer)
+                        .await
+                        .map(|found| found.to_bytes().into())
+                }
+            }
+        })
+    }
+}
+
+impl From<Unavailable> for FailureReason {
+    fn from(_: Unavailable) -> FailureReason {
+        FailureReason::NoLeader
+    }
+}
+
+fn read_failed(failure: ReadFailure) -> FailureReason {
+    match failure {
+        ReadFailure::Frozen => FailureReason::SaleFrozen,
+        ReadFailure::Stopped | ReadFailure::Unproved(_) => FailureReason::NoLeader,
+    }
+}
+
+/// Repeats a call while its leader is unavailable.
+async fn retry<T, F: Future<Output = Result<T, FailureReason>>>(
+    actor: SaleId,
+    attempt: impl Fn() -> F,
+) -> Result<T, Unavailable> {
+    let deadline = Instant::now() + TIMEOUT;
+    while Instant::now() < deadline {
+        match timeout_at(deadline, attempt()).await {
+            Ok(Ok(result)) => return Ok(result),
+            Ok(Err(FailureReason::NoLeader | FailureReason::Unspecified)) => {}
+            Ok(Err(_)) | Err(_) => break,
+        }
+        sleep(RETRY_DELAY).await;
+    }
+    Err(Unavailable(actor.0))
+}

@@ -1,0 +1,310 @@
+//! Mirrors the contacts of the events that this node leads into their organisers.
+//!
+//! It compares checksums, and sends the blocks that differ. Its only durable state is the organiser's, so it resumes
+//! after any interruption, and stored events need no separate migration.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use actors::SaleHandle;
+use actors::codec::answer::FailureReason;
+use cluster::types::GroupId;
+use domain::command::Service;
+use domain::ids::SaleId;
+use domain::organiser::customers::{
+    BLOCK_BITS, Block, GetChecksums, GetMirrors, Mirror, Scanned, updates,
+};
+use domain::rejection::Rejection;
+use domain::{Feature, Sale};
+use futures::FutureExt as _;
+use tokio::task::yield_now;
+use tokio::time::sleep;
+
+use super::{Customers, belongs_to, events_by_organiser, key_of, read_failed, run_all};
+use crate::archive::ArchiveSummary;
+use crate::routing::Router as _;
+
+const INTERVAL: Duration = Duration::from_secs(5);
+/// Unchanged events are compared once in this many rounds, in case their organiser has lost part of its log.
+const FULL_ROUND: u64 = 60;
+/// The blocks in one read, during which the event sells nothing.
+const BLOCKS_PER_READ: u32 = 32;
+/// A vault with fewer envelopes is always compared whole.
+const LARGE_VAULT: u32 = 4_096;
+
+/// The last feed of each event. Its lock is held during a feed.
+#[derive(Default)]
+pub(super) struct Progress(Mutex<BTreeMap<SaleId, Arc<tokio::sync::Mutex<Option<Fed>>>>>);
+
+#[derive(Clone, Copy)]
+struct Fed {
+    /// Set if the whole vault was compared.
+    version: Option<Version>,
+    envelopes: u32,
+    mirror: Mirror,
+}
+
+type Version = (GroupId, u64);
+
+/// Returns a value that changes with the event, or `None` while it is changing.
+fn version(replica: &SaleHandle) -> Option<Version> {
+    (replica.unapplied_entries() == 0).then(|| (replica.group(), replica.applied_entries()))
+}
+
+impl Customers {
+    pub(super) async fn run_feed(self: Arc<Self>) {
+        let (mut versions, mut missing) = (BTreeMap::new(), BTreeSet::new());
+        let mut last_events = BTreeMap::new();
+        for round in 0..u64::MAX {
+            sleep(INTERVAL).await;
+            let map = self.cluster.map();
+            if !Feature::Customers.is_active_at(map.log_level()) || !self.cluster.ready() {
+                continue;
+            }
+            let all = events_by_organiser(&map);
+            if round.is_multiple_of(FULL_ROUND) {
+                last_events.clear();
+                self.progress
+                    .0
+                    .lock()
+                    .unwrap_or_else(PoisonError::into_inner)
+                    .retain(|event, _| self.led_replica(*event).is_some());
+            }
+            let last_versions = std::mem::take(&mut versions);
+            for (organiser, events) in &all {
+                let is_due = last_events.get(organiser) != Some(events);
+                let (unchanged, changed): (BTreeMap<_, _>, BTreeMap<_, _>) = events
+                    .iter()
+                    .filter_map(|id| Some((*id, version(&self.led_replica(*id)?))))
+                    .partition(|(id, now)| {
+                        !is_due && now.is_some() && last_versions.get(id) == Some(now)
+                    });
+                versions.extend(unchanged);
+                let ids = Vec::from_iter(changed.keys().copied());
+                if !ids.is_empty() && self.feed(organiser, ids, false).await.is_ok() {
+                    versions.extend(changed);
+                }
+            }
+            if all != last_events || !missing.is_empty() {
+                missing = self.drop_missing(missing).await;
+            }
+            last_events = all;
+        }
+    }
+
+    fn led_replica(&self, actor: SaleId) -> Option<SaleHandle> {
+        let replica = self.router.assigned_actor(actor);
+        replica.filter(|it| self.cluster.leader(it.group()) == Some(self.cluster.node_id()))
+    }
+
+    /// Drops the events that were deleted or have another organiser, and returns them. This node's map may lag, so an
+    /// event must also have been missing in the last round.
+    async fn drop_missing(&self, last: BTreeSet<(u64, SaleId)>) -> BTreeSet<(u64, SaleId)> {
+        let (map, mut missing) = (self.cluster.map(), BTreeSet::new());
+        for (id, entry) in &map.organisers {
+            if self.led_replica(SaleId(*id)).is_none() {
+                continue;
+            }
+            let organiser = entry.organiser.as_str();
+            for event in self
+                .query(organiser, &GetMirrors)
+                .await
+                .unwrap_or_default()
+                .into_keys()
+            {
+                if !belongs_to(&self.cluster.map(), event, organiser)
+                    && (!last.contains(&(*id, event))
+                        || self.drop_event(organiser, event).await.is_err())
+                {
+                    missing.insert((*id, event));
+                }
+            }
+        }
+        missing
+    }
+
+    async fn drop_event(&self, organiser: &str, event: SaleId) -> Result<Mirror, FailureReason> {
+        let (mirror, known) = self
+            .query(
+                organiser,
+                &GetChecksums {
+                    event,
+                    first_block: 0,
+                },
+            )
+            .await?;
+        let blocks = Vec::from_iter(known.keys().map(|&index| Block {
+            index,
+            ..Block::default()
+        }));
+        self.send(organiser, updates(event, (mirror, &known), blocks, 0))
+            .await
+    }
+
+    /// Feeds events that this node leads. One that fails does not stop the others.
+    pub(super) async fn feed(
+        &self,
+        organiser: &str,
+        events: Vec<SaleId>,
+        is_quick: bool,
+    ) -> Result<(), FailureReason> {
+        let (map, mut by_group) = (
+            self.cluster.map(),
+            BTreeMap::<GroupId, Vec<SaleHandle>>::new(),
+        );
+        let mut result = Ok(());
+        for event in events {
+            match self
+                .led_replica(event)
+                .filter(|_| belongs_to(&map, event, organiser))
+            {
+                Some(replica) => by_group.entry(replica.group()).or_default().push(replica),
+                None => result = Err(FailureReason::NoLeader),
+            }
+        }
+        let mirrors = self.query(organiser, &GetMirrors).await?;
+        let barriers = Vec::from_iter(
+            by_group
+                .values()
+                .map(|replicas| replicas[0].read_barrier().boxed()),
+        );
+        let barriers = run_all(barriers).await;
+        for (replicas, barrier) in by_group.into_values().zip(barriers) {
+            if barrier.is_err() {
+                result = Err(FailureReason::NoLeader);
+                continue;
+            }
+            for replica in replicas {
+                let mirror = mirrors.get(&replica.id()).copied().unwrap_or_default();
+                result = self
+                    .feed_event(organiser, &replica, mirror, is_quick)
+                    .await
+                    .and(result);
+            }
+        }
+        result
+    }
+
+    async fn feed_event(
+        &self,
+        organiser: &str,
+        replica: &SaleHandle,
+        mirror: Mirror,
+        is_quick: bool,
+    ) -> Result<(), FailureReason> {
+        let event = replica.id();
+        let slot = Arc::clone(
+            self.progress
+                .0
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .entry(event)
+                .or_default(),
+        );
+        let mut slot = slot.lock().await;
+        let (last, version) = (slot.filter(|it| it.mirror == mirror), version(replica));
+        if version.is_some() && last.is_some_and(|it| it.version == version) {
+            return Ok(());
+        }
+        let head = replica.read_or_cached(
+            |sale, _| (sale.vault().total_stored(), sale.erased_envelopes(), None),
+            |summary: &ArchiveSummary| {
+                Some((0, summary.vault.mirror.erased, Some(summary.vault.mirror)))
+            },
+        );
+        let (envelopes, erased, archived) = head.await.map_err(read_failed)?;
+        let mut fed = Fed {
+            version,
+            envelopes,
+            mirror,
+        };
+        let first = last
+            .filter(|_| is_quick && envelopes > LARGE_VAULT && erased == mirror.erased)
+            .map_or(0, |it| it.envelopes);
+        if first > 0 {
+            fed.version = None;
+        }
+        let is_current = match archived {
+            Some(archived) => archived == mirror,
+            None => first == envelopes && (first > 0 || mirror == Mirror::default()),
+        };
+        if !is_current {
+            let first_block = first >> BLOCK_BITS;
+            let (base, known) = self
+                .query(organiser, &GetChecksums { event, first_block })
+                .await?;
+            let known = Arc::new(known);
+            let changed = scan(replica, first_block, &known).await?;
+            let blocks = self
+                .decrypt(organiser, event, changed)
+                .await
+                .map_err(|_| FailureReason::Forbidden)?;
+            fed.mirror = self
+                .send(organiser, updates(event, (base, &known), blocks, erased))
+                .await?;
+        }
+        *slot = Some(fed);
+        Ok(())
+    }
+
+    async fn decrypt(
+        &self,
+        organiser: &str,
+        event: SaleId,
+        changed: Vec<Scanned>,
+    ) -> Result<Vec<Block>, Rejection> {
+        let mut blocks = Vec::new();
+        for scanned in changed {
+            let master = self.router.master_file().open()?;
+            blocks.push(scanned.with_keys(|partner, envelope| {
+                match master.decrypt_person(event.0, envelope) {
+                    Ok(person) => Ok(key_of(&master, organiser, partner, &person)),
+                    // A damaged envelope must not hold up the others.
+                    Err(Rejection::NotSealed) => Ok(None),
+                    Err(rejection) => Err(rejection),
+                }
+            })?);
+            yield_now().await;
+        }
+        Ok(blocks)
+    }
+
+    async fn send(
+        &self,
+        organiser: &str,
+        (commands, result): (Vec<Service>, Mirror),
+    ) -> Result<Mirror, FailureReason> {
+        for command in commands {
+            self.submit(self.organisers.ensure(organiser).await?, command)
+                .await?;
+        }
+        Ok(result)
+    }
+}
+
+/// Returns the changed blocks from `first` on. It reads upwards, so it cannot miss a contact that moves meanwhile.
+async fn scan(
+    replica: &SaleHandle,
+    first: u32,
+    known: &Arc<BTreeMap<u32, u64>>,
+) -> Result<Vec<Scanned>, FailureReason> {
+    // Each read of an archived event would load it again.
+    let step = replica.read_or_cached(|_, _| BLOCKS_PER_READ, |_: &ArchiveSummary| Some(u32::MAX));
+    let (step, mut from, mut changed) = (step.await.map_err(read_failed)?, first, Vec::new());
+    while from < u32::MAX {
+        let (known, to) = (Arc::clone(known), from.saturating_add(step));
+        let read = replica.peek(move |sale: &Sale| {
+            let to = if to < sale.contact_blocks() {
+                to
+            } else {
+                u32::MAX
+            };
+            (sale.changed_blocks(from..to, &known), to)
+        });
+        let (blocks, next) = read.await.map_err(read_failed)?;
+        changed.extend(blocks);
+        from = next;
+    }
+    Ok(changed)
+}

@@ -1,0 +1,127 @@
+//! Selects contacts in an event that this node leads. They stay encrypted.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use actors::codec::answer::FailureReason;
+use domain::Sale;
+use domain::ids::SaleId;
+use domain::organiser::customers::{Contact, Selection, Viewer};
+use domain::vault::Tag;
+use onsale_api::privacy::Field;
+use units::text::person::Terms;
+
+use super::read_failed;
+use crate::archive::ArchiveSummary;
+use crate::privacy::{MasterKeys, PersonSearch};
+use crate::routing::{ClusterRouter, Router as _};
+
+/// The most people that a search returns from one event.
+const MATCHES_MAX: usize = 100;
+const WORDS_MAX: usize = 8;
+/// A word that occurs this often is not counted further.
+const COMMON: usize = 2_000;
+
+pub(super) async fn read(
+    router: &ClusterRouter,
+    event: SaleId,
+    selection: Selection,
+    viewer: Option<Viewer>,
+) -> Result<Vec<Contact>, FailureReason> {
+    let replica = router.replica(event).ok_or(FailureReason::NoLeader)?;
+    replica.read_barrier().await.map_err(read_failed)?;
+    let search = match &selection {
+        Selection::Words { text } => router
+            .master_file()
+            .read()
+            .ok()
+            .map(|master| Arc::new(Words::new(master, event.0, text))),
+        _ => None,
+    };
+    let words = search.clone();
+    let read = move |sale: &Sale, _| {
+        let numbers = match selection {
+            Selection::Numbers { numbers } => numbers,
+            Selection::Order { order } => Vec::from_iter(sale.buyer_contact(order)),
+            Selection::Words { .. } => {
+                return words.map_or_else(Vec::new, |it| it.find(sale, viewer));
+            }
+        };
+        Vec::from_iter(
+            numbers
+                .into_iter()
+                .flat_map(|number| sale.customer_history(number, viewer)),
+        )
+    };
+    let archived = move |summary: &ArchiveSummary| (!search?.may_occur(summary)).then(Vec::new);
+    replica
+        .read_or_cached(read, archived)
+        .await
+        .map_err(read_failed)
+}
+
+/// A search that takes its candidates from the vault's index of tags.
+struct Words {
+    search: PersonSearch,
+    /// The tags of the text as a name and as a phone number.
+    whole: Vec<Tag>,
+    /// The tags of each word's spellings.
+    words: Vec<BTreeSet<Tag>>,
+}
+
+impl Words {
+    fn new(master: Arc<MasterKeys>, event_id: u64, text: &str) -> Words {
+        let mut whole = master.name_tags(event_id, text);
+        whole
+            .extend([Field::Name, Field::PhoneTail].map(|field| master.tag(event_id, field, text)));
+        let words = text
+            .split(|letter: char| letter.is_whitespace() || "@.,".contains(letter))
+            .map(|word| {
+                let folded = master.term_tags(event_id, &Terms::new(word)).into_all();
+                BTreeSet::from_iter(folded.chain(master.word_tags(event_id, word)))
+            });
+        let words = words
+            .filter(|tags| !tags.is_empty())
+            .take(WORDS_MAX)
+            .collect();
+        Words {
+            whole,
+            words,
+            search: PersonSearch::new(master, event_id, text),
+        }
+    }
+
+    fn may_occur(&self, summary: &ArchiveSummary) -> bool {
+        let has = |tag: &Tag| summary.vault.may_have(*tag);
+        self.whole.iter().any(has)
+            || (!self.words.is_empty() && self.words.iter().all(|tags| tags.iter().any(has)))
+    }
+
+    fn find(&self, sale: &Sale, viewer: Option<Viewer>) -> Vec<Contact> {
+        let vault = sale.vault();
+        let tagged = |tag: &Tag| vault.tagged(*tag, 0).rev();
+        let rarest = self
+            .words
+            .iter()
+            .min_by_key(|tags| tags.iter().flat_map(tagged).take(COMMON).count());
+        let mut people = BTreeSet::new();
+        let candidates = rarest
+            .into_iter()
+            .flatten()
+            .chain(&self.whole)
+            .flat_map(tagged);
+        candidates
+            .filter(|number| {
+                vault
+                    .get(*number)
+                    .is_some_and(|it| self.search.matches(&it.envelope))
+            })
+            .flat_map(|number| sale.customer_history(number, viewer))
+            .filter(|contact| {
+                let tags = &contact.envelope.tags;
+                people.insert((tags.mail, tags.phone, tags.subject))
+            })
+            .take(MATCHES_MAX)
+            .collect()
+    }
+}
