@@ -108,6 +108,7 @@ mod remove_hall;
 mod remove_visitor;
 mod reopen_sale;
 mod report_lease;
+mod request_exchange;
 mod reschedule;
 mod resend_order;
 mod reserve_hold;

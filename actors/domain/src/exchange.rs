@@ -11,9 +11,12 @@ mod cost;
 mod inherit;
 mod new_event;
 mod old_event;
+pub mod queries;
+mod requests;
 
 pub use cost::Basis;
 pub use inherit::Inheritance;
+pub use requests::{ExchangeRequests, Progress};
 
 use crate::after_sale::{Rebooking, TradeIn};
 use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, SaleId};
@@ -170,6 +173,12 @@ impl Part for ExchangeWork {
         sale.take_exchange_note(self);
         if !self.is_applied(sale, cx) {
             sale.record_rebooking(&self.exchange.trade_in, None);
+        }
+    }
+
+    fn finish(&self, sale: &mut Sale, _cx: &mut Context<'_>) {
+        if self.exchange.by_buyer {
+            sale.reply_if_refused(&self.exchange, None);
         }
     }
 

@@ -13,10 +13,12 @@ use crate::shared_codes::Shares;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Extensions {
     pub protocol: Arc<Protocol>,
+    pub exchange_requests: Arc<crate::exchange::ExchangeRequests>,
     pub purchases: Arc<crate::purchase::Purchases>,
     /// The event's parts in its organiser's shared promo codes.
     pub shares: Shares,
     pub corrections: Arc<crate::corrections::Corrections>,
+    pub checkout_terms: Arc<crate::sale::checkout_terms::CheckoutTerms>,
     /// Set if this actor is an organiser, not an event.
     pub organiser: Option<Arc<Organiser>>,
     pub series: Arc<SeriesInbox>,
@@ -27,9 +29,11 @@ pub struct Extensions {
 
 stored!(Extensions:
     protocol
+    exchange_requests
     purchases
     shares
     corrections
+    checkout_terms
     organiser
     series
     baskets

@@ -8,6 +8,7 @@ mod anomalies;
 mod apply;
 mod audit_log;
 mod basket;
+pub(crate) mod checkout_terms;
 mod documents;
 mod exact_hold;
 mod groups;

@@ -4,6 +4,7 @@
 //! The test `every_command_is_generated_or_exempt` fails until it succeeds in some run, or is listed in `EXEMPT`.
 
 mod baskets;
+mod dates;
 mod events;
 mod organiser;
 mod selling;
@@ -31,6 +32,7 @@ pub(crate) fn any(d: &Draw<'_>) -> Option<()> {
         selling::GENERATORS,
         baskets::GENERATORS,
         transactions::GENERATORS,
+        dates::GENERATORS,
         organiser::GENERATORS,
         tickets::GENERATORS,
         events::GENERATORS,

@@ -79,7 +79,9 @@ impl Sale {
                 Some(place) => {
                     self.describe_ticket((partner, by_staff), (order, place), person, None)
                 }
-                None => self.describe_order(partner, order, person, &String::new()),
+                None => self
+                    .describe_order(partner, order, person, &String::new())
+                    .inspect(|_| self.notify_if_moved(order, entry.at_ms)),
             };
         }
     }

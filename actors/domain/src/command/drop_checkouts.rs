@@ -62,10 +62,12 @@ impl Sale {
             // The purchase of a season ticket is still being decided.
             _ if self.season(order).is_some_and(Season::is_pinned) => false,
             _ if self.is_basket_settling(order) => false,
+            _ if self.is_exchange_deciding(order) => false,
             // The hold has expired, but late money can still buy its seats.
             (Some(payment), _) if payment.lapsed.is_some() => age_ms >= LATE_PAYMENT_MS,
             (Some(payment), _) if payment.was_processing() => age_ms >= LAST_MESSAGE_MS,
             (Some(payment), _) => payment.stage != Stage::Awaiting,
+            (None, Some(_)) if self.is_announcing_cancellation() => false,
             (None, Some(hold)) => self.seating.hold(hold).is_none(),
             // A retry may still start the payment.
             (None, None) => age_ms >= RETENTION_MS,

@@ -56,7 +56,7 @@ impl Sale {
     ) -> Result<(Ticket, TransferPolicy), Rejection> {
         let number = self.orders.check_paid(order, partner)?.index();
         let ticket = self.ticket_of(order, place)?;
-        let allowed = self.after_sale.policy_at(number).handover;
+        let allowed = self.accepted_policy(number).handover;
         // Each transfer policy includes the lower ones. High-demand mode forbids all transfers.
         if allowed < required || required > TransferPolicy::None && self.is_high_demand() {
             return Err(Rejection::HandoverForbidden);

@@ -6,6 +6,7 @@
 
 use super::service::{SeatsResult, no_seats};
 use crate::after_sale::EventStatus;
+use crate::change::Change;
 use crate::features::Feature;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -15,6 +16,7 @@ impl Sale {
         &mut self,
         starts_at_ms: u64,
         answer_until_ms: u64,
+        changes: &mut Vec<Change>,
     ) -> SeatsResult {
         match self.after_sale_header().fate {
             EventStatus::Cancelled => return Err(Rejection::EventCancelled),
@@ -32,6 +34,7 @@ impl Sale {
             let schedule = self.after_sale.header.schedule.get_or_insert_default();
             schedule.starts_at_ms = Some(starts_at_ms);
         }
+        self.reschedule_payments(true, changes);
         no_seats()
     }
 

@@ -25,6 +25,8 @@ use crate::seating::CheckedHold;
 /// The purchase that a charge pays for.
 enum Purchase {
     Hold(CheckedHold),
+    /// The difference of an exchange between dates.
+    Difference,
     Deal(Box<CheckedDeal>),
     Basket(std::sync::Arc<crate::basket::Basket>, CheckedHold),
     Season(CheckedHold, Box<Season>),
@@ -90,6 +92,7 @@ impl Sale {
                     let wrap = |(basket, held)| Purchase::Basket(basket, held);
                     checked.map(wrap).ok_or(ChargeDisposition::Owed)
                 }
+                Some(_) if self.awaits_difference(order) => Ok(Purchase::Difference),
                 Some(Deal::Season { parts }) => {
                     let checked = self.check_paid_season(payment, parts, &name.reference);
                     let wrap = |(held, season)| Purchase::Season(held, Box::new(season));
@@ -136,6 +139,11 @@ impl Sale {
                 let done = self.sell(held, (order, new), &name.reference, changes);
                 self.apply_checkout(order);
                 done.seats
+            }
+            Ok(Purchase::Difference) => {
+                self.park_payment(order, money.amount);
+                self.send_exchange_request(order);
+                SeatRuns::default()
             }
             Ok(Purchase::Deal(checked)) => {
                 self.execute_deal(*checked, (order, new), &name.reference, changes)

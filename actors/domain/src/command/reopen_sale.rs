@@ -27,6 +27,8 @@ impl Sale {
         }
         self.ticket_codes.clear();
         self.extensions.corrections = Default::default();
+        self.extensions.checkout_terms = Default::default();
+        self.extensions.exchange_requests = Default::default();
         self.forget_season_orders();
         self.reset_purchases();
         if self.has_after_sale {

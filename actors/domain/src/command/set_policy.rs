@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::service::{SeatsResult, check_len, no_seats};
 use crate::after_sale::OutboxCursor;
+use crate::options::EventOptions;
 use crate::policy::Policy;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -29,6 +30,18 @@ impl Sale {
         self.seating.set_roles(roles);
         self.put_policy(Arc::clone(policy));
         no_seats()
+    }
+
+    /// Carries out `SetPolicyWithOptions`. Unlike `SetPolicy`, it leaves unpaid orders the terms of their checkout.
+    pub(super) fn replace_policy(
+        &mut self,
+        policy: &Arc<Policy>,
+        options: &Arc<EventOptions>,
+    ) -> SeatsResult {
+        let replaced = Arc::clone(self.policy());
+        let done = self.set_policy_with_options(policy, options)?;
+        self.keep_checkout_terms(&replaced);
+        Ok(done)
     }
 
     pub(super) fn put_policy(&mut self, policy: Arc<Policy>) {

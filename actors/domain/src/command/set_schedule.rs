@@ -35,6 +35,7 @@ impl Sale {
         {
             self.offer_refunds(schedule.starts_at_ms.unwrap_or(0), schedule.refund_until_ms);
         }
+        self.reschedule_payments(schedule.moves > before.moves, changes);
         self.open_if_due(changes);
         no_seats()
     }

@@ -125,7 +125,7 @@ commands! {
         seasons: Ok(()), apply: sale.cancel_event(changes);
     73 PostponeEvent "postpone_event" Operator Neither Remembered Other 2 =>
         { starts_at_ms: u64, answer_until_ms: u64 }
-        seasons: Ok(()), apply: sale.postpone_event(*starts_at_ms, *answer_until_ms);
+        seasons: Ok(()), apply: sale.postpone_event(*starts_at_ms, *answer_until_ms, changes);
     74 LeaseSeats "lease_seats" Operator Neither Remembered Other 2 =>
         { order: OrderId, seats: Vec<SeatRun>, until_ms: u64 }
         seasons: sale.check_unclaimed(*order), apply: sale.lease_seats(request, *order, seats, *until_ms, changes);
@@ -323,6 +323,12 @@ commands! {
     134 DisownOrder "disown_order" Partner Neither Repeated Other 4 =>
         { order: OrderId, contact: u128, is_disowned: bool }
         seasons: Ok(()), apply: sale.disown_order(*order, *contact, *is_disowned);
+    138 RequestExchange "request_exchange" Partner Frees Repeated Other 4 =>
+        { exchange: Arc<Exchange>, provider: ShortString, email_changes: u32, contact: Option<Arc<Envelope>>,
+          check: Option<crate::buyer_limits::BuyerCheck>, holders: Vec<Option<Arc<Envelope>>> }
+        seasons: sale.guard_exchange_request(exchange, partner),
+        apply: sale.request_exchange(request, (exchange, *provider, *email_changes), (contact.as_ref(), *check),
+            holders, changes);
     141 DescribeBuyer "describe_buyer" Partner Frees Remembered Other 4 =>
         {
             order: OrderId,
@@ -344,7 +350,7 @@ commands! {
         seasons: Ok(()), apply: sale.pay_out(*order, *amount, tender);
     146 SetPolicyWithOptions "set_policy_with_options" Operator Frees Remembered Other 4 =>
         { policy: Arc<Policy>, options: Arc<crate::options::EventOptions> }
-        seasons: Ok(()), apply: sale.set_policy_with_options(policy, options);
+        seasons: Ok(()), apply: sale.replace_policy(policy, options);
     150 UndoScan "undo_scan" Operator Neither Remembered Other 3 =>
         {
             ticket: TicketNumber,

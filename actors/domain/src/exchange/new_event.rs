@@ -130,6 +130,10 @@ impl Sale {
         if cost.price.is_some_and(|price| self.needs_group(&price)) {
             return Err(Rejection::GroupOpen);
         }
+        // A restore may have lost the payment that a buyer's request waited for.
+        if work.exchange.by_buyer && work.exchange.due() > 0 && !self.is_prepaid(&work.exchange) {
+            return Err(Rejection::UnknownPayment);
+        }
         self.move_deadline(held, PINNED_MS, changes);
         Ok(())
     }

@@ -26,6 +26,21 @@ pub enum Message {
     InheritedDetails {
         details: std::sync::Arc<SeriesDetails>,
     },
+    /// From the new event of a buyer's exchange to the old one.
+    ExchangeRequest {
+        exchange: std::sync::Arc<crate::exchange::Exchange>,
+        email_changes: u32,
+    },
+    /// The reply, unless the exchange succeeds.
+    ExchangeRefusal {
+        order: crate::ids::OrderId,
+        why: crate::rejection::Rejection,
+    },
+    /// To the first event of a basket: the sender's date needs the money by this time.
+    PayBy {
+        order: crate::ids::OrderId,
+        until_ms: u64,
+    },
     /// From an event to the directory.
     DirectoryEntry {
         entry: DirectoryEntry,
@@ -85,6 +100,9 @@ stored!(Message:
     62 RefundExchangeFee { order child },
     30 Offer { offer body },
     31 OfferUse { offer body },
+    70 ExchangeRequest { exchange email_changes },
+    71 ExchangeRefusal { order why },
+    72 PayBy { order until_ms },
     65 Basket { basket update },
 );
 
@@ -109,6 +127,14 @@ impl Sale {
                 self.receive_basket_update(to, &basket, update, changes);
             }
             Message::DirectoryEntry { .. } => {}
+            Message::ExchangeRequest {
+                exchange,
+                email_changes,
+            } => self.receive_exchange_request(&exchange, email_changes, changes),
+            Message::ExchangeRefusal { order, why } => {
+                self.receive_exchange_refusal(from, order, why)
+            }
+            Message::PayBy { order, until_ms } => self.receive_pay_by(order, until_ms, changes),
             Message::SeasonShares { shares } => self.receive_season_shares(from, &shares),
             Message::SeasonDispute { order, status } => self.note_dispute(order, from, status),
             Message::ShareBalance { id, share } => {
@@ -139,6 +165,8 @@ impl Sale {
         self.restate_purchases();
         self.restate_shares();
         self.restate_offers();
+        self.restate_exchange_requests();
+        self.send_basket_deadlines();
     }
 
     /// Ends everything that waits for a peer which does not exist.
@@ -147,5 +175,6 @@ impl Sale {
         self.forget_series_date(peer);
         self.abandon_shares(peer);
         self.forget_offer_event(peer);
+        self.abandon_exchange_requests(peer);
     }
 }

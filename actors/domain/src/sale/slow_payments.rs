@@ -1,6 +1,8 @@
 //! Holds seats during *slow payments* (bank debits and bank transfers), which take days to arrive. Notifies the buyer
 //! when the wait starts, nears its deadline and ends.
 
+mod moved;
+
 use std::sync::Arc;
 
 use crate::after_sale::{EventStatus, OutboxEntry, OutboxTopic, SlowPaymentStage};
@@ -56,27 +58,40 @@ impl Sale {
     /// Returns the contact for a `SlowPayment` entry and its number in the vault of encrypted personal data, unless the
     /// message is outdated.
     pub(super) fn slow_payer(&self, entry: OutboxEntry) -> Option<(u32, &VaultEntry)> {
-        let payment = self.slow_payment_of(entry)?;
-        let OutboxTopic::SlowPayment { stage, .. } = entry.what else {
+        let OutboxTopic::SlowPayment { order, stage } = entry.what else {
             return None;
         };
+        // Of a basket's events, only the first has the payment.
+        let (order, payment) = (
+            OrderId(u128::from_be_bytes(order)),
+            self.slow_payment_of(entry),
+        );
         let is_current = match stage {
             SlowPaymentStage::Started
             | SlowPaymentStage::Reminder
             | SlowPaymentStage::Underpaid => {
-                payment.is_processing() && self.after_sale_header().fate != EventStatus::Cancelled
+                payment.map_or_else(|| self.basket(order).is_some(), Payment::is_processing)
+                    && self.after_sale_header().fate != EventStatus::Cancelled
             }
             SlowPaymentStage::Failed | SlowPaymentStage::Lapsed | SlowPaymentStage::Cancelled => {
                 true
             }
         };
         // The buyer's contact is the checkout entry that belongs to no particular ticket (`place`).
-        let mut entries = self.vault.checkouts(payment.order..=payment.order);
+        let mut entries = self.vault.checkouts(order..=order);
         let (_, number, record) = entries.find(|(_, _, record)| {
-            record.partner == payment.partner
-                && matches!(record.origin, Origin::Checkout { place: None, .. })
+            payment.map_or(self.has(Feature::AwaitedBuyers), |it| {
+                record.partner == it.partner
+            }) && matches!(record.origin, Origin::Checkout { place: None, .. })
         })?;
         is_current.then_some((number, record))
+    }
+
+    /// Returns whether messages about a cancellation may still need the contacts of ended holds.
+    pub(crate) fn is_announcing_cancellation(&self) -> bool {
+        self.has(Feature::AwaitedBuyers)
+            && self.after_sale_header().fate == EventStatus::Cancelled
+            && self.pending_destinations().next().is_some()
     }
 
     /// Returns when the money must have arrived: by the start or, for an event that is running, by its end.

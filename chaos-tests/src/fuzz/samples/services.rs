@@ -262,7 +262,7 @@ pub(super) fn attendance() -> [Service; 2] {
 }
 
 #[rustfmt::skip] // A table.
-pub(super) fn counter_refunds() -> [Service; 7] {
+pub(super) fn counter_refunds() -> [Service; 8] {
     use domain::command::{CounterExchange, CounterRefund, RebookStep, RefundTerms};
     use domain::ids::SaleId;
     let order = OrderId(31);
@@ -282,6 +282,7 @@ pub(super) fn counter_refunds() -> [Service; 7] {
     let parts = vec![domain::import::StagedPart { event: SaleId(1), batches: 1, orders: vec![OrderId(77)] }];
     [
         Service::StageExchange { exchange: other_date.clone(), contact: None, holders: vec![None] },
+        Service::RequestExchange { exchange: other_date.clone().into(), provider: Default::default(), email_changes: 1, contact: None, check: None, holders: vec![None] },
         Service::BeginExchange { exchange: other_date, note: None },
         Service::CommitImport { manifest: Box::new(domain::import::Manifest { id: 7, parts }) },
         Service::AbortImport { id: 7 },

@@ -258,7 +258,11 @@ fn command_line(event_id: u64, record: &Record) -> Line {
     };
     let command = match record.kind {
         DELETION => "delete_sale",
-        kind => CommandKind::from_number(kind).map_or("", |kind| kind.about().name),
+        kind => match CommandKind::from_number(kind) {
+            // A change of policy keeps its released name.
+            Some(CommandKind::SetPolicyWithOptions) => CommandKind::SetPolicy.about().name,
+            kind => kind.map_or("", |kind| kind.about().name),
+        },
     };
     let caller = decode_caller(&record.byline, event_id);
     let subject = subject_of(record.kind, &caller).unwrap_or_default();

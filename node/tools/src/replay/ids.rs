@@ -42,6 +42,7 @@ pub fn order_of(command: &Command<'_>) -> Option<OrderId> {
             Service::PayBasket { basket, .. } => Some(basket.order),
             Service::RefundAtCounter { ask: args } => Some(args.order),
             Service::ExchangeAtCounter { ask: args } => Some(args.new_order),
+            Service::RequestExchange { exchange, .. } => Some(exchange.trade_in.new_order),
             Service::StageExchange { exchange, .. } => Some(exchange.trade_in.new_order),
             Service::ReturnTickets { order, .. }
             | Service::TakeBack { order, .. }

@@ -67,7 +67,7 @@ impl Sale {
         now_ms: u64,
     ) -> Result<BuyerTerms, Rejection> {
         let held = self.seating.check_hold(id, partner)?;
-        let (policy, priced) = (self.policy(), self.price_of_hold(id));
+        let (policy, priced) = (self.policy_of_hold(id), self.price_of_hold(id));
         let primary_places = self.seating.primary_places(&held.hold().seats);
         let sections = self
             .places_of(&primary_places)
@@ -80,6 +80,9 @@ impl Sale {
                 self.unsold_tier_ends_ms(tier, section, self.entry_ends_ms(class))
             });
         }
+        let chosen_at_ms = priced.as_ref().map_or(now_ms, |it| it.price.at_ms);
+        let deadline_ms = self.refund_deadline_if_moved(chosen_at_ms);
+        terms.full_refund_until_ms = deadline_ms.filter(|until_ms| now_ms < *until_ms);
         let with_fees = terms.refunds_fees;
         terms.set_amounts(|dated| {
             let PriceWithList { price, by } = priced.as_ref()?;
@@ -98,7 +101,7 @@ impl Sale {
         let number = self.orders.check_paid(order, partner)?.index();
         let policy = self.return_policy(order);
         let mut terms = self.terms_under(policy);
-        terms.transfer = self.transfer_under(self.after_sale.policy_at(number));
+        terms.transfer = self.transfer_under(self.accepted_policy(number));
         if let EventStatus::Postponed {
             answer_until_ms, ..
         } = self.after_sale_header().fate

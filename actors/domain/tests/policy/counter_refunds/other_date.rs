@@ -2,6 +2,8 @@
 
 mod sources;
 
+mod by_buyer;
+
 use domain::check_in::Scan;
 use domain::command::Command;
 use domain::exchange::Exchange;

@@ -96,9 +96,14 @@ impl Admin {
         if let Some(funding) = self.funding(caller, event_id).await? {
             funding.check_policy(&policy)?;
         }
-        let mut applied = self
-            .run_service(event_id, key, Service::for_policy(policy, options))
-            .await?;
+        // Only the newer command leaves unpaid orders the terms of their checkout.
+        let command = if self.require_feature(Feature::AwaitedBuyers).is_ok() {
+            let options = Arc::new(options);
+            Service::SetPolicyWithOptions { policy, options }
+        } else {
+            Service::SetPolicy { policy }
+        };
+        let mut applied = self.run_service(event_id, key, command).await?;
         applied
             .warnings
             .extend(warnings.iter().map(|warning| format!("policy, {warning}")));

@@ -266,7 +266,7 @@ fn recipient(
 
 fn link_target(sale: &Sale, entry: OutboxEntry, order: Option<OrderId>) -> LinkTarget {
     let (order, gift) = match entry.what {
-        OutboxTopic::SlowPayment { .. } => (sale.slow_payment_of(entry).map(|it| it.order), None),
+        OutboxTopic::SlowPayment { order, .. } => (Some(OrderId(u128::from_be_bytes(order))), None),
         OutboxTopic::Given { place, .. }
         | OutboxTopic::GiftMoved { place }
         | OutboxTopic::GiftCancelled { place }

@@ -195,7 +195,12 @@ impl Writer<'_> {
     fn remarks(&self, about: &NoticeKind) -> Vec<String> {
         let (facts, language, mut remarks) = (self.facts, self.language, Vec::new());
         let is_moved = matches!(about, NoticeKind::Moved { .. });
-        if is_moved && let Some(last) = &self.context.performance.last_move {
+        if let Occasion::SlowPayment(payment) = &facts.occasion {
+            remarks = self.unpaid_move_remarks(payment).unwrap_or_default();
+        }
+        if (is_moved || !remarks.is_empty())
+            && let Some(last) = &self.context.performance.last_move
+        {
             // Mention the previous date only if there was one, and the tickets have no start time of their own.
             if let Some(at_ms @ 1..) = last.previous_starts_at_ms
                 && facts.own_starts_ms.is_empty()

@@ -26,6 +26,10 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         organiser,
         // Undone.
         shares,
+        // Undone with the policy.
+        checkout_terms: _,
+        // Undone with their payments.
+        exchange_requests: _,
         // Undone with the policy, whose rule lists the change.
         options: _,
         // Undone. The rules for the settings that follow from these list them.
@@ -84,6 +88,8 @@ pub fn settings_of(last: Extensions) -> Extensions {
         purchases: Arc::default(),
         organiser: None,
         shares: last.shares,
+        checkout_terms: Arc::default(),
+        exchange_requests: Arc::default(),
         options: last.options,
         // The organiser's series is undone, and would take later details back from this date.
         series: Arc::new(last.series.without_details()),
@@ -104,6 +110,8 @@ pub fn reinstate(
         purchases: _,
         baskets,
         corrections,
+        checkout_terms,
+        exchange_requests,
         // Only events are reinstated.
         organiser: _,
         // The current settings are kept, and the resolver counts the uses of shared codes again.
@@ -114,6 +122,8 @@ pub fn reinstate(
     } = recorded;
     merged.reinstate_corrections(corrections, changed);
     merged.reinstate_baskets(baskets);
+    merged.reinstate_checkout_terms(checkout_terms, changed);
+    merged.reinstate_exchange_requests(exchange_requests);
     // Before log level 4 both are empty, and must stay so.
     if [recorded, merged.extensions()] != [&Extensions::default(); 2] {
         merged.reinstate_purchases(recorded, |order| changed.contains(&order));

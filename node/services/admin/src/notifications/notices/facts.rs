@@ -184,9 +184,10 @@ impl Facts {
             OutboxTopic::EventCancelled | OutboxTopic::GiftCancelled { .. } => {
                 (Occasion::Cancelled, None)
             }
-            OutboxTopic::SlowPayment { stage, .. } => {
+            OutboxTopic::SlowPayment { order, stage } => {
+let order = OrderId(u128::from_be_bytes(order));
                 let held_until_ms = hold.as_ref().map(|hold| hold.deadline_ms);
-                let payment = SlowPayment::new(slow?, stage, entry.at_ms, held_until_ms);
+                let payment = SlowPayment::new(sale, order, stage, entry.at_ms, held_until_ms);
                 (Occasion::SlowPayment(Box::new(payment)), None)
             }
             // A cancellation makes all the remaining topics obsolete.
@@ -218,9 +219,11 @@ impl Facts {
         };
         if let Some(hold) = &hold {
             facts.own_starts_ms = own_starts_of(sale, &hold.seats);
+ facts.has_slots = !sale.inventory().slots.is_empty() && !facts.own_starts_ms.is_empty();
         }
         // Slow payments, reminders and messages to waiting visitors have no order.
-        if slow.is_none() && entry.what != OutboxTopic::Reminder && !entry.what.is_for_visitor() {
+        let is_unpaid = matches!(entry.what, OutboxTopic::SlowPayment { .. });
+ if !is_unpaid && entry.what != OutboxTopic::Reminder && !entry.what.is_for_visitor() {
             facts.add_order(sale, entry, &order()?, place)?;
         }
         Some(facts)

@@ -3,9 +3,9 @@
 use domain::after_sale::SlowPaymentStage;
 use domain::ids::OrderId;
 use domain::policy::BankAccount;
-use domain::{Money, Payment};
+use domain::{Money, Sale};
 use onsale_api::ledger::format_amount;
-use post::NoticeKind;
+use post::{EventChange, NoticeKind};
 
 use super::Writer;
 
@@ -19,20 +19,40 @@ pub struct SlowPayment {
     pub until_ms: Option<u64>,
     /// The account and the reference.
     pub transfer: Option<(BankAccount, String)>,
+    /// Set if the message announces a new date or venue.
+    pub refund_until_ms: Option<u64>,
 }
 
 impl SlowPayment {
     pub fn new(
-        payment: &Payment,
+        sale: &Sale,
+        order: OrderId,
         stage: SlowPaymentStage,
         at_ms: u64,
         held_until_ms: Option<u64>,
     ) -> SlowPayment {
+        // The payment instructions are sent again after a move.
+        let moved_since = |since_ms| {
+            sale.refund_deadline_if_moved(since_ms)
+                .filter(|_| stage == SlowPaymentStage::Started)
+        };
+        let Some(payment) = sale.payment(order) else {
+            // Another event of the basket has the payment.
+            return SlowPayment {
+                stage,
+                order,
+                due: Money::default(),
+                until_ms: None,
+                transfer: None,
+                refund_until_ms: moved_since(0),
+            };
+        };
         let (mut due, transfer) = (payment.money, payment.transfer());
         due.amount -= transfer.map_or(0, |_| payment.received());
         SlowPayment {
             stage,
-            order: payment.order,
+            order,
+            refund_until_ms: moved_since(payment.asked_at_ms),
             due,
             // Use the hold's expiry if the payment's own deadline no longer applies: the payment has failed, or an
             // instalment arrived in the grace period after the deadline.
@@ -47,10 +67,31 @@ impl SlowPayment {
 }
 
 impl Writer<'_> {
+    /// Returns the sentences that announce a move to a buyer who has not paid yet.
+    pub(super) fn unpaid_move_remarks(&self, payment: &SlowPayment) -> Option<Vec<String>> {
+        let (until_ms, language) = (payment.refund_until_ms?, self.language);
+        let mut remarks = vec![language.text("remark.already_paid").to_owned()];
+        if until_ms > self.facts.at_ms {
+            remarks.push(language.fill("remark.unpaid_refund", &[("time", &self.time(until_ms))]));
+        }
+        if let NoticeKind::Moved { to, .. } = self.moved()
+            && !to.is_empty()
+            && self.change() != EventChange::Other
+        {
+            remarks.push(language.fill("remark.moved_to", &[("to", &to)]));
+        }
+        Some(remarks)
+    }
+
     pub(super) fn slow_payment(&self, payment: &SlowPayment) -> NoticeKind {
         use SlowPaymentStage::{Cancelled, Failed, Lapsed, Reminder, Started, Underpaid};
         let (occasion, payable) = match (payment.stage, &payment.transfer) {
             (Cancelled, _) => ("cancelled_unpaid", None),
+            (_, transfer) if payment.refund_until_ms.is_some() => match self.change() {
+                _ if payment.until_ms.is_none() => ("unpaid_part_update", None),
+                EventChange::Date => ("unpaid_new_date", transfer.as_ref()),
+                _ => ("unpaid_update", transfer.as_ref()),
+            },
             (Started, Some(transfer)) => ("transfer", Some(transfer)),
             (Reminder, Some(transfer)) => ("transfer_reminder", Some(transfer)),
             (Underpaid, Some(transfer)) => ("transfer_underpaid", Some(transfer)),

@@ -312,6 +312,8 @@ fn slow_payment_notices_have_bank_details_only_while_money_is_expected() {
         ("transfer-underpaid", Underpaid, week_ms, "remaining 94.00"),
         ("transfer-lapsed", Lapsed, week_ms, "do not transfer"),
         ("transfer-cancelled", Cancelled, week_ms, "do not pay"),
+        ("transfer-moved", Started, week_ms, "has a new date"),
+        ("debit-moved", Started, week_ms, "has a new date"),
         ("debit", Started, week_ms, "being processed"),
         ("debit-failed", Failed, week_ms, "pay another way by"),
         ("debit-failed-late", Failed, None, "no longer reserved"),
@@ -322,6 +324,7 @@ fn slow_payment_notices_have_bank_details_only_while_money_is_expected() {
             stage,
             order: ORDER,
             due: domain::Money::new("EUR", 9_400),
+            refund_until_ms: week_ms.filter(|_| name.ends_with("moved")),
             until_ms,
             transfer: is_transfer.then(|| (account.clone(), "RF18539007547034".into())),
         };

@@ -39,6 +39,8 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         KeyRotation => Vec::new(),
         // Only new messages are affected, and their IDs are opaque.
         StableMessageIds => vec![],
+        // It makes a difference only after the next change of date or policy.
+        AwaitedBuyers => vec![],
         // It applies to later corrections and requests, whatever the event.
         ContactCorrections => vec![],
         // Formats and operations, which no buyer or partner notices.

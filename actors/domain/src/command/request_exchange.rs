@@ -1,0 +1,119 @@
+//! `RequestExchange`: a buyer exchanges tickets of another event for their hold in this one. A provider collects any
+//! difference first. The new order's ID identifies the request, so a repeat changes nothing.
+
+use std::sync::Arc;
+
+use super::Request;
+use super::service::{SeatsResult, no_seats};
+use crate::buyer_limits::{BuyerCheck, Inbox};
+use crate::change::Change;
+use crate::exchange::Exchange;
+use crate::ids::PartnerId;
+use crate::orders::{Deal, Money};
+use crate::price::ShortString;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::vault::Envelope;
+
+impl Sale {
+    /// Refuses a hold that something else has pinned.
+    pub(super) fn guard_exchange_request(
+        &self,
+        exchange: &Exchange,
+        partner: PartnerId,
+    ) -> Result<(), Rejection> {
+        let (order, hold) = (exchange.trade_in.new_order, exchange.hold);
+        match self.exchange_progress(order, hold, partner) {
+            Some(_) => Ok(()),
+            None => self.check_unpinned_checkout(hold, order, partner),
+        }
+    }
+
+    pub(super) fn request_exchange(
+        &mut self,
+        request: &Request<'_>,
+        (exchange, provider, email_changes): (&Arc<Exchange>, ShortString, u32),
+        (contact, check): (Option<&Arc<Envelope>>, Option<BuyerCheck>),
+        holders: &[Option<Arc<Envelope>>],
+        changes: &mut Vec<Change>,
+    ) -> SeatsResult {
+        let (trade_in, hold, partner) = (&exchange.trade_in, exchange.hold, request.partner);
+        let (order, due) = (
+            trade_in.new_order,
+            trade_in.total.saturating_sub(trade_in.credit),
+        );
+        if self.exchange_progress(order, hold, partner).is_some() {
+            return no_seats();
+        }
+        if !exchange.by_buyer
+            || exchange.seller != partner
+            || exchange.old_event == trade_in.new_event
+        {
+            return Err(Rejection::UnknownHold);
+        }
+        let (held, _) = self.check_exchange_cart(exchange)?;
+        let new = self.orders.check_new(order)?;
+        let ended = self.check_new_request(order)?;
+        self.check_protocol_capacity()?;
+        if self
+            .price_of_hold(hold)
+            .is_some_and(|it| self.needs_group(&it.price))
+        {
+            return Err(Rejection::GroupOpen);
+        }
+        let deal = Deal::date_exchange();
+        if due > 0 {
+            self.orders.owed_for(hold).ok_or(Rejection::NoPrices)?;
+            self.orders.check_payment_capacity()?;
+            // This refuses a bank transfer.
+            self.check_slow_payment((order, held.hold()), provider, Some(&deal))?;
+        }
+        // Unlike staff, a buyer cannot add what the vault refuses later.
+        self.vault
+            .check_all(holders.iter().flatten().chain(contact))?;
+        let named = (0..=u16::MAX)
+            .zip(holders)
+            .take(exchange.ticket_types.len());
+        let named = Vec::from_iter(named.filter_map(|(place, it)| Some((place, it.clone()?))));
+        named.iter().try_for_each(|(_, it)| self.check_holder(it))?;
+        if named.is_empty() && self.vault.terms().real_names {
+            return Err(Rejection::DocumentNeeded);
+        }
+        self.check_documents(order, Some(hold), &named)?;
+        let displaced = contact.zip(check).map(|(contact, check)| {
+            self.check_buyer(
+                (partner, request.channel),
+                (order, Some(hold)),
+                Inbox::from(&contact.tags),
+                check,
+                false,
+            )
+        });
+        let displaced = displaced.transpose()?;
+        // This is the last step that can refuse, and the first that changes anything.
+        self.stage_exchange(exchange, contact, holders)?;
+
+        for unpaid in displaced.into_iter().flatten() {
+            self.displace(partner, unpaid, changes);
+        }
+        self.add_request(exchange, email_changes, &ended);
+        if due > 0 {
+            let money = Money {
+                amount: due,
+                ..exchange.price
+            };
+            self.orders.await_payment(
+                new,
+                held.hold(),
+                provider,
+                money,
+                Some(Box::new(deal)),
+                self.now_ms,
+            );
+            self.flag_excess_attempts(order, partner, held.hold().buyer);
+        } else {
+            self.send_exchange_request(order);
+        }
+        no_seats()
+    }
+}
