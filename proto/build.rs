@@ -57,7 +57,12 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
 }
 
 /// The length of `PARTNER_METHODS` is part of its released type, so these rpcs are only in `ALL_PARTNER_METHODS`.
-const ADDED_AFTER_0_3: [&str; 2] = ["AnnounceShop", "ProbeSales"];
+const ADDED_AFTER_0_3: &[&str] = &[
+    "AnnounceShop",
+    "ExchangeDate",
+    "ProbeSales",
+    "QuoteDateExchange",
+];
 
 /// Generates the table of partner rpcs: an array of `Method`, and an index constant and `Rpc` impl for each.
 fn partner_methods(descriptors: &prost_types::FileDescriptorSet) -> String {

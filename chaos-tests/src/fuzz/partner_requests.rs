@@ -115,6 +115,8 @@ messages! {
     70 AbandonPaymentRequest => query::<pb::AbandonPaymentRequest>;
     71 ProbeSalesRequest => query::<pb::ProbeSalesRequest>;
     72 AnnounceShopRequest => query::<pb::AnnounceShopRequest>;
+    83 QuoteDateExchangeRequest => query::<pb::QuoteDateExchangeRequest>;
+    84 ExchangeDateRequest => query::<pb::ExchangeDateRequest>;
 }
 
 /// Decodes a message, and asserts that it survives a round trip.

@@ -4,6 +4,7 @@
 //! for resale, and a *place* is a ticket's position in its order. The `Describe` calls attach personal data, which
 //! `privacy::seal` encrypts first.
 
+mod other_date;
 mod quotes;
 mod terms;
 
@@ -200,6 +201,24 @@ impl AfterSaleService for AfterSale {
             |mut leader, request| async move { leader.quote_deal(request).await },
         )
         .await
+    }
+
+    async fn quote_date_exchange(
+        &self,
+        request: Request<pb::QuoteDateExchangeRequest>,
+    ) -> RpcResult<pb::QuoteDateExchangeResponse> {
+        other_date::quote(&self.port, request)
+            .await
+            .map(Response::new)
+    }
+
+    async fn exchange_date(
+        &self,
+        request: Request<pb::ExchangeDateRequest>,
+    ) -> RpcResult<pb::ExchangeDateResponse> {
+        other_date::exchange(&self.port, request)
+            .await
+            .map(Response::new)
     }
 
     async fn quote_resale(

@@ -140,6 +140,16 @@ impl EncryptedDetails {
             tickets: actions.collect(),
             invoices: invoices(sale, event_id, id),
             email_changes: case.email_changes,
+            has_date_exchanges: Feature::Protocol.is_active_at(sale.level()),
+            other_dates: case
+                .rebooked
+                .iter()
+                .filter(|it| it.reversal.is_some())
+                .map(|it| pb::OtherDate {
+                    event_id: it.event.0,
+                    order_id: it.order.0.to_be_bytes().to_vec().into(),
+                })
+                .collect(),
             returned: case.returned,
             resale_profit: case.profit,
             is_disputed: sale.is_disputed(id),

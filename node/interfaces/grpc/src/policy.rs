@@ -85,6 +85,7 @@ const fn row(method: usize) -> Policy {
         rpc::GET_TERMS | rpc::QUOTE_DEAL | rpc::QUOTE_RESALE => (Right::Sell, Scope::Event, CORE),
         rpc::RETURN_TICKETS => (Right::Sell, Scope::Event, CORE),
         rpc::MAKE_DEAL => (Right::Sell, Scope::Event, CORE),
+        rpc::QUOTE_DATE_EXCHANGE | rpc::EXCHANGE_DATE => (Right::Sell, Scope::Event, CORE),
         rpc::GIVE_TICKET => (Right::Sell, Scope::Event, CORE),
         rpc::OFFER_TICKET => (Right::Sell, Scope::Event, CORE),
         rpc::LIST_OFFERS => (Right::Sell, Scope::Event, Some(Browsing)),

@@ -23,6 +23,8 @@ pub mod customers;
 pub mod directory;
 #[doc(hidden)]
 pub mod example;
+#[doc(hidden)]
+pub mod exchanges;
 pub mod feature_flag_watch;
 pub mod feature_flags;
 pub mod forecast;

@@ -272,6 +272,24 @@ impl Row for Rpc {
                 let receipt = "1.1".into();
                 rpc_sample(node, label, pb::GetErasureRequest { receipt })
             }
+            "quote_date_exchange" | "exchange_date" => {
+                let old = node.add_event(OPERA);
+                node.put_on_sale(old);
+                let tickets = Some(pb::OldTickets {
+                    event_id: old,
+                    order_id: node.order(best_hold(old, 1)),
+                    places: Vec::new(),
+                });
+                if label == "quote_date_exchange" {
+                    return for_event!(QuoteDateExchangeRequest, hold_id: hold(), tickets: tickets);
+                }
+                let request = pb::ExchangeDateRequest {
+                    order: Some(payment()),
+                    tickets,
+                    ..Default::default()
+                };
+                rpc_sample(node, label, request)
+            }
             "make_deal" => {
                 let old = pb::Exchange {
                     order_id: order(),

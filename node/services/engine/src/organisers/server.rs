@@ -116,7 +116,8 @@ async fn read(
     } else if !router.has_caught_up(&actor) {
         return Err(NoLeader);
     }
-    let result = actor.read(move |host| host.organiser()?.answer(query.number, &query.arguments));
+    let result =
+        actor.read_now(move |host, now_ms| host.answer(query.number, &query.arguments, now_ms));
     match result.await {
         Ok(bytes) => bytes.map(Bytes::from).ok_or(FailureReason::BadRequest),
         Err(ReadFailure::Frozen) => Err(FailureReason::SaleFrozen),

@@ -1,0 +1,76 @@
+//! Reads either event of an exchange between dates from any node.
+
+use std::time::Duration;
+
+use actors::codec::answer::FailureReason;
+use actors::sale::ReadFailure;
+use bytes::Bytes;
+use domain::exchange::queries::EventQuery;
+use domain::ids::SaleId;
+use domain::rejection::Rejection;
+use futures::FutureExt as _;
+use proto::cluster::v1::actor_service_client::ActorServiceClient;
+use proto::cluster::v1::call_actor_request::Call;
+use proto::cluster::v1::{CallActorRequest, OrganiserQuery};
+
+use self::FailureReason::{BadRequest, NoLeader};
+use crate::routing::{LeaderLocation, Router};
+
+const TIMEOUT: Duration = Duration::from_secs(4);
+const RETRY_DELAY: Duration = Duration::from_millis(25);
+
+/// Runs a query on the event's leader. The caller has checked that it may see the event.
+pub async fn read<Q: EventQuery>(
+    router: &dyn Router,
+    event: SaleId,
+    query: Q,
+) -> Result<Result<Q::Output, Rejection>, FailureReason> {
+    let encoded = OrganiserQuery {
+        number: Q::NUMBER,
+        arguments: query.to_bytes().into(),
+        needs_leader: true,
+    };
+    let attempts = async {
+        loop {
+            match read_once(router, event, encoded.clone()).boxed().await {
+                Err(NoLeader) => tokio::time::sleep(RETRY_DELAY).await,
+                result => return result,
+            }
+        }
+    };
+    let bytes = tokio::time::timeout(TIMEOUT, attempts)
+        .await
+        .map_err(|_| NoLeader)??;
+    Q::decode(&bytes).ok_or(BadRequest)
+}
+
+async fn read_once(
+    router: &dyn Router,
+    event: SaleId,
+    query: OrganiserQuery,
+) -> Result<Bytes, FailureReason> {
+    if let LeaderLocation::There(channel) = router.keeper(event) {
+        let request = CallActorRequest {
+            actor_id: event.0,
+            call: Some(Call::Query(query)),
+        };
+        let response = ActorServiceClient::new(channel)
+            .call_actor(request)
+            .boxed()
+            .await;
+        let response = response.map_err(|_| NoLeader)?.into_inner();
+        return match response.failure {
+            0 => Ok(response.result),
+            number => Err(FailureReason::try_from(number).unwrap_or(NoLeader)),
+        };
+    }
+    let replica = router.replica(event).ok_or(NoLeader)?;
+    replica.read_barrier().await.map_err(|_| NoLeader)?;
+    let result =
+        replica.read_now(move |sale, now_ms| sale.answer(query.number, &query.arguments, now_ms));
+    match result.await {
+        Ok(bytes) => bytes.map(Bytes::from).ok_or(BadRequest),
+        Err(ReadFailure::Frozen) => Err(FailureReason::SaleFrozen),
+        Err(ReadFailure::Stopped | ReadFailure::Unproved(_)) => Err(NoLeader),
+    }
+}
