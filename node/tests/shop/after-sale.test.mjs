@@ -142,6 +142,33 @@ check(13, "a return refunds its quote, and asks again if that has shrunk", async
   assert.deepEqual(await valid(cluster, id, old), [true, false]);
 });
 
+check(13, "an exchange for another date charges or refunds its quote", async ({ cluster, url, tab, text }) => {
+  const [id, page] = [await cluster.event({ ...THEATRE, name: `Series ${cluster.dates}` }), await tab()];
+  await cluster.ctl("series", "create", id, "--every", "day", "--count", 2);
+  await cluster.ctl("series", "set", id, "--publish", "--state", "open");
+  await buy(page, url(`/e/${id}/tickets`));
+  const [order, old] = [page.url().split("?")[0], await codes(page)];
+  const choose = async (ticket, category) => {
+    await until("the other date is listed", async () => {
+      await page.goto(`${order}/exchange?ticket=${ticket}`);
+      return page.isVisible("#dates");
+    });
+    await go(page, "#dates a[href*='date=']");
+    await page.check(`[name=category][value='${category}']`);
+    await inspect(page, "exchange-date");
+    await go(page);
+  };
+  await choose(1, 0);
+  await quotes(page, "3.00");
+  await inspect(page, "exchange-date-quote");
+  await moves(cluster, ["charge 3.00"], () => page.click("#confirm").then(() => pay(page)));
+  assert.deepEqual(await valid(cluster, id, old), [false, true]);
+  await choose(2, 3);
+  await moves(cluster, ["refund 37.60"], () => confirm(page, "exchanged"));
+  await page.goto(order);
+  assert.equal(await page.getByText(text("orders.successor"), { exact: true }).count(), 2);
+});
+
 check(
   13,
   "an exchange refunds or charges its quote, also at the buyer's limit",

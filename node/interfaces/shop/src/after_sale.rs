@@ -10,9 +10,12 @@ mod exchange;
 mod gift;
 mod new_places;
 mod offers;
+mod other_date;
 mod refund;
 mod resell;
 mod reservation;
+
+pub use other_date::resume_exchange;
 
 use crate::offer::{self, Sale};
 use crate::order_link::{Order, ticket_position, ticket_title};
@@ -31,6 +34,8 @@ pub fn routes(routes: &mut Routes) {
     routes.post("/o/{token}/exchange", exchange::choose);
     routes.get("/o/{token}/exchange/{proposal}", exchange::confirm);
     routes.post("/o/{token}/exchange/{proposal}", exchange::confirm);
+    routes.get("/o/{token}/exchange-date/{choice}", exchange::confirm_date);
+    routes.post("/o/{token}/exchange-date/{choice}", exchange::confirm_date);
     routes.get("/o/{token}/give", gift::page);
     routes.post("/o/{token}/give", gift::page);
     routes.get("/o/{token}/resell", resell::page);

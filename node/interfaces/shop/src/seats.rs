@@ -29,6 +29,9 @@ async fn tickets(cx: Context) -> Reply {
         // A buyer who adds to a basket has already passed the waiting room.
         Gate::Queue(_) => None,
     };
+    if let Some(exchange) = crate::after_sale::resume_exchange(&cx, event_id) {
+        return Ok(exchange);
+    }
     // Special kinds of event, such as those with time slots, have their own picker.
     if let Some(response) = kinds::picker(&cx, event_id).await? {
         return Ok(response);

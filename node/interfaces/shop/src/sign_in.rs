@@ -14,6 +14,8 @@ pub const REPLACE_UNPAID: &str = "replace_unpaid";
 /// The longest path that the link in a sign-in email can lead to. The browser keeps a longer one in a cookie.
 pub const NEXT_BYTES_MAX: usize = 300;
 const LONG_NEXT_COOKIE: &str = "next";
+/// Stores the order's page to which a buyer returns from the waiting room of another date.
+pub const EXCHANGE_QUEUE_COOKIE: &str = "exchange-queue";
 const LONG_NEXT: &str = "/basket?signed_in=1";
 
 const BY_CLIENT: Limit = Limit::new("emails_by_client", 60, HOUR);
@@ -37,7 +39,7 @@ pub fn start_session(cx: &Context, email: &str, is_remembered: bool) {
 }
 
 pub fn end_session(cx: &Context) {
-    for cookie in [COOKIE, LONG_NEXT_COOKIE] {
+    for cookie in [COOKIE, LONG_NEXT_COOKIE, EXCHANGE_QUEUE_COOKIE] {
         cx.set_cookie(cookie, "", Some(Duration::ZERO));
     }
 }

@@ -31,6 +31,51 @@ struct OpenPayment {
     url: String,
 }
 
+pub enum Deal {
+    SameEvent(api::make_deal_request::Deal),
+    OtherDate(api::OldTickets),
+}
+
+impl From<api::make_deal_request::Deal> for Deal {
+    fn from(deal: api::make_deal_request::Deal) -> Deal {
+        Deal::SameEvent(deal)
+    }
+}
+
+impl Deal {
+    /// Returns the payment, or `None` if the deal is complete.
+    async fn make(
+        self,
+        cx: &Context,
+        order: api::StartPaymentRequest,
+        due: i64,
+        refund_least: i64,
+    ) -> Result<Option<api::Payment>, Refusal> {
+        let (order, total_max) = (Some(order), Some(due));
+        match self {
+            Deal::SameEvent(deal) => {
+                let request = api::MakeDealRequest {
+                    order,
+                    deal: Some(deal),
+                    total_max,
+                    refund_least,
+                    ..Default::default()
+                };
+                Ok(cx.call(request).await?.payment)
+            }
+            Deal::OtherDate(tickets) => {
+                let request = api::ExchangeDateRequest {
+                    order,
+                    tickets: Some(tickets),
+                    total_max,
+                    refund_least,
+                };
+                Ok(cx.call(request).await?.payment)
+            }
+        }
+    }
+}
+
 impl Purchase {
     /// Makes the deal, unless the price has risen or the refund has fallen since the form quoted them. Redirects to the
     /// provider, or to the new order.
@@ -38,7 +83,7 @@ impl Purchase {
         &self,
         cx: &Context,
         sale: &Sale,
-        deal: api::make_deal_request::Deal,
+        deal: impl Into<Deal>,
         mut contact: api::Contact,
         holders: Vec<api::Holder>,
     ) -> Reply {
@@ -66,16 +111,9 @@ impl Purchase {
             holders,
             ..Default::default()
         };
-        let request = api::MakeDealRequest {
-            order: Some(order),
-            deal: Some(deal),
-            total_max: Some(due),
-            refund_least,
-            ..Default::default()
-        };
         let quote_changed =
             |key: &str, was| Error::Invalid(cx.tf(key, &[("was", &sale.money(cx, was))]));
-        let payment = match cx.call(request).await {
+        let payment = match deal.into().make(cx, order, due, refund_least).await {
             Err(refusal) if refusal.is("PRICE_ABOVE_MAXIMUM") => {
                 return Err(quote_changed("after.price_changed", due));
             }
@@ -85,7 +123,7 @@ impl Purchase {
             // The form was submitted again after its seat reservation ended, so the request differs from the first one
             // with this idempotency key. Show the outcome of the first.
             Err(refusal) if refusal.is("KEY_REUSED") => return Ok(Response::redirect(&return_url)),
-            result => result?.payment,
+            result => result?,
         };
         let Some(payment) = payment else {
             return self.complete(cx);

@@ -1,15 +1,19 @@
 //! Exchanges tickets in three steps: selecting the old tickets, choosing new seats, and confirming the quote.
 //!
 //! `places` are the positions of the old tickets in their order. The choice reaches the confirmation page as an
-//! encrypted [`Proposal`] in the URL. The engine's API calls an exchange a *deal*.
+//! encrypted [`Proposal`] in the URL. The engine's API calls an exchange a *deal*. For another date, it is a
+//! [`HeldChoice`].
 
-use super::deal::{self, Purchase};
+use super::deal::{self, Deal, Purchase};
 use super::new_places::{NewPlaces, Proposal};
+use super::other_date::{self, HeldChoice, choice_url};
 use super::{OrderChange, quoted_amount, reservation, totals};
+use crate::offer::{self, Sale};
 use crate::order_link::coach;
 use crate::picker::Choice;
-use crate::plan::plan;
+use crate::plan::{Plan, plan};
 use crate::prelude::*;
+use crate::queue::Gate;
 use crate::sign_in;
 
 /// Limits exchanges per mailbox. They may be free and each sends emails, so they could be used to flood a stranger.
@@ -23,10 +27,10 @@ pub async fn choose(cx: Context) -> Reply {
     }
     let title = cx.t("orders.exchange");
     let places = change.selected();
-    let dates = other_dates(&change).await;
     let mut new = None;
     if cx.has("selected") || !places.is_empty() {
-        let result = NewPlaces::load(&change, &places).await;
+        let sale = other_date::requested(&change).await?;
+        let result = NewPlaces::load(&change, &places, sale).await;
         new = change.ok_or_show_error(result)?;
     }
     let Some(new) = new else {
@@ -37,19 +41,36 @@ pub async fn choose(cx: Context) -> Reply {
                 cx.t("after.continue"),
             )
             .await;
-        return change.show(title, html! { (form) (dates) }).await;
+        return change.show(title, form).await;
     };
-    let (url, has_seat_picker) = (choice_url(&change, &places), new.has_seat_picker(&change));
+    let (event_id, is_other_date) = (new.sale.event.event_id, new.is_other_date(&change));
+    let (url, has_seat_picker) = (
+        choice_url(&change, &places, event_id),
+        new.has_seat_picker(),
+    );
+    let mut pass = None;
+    if is_other_date {
+        match other_date::enter(&cx, event_id, &url).await? {
+            Gate::Open(claimed) => pass = claimed,
+            Gate::Queue(path) => return Ok(Response::redirect(&path)),
+        }
+    }
     if cx.is_post() {
         let choice = Choice::read(&cx);
         if has_seat_picker && choice.lines().is_empty() {
             return Ok(Response::redirect(&choice.url(&url)));
         }
-        let result = propose(&change, &new).await;
-        if let Some(token) = change.ok_or_show_error(result)? {
-            return cx.redirect(change.path(&format!("/exchange/{token}")));
+        let result = if is_other_date {
+            other_date::hold(&change, &new, pass).await
+        } else {
+            propose(&change, &new).await
+        };
+        if let Some(path) = change.ok_or_show_error(result)? {
+            return cx.redirect(path);
         }
     }
+    let dates = other_date::selector(&change, &places, event_id).await;
+    let last_choice = other_date::last_choice(&change).await;
     let form = new.form(&change, &url).await?;
     let body = html! {
         section.card {
@@ -57,55 +78,24 @@ pub async fn choose(cx: Context) -> Reply {
             (change.list(&places))
             p.small.muted { (cx.t("after.exchange.hint")) }
         }
-        (form)
+        @if let Some((_, path)) = last_choice {
+            div.card { p { (cx.t("after.exchange.held")) } a.button.wide href=(cx.url(path)) { (cx.t("after.exchange.quote")) } }
+        }
         (dates)
+        (form)
     };
     let page = Page::new(&cx, title);
     let page = if has_seat_picker { page } else { page.narrow() };
     change.show_in(page, title, body).await
 }
 
-fn choice_url(change: &OrderChange<'_>, places: &[u32]) -> String {
-    let fields = Vec::from_iter(places.iter().map(|place| format!("ticket={place}")));
-    let path = format!("/exchange?{}", fields.join("&"));
-    change.cx.url(change.path(&path))
-}
-
-/// Lists the other dates of the series. The engine exchanges only within an event.
-async fn other_dates(change: &OrderChange<'_>) -> Markup {
-    let (cx, series_id) = (change.cx, change.sale.event.series_id);
-    if series_id == 0 {
-        return html! {};
-    }
-    let request = api::SearchEventsRequest {
-        series_id,
-        only_current: true,
-        page_size: 30,
-        ..Default::default()
-    };
-    let found = cx.cached(request, 10).await.unwrap_or_default();
-    let others: Vec<_> = found
-        .events
-        .iter()
-        .filter(|event| event.event_id != change.event_id && !event.sold_out)
-        .collect();
-    html! {
-        @if !others.is_empty() {
-            details.card {
-                summary { (cx.t("after.exchange.other_date")) }
-                p { (cx.t("after.exchange.other_date_hint")) " " a href=(cx.url(change.path("/return"))) { (cx.t("after.return.quote")) } }
-                div.chips { @for event in others { a.chip href=(cx.url(format!("/e/{}", event.event_id))) { (cx.event_dates(event)) } } }
-            }
-        }
-    }
-}
-
-/// Returns the token of the posted choice, if the engine would accept it.
+/// Returns the path that confirms the posted choice, if the engine would accept it.
 async fn propose(change: &OrderChange<'_>, new: &NewPlaces) -> Result<String, Error> {
     let proposal = new.propose(change).await?;
     quote(change, &proposal).await?;
     let value = (change.order.link.order_id, proposal);
-    Ok(change.cx.seal("exchange", &value, u64::MAX))
+    let token = change.cx.seal("exchange", &value, u64::MAX);
+    Ok(change.path(&format!("/exchange/{token}")))
 }
 
 fn to_api_exchange(change: &OrderChange<'_>, proposal: &Proposal) -> Result<api::Exchange, Error> {
@@ -161,26 +151,135 @@ pub async fn confirm(cx: Context) -> Reply {
     let body = html! {
         (form)
         @if proposal.places.iter().all(|place| change.order.actions(*place).can_exchange) {
-            a.button.wide href=(choice_url(&change, &proposal.places)) { (cx.t("checkout.choose_others")) }
+            a.button.wide href=(choice_url(&change, &proposal.places, change.event_id)) { (cx.t("checkout.choose_others")) }
         }
     };
     change.show(title, body).await
 }
 
+/// Works like `confirm` for another date.
+pub async fn confirm_date(cx: Context) -> Reply {
+    let mut change = OrderChange::open(&cx).await?;
+    if let Some(sign_in) = change.order.require_owner(&cx) {
+        return Ok(sign_in);
+    }
+    let choice = HeldChoice::read(&change, cx.param("choice"))?;
+    let (title, link) = (cx.t("after.exchange.check"), choice.link(&change));
+    if cx.has("again") && cx.is_post() {
+        reservation::release(&cx, link).await;
+        return Ok(Response::redirect(&choice_url(
+            &change,
+            &choice.places,
+            link.event_id,
+        )));
+    }
+    let hold = match choice.hold(&change).await {
+        Err(refusal) if refusal.is("HOLD_CONFIRMED") => return cx.redirect(link.path(&cx)),
+        result => result,
+    };
+    let sale = offer::load_complete(&cx, link.event_id).await?;
+    if cx.is_post() {
+        let purchase = Purchase {
+            link,
+            old: Some(change.order.link),
+            is_reserved: true,
+        };
+        let (deal, mut contact) = (
+            Deal::OtherDate(choice.tickets(&change)),
+            change.order.contact.clone(),
+        );
+        contact.buyer_check = sign_in::buyer_check(&cx, &contact.mail);
+        let result = match limit_exchanges(&change) {
+            Ok(()) => purchase.submit(&cx, &sale, deal, contact, Vec::new()).await,
+            Err(error) => Err(error),
+        };
+        if let Some(response) = change.ok_or_show_error(result)? {
+            return Ok(response);
+        }
+    }
+    let mut form = deal::resume_card(&cx).await;
+    if form.is_none()
+        && let Some(hold) = change.ok_or_show_error(hold)?
+    {
+        let result = date_confirmation(&change, &choice, &sale, hold).await;
+        form = change.ok_or_show_error(result)?;
+    }
+    let again =
+        html! { button.button.wide name="again" value="1" { (cx.t("checkout.choose_others")) } };
+    let body = html! { (form.unwrap_or_default()) (cx.form(cx.path(), again)) };
+    change.show(title, body).await
+}
+
+async fn date_confirmation(
+    change: &OrderChange<'_>,
+    choice: &HeldChoice,
+    sale: &Sale,
+    hold: api::GetHoldResponse,
+) -> Result<Markup, Error> {
+    let (cx, event) = (change.cx, &sale.event);
+    let quote = choice.quote(change).await?;
+    let plan = plan(cx, event.event_id).await?;
+    let trip = hold.trip.map(|trip| (trip.from_stop, trip.to_stop));
+    let prices = hold.price.unwrap_or_default().tickets;
+    let tickets = html! {
+        (ui::event_header(cx, event))
+        ul.list {
+            @for (ticket, price) in hold.tickets.iter().zip(&prices) {
+                li {
+                    (ui::icon("ticket"))
+                    span.grow {
+                        b { (seat_name(cx, event, &plan, trip.as_ref(), (ticket.section, ticket.seat.unwrap_or(0)))) } br;
+                        span.small.muted { (sale.type_name(cx.language(), &price.ticket_type)) }
+                    }
+                }
+            }
+        }
+    };
+    Ok(quote_form(change, sale, &choice.places, tickets, &quote))
+}
+
 async fn confirmation(change: &OrderChange<'_>, proposal: &Proposal) -> Result<Markup, Error> {
-    let (cx, sale, event) = (change.cx, &change.sale, &change.sale.event);
+    let (cx, sale) = (change.cx, &change.sale);
     let quote = quote(change, proposal).await?;
     let plan = plan(cx, change.event_id).await?;
-    let name = |&(section, seat): &(u32, u32)| {
-        let name = plan.seat_name(cx, event, api::SeatRef { section, seat });
-        let leg = plan.map.sections.get(section as usize);
-        let (Some((from, to)), Some(leg)) = (&proposal.trip, leg) else {
-            return name;
-        };
-        // On a trip, a section is one coach on one leg. Show the coach and the whole trip instead.
-        let coach_name = cx.name(event, coach(&leg.name, from));
-        let name = name.replace(&cx.section(event, &leg.name), coach_name);
-        format!("{} → {} · {name}", cx.name(event, from), cx.name(event, to))
+    let name = |seat| seat_name(cx, &sale.event, &plan, proposal.trip.as_ref(), seat);
+    let tickets = html! {
+        ul.list { @for seat in proposal.seats.iter().take(proposal.places.len()) { li { (ui::icon("ticket")) b.grow { (name(*seat)) } } } }
+    };
+    Ok(quote_form(change, sale, &proposal.places, tickets, &quote))
+}
+
+fn seat_name(
+    cx: &Context,
+    event: &api::Event,
+    plan: &Plan,
+    trip: Option<&(String, String)>,
+    (section, seat): (u32, u32),
+) -> String {
+    let name = plan.seat_name(cx, event, api::SeatRef { section, seat });
+    let leg = plan.map.sections.get(section as usize);
+    let (Some((from, to)), Some(leg)) = (trip, leg) else {
+        return name;
+    };
+    // On a trip, a section is one coach on one leg. Show the coach and the whole trip instead.
+    let coach_name = cx.name(event, coach(&leg.name, from));
+    let name = name.replace(&cx.section(event, &leg.name), coach_name);
+    format!("{} → {} · {name}", cx.name(event, from), cx.name(event, to))
+}
+
+/// Renders the old tickets at `places`, and the form that exchanges them for `tickets` of `sale`.
+fn quote_form(
+    change: &OrderChange<'_>,
+    sale: &Sale,
+    places: &[u32],
+    tickets: Markup,
+    quote: &api::QuoteDealResponse,
+) -> Markup {
+    let cx = change.cx;
+    let risk = if sale.event.event_id == change.event_id {
+        cx.t("after.exchange.not_reserved")
+    } else {
+        cx.t("after.exchange.refunded_on_failure")
     };
     // The old tickets' value splits into credit towards the new ones, a refund, and a part that the seller keeps. The
     // rows add up to the total, whichever way the money goes.
@@ -206,10 +305,10 @@ async fn confirmation(change: &OrderChange<'_>, proposal: &Proposal) -> Result<M
     };
     let form = html! {
         h2 { (new_name) }
-        ul.list { @for seat in proposal.seats.iter().take(proposal.places.len()) { li { (ui::icon("ticket")) b.grow { (name(seat)) } } } }
+        (tickets)
         p.small.muted {
             (cx.t("after.exchange.final")) " "
-            @if quote.due > 0 { (cx.t("after.exchange.not_reserved")) } @else if quote.refund > 0 { (cx.t("after.refund_hint")) }
+            @if quote.due > 0 { (risk) } @else if quote.refund > 0 { (cx.t("after.refund_hint")) }
         }
         (deal::fields(cx, sale, quote.due, quote.refund))
         (totals(cx, sale, &rows, total))
@@ -223,17 +322,23 @@ async fn confirmation(change: &OrderChange<'_>, proposal: &Proposal) -> Result<M
             }
         }
     };
-    Ok(html! {
-        section.card { h2 { (cx.t("after.exchange.old")) } (change.list(&proposal.places)) }
+    html! {
+        section.card { h2 { (cx.t("after.exchange.old")) } (change.list(places)) }
         section.card { (cx.form(cx.path(), form)) }
-    })
+    }
+}
+
+fn limit_exchanges(change: &OrderChange<'_>) -> Result<(), Error> {
+    let mailbox = sign_in::mailbox_key(&change.order.contact.mail);
+    change
+        .cx
+        .check_rate_limit(&EXCHANGES, mailbox.as_bytes(), 1)
 }
 
 async fn submit(change: &OrderChange<'_>, proposal: &Proposal) -> Reply {
     let (cx, order) = (change.cx, &change.order);
     let unreserved = to_api_exchange(change, proposal)?;
-    let mailbox = sign_in::mailbox_key(&order.contact.mail);
-    cx.check_rate_limit(&EXCHANGES, mailbox.as_bytes(), 1)?;
+    limit_exchanges(change)?;
     let link = order
         .link
         .related(change.event_id, &cx.idempotency_key("exchange"));

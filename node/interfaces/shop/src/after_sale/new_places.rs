@@ -1,7 +1,7 @@
 //! Chooses the new places of an exchange: seats, a standing area, a time slot, a pass or a trip.
 //!
-//! Nothing is held yet. The exchange lists its new seats explicitly, so it keeps the ticket types, bypasses the waiting
-//! room, and works for a buyer who has reached the ticket limit.
+//! Nothing is held yet. Within an event, the exchange lists its new seats explicitly, so it keeps the ticket types,
+//! bypasses the waiting room, and works for a buyer who has reached the ticket limit.
 //!
 //! A `place` of type `u32` is the API's name for an old ticket's position in its order. The API calls an add-on an
 //! *addition*.
@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::OrderChange;
 use super::best_seats::Search;
+use crate::offer::Sale;
 use crate::order_link::coach;
 use crate::picker::{Choice, Picker, picker};
 use crate::plan::availability::Availability;
@@ -29,6 +30,8 @@ pub struct Proposal {
 }
 
 pub struct NewPlaces {
+    /// The order's own event, or another date.
+    pub sale: Arc<Sale>,
     /// The positions of the old tickets in their order, without add-ons.
     tickets: Vec<u32>,
     /// The position and section of each add-on that moves with `tickets`.
@@ -42,8 +45,12 @@ pub struct NewPlaces {
 }
 
 impl NewPlaces {
-    pub async fn load(change: &OrderChange<'_>, places: &[u32]) -> Result<NewPlaces, Error> {
-        let (cx, event_id) = (change.cx, change.event_id);
+    pub async fn load(
+        change: &OrderChange<'_>,
+        places: &[u32],
+        sale: Arc<Sale>,
+    ) -> Result<NewPlaces, Error> {
+        let (cx, event_id) = (change.cx, sale.event.event_id);
         change.check_own(places)?;
         if !places
             .iter()
@@ -54,7 +61,7 @@ impl NewPlaces {
         let mut inventory = cx.inventory(event_id, 1).await?;
         let section_of = |place: u32| {
             let name = &change.order.ticket(place)?.seat.as_ref()?.section;
-            let names = &change.sale.offer.section_names;
+            let names = &sale.offer.section_names;
             Some(names.iter().position(|it| it == name)? as u32)
         };
         let (mut tickets, mut add_ons) = (Vec::new(), Vec::new());
@@ -93,15 +100,16 @@ impl NewPlaces {
             trip,
             inventory,
             plan: plan(cx, event_id).await?,
+            sale,
         })
     }
 
     /// Returns whether the buyer picks from the seat map. For trips, time slots and passes, they choose from a list of
     /// sections.
-    pub fn has_seat_picker(&self, change: &OrderChange<'_>) -> bool {
+    pub fn has_seat_picker(&self) -> bool {
         let is_plain = self.inventory.sections.is_empty()
             || self.section.is_some_and(|section| self.is_seated(section));
-        change.sale.offer.has_seats
+        self.sale.offer.has_seats
             && is_plain
             && self.trip.is_none()
             && self.first_ticket.slot_starts_ms == 0
@@ -127,8 +135,8 @@ impl NewPlaces {
 
     /// Renders the form, which posts to `url`.
     pub async fn form(&self, change: &OrderChange<'_>, url: &str) -> Result<Markup, Error> {
-        let (cx, event_id) = (change.cx, change.event_id);
-        if !self.has_seat_picker(change) {
+        let (cx, event_id) = (change.cx, self.sale.event.event_id);
+        if !self.has_seat_picker() {
             return Ok(self.section_form(change, url));
         }
         let options = Picker {
@@ -136,15 +144,33 @@ impl NewPlaces {
             url,
             submit: cx.t("after.exchange.quote"),
             quantity: Some(self.tickets.len() as u32),
+            extra: Some(self.code_field(change)),
             ..Picker::default()
         };
         picker(cx, options).await
     }
 
+    pub fn is_other_date(&self, change: &OrderChange<'_>) -> bool {
+        self.sale.event.event_id != change.event_id
+    }
+
+    /// Asks for a promo code, without which another date does not sell a restricted ticket type.
+    fn code_field(&self, change: &OrderChange<'_>) -> Markup {
+        let cx = change.cx;
+        html! {
+            @if self.is_other_date(change) && self.sale.offer.takes_codes {
+                details open[!cx.value("code").is_empty()] {
+                    summary { (cx.t("seats.have_code")) }
+                    (Field::new(cx, "code", cx.t("seats.code")).autocomplete("off").max(64))
+                }
+            }
+        }
+    }
+
     /// Returns the sections that have room, each with the start of its time slot, or 0 if it has none.
     fn available_sections(&self, change: &OrderChange<'_>) -> Vec<(u32, u64)> {
         let mut sections = Vec::new();
-        if change.sale.offer.has_inventory {
+        if self.sale.offer.has_inventory {
             let has_room = |offer: &&api::SectionOffer| {
                 offer.is_on_sale
                     && offer.kind() != api::SectionKind::Addition
@@ -158,6 +184,7 @@ impl NewPlaces {
         // Exchanging into the same unseated section would change nothing.
         let is_own = |section| {
             Some(section) == self.section
+                && !self.is_other_date(change)
                 && self.trip == self.first_ticket.trip
                 && !self.is_seated(section)
         };
@@ -168,7 +195,7 @@ impl NewPlaces {
 
     /// Renders the available sections as radio buttons, below a selector for the day or the stops.
     fn section_form(&self, change: &OrderChange<'_>, url: &str) -> Markup {
-        let (cx, event) = (change.cx, &change.sale.event);
+        let (cx, event) = (change.cx, &self.sale.event);
         let zone = &event.time_zone;
         let day_of = |starts_ms: u64| {
             crate::format::zoned(starts_ms as i64, zone)
@@ -203,6 +230,7 @@ impl NewPlaces {
                 }
             }
             @for name in ["day", "from", "to"] { @if cx.has(name) { input type="hidden" name=(name) value=(cx.value(name)); } }
+            (self.code_field(change))
             button.button.primary.wide id="continue" { (cx.t("after.exchange.quote")) }
         };
         html! {
@@ -217,6 +245,7 @@ impl NewPlaces {
                         (ui::select(cx, "day", cx.t("after.exchange.day"), &days, day))
                     }
                     @for place in change.selected() { input type="hidden" name="ticket" value=(place); }
+                    input type="hidden" name="date" value=(event.event_id);
                     button.button.no-js-only { (cx.t("after.exchange.show")) }
                 }
             }
@@ -231,7 +260,7 @@ impl NewPlaces {
     }
 
     fn label(&self, change: &OrderChange<'_>, section: u32, starts_ms: u64) -> Markup {
-        let (cx, sale) = (change.cx, &change.sale);
+        let (cx, sale) = (change.cx, &self.sale);
         let map_section = self.plan.map.sections.get(section as usize);
         let name = map_section.map_or("", |section| &section.name);
         let trip = self.trip.as_ref();
@@ -283,7 +312,7 @@ impl NewPlaces {
 
     fn posted_line(&self, change: &OrderChange<'_>) -> Result<Line, Error> {
         let (cx, quantity) = (change.cx, self.tickets.len() as u32);
-        if self.has_seat_picker(change) {
+        if self.has_seat_picker() {
             let choice = Choice::read(cx);
             let line = choice
                 .lines()
@@ -323,7 +352,7 @@ impl NewPlaces {
 
     /// Returns the old seats in each leg if the trip changes, since travellers may then keep them.
     fn own_seats(&self, change: &OrderChange<'_>) -> Vec<api::SeatRef> {
-        if self.trip == self.first_ticket.trip {
+        if self.trip == self.first_ticket.trip || self.is_other_date(change) {
             return Vec::new();
         }
         let is_exchanged = |(row, seat): (&api::Row, &api::Seat)| {
@@ -349,8 +378,8 @@ impl NewPlaces {
         change: &OrderChange<'_>,
         wanted: &api::BestAvailable,
     ) -> Result<Vec<api::SeatRef>, Error> {
-        let (cx, sale) = (change.cx, &change.sale);
-        let available = Availability::load(cx, change.event_id, &sale.offer).await?;
+        let (cx, sale) = (change.cx, &self.sale);
+        let available = Availability::load(cx, sale.event.event_id, &sale.offer).await?;
         let (own, sections) = (self.own_seats(change), self.inventory.sections.iter());
         let tables = sections.filter(|offer| offer.kind() == api::SectionKind::Tables);
         let search = Search {

@@ -24,39 +24,8 @@ pub async fn reserve(
     if due <= 0 || change.sale.event.waiting_room.is_some() {
         return Ok(None);
     }
-    let plan = plan(cx, event_id).await?;
-    let line = |(place, &(section, seat)): (&u32, &(u32, u32))| {
-        let seat = api::SeatRef { section, seat };
-        let ticket_type = change.order.ticket(*place)?.ticket_type.clone();
-        Some(api::HoldLine {
-            line: Some(match plan.seat(seat) {
-                Some(_) => Line::Seats(api::ChosenSeats { seats: vec![seat] }),
-                None => Line::GeneralAdmission(api::GeneralAdmission {
-                    section,
-                    quantity: 1,
-                }),
-            }),
-            tickets: vec![api::TicketCount {
-                ticket_type,
-                count: 1,
-            }],
-        })
-    };
-    // Pair each old ticket's position in the order (its `place`) with its new seat.
-    let pairs = proposal.places.iter().zip(&proposal.seats);
-    let Some(lines) = pairs.map(line).collect() else {
-        return Ok(None);
-    };
-    let trip = proposal.trip.clone();
-    let hold = api::PlaceHoldRequest {
-        event_id,
-        idempotency_key: hold_id(cx, new_order),
-        buyer: change.order.order.buyer.clone(),
-        lines,
-        trip: trip.map(|(from_stop, to_stop)| api::Trip { from_stop, to_stop }),
-        ..Default::default()
-    };
-    match checkout::hold(cx, hold).await {
+    let hold = async { checkout::hold(cx, request(change, proposal, new_order).await?).await };
+    match hold.await {
         Ok(_) => {}
         Err(error) if error.is_unavailable() => return Err(error),
         Err(_) => return Ok(None),
@@ -79,6 +48,47 @@ pub async fn reserve(
             Ok(None)
         }
     }
+}
+
+/// Returns the request that holds the proposed seats with the old tickets' types.
+pub async fn request(
+    change: &OrderChange<'_>,
+    proposal: &Proposal,
+    new_order: OrderLink,
+) -> Result<api::PlaceHoldRequest, Error> {
+    let (cx, event_id) = (change.cx, new_order.event_id);
+    let plan = plan(cx, event_id).await?;
+    let line = |(place, &(section, seat)): (&u32, &(u32, u32))| {
+        let seat = api::SeatRef { section, seat };
+        let ticket_type = change.order.ticket(*place)?.ticket_type.clone();
+        Some(api::HoldLine {
+            line: Some(match plan.seat(seat) {
+                Some(_) => Line::Seats(api::ChosenSeats { seats: vec![seat] }),
+                None => Line::GeneralAdmission(api::GeneralAdmission {
+                    section,
+                    quantity: 1,
+                }),
+            }),
+            tickets: vec![api::TicketCount {
+                ticket_type,
+                count: 1,
+            }],
+        })
+    };
+    // Pair each old ticket's position in the order (its `place`) with its new seat.
+    let pairs = proposal.places.iter().zip(&proposal.seats);
+    let Some(lines) = pairs.map(line).collect() else {
+        return Err(Refusal::new("UNKNOWN_TICKET").into());
+    };
+    let trip = proposal.trip.clone();
+    Ok(api::PlaceHoldRequest {
+        event_id,
+        idempotency_key: hold_id(cx, new_order),
+        buyer: change.order.order.buyer.clone(),
+        lines,
+        trip: trip.map(|(from_stop, to_stop)| api::Trip { from_stop, to_stop }),
+        ..Default::default()
+    })
 }
 
 pub fn hold_id(cx: &Context, new_order: OrderLink) -> Bytes {

@@ -130,8 +130,18 @@ async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
 
 /// Links to the orders that this one's tickets were exchanged for.
 async fn successors(cx: &Context, order: &Order) -> Markup {
-    let (event_id, mut links) = (order.link.event_id, Vec::new());
-    for order_id in &order.order.successor_order_ids {
+    let same_date = order
+        .order
+        .successor_order_ids
+        .iter()
+        .map(|id| (order.link.event_id, id));
+    let other_dates = order
+        .details
+        .other_dates
+        .iter()
+        .map(|it| (it.event_id, &it.order_id));
+    let (successors, mut links) = (Vec::from_iter(same_date.chain(other_dates)), Vec::new());
+    for (event_id, order_id) in successors {
         // Changing the email address revokes older links. If the successor's contact has been erased since such a
         // change, nothing shows whether this link should still open it, so it is omitted.
         if order.details.email_changes > 0 {
