@@ -16,6 +16,8 @@ pub const NEXT_BYTES_MAX: usize = 300;
 const LONG_NEXT_COOKIE: &str = "next";
 /// Stores the order's page to which a buyer returns from the waiting room of another date.
 pub const EXCHANGE_QUEUE_COOKIE: &str = "exchange-queue";
+/// Proxies commonly allow 4 KiB for all headers of a response.
+const COOKIE_BYTES_MAX: usize = 2_800;
 const LONG_NEXT: &str = "/basket?signed_in=1";
 
 const BY_CLIENT: Limit = Limit::new("emails_by_client", 60, HOUR);
@@ -56,7 +58,12 @@ pub fn prompt_url(cx: &Context, next: &str, event_id: u64) -> String {
     let mut next = next.to_owned();
     if next.len() > NEXT_BYTES_MAX {
         let token = cx.seal(LONG_NEXT_COOKIE, &next, u64::MAX);
-        cx.set_cookie(LONG_NEXT_COOKIE, &token, Some(HOUR));
+        let token = if token.len() <= COOKIE_BYTES_MAX {
+            token.as_str()
+        } else {
+            ""
+        };
+        cx.set_cookie(LONG_NEXT_COOKIE, token, Some(HOUR));
         next = cx.url(LONG_NEXT);
     }
     url(cx, &next, event_id) + "&limit=1"
