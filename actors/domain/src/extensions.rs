@@ -17,6 +17,7 @@ pub struct Extensions {
     pub purchases: Arc<crate::purchase::Purchases>,
     /// The event's parts in its organiser's shared promo codes.
     pub shares: Shares,
+    pub waitlist: crate::waitlist::Waitlist,
     pub corrections: Arc<crate::corrections::Corrections>,
     pub checkout_terms: Arc<crate::sale::checkout_terms::CheckoutTerms>,
     /// Set if this actor is an organiser, not an event.
@@ -32,6 +33,7 @@ stored!(Extensions:
     exchange_requests
     purchases
     shares
+    waitlist
     corrections
     checkout_terms
     organiser

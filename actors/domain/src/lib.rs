@@ -124,6 +124,8 @@ pub mod vault;
 pub mod venue;
 mod violation;
 pub mod waiting_room;
+#[doc(hidden)]
+pub mod waitlist;
 
 pub use command::PaymentNote;
 #[doc(hidden)]

@@ -7,10 +7,13 @@ use crate::sale::Sale;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EventOptions {
     pub questions: Vec<Question>,
+    /// How long tickets are reserved for a party of the waiting list. Without it, the list only notifies.
+    pub waitlist_reserve_ms: Option<u64>,
     pub limits: crate::buyer_limits::CheckoutLimits,
 }
 
 stored!(EventOptions:
+    waitlist_reserve_ms
     limits
     questions
 );
@@ -18,6 +21,9 @@ stored!(EventOptions:
 impl EventOptions {
     pub(crate) fn is_valid(&self) -> bool {
         questions::are_valid(&self.questions)
+            && self
+                .waitlist_reserve_ms
+                .is_none_or(|it| (1..=crate::waitlist::RESERVE_MS_MAX).contains(&it))
     }
 }
 

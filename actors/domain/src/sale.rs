@@ -11,6 +11,7 @@ mod basket;
 pub(crate) mod checkout_terms;
 mod documents;
 mod exact_hold;
+mod gifts;
 mod groups;
 mod guests;
 mod hopeless;
@@ -42,6 +43,8 @@ pub use crate::compat::in_sale::*;
 pub use crate::seating::{ChannelLimits, Supply};
 pub use after_sale::AfterSaleCounts;
 pub use basket::{HeldTicket, HoldDetails};
+#[doc(hidden)]
+pub use gifts::Gift;
 pub use groups::BuyingGroupView;
 pub(crate) use groups::group_key;
 pub use invoices::IssuedInvoice;

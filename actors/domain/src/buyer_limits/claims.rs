@@ -144,7 +144,10 @@ impl Sale {
             purchase: order,
             channel: hold.channel,
             tickets: self.seating.limit_usage(&hold.seats).tickets,
-            is_awaited: !is_pinned && self.seating.is_overlong(hold),
+            is_awaited: !is_pinned
+                && self.seating.is_overlong(hold)
+                && (!self.is_waitlist_hold(hold)
+                    || self.payment(order).is_some_and(|it| it.is_processing())),
             discounts: price.map_or_else(Vec::new, |it| self.discounts_in(it, false)),
             standing: if is_pinned || self.payment(order).is_some_and(has_money) {
                 Standing::Firm

@@ -165,7 +165,7 @@ impl Sale {
     }
 
     /// Picks and prices the seats that replace those of `old`, which are temporarily released.
-    fn pick_replacement(
+    pub(crate) fn pick_replacement(
         &mut self,
         request: &Request<'_>,
         cmd: &PlaceHold<'_>,

@@ -130,9 +130,12 @@ impl Sale {
         });
         for ticket in &tickets {
             self.ticket_codes.reissue(ticket.number);
+            // The owner of the old address may have offered the ticket to themselves.
+            self.remove_invitee(ticket.number);
             let records = &mut self.after_sale.ticket_records;
-            records.update(ticket.number, |record| record.reissued_ms = self.now_ms);
-            self.send_gift(ticket.number);
+            records.update(ticket.number, |record| {
+                (record.reissued_ms, record.recipient) = (self.now_ms, None);
+            });
         }
         if !tickets.is_empty() {
             self.mark_order_changed(order);

@@ -26,8 +26,9 @@ impl Sale {
         let (ticket, _) = self.check_transferable(partner, (order, place), TransferPolicy::Gift)?;
 
         self.changing = true;
+        self.remove_invitee(ticket.number);
         // If the ticket was itself a gift, tell its previous recipient that it has been passed on.
-        let previous = self.ticket_record(ticket.number);
+        let previous = self.ticket_record(ticket.number).filter(|it| it.is_given);
         if let Some(contact) = previous.and_then(|record| record.recipient) {
             self.notify(order, OutboxTopic::GiftPassedOn { place, contact });
         }

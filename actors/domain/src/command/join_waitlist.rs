@@ -28,15 +28,7 @@ impl Sale {
         contact: &Arc<Envelope>,
         party: u8,
     ) -> SeatsResult {
-        self.vault.check_new(contact)?;
-        if self.room.is_some() {
-            return Err(Rejection::QueueRequired);
-        }
-        let phase = self.phase_at(self.now_ms);
-        // An announced event may still get a waiting room.
-        if matches!(phase, Phase::Announced | Phase::Closed) {
-            return Err(Rejection::NotOnSale { phase });
-        }
+        self.check_waitlist_open(contact)?;
         let origin = Origin::Waitlist {
             channel: request.channel,
             party: party.max(1),
@@ -55,6 +47,19 @@ impl Sale {
             }
         }
         no_seats()
+    }
+
+    pub(super) fn check_waitlist_open(&self, contact: &Envelope) -> Result<(), Rejection> {
+        self.vault.check_new(contact)?;
+        if self.room.is_some() {
+            return Err(Rejection::QueueRequired);
+        }
+        let phase = self.phase_at(self.now_ms);
+        // An announced event may still get a waiting room.
+        if matches!(phase, Phase::Announced | Phase::Closed) {
+            return Err(Rejection::NotOnSale { phase });
+        }
+        Ok(())
     }
 
     fn waitlist_entry(&self, partner: PartnerId, contact: &Envelope) -> Option<u32> {

@@ -73,7 +73,7 @@ impl Sale {
 
     /// Creates the hold. Here `seats` is the number of tickets.
     #[inline(always)]
-    pub(super) fn hold_picked(
+    pub(crate) fn hold_picked(
         &mut self,
         request: &Request<'_>,
         cmd: &PlaceHold<'_>,

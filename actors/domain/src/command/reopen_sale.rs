@@ -26,6 +26,7 @@ impl Sale {
             self.orders.start_feed_epoch();
         }
         self.ticket_codes.clear();
+        self.clear_waitlist();
         self.extensions.corrections = Default::default();
         self.extensions.checkout_terms = Default::default();
         self.extensions.exchange_requests = Default::default();

@@ -32,6 +32,9 @@ impl Sale {
     pub(crate) fn refund(&mut self, plan: Removal, changes: &mut Vec<Change>) -> SeatRuns {
         let (order, reason) = (plan.order.id, plan.reason);
         let tickets = plan.tickets.len() as u32;
+        for ticket in &plan.tickets {
+            self.remove_invitee(ticket.number);
+        }
         let (seats, _) = self.apply_removal(plan, 0, changes);
         let tally = &mut self.after_sale.header.tally;
         tally.returned = tally.returned.saturating_add(tickets);

@@ -361,6 +361,25 @@ commands! {
     151 CheckOut "check_out" Operator Neither Repeated Other 3 =>
         { tickets: Vec<TicketNumber> }
         seasons: Ok(()), apply: sale.check_out(tickets);
+    152 OfferGift "offer_gift" Partner Neither Remembered Other 4 =>
+        { order: OrderId, place: u16, recipient: Arc<Envelope> }
+        seasons: sale.check_unpinned_order(*order), apply: sale.offer_gift(partner, (*order, *place), recipient);
+    153 AcceptGift "accept_gift" Partner Neither Remembered Other 4 =>
+        { order: OrderId, place: u16, gift: u32, holder: Option<Arc<Envelope>>, recipient: Option<Arc<Envelope>> }
+        seasons: sale.check_unpinned_order(*order),
+        apply: sale.accept_gift(partner, (*order, *place, *gift), holder.as_ref(), recipient.as_ref());
+    154 EndGift "end_gift" Partner Neither Remembered Other 4 =>
+        { order: OrderId, place: u16, gift: u32, by_giver: bool }
+        seasons: sale.check_unpinned_order(*order), apply: sale.end_gift(partner, (*order, *place, *gift), *by_giver);
+    155 WaitForTickets "wait_for_tickets" Partner Frees Repeated Other 4 =>
+        {
+            hold: HoldId, buyer: crate::ids::BuyerId, contact: Arc<Envelope>, is_verified: bool,
+            wanted: crate::waitlist::Wanted,
+        }
+        seasons: Ok(()), apply: sale.wait_for_tickets(request, (*hold, *buyer), (contact, *is_verified), wanted);
+    156 ChangeWaitlistPlace "change_waitlist_place" Partner Frees Repeated Other 4 =>
+        { hold: HoldId, tickets: u8 }
+        seasons: Ok(()), apply: sale.change_waitlist_place(partner, *hold, *tickets);
     160 RefundAtCounter "refund_at_counter" Operator Frees Remembered Other 3 =>
         { ask: Box<CounterRefund> }
         // The command runs the season checks itself, because its quote needs them too.

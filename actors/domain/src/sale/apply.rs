@@ -38,6 +38,9 @@ impl Sale {
         if self.seating.has_lent_seats() {
             self.recall_house_seats(first_change, changes);
         }
+        if !self.extensions.waitlist.is_empty() {
+            self.serve_waitlist_after(request.command.kind(), first_change, changes);
+        }
         if !self.after_sale.to_invoice.is_empty() {
             self.issue_invoices();
         }
@@ -63,6 +66,9 @@ impl Sale {
         self.run_share_timers();
         self.run_room_timers(changes);
         self.open_if_due(changes);
+        if !self.extensions.waitlist.is_empty() {
+            self.serve_waitlist(changes);
+        }
         self.changing = false;
     }
 
@@ -72,6 +78,7 @@ impl Sale {
         let hold_ms = self.seating.next_deadline_ms().unwrap_or(u64::MAX);
         let due_ms = hold_ms.min(self.opening_due_ms().unwrap_or(u64::MAX));
         let due_ms = due_ms.min(self.extensions.shares.due_ms.unwrap_or(u64::MAX));
+        let due_ms = due_ms.min(self.extensions.waitlist.due_ms.unwrap_or(u64::MAX));
         match &self.room {
             None => due_ms,
             Some(room) => due_ms.min(room.next_event_ms().unwrap_or(u64::MAX)),

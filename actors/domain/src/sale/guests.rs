@@ -46,10 +46,19 @@ impl Sale {
             }
             // The generation rises when the ticket's code is reissued, which makes this message outdated.
             OutboxTopic::Given { place, generation } if ticket(place)?.generation == generation => {
+                if let Some(invitee) = self.invitee(TicketNumber { order, place }) {
+                    return Some(invitee);
+                }
                 place
             }
             OutboxTopic::GiftMoved { place } if ticket(place).is_some() => place,
             OutboxTopic::GiftCancelled { place } => place,
+            OutboxTopic::GiftPassedOn {
+                contact: super::Gift::GIVER,
+                ..
+            } => {
+                return self.vault.get(self.case(self.nth_order(order)?)?.contact?);
+            }
             OutboxTopic::GiftPassedOn { contact, .. } => return self.vault.get(contact),
             OutboxTopic::SlowPayment { .. } => return Some(self.slow_payer(entry)?.1),
             _ => return None,
@@ -96,15 +105,16 @@ impl Sale {
 
     /// Returns the contact of the person to whom a ticket was given.
     pub fn recipient(&self, ticket: TicketNumber) -> Option<&VaultEntry> {
-        self.vault.get(self.ticket_record(ticket)?.recipient?)
+        let contact = self.vault.get(self.ticket_record(ticket)?.recipient?);
+        contact.filter(|_| self.invitee(ticket).is_none())
     }
 
-    /// Sends a ticket's current code to its recipient, unless the ticket is offered for resale.
+    /// Sends a ticket's current code to its recipient, unless the ticket is offered for resale. An invitee gets the
+    /// invitation instead.
     pub(crate) fn send_gift(&mut self, number: TicketNumber) {
-        if self.recipient(number).is_some()
-            && self
-                .ticket_record(number)
-                .is_some_and(|record| record.offer.is_none())
+        let record = self.ticket_record(number);
+        let has_code = record.is_some_and(|record| record.offer.is_none());
+        if (self.invitee(number).is_some() || has_code && self.recipient(number).is_some())
             && let Ok(Ticket {
                 order, generation, ..
             }) = self.ticket(number)

@@ -319,7 +319,7 @@ impl Sale {
                         *record = TicketRecord {
                             scans: core::mem::take(&mut record.scans),
                             undone: core::mem::take(&mut record.undone),
-                            recipient: record.recipient,
+                            recipient: record.recipient.filter(|_| record.is_given),
                             barcode: record.barcode,
                             ..TicketRecord::default()
                         };

@@ -144,7 +144,8 @@ impl Sale {
             // A hold that is already past its normal lifetime gets no further wait. Otherwise repeated failed debits
             // could hold the seats indefinitely.
             let until_ms = end(self.policy().slow_payment_ms);
-            let until_ms = until_ms.filter(|_| !self.seating.is_overlong(hold));
+            let may_wait = !self.seating.is_overlong(hold) || self.is_waitlist_hold(hold);
+            let until_ms = until_ms.filter(|_| may_wait);
             return Ok(until_ms.map(|until_ms| details(until_ms, None)));
         }
         let terms = self.policy().bank_transfer.as_ref();

@@ -201,13 +201,21 @@ pub(super) fn contacts() -> [Service; 6] {
 }
 
 #[rustfmt::skip] // A table.
-pub(super) fn waiting() -> [Service; 4] {
+pub(super) fn waiting() -> [Service; 9] {
     let person = || Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], print: 4, tags: Tags::default() });
     [
         Service::SetRoomOptions { high_demand: Some(true), message: Some(vec![("en".into(), "Hi".into())]), alias_secret: [6; 32] },
         Service::EndTurn { visitor: VisitorId(5) },
         Service::JoinWithNames { visitor: VisitorId(5), class: 2, holders: vec![person()] },
         Service::JoinWaitlist { contact: person(), party: 3 },
+        Service::OfferGift { order: OrderId(4), place: 1, recipient: person() },
+        Service::AcceptGift { order: OrderId(4), place: 1, gift: 2, holder: Some(person()), recipient: None },
+        Service::EndGift { order: OrderId(4), place: 1, gift: 2, by_giver: true },
+        Service::WaitForTickets {
+            hold: domain::ids::HoldId(5), buyer: BuyerId(6), contact: person(), is_verified: true,
+            wanted: domain::waitlist::Wanted { tickets: 2, section: Some(1), trip: None },
+        },
+        Service::ChangeWaitlistPlace { hold: domain::ids::HoldId(5), tickets: 1 },
     ]
 }
 

@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use domain::check_in::Scan;
 use domain::command::{Attempts, Command, Delivery, Resolution, Service};
+use domain::ids::{BuyerId, HoldId};
+use domain::options::EventOptions;
 use domain::vault::DisclosureKind;
+use domain::waitlist::Wanted;
 
 use super::Generator;
 use crate::product::draw::Draw;
@@ -13,6 +16,8 @@ use crate::product::fixture::DESTINATION;
 #[rustfmt::skip] // A table.
 pub const GENERATORS: &[Generator] = &[
     (3, change_ticket),
+    (4, give),
+    (2, wait),
     (2, scan),
     (3, handle_envelope),
     (3, notify),
@@ -58,6 +63,44 @@ fn change_ticket(d: &Draw<'_>) -> Option<()> {
         1 => d.send(Service::GiveTicket { order, place, holder }),
         2 => d.send(Service::SendTicket { order, place, holder, recipient: d.person() }),
         _ => d.send(Service::DescribeTicket { order, place, holder, medium: None, by_staff: d.one_in(2) }),
+    }
+}
+
+#[rustfmt::skip] // A table.
+fn give(d: &Draw<'_>) -> Option<()> {
+    let ticket = d.ticket()?;
+    let (order, place) = (ticket.order, ticket.number.place);
+    let gift = match d.sale.gift(ticket.number) {
+        Some(gift) => gift.id,
+        None => {
+            d.send(Service::OfferGift { order, place, recipient: d.person() })?;
+            d.sale.vault().total_stored() + 1
+        }
+    };
+    match d.below(3) {
+        0 => d.send(Service::AcceptGift { order, place, gift, holder: Some(d.person()), recipient: None }),
+        1 => d.send(Service::EndGift { order, place, gift, by_giver: d.one_in(2) }),
+        _ => Some(()),
+    }
+}
+
+/// Joins during a pause, because a party that could buy is refused.
+#[rustfmt::skip] // A table.
+fn wait(d: &Draw<'_>) -> Option<()> {
+    if d.sale.options().waitlist_reserve_ms.is_none() {
+        let options = EventOptions { waitlist_reserve_ms: Some(3_000), ..d.sale.options().clone() };
+        d.send(Service::for_policy(Arc::clone(d.sale.policy()), options))?;
+    }
+    let (hold, mut contact) = (HoldId(d.id()), d.person());
+    Arc::make_mut(&mut contact).tags.mailbox = u128::from(d.below(4)) + 1;
+    let wanted = Wanted { tickets: 2, section: d.pick([None, Some(0), Some(1)])?, trip: None };
+    d.send(Command::PauseSale)?;
+    d.send(Service::WaitForTickets { hold, buyer: BuyerId(hold.0), contact, is_verified: d.one_in(2), wanted })?;
+    d.send(Command::ResumeSale)?;
+    match d.below(3) {
+        0 => d.send(Service::ChangeWaitlistPlace { hold, tickets: d.below(2) as u8 }),
+        1 => d.confirm(hold).map(drop),
+        _ => Some(()),
     }
 }
 

@@ -51,6 +51,9 @@ pub fn order_of(command: &Command<'_>) -> Option<OrderId> {
             | Service::RefundAmount { order, .. }
             | Service::GiveTicket { order, .. }
             | Service::SendTicket { order, .. }
+            | Service::OfferGift { order, .. }
+            | Service::AcceptGift { order, .. }
+            | Service::EndGift { order, .. }
             | Service::OfferTicket { order, .. }
             | Service::DescribeTicket { order, .. }
             | Service::DescribeOrder { order, .. }

@@ -65,6 +65,8 @@ impl Service {
             self.kind(),
             GiveTicket
                 | SendTicket
+                | OfferGift
+                | AcceptGift
                 | DescribeCheckout
                 | DescribeTicket
                 | DescribeOrder
@@ -87,6 +89,10 @@ impl Service {
             Service::SendTicket {
                 holder, recipient, ..
             } => holder.iter_mut().chain([recipient]).collect(),
+            Service::OfferGift { recipient, .. } => vec![recipient],
+            Service::AcceptGift {
+                holder, recipient, ..
+            } => holder.iter_mut().chain(recipient).collect(),
             // A cleared tender must be encoded even without an envelope. Other commands without one are unchanged.
             other if has_tender => Vec::from_iter(other.envelope_mut()),
             other => vec![other.envelope_mut()?],

@@ -185,7 +185,7 @@ impl Parser<'_> {
     }
 
     /// Reads a required, non-zero duration.
-    fn duration_up_to(
+    pub(super) fn duration_up_to(
         &mut self,
         fields: &mut Fields<'_, '_>,
         key: &'static str,

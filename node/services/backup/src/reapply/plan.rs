@@ -299,8 +299,9 @@ fn merge_record(sides: [&Record; 3], uses_recorded_payment: bool, is_backup_ahea
         let tickets = sides.map(|it| it.tickets.get(place));
         let mut ticket = merge_value(tickets).cloned().unwrap_or_default();
         ticket.holder = merge_value(tickets.map(|ticket| ticket?.holder));
-        ticket.recipient = merge_value(tickets.map(|ticket| ticket?.recipient));
-        ticket.is_given |= later.is_given;
+        // These come from the same side, or an invitee could get a ticket that somebody else accepted.
+        let gifts = tickets.map(|it| it.map_or((None, false), |it| (it.recipient, it.is_given)));
+        (ticket.recipient, ticket.is_given) = merge_value(gifts);
         for scan in &later.scans {
             let mut scans = ticket.scans.iter();
             if !scans.any(|it| (it.id, &it.gate) == (scan.id, &scan.gate)) {

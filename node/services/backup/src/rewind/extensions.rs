@@ -32,6 +32,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         exchange_requests: _,
         // Undone with the policy, whose rule lists the change.
         options: _,
+        // Undone, with its holds and contacts.
+        waitlist: _,
         // Undone. The rules for the settings that follow from these list them.
         series: _,
         directory_entry: _,
@@ -87,6 +89,7 @@ pub fn settings_of(last: Extensions) -> Extensions {
         baskets: Arc::default(),
         purchases: Arc::default(),
         organiser: None,
+        waitlist: Default::default(),
         shares: last.shares,
         checkout_terms: Arc::default(),
         exchange_requests: Arc::default(),
@@ -112,6 +115,8 @@ pub fn reinstate(
         corrections,
         checkout_terms,
         exchange_requests,
+        // The current list is kept. It drops the parties whose holds became orders.
+        waitlist: _,
         // Only events are reinstated.
         organiser: _,
         // The current settings are kept, and the resolver counts the uses of shared codes again.

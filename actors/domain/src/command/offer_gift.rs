@@ -1,0 +1,39 @@
+//! `OfferGift`: invites somebody to accept a ticket. Until then the buyer keeps the ticket, its code and every right.
+
+use std::sync::Arc;
+
+use super::service::{SeatsResult, no_seats};
+use crate::ids::{OrderId, PartnerId};
+use crate::policy::TransferPolicy;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::vault::{Envelope, Origin};
+
+impl Sale {
+    /// Replaces any earlier offer of the ticket.
+    pub(super) fn offer_gift(
+        &mut self,
+        partner: PartnerId,
+        (order, place): (OrderId, u16),
+        recipient: &Arc<Envelope>,
+    ) -> SeatsResult {
+        self.vault.check_new(recipient)?;
+        let (ticket, _) = self.check_transferable(partner, (order, place), TransferPolicy::Gift)?;
+        if self
+            .gift(ticket.number)
+            .is_some_and(|gift| !gift.is_pending)
+        {
+            return Err(Rejection::TicketGivenAway);
+        }
+
+        self.changing = true;
+        self.remove_invitee(ticket.number);
+        let origin = Origin::Recipient { order, place };
+        let recipient = self.store_envelope((partner, false), origin, recipient, None, Vec::new());
+        let records = &mut self.after_sale.ticket_records;
+        records.update(ticket.number, |record| record.recipient = Some(recipient));
+        self.mark_order_changed(order);
+        self.send_gift(ticket.number);
+        no_seats()
+    }
+}

@@ -1,0 +1,60 @@
+//! Reads the state of a gift from its ticket's record, so that it follows the ticket through exchanges and restores.
+//!
+//! A gift is *pending* while the record has a recipient, the *invitee*, but is not marked as given.
+
+use crate::ids::{OrderId, PartnerId};
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::ticket::{Ticket, TicketNumber};
+use crate::vault::VaultEntry;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Gift {
+    /// The number of the recipient's envelope plus 1, or 0 without one. A late call cannot affect a later gift.
+    pub id: u32,
+    pub is_pending: bool,
+}
+
+impl Gift {
+    /// As the contact of `OutboxTopic::GiftPassedOn`, tells the buyer that a gift has come back.
+    pub const GIVER: u32 = u32::MAX;
+}
+
+impl Sale {
+    #[doc(hidden)]
+    pub fn gift(&self, ticket: TicketNumber) -> Option<Gift> {
+        let record = self.ticket_record(ticket)?;
+        let gift = Gift {
+            id: record.recipient.map_or(0, |it| it.saturating_add(1)),
+            is_pending: !record.is_given,
+        };
+        // A refunded ticket keeps its recipient, but is no longer marked as given.
+        (record.is_given || gift.id > 0 && self.ticket(ticket).is_ok()).then_some(gift)
+    }
+
+    /// Returns the contact of the person who may accept a ticket. They must not get its code.
+    #[doc(hidden)]
+    pub fn invitee(&self, ticket: TicketNumber) -> Option<&VaultEntry> {
+        let gift = self.gift(ticket).filter(|gift| gift.is_pending)?;
+        self.vault.get(gift.id.checked_sub(1)?)
+    }
+
+    /// Deletes the contact of an invitation that is about to end. It may be a stranger's, and must own no later data.
+    pub(crate) fn remove_invitee(&mut self, ticket: TicketNumber) {
+        if let Some(gift) = self.gift(ticket).filter(|gift| gift.is_pending) {
+            self.changing = true;
+            self.vault.remove(gift.id.saturating_sub(1));
+        }
+    }
+
+    pub(crate) fn check_gift(
+        &self,
+        partner: PartnerId,
+        (order, place, id): (OrderId, u16, u32),
+    ) -> Result<(Ticket, Gift), Rejection> {
+        self.orders.check_paid(order, partner)?;
+        let ticket = self.ticket_of(order, place)?;
+        let gift = self.gift(ticket.number).filter(|gift| gift.id == id);
+        Ok((ticket, gift.ok_or(Rejection::NotOnOffer)?))
+    }
+}

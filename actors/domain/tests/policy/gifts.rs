@@ -1,0 +1,132 @@
+//! Tests gifts that are offered, accepted, recalled and given back.
+
+use domain::TicketNumber;
+use domain::command::Service;
+use domain::ids::OrderId;
+use domain::rejection::Rejection;
+
+use crate::policy::contacts::email;
+use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PRICES, START_MS, Shop};
+use crate::policy::vault::named;
+
+const FIRST: TicketNumber = TicketNumber { order: 0, place: 0 };
+
+fn bought(level: u32) -> (Shop, OrderId) {
+    let mut shop = Shop::at_level(level, PRICES, "post = 'mail'\nreturns = {}");
+    let order = shop.buy(1, "");
+    (shop, order)
+}
+
+fn offer(shop: &mut Shop, order: OrderId, to: &str) -> u32 {
+    shop.run(Service::OfferGift {
+        order,
+        place: 0,
+        recipient: email(to),
+    });
+    gift_id(shop)
+}
+
+fn accept(order: OrderId, gift: u32) -> Service {
+    Service::AcceptGift {
+        order,
+        place: 0,
+        gift,
+        holder: Some(named("Bob")),
+        recipient: None,
+    }
+}
+
+fn end(shop: &mut Shop, order: OrderId, by_giver: bool) -> Result<(), Rejection> {
+    let gift = gift_id(shop);
+    shop.apply(Service::EndGift {
+        order,
+        place: 0,
+        gift,
+        by_giver,
+    })
+}
+
+fn gift_id(shop: &Shop) -> u32 {
+    shop.sale.gift(FIRST).unwrap().id
+}
+
+fn generation(shop: &Shop) -> u16 {
+    shop.sale.ticket(FIRST).unwrap().generation
+}
+
+fn postpone(shop: &mut Shop) {
+    shop.run(Service::PostponeEvent {
+        starts_at_ms: START_MS + DAY_MS,
+        answer_until_ms: START_MS,
+    });
+    shop.run(Service::SweepOrders);
+}
+
+#[test]
+fn code_changes_only_when_the_ticket_changes_hands() {
+    let (mut shop, order) = bought(NEWEST_LEVEL);
+    shop.run(Service::DescribeTicket {
+        order,
+        place: 0,
+        holder: Some(named("Ada")),
+        medium: None,
+        by_staff: false,
+    });
+    let mistyped = offer(&mut shop, order, "Bbo");
+    end(&mut shop, order, true).unwrap();
+    let gift = offer(&mut shop, order, "Bob");
+    assert_eq!(
+        shop.apply(accept(order, mistyped)),
+        Err(Rejection::NotOnOffer)
+    );
+    assert_eq!((generation(&shop), shop.sale.recipient(FIRST)), (0, None));
+
+    shop.run(accept(order, gift));
+    assert_eq!(generation(&shop), 1);
+    assert_eq!(end(&mut shop, order, true), Err(Rejection::TicketGivenAway));
+    end(&mut shop, order, false).unwrap();
+    assert_eq!((generation(&shop), shop.sale.gift(FIRST)), (2, None));
+    assert_eq!(shop.sale.holder(FIRST), Some(&named("Ada")));
+    assert_eq!(shop.sale.vault().live_count(), 1);
+}
+
+#[test]
+fn pending_gift_is_refunded_to_its_giver_and_its_invitee_gets_no_code() {
+    let (mut shop, order) = bought(NEWEST_LEVEL);
+    let gift = offer(&mut shop, order, "Bob");
+    let before = shop.sale.outbox_len();
+    postpone(&mut shop);
+    let mut entries = (before..shop.sale.outbox_len()).filter_map(|it| shop.sale.outbox_entry(it));
+    assert!(entries.all(|entry| !entry.what.is_for_guest()));
+    assert!(shop.refund(order, &[]).unwrap() > 0);
+    assert_eq!(
+        shop.apply(accept(order, gift)),
+        Err(Rejection::OrderCancelled)
+    );
+    assert_eq!(shop.sale.vault().live_count(), 0);
+}
+
+#[test]
+fn released_gift_keeps_its_refund_even_if_its_recipient_is_erased() {
+    for is_erased in [false, true] {
+        let (mut shop, order) = bought(domain::Feature::OrderDetails.level());
+        let paid = shop.sale.payment(order).unwrap().money.amount;
+        shop.run(Service::SendTicket {
+            order,
+            place: 0,
+            holder: None,
+            recipient: email("Bob"),
+        });
+        shop.sale.raise_level(NEWEST_LEVEL);
+        if is_erased {
+            shop.run(Service::EraseEnvelopes { numbers: vec![0] });
+        }
+        assert_eq!(end(&mut shop, order, true), Err(Rejection::TicketGivenAway));
+        postpone(&mut shop);
+        assert_eq!(end(&mut shop, order, true).is_ok(), is_erased);
+        if !is_erased {
+            end(&mut shop, order, false).unwrap();
+        }
+        assert_eq!(shop.refund(order, &[]), Ok(paid));
+    }
+}

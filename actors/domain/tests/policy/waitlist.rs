@@ -1,0 +1,184 @@
+//! Tests the waiting list that reserves tickets.
+
+use domain::command::{Command, Service};
+use domain::ids::{BuyerId, HoldId, SeatRef};
+use domain::price::ShortString;
+use domain::rejection::{Phase, Rejection};
+use domain::rules::SaleRules;
+use domain::waitlist::Wanted;
+
+use crate::policy::railway::train;
+use crate::policy::test_event::{BasketItem, TestEvent, file};
+use crate::policy::vault::envelope;
+
+const POLICY: &str = "waiting_list.reserve_for = '2 h'\n";
+const RESERVE_MS: u64 = 7_200_000;
+
+fn two_seats() -> TestEvent {
+    let sketch = "[[section]]\nname = 'Hall'\ncategory = 'Second'\nrows = 1\nseats = 2";
+    TestEvent::new(
+        "railway",
+        sketch,
+        POLICY,
+        SaleRules::default(),
+        "2083-03-01T00:00Z",
+    )
+    .open()
+}
+
+fn join(event: &mut TestEvent, inbox: &str, tickets: u8) -> Result<HoldId, Rejection> {
+    let stop = |name| ShortString::new(name).unwrap();
+    let trip = event.trip.map(|(from, to)| (stop(from), stop(to)).into());
+    let hold = HoldId(event.next_id());
+    event.apply(Service::WaitForTickets {
+        hold,
+        buyer: BuyerId(hold.0),
+        contact: envelope(inbox, |tags, tag| tags.mailbox = tag),
+        is_verified: false,
+        wanted: Wanted {
+            tickets,
+            section: None,
+            trip,
+        },
+    })?;
+    Ok(hold)
+}
+
+fn holds(event: &TestEvent) -> Vec<HoldId> {
+    event.sale.holds().map(|hold| hold.id).collect()
+}
+
+#[test]
+fn tickets_that_come_back_by_any_route_are_reserved_before_the_next_command() {
+    let seats = &[0, 1].map(|seat| SeatRef { section: 0, seat });
+    for route in ["expiry", "release", "return", "void", "unblock"] {
+        let mut event = two_seats();
+        let mut hold = HoldId(0);
+        if route == "unblock" {
+            event.run(Command::BlockSeats { seats });
+        } else {
+            hold = event.hold(&[BasketItem::Split(2)]).unwrap();
+        }
+        let party = join(&mut event, "Ada", 2).unwrap();
+        match route {
+            "expiry" => event.now_ms += RESERVE_MS,
+            "release" => event.run(Command::ReleaseHold { hold }),
+            "unblock" => event.run(Command::UnblockSeats { seats }),
+            "return" => {
+                let order = event.confirm(hold).unwrap();
+                event.refund(order, &[]).unwrap();
+            }
+            _ => {
+                let order = event.confirm(hold).unwrap();
+                event.run(Service::VoidTickets {
+                    order,
+                    places: Vec::new(),
+                });
+            }
+        }
+        assert!(event.hold(&[BasketItem::Split(1)]).is_err(), "{route}");
+        let order = event.confirm(party).unwrap();
+        assert!(event.total(order) > 0);
+        assert_eq!(event.sale.vault().live_count(), 0);
+    }
+}
+
+#[test]
+fn reservation_passes_on_when_it_expires_or_is_declined_or_erased() {
+    let mut event = two_seats();
+    let hold = event.hold(&[BasketItem::Split(2)]).unwrap();
+    let [large, ada, _, bob, cy, dee] = [
+        ("Large", 3),
+        ("Ada", 2),
+        ("Ada", 1),
+        ("Bob", 2),
+        ("Cy", 2),
+        ("Dee", 2),
+    ]
+    .map(|(inbox, tickets)| join(&mut event, inbox, tickets).unwrap());
+    event.run(Command::ReleaseHold { hold });
+    event.now_ms += RESERVE_MS - 1;
+    event.run(Command::ExpireHolds);
+    assert_eq!(holds(&event), [ada]);
+    event.now_ms += 1;
+    event.run(Command::ExpireHolds);
+    assert_eq!(holds(&event), [bob]);
+    event.run(Service::ChangeWaitlistPlace {
+        hold: bob,
+        tickets: 0,
+    });
+    assert_eq!(holds(&event), [cy]);
+    // The party that was too large has kept its position.
+    event.run(Service::ChangeWaitlistPlace {
+        hold: large,
+        tickets: 2,
+    });
+    event.run(Service::EraseEnvelopes { numbers: vec![3] });
+    assert_eq!(holds(&event), [large]);
+    event.set_policy("").unwrap();
+    event.run(Command::ReleaseHold { hold: large });
+    assert_eq!(holds(&event), [dee]);
+}
+
+#[test]
+fn verified_owner_takes_over_the_place_of_their_inbox() {
+    let mut event = two_seats();
+    let taken = event.hold(&[BasketItem::Split(2)]).unwrap();
+    join(&mut event, "Ada", 5).unwrap();
+    join(&mut event, "Bob", 2).unwrap();
+    let hold = HoldId(event.next_id());
+    event.run(Service::WaitForTickets {
+        hold,
+        buyer: BuyerId(hold.0),
+        contact: envelope("Ada", |tags, tag| tags.mailbox = tag),
+        is_verified: true,
+        wanted: Wanted {
+            tickets: 2,
+            ..Wanted::default()
+        },
+    });
+    event.run(Command::ReleaseHold { hold: taken });
+    assert_eq!(holds(&event), [hold]);
+    assert_eq!(event.sale.waitlist_places().count(), 2);
+}
+
+#[test]
+fn joining_gives_no_long_hold_on_available_tickets() {
+    let mut event = two_seats();
+    let refusal = Some(Rejection::PhaseForbids { phase: Phase::Open });
+    assert_eq!(join(&mut event, "Ada", 2).err(), refusal);
+    let hold = join(&mut event, "Ada", 3).unwrap();
+    assert_eq!(
+        event
+            .apply(Service::ChangeWaitlistPlace { hold, tickets: 2 })
+            .err(),
+        refusal
+    );
+    assert_eq!(event.sale.available_admissions(), 2);
+    // Nothing is available during a pause.
+    event.run(Command::PauseSale);
+    event.run(Service::ChangeWaitlistPlace { hold, tickets: 2 });
+    assert_eq!(holds(&event), []);
+    event.run(Command::ResumeSale);
+    assert_eq!(holds(&event), [hold]);
+}
+
+#[test]
+fn party_gets_only_the_trip_that_it_wants() {
+    let mut event = train(1, 1, 1);
+    event
+        .set_policy(&format!("{POLICY}{}", file("policies", "railway")))
+        .unwrap();
+    assert_eq!(join(&mut event, "Ada", 1), Err(Rejection::TripInvalid));
+    let [_, (hold, party)] = [("Hamburg", "Kassel"), ("Kassel", "Basel")].map(|trip| {
+        event.trip = Some(trip);
+        let hold = event.hold(&[BasketItem::Split(1)]).unwrap();
+        (hold, join(&mut event, trip.0, 1).unwrap())
+    });
+    event.run(Command::ReleaseHold { hold });
+    let reserved = event
+        .sale
+        .waitlist_places()
+        .filter_map(|it| Some(it.reservation?.id));
+    assert_eq!(Vec::from_iter(reserved), [party]);
+}
