@@ -58,10 +58,16 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
 
 /// The length of `PARTNER_METHODS` is part of its released type, so these rpcs are only in `ALL_PARTNER_METHODS`.
 const ADDED_AFTER_0_3: &[&str] = &[
+    "AcceptGift",
     "AnnounceShop",
+    "ChangeWaitlistPlace",
     "ExchangeDate",
+    "GetWaitlistPlace",
+    "GiveBackGift",
+    "OfferGift",
     "ProbeSales",
     "QuoteDateExchange",
+    "RecallGift",
 ];
 
 /// Generates the table of partner rpcs: an array of `Method`, and an index constant and `Rpc` impl for each.

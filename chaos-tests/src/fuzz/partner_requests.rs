@@ -117,6 +117,12 @@ messages! {
     72 AnnounceShopRequest => query::<pb::AnnounceShopRequest>;
     83 QuoteDateExchangeRequest => query::<pb::QuoteDateExchangeRequest>;
     84 ExchangeDateRequest => query::<pb::ExchangeDateRequest>;
+    73 OfferGiftRequest => query::<pb::OfferGiftRequest>;
+    74 AcceptGiftRequest => query::<pb::AcceptGiftRequest>;
+    75 RecallGiftRequest => command::<pb::RecallGiftRequest>;
+    76 GiveBackGiftRequest => command::<pb::GiveBackGiftRequest>;
+    77 GetWaitlistPlaceRequest => query::<pb::GetWaitlistPlaceRequest>;
+    78 ChangeWaitlistPlaceRequest => query::<pb::ChangeWaitlistPlaceRequest>;
 }
 
 /// Decodes a message, and asserts that it survives a round trip.

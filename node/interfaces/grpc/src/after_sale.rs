@@ -5,8 +5,10 @@
 //! `privacy::seal` encrypts first.
 
 mod other_date;
+mod gifts;
 mod quotes;
 mod terms;
+mod waitlist;
 
 use actors::codec::answer::AnswerDetail;
 use domain::after_sale::TicketIndexKey;
@@ -341,6 +343,61 @@ impl AfterSaleService for AfterSale {
         let request = privacy::seal(&self.port, request).await?;
         let log_index = self.sales.execute(request).await?.log_index;
         Ok(Response::new(pb::GiveTicketResponse { log_index }))
+    }
+
+    async fn offer_gift(
+        &self,
+        request: Request<pb::OfferGiftRequest>,
+    ) -> RpcResult<pb::OfferGiftResponse> {
+        let log_index = self.offer(request).await?;
+        Ok(Response::new(pb::OfferGiftResponse { log_index }))
+    }
+
+    async fn accept_gift(
+        &self,
+        request: Request<pb::AcceptGiftRequest>,
+    ) -> RpcResult<pb::AcceptGiftResponse> {
+        let log_index = self.accept(request).await?;
+        Ok(Response::new(pb::AcceptGiftResponse { log_index }))
+    }
+
+    async fn recall_gift(
+        &self,
+        request: Request<pb::RecallGiftRequest>,
+    ) -> RpcResult<pb::RecallGiftResponse> {
+        let log_index = self.sales.execute(request).await?.log_index;
+        Ok(Response::new(pb::RecallGiftResponse { log_index }))
+    }
+
+    async fn give_back_gift(
+        &self,
+        request: Request<pb::GiveBackGiftRequest>,
+    ) -> RpcResult<pb::GiveBackGiftResponse> {
+        let log_index = self.sales.execute(request).await?.log_index;
+        Ok(Response::new(pb::GiveBackGiftResponse { log_index }))
+    }
+
+    async fn change_waitlist_place(
+        &self,
+        request: Request<pb::ChangeWaitlistPlaceRequest>,
+    ) -> RpcResult<pb::ChangeWaitlistPlaceResponse> {
+        let command = waitlist::change(request.get_ref())?;
+        let request = Call::new(&request).new_request(command);
+        let log_index = self.sales.execute(request).await?.log_index;
+        Ok(Response::new(pb::ChangeWaitlistPlaceResponse { log_index }))
+    }
+
+    async fn get_waitlist_place(
+        &self,
+        request: Request<pb::GetWaitlistPlaceRequest>,
+    ) -> RpcResult<pb::GetWaitlistPlaceResponse> {
+        self.read(
+            request.get_ref().event_id,
+            request,
+            waitlist::place,
+            |mut leader, request| async move { leader.get_waitlist_place(request).await },
+        )
+        .await
     }
 
     async fn offer_ticket(

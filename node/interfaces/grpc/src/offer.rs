@@ -128,6 +128,7 @@ fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
         paper_carriers: sale.policy().destinations.clone(),
         // `add_node_settings` checks that an email server is configured.
         sends_email: !sale.policy().is_silent,
+        waitlist_reserve_ms: sale.options().waitlist_reserve_ms.unwrap_or(0),
         rotating_code_only: sale.policy().is_rotating_only,
         providers: Vec::from_iter(sale.bank_transfer_offer(now_ms).map(|terms| {
             pb::ProviderOffer {
@@ -185,6 +186,8 @@ fn add_names(offer: &mut pb::SaleOffer, names: PlanNames) {
 /// Adds the parts that depend on the configuration of the node that the partner called.
 fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Partners) {
     add_payment_providers(offer, event, partners);
+    let gift_level = domain::command::CommandKind::OfferGift.about().level;
+    offer.has_gift_offers = partners.router.log_level() >= gift_level;
     hide_unreliable_bank_transfer(offer, event, partners);
     let (notifier, wallets) = (&partners.config.notifier, &partners.config.wallets);
     let destinations = &mut offer.paper_carriers;

@@ -114,13 +114,32 @@ impl EncryptedDetails {
             let at_ms = actions_at_ms.filter(|_| index < ACTIONS_MAX);
             let allowed = at_ms.map(|at_ms| sale.ticket_actions(ticket, partner, at_ms));
             let allowed: TicketActions = allowed.unwrap_or_default();
+            let gift = sale.gift(ticket.number).map(|gift| {
+                let named = (id, ticket.number.place, gift.id);
+                let can_end = |by_giver| {
+                    at_ms.is_some_and(|at_ms| {
+                        sale.check_end_gift(partner, named, by_giver, at_ms).is_ok()
+                    })
+                };
+                pb::Gift {
+                    id: gift.id,
+                    is_pending: gift.is_pending,
+                    recipient: None,
+                    entry: entry_id(recipient(ticket)),
+                    can_recall: can_end(true),
+                    can_give_back: can_end(false),
+                }
+            });
+            // Callers show the code to the person in the `recipient` fields, so those omit an invitee.
+            let accepted = gift.as_ref().filter(|gift| !gift.is_pending);
             pb::TicketActions {
                 place: u32::from(ticket.number.place) + 1,
                 can_return: allowed.can_return,
                 can_exchange: allowed.can_exchange,
                 can_give: allowed.can_give,
                 can_resell: allowed.can_resell,
-                recipient_entry: entry_id(recipient(ticket)),
+                recipient_entry: accepted.map(|it| it.entry.clone()).unwrap_or_default(),
+                gift,
                 recipient_url: String::new(),
             }
         });
@@ -181,7 +200,12 @@ impl EncryptedDetails {
         let mut details = self.details;
         details.contact = decrypt(self.contact)?.map(contact);
         for (ticket, recipient) in details.tickets.iter_mut().zip(self.recipients) {
-            ticket.recipient_url = decrypt(recipient)?.unwrap_or_default().order_url;
+            if let Some((gift, person)) = ticket.gift.as_mut().zip(decrypt(recipient)?) {
+                if !gift.is_pending {
+                    ticket.recipient_url.clone_from(&person.order_url);
+                }
+                gift.recipient = Some(contact(person));
+            }
         }
         for (invoice, customer) in details.invoices.iter_mut().zip(self.customers) {
             invoice.customer = decrypt(customer)?.map(|person| pb::Contact {

@@ -230,6 +230,49 @@ impl Row for Rpc {
             "describe_order" => {
                 for_event!(DescribeOrderRequest, idempotency_key: id(), order_id: order())
             }
+            "offer_gift" | "accept_gift" | "recall_gift" | "give_back_gift" => {
+                let order_id = order();
+                let recipient = Some(pb::Contact {
+                    mail: "ada@example.org".into(),
+                    ..Default::default()
+                });
+                let offer = pb::OfferGiftRequest {
+                    event_id,
+                    idempotency_key: id(),
+                    order_id: order_id.clone(),
+                    place: 1,
+                    recipient,
+                };
+                if label == "offer_gift" {
+                    return rpc_sample(node, label, offer);
+                }
+                node.shop_send("offer_gift", offer).unwrap();
+                // The other three requests begin with the same fields.
+                for_event!(RecallGiftRequest, idempotency_key: id(), order_id: order_id, place: 1, gift_id: 1)
+            }
+            "get_waitlist_place" => {
+                let path = format!("/v1/events/{event_id}");
+                node.put(
+                    &format!("{path}/policy"),
+                    "waiting_list.reserve_for = '1 h'",
+                );
+                node.post(&format!("{path}/pause"), "");
+                let contact = Some(pb::Contact {
+                    mail: "ada@example.org".into(),
+                    ..Default::default()
+                });
+                let join = pb::JoinWaitlistRequest {
+                    event_id,
+                    contact,
+                    hold_id: id(),
+                    ..Default::default()
+                };
+                node.shop_send("join_waitlist", join.clone()).unwrap();
+                for_event!(GetWaitlistPlaceRequest, hold_id: join.hold_id)
+            }
+            "change_waitlist_place" => {
+                for_event!(ChangeWaitlistPlaceRequest, hold_id: id(), leave: true)
+            }
             "give_ticket" => {
                 for_event!(GiveTicketRequest, idempotency_key: id(), order_id: order(), place: 1)
             }

@@ -1,6 +1,9 @@
 //! Encrypts the ticket holders of a join and the contacts of the waiting list, and builds their commands.
 
 use domain::command::{CommandKind, Service};
+use domain::ids::{BuyerId, HoldId};
+use domain::price::ShortString;
+use domain::waitlist::Wanted;
 use onsale_engine::input::{EncryptedCommand, Violations};
 use proto::channel::v1 as pb;
 use tonic::Status;
@@ -46,12 +49,46 @@ pub async fn waitlist_entry(
 ) -> Result<EncryptedCommand, Status> {
     let mut violations = Violations::default();
     let party = violations.byte("party_size", join.party_size.max(1));
+    let is_verified =
+        (join.contact.as_ref()).is_some_and(|it| it.buyer_check() == pb::BuyerCheck::Verified);
+    let reservation =
+        (!join.hold_id.is_empty()).then(|| reservation(&join, party, &mut violations));
     let person = violations.notification_contact("contact", &join.contact.unwrap_or_default());
     let person = violations.finish(person).map_err(status::bad_request)?;
     let contact = seal_person(port, call, join.event_id, &person, LEVEL).await?;
     Ok(EncryptedCommand {
         event_id: join.event_id,
         key: None,
-        service: Service::JoinWaitlist { contact, party },
+        service: match reservation {
+            Some((hold, buyer, wanted)) => Service::WaitForTickets {
+                hold,
+                buyer,
+                contact,
+                is_verified,
+                wanted,
+            },
+            None => Service::JoinWaitlist { contact, party },
+        },
     })
+}
+
+fn reservation(
+    join: &pb::JoinWaitlistRequest,
+    tickets: u8,
+    violations: &mut Violations,
+) -> (HoldId, BuyerId, Wanted) {
+    let hold = violations.uuid("hold_id", &join.hold_id);
+    // A long hold without a buyer would count as a reservation of the box office.
+    let buyer = match violations.padded_key("buyer", &join.buyer) {
+        0 => hold,
+        key => key,
+    };
+    // A name that is too long matches no stop, which the sale rejects.
+    let stop = |name: &str| ShortString::new(name).unwrap_or_default();
+    let wanted = Wanted {
+        tickets,
+        section: join.section.map(|it| violations.section("section", it)),
+        trip: (join.trip.as_ref()).map(|it| (stop(&it.from_stop), stop(&it.to_stop)).into()),
+    };
+    (HoldId(hold), BuyerId(buyer), wanted)
 }

@@ -124,6 +124,9 @@ impl Draft {
                     return None;
                 }
                 let facts = Box::new(Facts::read(sale, entry, reversal.clone())?);
+                if payload_kind == PayloadKind::Sms && facts.occasion.email_only_kind().is_some() {
+                    return None;
+                }
                 let target = link_target(sale, entry, order);
                 Subject::Notice(facts, Arc::clone(contact), partner, target)
             }
@@ -226,6 +229,11 @@ impl Draft {
 
     /// Returns the type of the message, without `onsale.`.
     pub fn kind(&self) -> &'static str {
+        if let Subject::Notice(facts, ..) = &self.subject
+            && let Some(kind) = facts.occasion.email_only_kind()
+        {
+            return kind;
+        }
         match (&self.subject, self.entry.what) {
             (Subject::Paper(_), _) => "paper.requested",
             (Subject::Invoice(invoice), _) => invoice.kind(),
@@ -267,6 +275,15 @@ fn recipient(
 fn link_target(sale: &Sale, entry: OutboxEntry, order: Option<OrderId>) -> LinkTarget {
     let (order, gift) = match entry.what {
         OutboxTopic::SlowPayment { order, .. } => (Some(OrderId(u128::from_be_bytes(order))), None),
+        // The link to a reservation of the waiting list names its hold.
+        OutboxTopic::AvailableAgain { .. } => {
+            let hold = sale.waitlist_reservation(entry.subject);
+            (hold.map(|hold| OrderId(hold.id.0)), None)
+        }
+        OutboxTopic::GiftPassedOn {
+            contact: domain::sale::Gift::GIVER,
+            ..
+        } => (order, None),
         OutboxTopic::Given { place, .. }
         | OutboxTopic::GiftMoved { place }
         | OutboxTopic::GiftCancelled { place }

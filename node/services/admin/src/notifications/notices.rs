@@ -151,10 +151,51 @@ impl Writer<'_> {
             Occasion::YourTurn { until_ms } => NoticeKind::YourTurn {
                 until: self.deadline(until_ms),
             },
-            Occasion::WaitingList { until_ms } => NoticeKind::WaitingList {
-                until: self.deadline(until_ms),
-            },
+            Occasion::GiftOffered(ticket, _, ref giver) => {
+                let giver = if giver.is_empty() {
+                    self.language.text("gift_offered.unknown_giver")
+                } else {
+                    giver.as_str()
+                };
+                self.phrased(
+                    "gift_offered",
+                    &[("giver", giver), ("ticket", &self.gift_seat(ticket))],
+                )
+            }
+            Occasion::GiftCameBack(ticket) => {
+                self.phrased("gift_came_back", &[("ticket", &self.ticket_name(ticket))])
+            }
+            Occasion::WaitlistJoined => self.phrased("waiting_list_joined", &[]),
+            Occasion::WaitlistReserved { until_ms } if self.format != Format::Sms => {
+                self.phrased("waiting_list_reserved", &[("time", &self.time(until_ms))])
+            }
+            Occasion::WaitingList { until_ms } | Occasion::WaitlistReserved { until_ms } => {
+                NoticeKind::WaitingList {
+                    until: self.deadline(until_ms),
+                }
+            }
         }
+    }
+
+    /// Returns an email that consists of one table of the language files. The released `NoticeKind` cannot grow.
+    fn phrased(&self, occasion: &'static str, values: &[(&'static str, &str)]) -> NoticeKind {
+        let event = ("event", self.context.performance.title(self.tag));
+        let values = values.iter().copied().chain([event]);
+        let values = values
+            .map(|(name, value)| (name, value.to_owned()))
+            .collect();
+        NoticeKind::Staff { occasion, values }
+    }
+
+    /// Names an offered ticket without its number, which staff accept at the entrance.
+    fn gift_seat(&self, number: TicketNumber) -> String {
+        let item = self
+            .facts
+            .tickets
+            .iter()
+            .find(|it| it.ticket.number == number);
+        item.map(|it| self.context.seat_label(&it.ticket, self.tag))
+            .unwrap_or_default()
     }
 
     /// Classifies the event's last rescheduling. Tickets for fixed time slots are not affected by a new date.

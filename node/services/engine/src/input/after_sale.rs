@@ -179,6 +179,22 @@ order_request!(GiveTicketRequest, |request, check, order| {
         holder: request.unsealed(check),
     }
 });
+order_request!(pb::RecallGiftRequest, |request, check, order| {
+    Service::EndGift {
+        order,
+        place: check.ticket_index("place", request.place),
+        gift: request.gift_id,
+        by_giver: true,
+    }
+});
+order_request!(pb::GiveBackGiftRequest, |request, check, order| {
+    Service::EndGift {
+        order,
+        place: check.ticket_index("place", request.place),
+        gift: request.gift_id,
+        by_giver: false,
+    }
+});
 order_request!(OfferTicketRequest, |request, check, order| {
     Service::OfferTicket {
         order,

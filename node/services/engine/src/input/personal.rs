@@ -139,7 +139,8 @@ impl Violations {
         person
     }
 
-    fn holder(&mut self, name: &str, document: &str, subject: &str) -> Option<Person> {
+    #[doc(hidden)]
+    pub fn holder(&mut self, name: &str, document: &str, subject: &str) -> Option<Person> {
         let person = Person {
             name: self.text_line("holder", name),
             document: self.text_line("document", document),

@@ -54,6 +54,13 @@ pub enum Occasion {
     Refund(i64),
     Reversal(Reversal, EventStatus),
     SlowPayment(Box<SlowPayment>),
+    /// An invitation to accept a gift, with the giver's contact. The name is empty until `Facts::decrypt`.
+    GiftOffered(TicketNumber, Option<Arc<Envelope>>, String),
+    GiftCameBack(TicketNumber),
+    WaitlistJoined,
+    WaitlistReserved {
+        until_ms: u64,
+    },
     Moved,
     Cancelled,
     Reminder {
@@ -140,6 +147,16 @@ impl Occasion {
         )
     }
 
+    /// Returns the type of a message that shares its outbox topic with another one. Only email carries these.
+    pub fn email_only_kind(&self) -> Option<&'static str> {
+        match self {
+            Occasion::GiftOffered(..) => Some("ticket.gift_offered"),
+            Occasion::GiftCameBack(_) => Some("ticket.given_back"),
+            Occasion::WaitlistJoined => Some("visitor.waitlisted"),
+            _ => None,
+        }
+    }
+
     pub fn is_purchase(&self) -> bool {
         use IssueReason::{Exchange, Resale, Season};
         matches!(
@@ -162,6 +179,12 @@ impl Facts {
             Some(HoldLookup::Ordered(_)) => return None,
             _ => None,
         };
+        let reservation = entry
+            .what
+            .is_for_visitor()
+            .then(|| sale.waitlist_reservation(entry.subject))
+            .flatten();
+        let hold = hold.or_else(|| reservation.cloned());
         let ticket = |place| TicketNumber {
             order: entry.subject,
             place,
@@ -195,6 +218,15 @@ let order = OrderId(u128::from_be_bytes(order));
             OutboxTopic::HolderNamed { place } => {
                 (Occasion::Issued(IssueReason::Named), Some(place))
             }
+            OutboxTopic::GiftPassedOn {
+                place,
+                contact: domain::sale::Gift::GIVER,
+            } => (Occasion::GiftCameBack(ticket(place)), Some(place)),
+            OutboxTopic::Given { place, .. } if sale.invitee(ticket(place)).is_some() => {
+                let giver = sale.contact(order()?.id).cloned();
+                let occasion = Occasion::GiftOffered(ticket(place), giver, String::new());
+                (occasion, Some(place))
+            }
             OutboxTopic::GiftPassedOn { place, .. } => {
                 (Occasion::Given(ticket(place)), Some(place))
             }
@@ -207,6 +239,12 @@ let order = OrderId(u128::from_be_bytes(order));
                 (Occasion::Reminder { opens_at_ms }, None)
             }
             OutboxTopic::Admitted { until_ms } => (Occasion::YourTurn { until_ms }, None),
+            OutboxTopic::AvailableAgain {
+                until_ms: domain::waitlist::JOINED,
+            } => (Occasion::WaitlistJoined, None),
+            OutboxTopic::AvailableAgain { until_ms } if reservation.is_some() => {
+                (Occasion::WaitlistReserved { until_ms }, None)
+            }
             OutboxTopic::AvailableAgain { until_ms } => (Occasion::WaitingList { until_ms }, None),
             _ => return None,
         };
@@ -230,6 +268,14 @@ let order = OrderId(u128::from_be_bytes(order));
     }
 
     pub(crate) fn decrypt(&mut self, decryptor: &Decryptor) -> Result<(), Rejection> {
+        if let Occasion::GiftOffered(_, contact, giver) = &mut self.occasion {
+            let person = decryptor.decrypt(contact.as_ref())?;
+            *giver = if person.name.is_empty() {
+                person.mail
+            } else {
+                person.name
+            };
+        }
         for ticket in &mut self.tickets {
             ticket.holder = decryptor.decrypt(ticket.encrypted_holder.as_ref())?.name;
         }
