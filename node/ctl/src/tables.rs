@@ -502,6 +502,25 @@ pub fn queue(queue: &Queue) -> String {
     key_values(&rows)
 }
 
+pub(crate) fn waiting_list(list: &onsale_api::waitlist::WaitingList) -> String {
+    let mut table = new_table(&["contact", "tickets", "for", "joined at", "reserved until"]);
+    for party in &list.parties {
+        let until = party.reserved_until.clone().unwrap_or_default();
+        table.add_row([
+            &party.contact,
+            &party.tickets.to_string(),
+            &party.wants,
+            &party.joined_at,
+            &until,
+        ]);
+    }
+    format!(
+        "{table}\n{} on the list, for {}",
+        list.party_count,
+        pluralise(list.ticket_count, "ticket")
+    )
+}
+
 pub fn pass_keys(list: &PassKeyList) -> String {
     let mut table = new_table(&["key", "created at", "public key"]);
     for key in &list.keys {

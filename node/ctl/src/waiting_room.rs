@@ -88,6 +88,11 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
             let applied: Applied = client.post(&path, &removal)?;
             Output::new(&applied, tables::applied(&applied, "visitor removed"))
         }
+        Queue::WaitingList { event } => {
+            let list: onsale_api::waitlist::WaitingList =
+                client.get(&format!("/v1/events/{event}/waiting-list"))?;
+            Output::new(&list, tables::waiting_list(&list))
+        }
         Queue::Evidence { event, file } => {
             let bytes = evidence(client, event)?;
             std::fs::write(&file, &bytes)

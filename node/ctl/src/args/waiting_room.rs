@@ -88,6 +88,11 @@ pub enum Queue {
         #[arg(long)]
         reason: u32,
     },
+    /// List the parties that wait for tickets of an event without a waiting room.
+    WaitingList {
+        /// Event ID or unique name.
+        event: u64,
+    },
     /// Write the evidence of the shuffle to a file, for `onsale verify-queue`.
     Evidence {
         /// Event ID or unique name.

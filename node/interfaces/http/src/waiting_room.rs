@@ -45,6 +45,9 @@ pub fn routes(routes: &mut RouteTable) {
     routes.get("/v1/events/{event_id}/queue/evidence", needs(ReadEvents), evidence)
         .response::<onsale_audit::waiting_room::Evidence>()
         .summary("Returns the signed evidence of the shuffle.");
+    routes.get("/v1/events/{event_id}/waiting-list", needs(ReadPersonal), waiting_list)
+        .response::<onsale_api::waitlist::WaitingList>()
+        .summary("Lists the parties that wait for tickets of an event without a waiting room.");
     routes.get("/v1/pass-keys", needs(ReadKeys), pass_keys)
         .response::<responses::PassKeyList>()
         .summary("Lists the public keys that verify passes.");
@@ -113,6 +116,12 @@ pub async fn evidence(call: Call) -> Response {
             .body(bytes),
         Handled::Remote(response) => response,
     })
+}
+
+async fn waiting_list(call: Call) -> Response {
+    let (event_id, caller) = (call.event_id()?, call.caller()?);
+    call.reply(move |admin| async move { admin.waiting_list(&caller, event_id).await })
+        .await
 }
 
 pub async fn trust(call: Call) -> Response {

@@ -23,4 +23,5 @@ mod shared_codes;
 mod terms;
 mod test_mode;
 mod waiting_room;
+mod waitlist;
 mod warnings;

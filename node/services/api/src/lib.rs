@@ -50,3 +50,5 @@ pub mod timestamp;
 pub mod transactions;
 pub mod uploads;
 pub mod voucher;
+#[doc(hidden)]
+pub mod waitlist;

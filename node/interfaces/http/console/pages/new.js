@@ -58,6 +58,10 @@ async function create(
     others.length ? `#/series/${event.event_id}/checklist` : "/checklist",
     async (path, nextKey) => {
       await send("PUT", `${path}/listing`, { kind, zone, draft: true }, nextKey());
+      await send("PUT", `${path}/policy`, '[waiting_list]\nreserve_for = "12 hours"\n', nextKey()).catch((error) => {
+        // Until an upgrade is finished, the waiting list only notifies.
+        if (!error.conflict?.needs_log_level) throw error;
+      });
       if (others.length) await addDates(event, others);
     },
   );

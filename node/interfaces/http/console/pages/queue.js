@@ -12,6 +12,7 @@ import { bar, button, card, check, fill, h, input, mutedText, refill } from "../
 import { datesOf } from "../terms/dates.js";
 import { roomForm } from "../terms/waiting-room.js";
 import { duration, number, percent, t, time, timeElement, toLocalTime, toTimestamp } from "../text.js";
+import { waitlistCard } from "../waitlist.js";
 
 /**
  * @param {string} zone
@@ -132,7 +133,7 @@ function controls({ path, zone, event }, latest) {
 /** @param {Page} page */
 export async function open(page) {
   const { path, zone, signal, may } = page;
-  if (!page.event.has_waiting_room) return setupView(page);
+  if (!page.event.has_waiting_room) return [may("personal:read") && (await waitlistCard(page)), await setupView(page)];
   let queue = await get(`${path}/queue`, signal);
   const counts = h("div", { class: "live" });
   const state = h("p");

@@ -43,7 +43,7 @@ const TABS = {
     ],
     form: paymentsForm,
   },
-  refunds: { keys: ["returns", "transfer"], form: refundsForm },
+  refunds: { keys: ["returns", "transfer", "waiting_list"], form: refundsForm },
   entry: { keys: ["entry", "time_zone"], form: entryForm },
   window: { keys: ["sale_opens_at", "sale_closes_at"], form: windowForm },
   room: { keys: [] },

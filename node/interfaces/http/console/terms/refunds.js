@@ -101,6 +101,12 @@ export function refundsForm(draft) {
     fields.set("exchange", isAllowed ? { before: "24 hours" } : null);
     draft.redraw();
   };
+  const policy = new Fields(draft, ["policy"]);
+  /** @param {boolean} isOn */
+  const reserve = (isOn) => {
+    policy.set("waiting_list", isOn ? { reserve_for: "12 hours" } : null);
+    draft.redraw();
+  };
   const transfers = ["gift", "none", "face value", "free"].map((option) => [option, t(`terms.transfer.${option}`)]);
   return h(
     "div",
@@ -130,7 +136,12 @@ export function refundsForm(draft) {
           { role: "group", "aria-label": t("terms.exchanges") },
           tierFields(new Fields(draft, [...RETURNS, "exchange"]), t("terms.exchange.percent")),
         ),
-      new Fields(draft, ["policy"]).select("transfer", transfers),
+      policy.select("transfer", transfers),
+    ),
+    panel(
+      { title: t("waitlist.title"), icon: "users", hint: t("waitlist.hint") },
+      policy.check("waiting_list", { value: Boolean(policy.get("waiting_list")), set: reserve }),
+      policy.get("waiting_list") && new Fields(draft, ["policy", "waiting_list"]).duration("reserve_for"),
     ),
   );
 }
