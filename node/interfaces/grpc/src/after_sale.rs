@@ -456,6 +456,30 @@ impl AfterSaleService for AfterSale {
         privacy::erase(&self.port, request).await.map(Response::new)
     }
 
+    async fn get_contact(
+        &self,
+        request: Request<pb::GetContactRequest>,
+    ) -> RpcResult<pb::GetContactResponse> {
+        let result = crate::corrections::get(&self.port, request).await;
+        result.map(Response::new)
+    }
+
+    async fn correct_contact(
+        &self,
+        request: Request<pb::CorrectContactRequest>,
+    ) -> RpcResult<pb::CorrectContactResponse> {
+        let result = crate::corrections::correct(&self.port, request).await;
+        result.map(Response::new)
+    }
+
+    async fn disown_order(
+        &self,
+        request: Request<pb::DisownOrderRequest>,
+    ) -> RpcResult<pb::DisownOrderResponse> {
+        let result = crate::corrections::disown(&self.port, request).await;
+        result.map(Response::new)
+    }
+
     async fn list_orders(
         &self,
         request: Request<pb::ListOrdersRequest>,

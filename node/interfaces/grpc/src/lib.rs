@@ -8,6 +8,7 @@ mod call;
 mod catalogue;
 mod config;
 mod contacts;
+mod corrections;
 mod deadline;
 mod direct;
 mod error_details;

@@ -17,6 +17,7 @@ use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
+use onsale_engine::shops::is_own_shop;
 use proto::channel::v1 as pb;
 use proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use tokio::time::Instant;
@@ -60,9 +61,16 @@ pub(crate) async fn get(
                 .into_inner()
         }
         Location::Local(replica) => {
+            let is_own_shop = is_own_shop(port.router().cluster(), reader.partner);
             let read = replica.read_now(move |sale, now_ms| {
+                check_readable(sale, id, reader.partner, is_own_shop)?;
                 let actions_at_ms = message.with_actions.then_some(now_ms);
-                EncryptedDetails::read(sale, event_id, id, reader.partner, actions_at_ms)
+                let mut read =
+                    EncryptedDetails::read(sale, event_id, id, reader.partner, actions_at_ms)?;
+                if is_own_shop {
+                    read.follow_correction(sale, id);
+                }
+                Ok::<_, Rejection>(read)
             });
             let encrypted = reads::await_local(deadline, linearizable(&replica, read)).await?;
             let decryptor = Decryptor::unmasked(port.router().master_file(), event_id);
@@ -84,6 +92,22 @@ pub(crate) async fn get(
     Ok(details)
 }
 
+/// Rejects another partner's order. Onsale's own shop may also read those that the organiser itself has sold.
+pub(crate) fn check_readable(
+    sale: &Sale,
+    id: OrderId,
+    reader: PartnerId,
+    is_own_shop: bool,
+) -> Result<(), Rejection> {
+    let seller = sale.order(id).ok_or(Rejection::UnknownOrder)?.partner;
+    // A lease has the codes of tickets that are not sold yet.
+    let is_shown = || is_own_shop && sale.is_sold_in_house(id, seller) && sale.lease(id).is_err();
+    if seller != reader && !is_shown() {
+        return Err(Rejection::OrderOfAnotherPartner);
+    }
+    Ok(())
+}
+
 impl EncryptedDetails {
     fn read(
         sale: &Sale,
@@ -93,9 +117,8 @@ impl EncryptedDetails {
         actions_at_ms: Option<u64>,
     ) -> Result<EncryptedDetails, Rejection> {
         let order = sale.order(id).ok_or(Rejection::UnknownOrder)?;
-        if order.partner != partner {
-            return Err(Rejection::OrderOfAnotherPartner);
-        }
+        let is_read_only = order.partner != partner;
+        let actions_at_ms = actions_at_ms.filter(|_| !is_read_only);
         let case = sale.case(id).cloned().unwrap_or_default();
         let tickets = sale.tickets(id).unwrap_or_default();
         let envelope = |number: Option<u32>| sale.vault().envelope(number).cloned();
@@ -159,6 +182,7 @@ impl EncryptedDetails {
             tickets: actions.collect(),
             invoices: invoices(sale, event_id, id),
             email_changes: case.email_changes,
+            is_read_only,
             has_date_exchanges: Feature::Protocol.is_active_at(sale.level()),
             other_dates: case
                 .rebooked
@@ -193,6 +217,18 @@ impl EncryptedDetails {
         })
     }
 
+    /// Release 0.3 corrected only the new order of an exchange. The old one must not open for the earlier address.
+    fn follow_correction(&mut self, sale: &Sale, id: OrderId) {
+        let Some(own) = &self.contact else { return };
+        let owner = sale.contact_number(id).and_then(|it| sale.owner_of(it));
+        let owner = sale.vault().envelope(owner);
+        if owner.is_none_or(|it| it.tags.mail != own.tags.mail) {
+            let family = sale.exchange_family(id).into_iter();
+            self.details.email_changes = family.map(|it| sale.email_changes(it)).max().unwrap_or(0);
+            self.contact = owner.cloned();
+        }
+    }
+
     fn decrypt(self, decryptor: &Decryptor) -> Result<pb::GetOrderDetailsResponse, Rejection> {
         let decrypt = |envelope: Option<Arc<Envelope>>| {
             envelope.map(|it| decryptor.decrypt(Some(&it))).transpose()
@@ -219,7 +255,7 @@ impl EncryptedDetails {
     }
 }
 
-fn contact(person: Person) -> pb::Contact {
+pub(crate) fn contact(person: Person) -> pb::Contact {
     pb::Contact {
         name: person.name,
         language: person.language,

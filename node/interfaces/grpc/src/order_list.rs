@@ -5,21 +5,22 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use domain::Feature;
 use domain::rejection::Rejection;
 use domain::vault::Origin;
 use futures::future::join_all;
-use onsale_engine::privacy_search::{CONCURRENT_EVENTS, Entry, Search};
+use onsale_engine::privacy_search::{CONCURRENT_EVENTS, Entry, Findings, Search};
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
 use proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
-use crate::{Port, deadline, order_details, output, privacy, status};
+use crate::{Port, order_details, output, privacy, status};
 
 const EXAMINED_MAX: usize = 500;
+const MERGED_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(crate) async fn list(
     port: &Port,
@@ -30,19 +31,31 @@ pub(crate) async fn list(
     if !Feature::OrderDetails.is_active_at(partners.router.log_level()) {
         return Err(status::upgrade_unfinished(Feature::OrderDetails.level()));
     }
-    let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
-    let query = privacy::parse_query(request.get_ref().person.as_ref(), caller.partner)?;
-    let (router, reader) = (Arc::clone(&partners.router), ReaderIdentity::of(&caller));
-    let search = Search::new(
-        router,
-        |organiser| reader.bound.can_access(organiser),
-        Some(caller.partner),
-        deadline,
-    );
-    let findings = search
-        .matching(&query)
-        .await
-        .map_err(privacy::search_error)?;
+    let call = privacy::SubjectCall::new(partners, caller, &request)?;
+    let (reader, deadline) = (ReaderIdentity::of(&call.caller), call.deadline);
+    let person = request.get_ref().person.as_ref();
+    let query = privacy::parse_query(person, reader.partner)?;
+    let (findings, awaited) =
+        if let Some(mail) = privacy::verified_address(partners, person, &query) {
+            let search = call.search().across_channels();
+            let mut findings = search
+                .of_address(mail)
+                .await
+                .map_err(privacy::search_error)?;
+            // A buyer's own tickets must open even while the organiser's customers are unavailable.
+            let merged = search.add_merged(mail, false, &mut findings);
+            _ = tokio::time::timeout(MERGED_TIMEOUT, merged).await;
+            let awaited = awaited_orders(&search, &findings).await?;
+            (findings, awaited)
+        } else {
+            (
+                call.search()
+                    .matching(&query)
+                    .await
+                    .map_err(privacy::search_error)?,
+                Vec::new(),
+            )
+        };
     privacy::check_unambiguous(&findings)?;
 
     let entries: BTreeSet<String> = findings.entries().map(Entry::id).collect();
@@ -84,8 +97,50 @@ pub(crate) async fn list(
     });
     Ok(pb::ListOrdersResponse {
         orders,
+        awaited,
         is_truncated: pending.iter().any(|order| !examined.contains(order)),
     })
+}
+
+/// Returns the checkouts that wait for a bank transfer or a debit.
+async fn awaited_orders(
+    search: &Search,
+    findings: &Findings,
+) -> Result<Vec<pb::ListedOrder>, Status> {
+    let mut checkouts = Vec::from_iter(findings.entries().filter_map(
+        |entry| match entry.kept.origin {
+            Origin::Checkout {
+                order, place: None, ..
+            } => Some((entry, order)),
+            _ => None,
+        },
+    ));
+    checkouts.sort_by_key(|(entry, _)| Reverse(entry.kept.at_ms));
+    checkouts.truncate(EXAMINED_MAX);
+    let mut awaited = Vec::new();
+    for (entry, order) in checkouts {
+        let part = search
+            .part(entry.event_id, order)
+            .await
+            .map_err(privacy::search_error)?;
+        // The address may have been corrected since the search.
+        if let Some(part) = part
+            && part.state.is_awaited
+            && part.contact.is_some_and(|(it, _)| it == entry.kept)
+        {
+            awaited.push(pb::ListedOrder {
+                event_id: entry.event_id,
+                order: Some(pb::GetOrderResponse {
+                    order_id: output::id(order.0),
+                    ..Default::default()
+                }),
+                order_url: entry.person.order_url.clone(),
+                email_changes: part.state.email_changes,
+                ..Default::default()
+            });
+        }
+    }
+    Ok(awaited)
 }
 
 /// Returns the orders that the entries are contacts for, newest last.
@@ -112,6 +167,7 @@ fn listed_orders(
         gift_place,
         order_url: order_url.to_owned(),
         ticket_count,
+        email_changes: details.email_changes,
     };
     let mut orders = Vec::new();
     if let Some(contact) = &details.contact
@@ -123,6 +179,12 @@ fn listed_orders(
     for ticket in &details.tickets {
         if entries.contains(&ticket.recipient_entry) {
             orders.push(listed(ticket.place, &ticket.recipient_url, 1));
+        } else if let Some(gift) = &ticket.gift
+            && gift.is_pending
+            && entries.contains(&gift.entry)
+            && let Some(recipient) = &gift.recipient
+        {
+            orders.push(listed(ticket.place, &recipient.order_url, 1));
         }
     }
     orders

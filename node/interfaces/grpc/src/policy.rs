@@ -98,6 +98,8 @@ const fn row(method: usize) -> Policy {
         rpc::GET_CASE => (Right::Sell, Scope::Event, CORE),
         rpc::GET_ORDER_DETAILS => (Right::Sell, Scope::Event, CORE),
         rpc::LIST_ORDERS => (Right::Sell, Scope::Listing, Some(Holds)),
+        rpc::GET_CONTACT | rpc::CORRECT_CONTACT => (Right::Sell, Scope::Event, CORE),
+        rpc::DISOWN_ORDER => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::SEND_LINK => (Right::Sell, Scope::Event, Some(Holds)),
         rpc::ANNOUNCE_SHOP => (Right::Sell, Scope::Listing, CORE),
         rpc::ASK_REMINDER => (Right::Sell, Scope::Event, CORE),

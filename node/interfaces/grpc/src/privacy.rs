@@ -8,7 +8,7 @@ use actors::codec::record;
 use domain::Feature;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, PartnerId, SaleId};
-use domain::vault::Envelope;
+use domain::vault::{Envelope, Origin, VaultEntry};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::privacy::{Criterion, Field, Person, receipt};
 use onsale_auth::Caller;
@@ -113,49 +113,81 @@ pub(crate) fn check_unambiguous(findings: &Findings) -> Result<(), Status> {
     Ok(())
 }
 
-/// A call about one person, after the search.
-struct SubjectCall<'a> {
-    partners: &'a Partners,
-    caller: Caller,
-    deadline: Instant,
-    findings: Findings,
+/// Returns the address whose owner the call is about, if the partner has verified it.
+pub(crate) fn verified_address<'a>(
+    partners: &Partners,
+    person: Option<&pb::Person>,
+    query: &'a Criterion,
+) -> Option<&'a str> {
+    let is_verified = person.is_some_and(|it| it.is_verified)
+        && Feature::ContactCorrections.is_active_at(partners.router.log_level());
+    match query {
+        Criterion::Text(Field::Mail, mail) if is_verified => Some(mail),
+        _ => None,
+    }
+}
+
+/// A call about one person, which may span events.
+pub(crate) struct SubjectCall<'a> {
+    pub partners: &'a Partners,
+    pub caller: Caller,
+    pub deadline: Instant,
 }
 
 impl<'a> SubjectCall<'a> {
-    async fn find<M>(
-        port: &'a Port,
+    pub fn new<M>(
+        partners: &'a Partners,
+        caller: Caller,
         request: &Request<M>,
-        person: Option<&pb::Person>,
     ) -> Result<SubjectCall<'a>, Status> {
-        let partners = partners(port)?;
-        let caller = partners.admit_report(request)?;
         let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
-        let query = parse_query(person, caller.partner)?;
-        let scope = caller.organiser_scope();
-        let router = Arc::clone(&partners.router);
-        let search = Search::new(
-            router,
-            |organiser| scope.can_access(organiser),
-            Some(caller.partner),
-            deadline,
-        );
-        // A partner does not see the entries that staff added to its orders.
-        let findings = search
-            .without_staff_entries()
-            .find(&query)
-            .await
-            .map_err(search_error)?;
-        check_unambiguous(&findings)?;
         Ok(SubjectCall {
             partners,
             caller,
             deadline,
-            findings,
         })
     }
 
+    pub fn search(&self) -> Search {
+        let (router, scope) = (
+            Arc::clone(&self.partners.router),
+            self.caller.organiser_scope(),
+        );
+        Search::new(
+            router,
+            |organiser| scope.can_access(organiser),
+            Some(self.caller.partner),
+            self.deadline,
+        )
+    }
+
+    async fn find<M>(
+        port: &'a Port,
+        request: &Request<M>,
+        person: Option<&pb::Person>,
+    ) -> Result<(SubjectCall<'a>, Findings), Status> {
+        let partners = partners(port)?;
+        let call = SubjectCall::new(partners, partners.admit_report(request)?, request)?;
+        let query = parse_query(person, call.caller.partner)?;
+        // A partner does not see the entries that staff added to its orders.
+        let search = call.search().without_staff_entries();
+        let findings = match verified_address(partners, person, &query) {
+            Some(mail) => {
+                search
+                    .across_channels()
+                    .without_disowned()
+                    .find_owned(mail, false)
+                    .await
+            }
+            None => search.find(&query).await,
+        };
+        let findings = findings.map_err(search_error)?;
+        check_unambiguous(&findings)?;
+        Ok((call, findings))
+    }
+
     /// Executes each command in its event. Returns pairs of event ID and log index.
-    async fn send(&self, commands: Vec<(u64, Service)>) -> Result<Vec<(u64, u64)>, Status> {
+    pub async fn send(&self, commands: Vec<(u64, Service)>) -> Result<Vec<(u64, u64)>, Status> {
         let results = stream::iter(commands).map(|(event_id, service)| async move {
             let request = domain::command::Request {
                 partner: self.caller.partner,
@@ -184,10 +216,16 @@ pub(crate) async fn export(
     port: &Port,
     request: Request<pb::ExportSubjectRequest>,
 ) -> Result<pb::ExportSubjectResponse, Status> {
-    let call = SubjectCall::find(port, &request, request.get_ref().person.as_ref()).await?;
+    let (call, findings) =
+        SubjectCall::find(port, &request, request.get_ref().person.as_ref()).await?;
     // The access is recorded in the audit log before any data is returned.
-    call.send(call.findings.audit_commands()).await?;
-    let entries = call.findings.entries().map(|entry| {
+    call.send(findings.audit_commands()).await?;
+    // Staff's notes may name other people, so only staff export them.
+    let is_note = |it: &VaultEntry| {
+        it.by_staff && matches!(it.origin, Origin::Note { .. })
+    };
+    let entries = findings.entries().filter(|entry| !is_note(&entry.kept));
+    let entries = entries.map(|entry| {
         let (order, place) = entry.order_and_position();
         pb::PersonalEntry {
             entry: entry.id(),
@@ -212,19 +250,23 @@ pub(crate) async fn erase(
     port: &Port,
     request: Request<pb::EraseSubjectRequest>,
 ) -> Result<pb::EraseSubjectResponse, Status> {
-    let call = SubjectCall::find(port, &request, request.get_ref().person.as_ref()).await?;
+    let (call, findings) =
+        SubjectCall::find(port, &request, request.get_ref().person.as_ref()).await?;
     let router = &*call.partners.router;
     // Some events may already have erased their part, so every failure from here on is an unknown outcome.
     let mut commits = Vec::new();
-    for round in call.findings.erasures(router) {
+    for round in findings.erasures(router) {
         let result = call.send(round).await;
         commits.extend(result.map_err(|_| status::unknown_outcome())?);
     }
     // The receipt holds the erasure's log indexes, with which `GetErasure` checks its progress.
-    let indexes = privacy_search::scrub_indexes(router, &call.findings, &commits);
+    let indexes = privacy_search::scrub_indexes(router, &findings, &commits);
+    let mut indexes = indexes.map_err(|_| status::unknown_outcome())?;
+    let scrubbed = findings.scrub_customers(router, &mut indexes).await;
+    scrubbed.map_err(|_| status::unknown_outcome())?;
     Ok(pb::EraseSubjectResponse {
-        erased: call.findings.entries().len() as u32,
-        receipt: receipt::write(&indexes.map_err(|_| status::unknown_outcome())?),
+        erased: findings.entries().len() as u32,
+        receipt: receipt::write(&indexes),
     })
 }
 

@@ -54,10 +54,12 @@ struct Draft {
 }
 
 impl OrderTickets {
-    fn read(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<OrderTickets, Rejection> {
-        if sale.order(id).ok_or(Rejection::UnknownOrder)?.partner != partner {
-            return Err(Rejection::OrderOfAnotherPartner);
-        }
+    fn read(
+        sale: &Sale,
+        id: OrderId,
+        (partner, is_own_shop): (PartnerId, bool),
+    ) -> Result<OrderTickets, Rejection> {
+        crate::order_details::check_readable(sale, id, partner, is_own_shop)?;
         let secret = sale.ticket_secret().ok_or(Rejection::NoTicketSecret)?;
         let tickets = sale.tickets(id)?;
         let holder = |it: &domain::Ticket| Some((it.number, sale.holder(it.number)?.clone()));
@@ -128,7 +130,9 @@ impl Tickets {
                     return response.map(Response::into_inner);
                 }
             };
-        let read = replica.read(move |sale| OrderTickets::read(sale, id, reader.partner));
+        let (cluster, partner) = (self.port.router().cluster(), reader.partner);
+        let is_own_shop = onsale_engine::shops::is_own_shop(cluster, partner);
+        let read = replica.read(move |sale| OrderTickets::read(sale, id, (partner, is_own_shop)));
         let order = reads::await_local(deadline, linearizable(&replica, read)).await?;
         let order = order.map_err(|reason| status::rejected(reason, 0))?;
         let mut drafts = order.tickets;

@@ -18,14 +18,14 @@ use proto::log::v1::map_change::Change;
 use crate::Admin;
 
 /// The shop's partner ID, which is also its sales channel.
-pub const ID: u16 = 60_000;
+pub const ID: u16 = onsale_engine::shops::OWN_SHOP.0;
 /// The key's ID is fixed, so that if several nodes create the key at the same time, only one succeeds.
 const KEY_ID: [u8; 4] = [0, 6, 0, 0];
 
 pub(crate) fn partner() -> Partner {
     Partner {
         id: ID.into(),
-        name: "Onsale shop".into(),
+        name: onsale_engine::shops::OWN_SHOP.1.into(),
         channel: ID,
     }
 }

@@ -4,6 +4,9 @@
 //! Each event is read at its leader. If one is unreadable the search fails, so a partial erasure never looks complete.
 
 pub mod leader;
+mod owned;
+#[doc(hidden)]
+pub mod purchase;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -78,12 +81,18 @@ pub struct Findings {
 }
 
 /// A search over the personal data that one caller may see.
+#[derive(Clone)]
 pub struct Search {
     router: Arc<dyn Router>,
     /// The organiser of each event.
     events: BTreeMap<u64, String>,
     partner: Option<PartnerId>,
     includes_staff: bool,
+    /// Whether a partner also sees the orders that the organiser itself has sold.
+    includes_in_house: bool,
+    /// Whether a match brings the entries that it owns, and is left out if it belongs to another.
+    follows_owners: bool,
+    skips_disowned: bool,
     deadline: Instant,
 }
 
@@ -110,6 +119,9 @@ impl Search {
             router,
             partner,
             includes_staff: true,
+            includes_in_house: false,
+            follows_owners: false,
+            skips_disowned: false,
             deadline,
         }
     }
@@ -137,7 +149,8 @@ impl Search {
     pub async fn find(&self, wanted: &Criterion) -> Result<Findings, SearchFailure> {
         let mut findings = self.matching(wanted).await?;
         if !matches!(wanted, Criterion::Text(Field::Subject(_), _)) {
-            self.add_subjects(&mut findings).await?;
+            let others = self.of_subjects(&findings, |_| true).await?;
+            findings.add(others);
         }
         self.add_replaced(&mut findings).await?;
         Ok(findings)
@@ -162,10 +175,15 @@ impl Search {
         Ok(findings)
     }
 
-    async fn add_subjects(&self, findings: &mut Findings) -> Result<(), SearchFailure> {
+    /// Returns all entries of the subjects that the selected findings have.
+    async fn of_subjects(
+        &self,
+        findings: &Findings,
+        is_followed: impl Fn(&Entry) -> bool,
+    ) -> Result<Findings, SearchFailure> {
         let named = findings
             .entries()
-            .filter(|entry| !entry.person.subject.is_empty());
+            .filter(|entry| !entry.person.subject.is_empty() && is_followed(entry));
         let subjects: BTreeSet<_> = named
             .map(|entry| {
                 let subject = entry.person.subject.clone();
@@ -173,11 +191,12 @@ impl Search {
             })
             .collect();
         check_limit(subjects.len(), SUBJECTS_MAX)?;
+        let mut found = Findings::default();
         for (partner, subject, organiser) in subjects {
             let wanted = Criterion::Text(Field::Subject(partner), subject);
-            self.add_matches(&wanted, organiser, findings).await?;
+            self.add_matches(&wanted, organiser, &mut found).await?;
         }
-        Ok(())
+        Ok(found)
     }
 
     /// Follows each chain of replaced entries to its beginning, also through entries that the caller does not see.
@@ -218,8 +237,7 @@ impl Search {
         let mut answers = queries.buffer_unordered(CONCURRENT_EVENTS);
         while let Some(mut found) = answers.try_next().await? {
             found.entries.retain(|_, entry| self.is_visible(entry));
-            findings.entries.extend(found.entries);
-            findings.events.extend(found.events);
+            findings.add(found);
             check_limit(findings.entries.len(), ENTRIES_MAX)?;
         }
         Ok(())
@@ -243,8 +261,7 @@ impl Search {
         let mut findings = Findings::default();
         for tag in tags {
             let found = self.tagged(event_id, master, wanted, Some(tag)).await?;
-            findings.entries.extend(found.entries);
-            findings.events.extend(found.events);
+            findings.add(found);
         }
         Ok(findings)
     }
@@ -301,6 +318,10 @@ impl Search {
             partner_id: self.partner.map(|partner| partner.0),
             tag: tag.into(),
             from,
+            with_in_house: self.includes_in_house,
+            with_owned: self.follows_owners,
+            skips_disowned: self.skips_disowned,
+            ..Default::default()
         };
         let mut findings = Findings::default();
         loop {
@@ -322,7 +343,10 @@ impl Search {
                 let person = master
                     .ok_or(Rejection::NoMasterKey)?
                     .decrypt_person(event_id, &kept.envelope)?;
-                if wanted.fits(&person) {
+                if wanted.fits(&person) && owned::is_wanted(&found, &person) {
+                    if self.follows_owners && !found.is_through_owner {
+                        findings.matched.insert((event_id, found.number));
+                    }
                     let entry = Entry {
                         event_id,
                         number: found.number,
@@ -438,6 +462,12 @@ impl Entry {
 }
 
 impl Findings {
+    fn add(&mut self, other: Findings) {
+        self.entries.extend(other.entries);
+        self.events.extend(other.events);
+        self.matched.extend(other.matched);
+    }
+
     pub fn entries(&self) -> impl ExactSizeIterator<Item = &Entry> {
         self.entries.values()
     }

@@ -48,6 +48,22 @@ impl Shops {
     }
 }
 
+/// The partner ID and the name of Onsale's own shop.
+#[doc(hidden)]
+pub const OWN_SHOP: (u16, &str) = (60_000, "Onsale shop");
+
+/// Returns whether a partner is Onsale's own shop, which also shows buyers what the box office has sold them.
+#[doc(hidden)]
+pub fn is_own_shop(cluster: Option<&Cluster>, partner: PartnerId) -> bool {
+    // A partner from before release 0.3 may have the ID.
+    let has_name = |cluster: &Cluster| {
+        let map = cluster.map();
+        let stored = map.partners.get(&partner.0);
+        stored.is_some_and(|it| it.name == OWN_SHOP.1)
+    };
+    partner.0 == u32::from(OWN_SHOP.0) && cluster.is_some_and(has_name)
+}
+
 /// Forwards an announcement to the other nodes. Failures are ignored, because announcements are repeated.
 pub async fn relay(cluster: &Cluster, shop: &Shop) {
     let mut calls = Vec::new();

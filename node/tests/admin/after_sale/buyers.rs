@@ -27,6 +27,7 @@ fn set_email(sale: &TestSale, order: &Bytes, mail: &str) {
 fn list(sale: &TestSale, mail: &str) -> Vec<(u32, OrderEnding, u32)> {
     let person = Some(pb::Person {
         known_by: Some(pb::person::KnownBy::Mail(mail.into())),
+        is_verified: false,
     });
     let request = pb::ListOrdersRequest { person };
     let orders = rpc!(sale, AfterSale.list_orders, request).unwrap().orders;
@@ -70,6 +71,7 @@ fn email_address_finds_current_orders_and_their_codes() {
     );
     let sale = TestSale::open(toml::from_str(&config).unwrap(), "transfer = 'free'");
     list_follows_exchanges_gifts_and_new_addresses(&sale);
+    correction_moves_both_orders_of_an_exchange(&sale);
     rotating_only_withholds_static_codes(&sale, inbox.path());
     sign_in_email_needs_no_order(&sale, inbox.path());
 }
@@ -115,6 +117,45 @@ fn list_follows_exchanges_gifts_and_new_addresses(sale: &TestSale) {
     let refunded = (2, OrderEnding::Refunded, 0);
     assert_eq!(list(sale, "eve@example.org"), [refunded]);
     assert!(list(sale, BOB).is_empty());
+}
+
+fn correction_moves_both_orders_of_an_exchange(sale: &TestSale) {
+    let (typo, right) = ("wrong@example.org", "right@example.org");
+    let exported = |mail: &str| {
+        let person = Some(pb::Person {
+            known_by: Some(pb::person::KnownBy::Mail(mail.into())),
+            is_verified: true,
+        });
+        let request = pb::ExportSubjectRequest { person };
+        let response = rpc!(sale, AfterSale.export_subject, request);
+        response.unwrap().entries.len()
+    };
+    let old = sale.block_on(sale.shop.buy(2)).order_id;
+    set_email(sale, &old, typo);
+    let seats = vec![pb::SeatRun {
+        section: 0,
+        first: 498,
+        count: 2,
+    }];
+    let new = sale.block_on(sale.shop.exchange(&old, &[], seats)).order_id;
+    for (mail, entries) in [(right, 1), (typo, 0)] {
+        let report = pb::DisownOrderRequest {
+            event_id: sale.event,
+            order_id: new.clone(),
+            mail: mail.into(),
+            is_withdrawn: false,
+        };
+        let result = rpc!(sale, AfterSale.disown_order, report);
+        assert_eq!((result.is_ok(), exported(typo)), (mail == typo, entries));
+    }
+    let correction = pb::CorrectContactRequest {
+        event_id: sale.event,
+        order_id: new,
+        contact: contact(right),
+    };
+    rpc!(sale, AfterSale.correct_contact, correction).unwrap();
+    assert_eq!([typo, right].map(|it| list(sale, it).len()), [0, 2]);
+    assert_eq!([typo, right].map(exported), [0, 3]);
 }
 
 fn rotating_only_withholds_static_codes(sale: &TestSale, inbox: &Path) {

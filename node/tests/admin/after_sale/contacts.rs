@@ -16,7 +16,10 @@ fn contact(mail: &str) -> pb::Contact {
 fn events_with(sale: &TestSale, mail: &str) -> Vec<u64> {
     let known_by = Some(pb::person::KnownBy::Mail(mail.into()));
     let export = pb::ExportSubjectRequest {
-        person: Some(pb::Person { known_by }),
+        person: Some(pb::Person {
+            known_by,
+            is_verified: false,
+        }),
     };
     let response = rpc!(sale, AfterSale.export_subject, export).unwrap();
     let mut entries = response.entries;

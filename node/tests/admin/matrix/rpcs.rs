@@ -291,11 +291,23 @@ impl Row for Rpc {
             }
             "export_subject" | "erase_subject" | "list_orders" => {
                 let known_by = Some(pb::person::KnownBy::Phone("1".into()));
-                let person = Some(pb::Person { known_by });
+                let person = Some(pb::Person {
+                    known_by,
+                    is_verified: true,
+                });
                 // These requests have this one field.
                 rpc_sample(node, label, pb::ExportSubjectRequest { person })
             }
             "get_order_details" => for_event!(GetOrderDetailsRequest, order_id: order()),
+            "get_contact" => for_event!(GetContactRequest, order_id: order()),
+            "correct_contact" => {
+                let contact = pb::Contact {
+                    mail: "ada@example.org".into(),
+                    ..Default::default()
+                };
+                for_event!(CorrectContactRequest, order_id: order(), contact: Some(contact))
+            }
+            "disown_order" => for_event!(DisownOrderRequest, order_id: order()),
             "announce_shop" => {
                 let request = pb::AnnounceShopRequest {
                     url: "https://shop.example".into(),

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use domain::Sale;
-use domain::ids::SaleId;
+use domain::ids::{OrderId, PartnerId, SaleId};
 use domain::rejection::Rejection;
 use domain::stored::Stored as _;
-use domain::vault::Tag;
+use domain::vault::{Origin, Tag};
 use proto::cluster::v1::vault_service_client::VaultServiceClient;
-use proto::cluster::v1::{FindEnvelopesRequest, FindEnvelopesResponse, FoundEnvelope};
+use proto::cluster::v1::{FindEnvelopesRequest, FindEnvelopesResponse, FoundEnvelope, FoundOrder};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::SearchFailure;
@@ -70,7 +70,8 @@ pub async fn fetch_local(router: &dyn Router, request: FindEnvelopesRequest) -> 
     read.await.ok()
 }
 
-/// Returns the records with the request's search tag, from number `from` on. Without a tag, returns only record `from`.
+/// Returns the records with the request's search tag, from number `from` on. Without a tag, returns the
+/// contact of its order, or else only record `from`.
 fn page(
     sale: &Sale,
     request: &FindEnvelopesRequest,
@@ -78,21 +79,16 @@ fn page(
 ) -> Result<FindEnvelopesResponse, Rejection> {
     let (vault, retention_starts_ms) = (sale.vault(), sale.retention_starts_ms(starts_at_ms));
     vault.check_master(request.master)?;
-    let mut numbers: Vec<u32> = match Tag::from_bytes(&request.tag) {
-        Some(tag) => vault
-            .tagged(tag, request.from)
-            .take(PAGE_SIZE + 1)
-            .collect(),
-        None => vec![request.from],
+    let is_visible = |partner: PartnerId, order: Option<OrderId>| {
+        request.partner_id.is_none_or(|own| own == partner.0)
+            || request.with_in_house && order.is_some_and(|it| sale.is_sold_in_house(it, partner))
     };
-    let next = numbers.get(PAGE_SIZE).copied();
-    numbers.truncate(PAGE_SIZE);
-    let found = numbers.into_iter().filter_map(|number| {
+    let subject = |number| vault.envelope(number).map(|it| it.tags.subject);
+    let found = |number: u32, owner: Option<u32>, is_through_owner: bool| {
         let record = vault.get(number)?;
-        let is_visible = request
-            .partner_id
-            .is_none_or(|partner| partner == record.partner.0);
-        is_visible.then(|| FoundEnvelope {
+        let is_disowned = matches!(record.origin, Origin::Order { order } | Origin::Checkout { order, .. }
+            if request.skips_disowned && sale.is_disowned(order));
+        (is_visible(record.partner, record.origin.order()) && !is_disowned).then(|| FoundEnvelope {
             number,
             kept: record.to_bytes().into(),
             statement: vault
@@ -101,12 +97,58 @@ fn page(
                 .statement
                 .clone(),
             until_ms: vault.retained_until_ms(record, retention_starts_ms),
+            is_through_owner,
+            has_other_owner: owner != Some(number),
+            has_other_subject: subject(owner) != subject(Some(number)),
         })
-    });
-    Ok(FindEnvelopesResponse {
-        envelopes: found.collect(),
-        next,
+    };
+    let mut page = FindEnvelopesResponse {
         has_taken_any: vault.total_stored() > 0,
-        is_skipped: false,
-    })
+        ..Default::default()
+    };
+    let numbers = if let Some(order) = OrderId::from_bytes(&request.order_id) {
+        let seller = sale
+            .seller_of(order)
+            .filter(|it| is_visible(*it, Some(order)));
+        page.order = seller.map(|_| FoundOrder {
+            email_changes: sale.email_changes(order),
+            is_disowned: sale.is_disowned(order),
+            is_awaited: sale.is_awaited(order),
+        });
+        if request.with_neighbours && seller.is_some() {
+            page.neighbours = sale
+                .purchase_neighbours(SaleId(request.event_id), order)
+                .to_bytes()
+                .into();
+        }
+        Vec::from_iter(sale.contact_number(order))
+    } else if let Some(tag) = Tag::from_bytes(&request.tag) {
+        vault
+            .tagged(tag, request.from)
+            .take(PAGE_SIZE + 1)
+            .collect()
+    } else {
+        vec![request.from]
+    };
+    for (index, number) in numbers.into_iter().enumerate() {
+        if index.max(page.envelopes.len()) >= PAGE_SIZE {
+            page.next = Some(number);
+            break;
+        }
+        let owner = if request.with_owned {
+            sale.owner_of(number)
+        } else {
+            Some(number)
+        };
+        let Some(envelope) = found(number, owner, false) else {
+            continue;
+        };
+        page.envelopes.push(envelope);
+        if request.with_owned && owner == Some(number) {
+            let owned = sale.owned_by(number).into_iter();
+            page.envelopes
+                .extend(owned.filter_map(|it| found(it, owner, true)));
+        }
+    }
+    Ok(page)
 }

@@ -44,6 +44,7 @@ fn erasure_covers_snapshots_restarts_and_an_offline_follower() {
     sale.local.kill(2);
     let person = Some(pb::Person {
         known_by: Some(pb::person::KnownBy::Subject(ADA.subject.into())),
+        is_verified: false,
     });
     let erase = pb::EraseSubjectRequest {
         person: person.clone(),

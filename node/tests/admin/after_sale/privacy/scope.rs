@@ -14,6 +14,7 @@ impl TestSale {
     fn export_ids(&self, known_by: pb::person::KnownBy) -> Vec<String> {
         let person = Some(pb::Person {
             known_by: Some(known_by),
+            is_verified: false,
         });
         let request = pb::ExportSubjectRequest { person };
         let export = rpc!(self, AfterSale.export_subject, request).unwrap();

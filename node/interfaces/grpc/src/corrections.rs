@@ -1,0 +1,119 @@
+//! `GetContact`, `CorrectContact` and `DisownOrder`: the calls with which a shop deals with a wrong email address.
+
+use domain::Feature;
+use domain::command::Service;
+use domain::ids::{OrderId, SaleId};
+use domain::rejection::Rejection;
+use onsale_engine::input::Violations;
+use proto::channel::v1 as pb;
+use tonic::{Request, Status};
+
+use crate::privacy::{self, SubjectCall, search_error};
+use crate::sales::parse_id;
+use crate::{Port, order_details, status};
+
+fn admit<'a, M>(
+    port: &'a Port,
+    request: &Request<M>,
+    event_id: u64,
+    order_id: &[u8],
+) -> Result<(SubjectCall<'a>, OrderId), Status> {
+    let partners = privacy::partners(port)?;
+    let call = SubjectCall::new(partners, partners.admit(request)?, request)?;
+    let order = OrderId(parse_id("order_id", order_id)?);
+    partners.check_visible(&call.caller, SaleId(event_id))?;
+    if partners.router.event(SaleId(event_id)).is_none() {
+        return Err(status::failed(pb::FailureReason::UnknownEvent, 0));
+    }
+    if !Feature::ContactCorrections.is_active_at(partners.router.log_level()) {
+        return Err(status::upgrade_unfinished(
+            Feature::ContactCorrections.level(),
+        ));
+    }
+    Ok((call, order))
+}
+
+pub(crate) async fn get(
+    port: &Port,
+    request: Request<pb::GetContactRequest>,
+) -> Result<pb::GetContactResponse, Status> {
+    let message = request.get_ref();
+    let (call, order) = admit(port, &request, message.event_id, &message.order_id)?;
+    let search = call.search().across_channels();
+    let part = search
+        .part(message.event_id, order)
+        .await
+        .map_err(search_error)?;
+    let part = part.ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))?;
+    Ok(pb::GetContactResponse {
+        contact: part
+            .contact
+            .map(|(_, person)| order_details::contact(person)),
+        email_changes: part.state.email_changes,
+        is_disowned: part.state.is_disowned,
+    })
+}
+
+pub(crate) async fn correct(
+    port: &Port,
+    request: Request<pb::CorrectContactRequest>,
+) -> Result<pb::CorrectContactResponse, Status> {
+    let (message, mut violations) = (request.get_ref(), Violations::default());
+    let (call, order) = admit(port, &request, message.event_id, &message.order_id)?;
+    let person =
+        violations.notification_contact("contact", &message.contact.clone().unwrap_or_default());
+    violations.finish(()).map_err(status::bad_request)?;
+    let search = call.search().across_channels();
+    let purchase = search
+        .purchase(message.event_id, order)
+        .await
+        .map_err(search_error)?;
+    let (by_staff, keeps_codes) = (false, false);
+    let commands = purchase.corrections(&person, by_staff, keeps_codes);
+    send_in_order(
+        &call,
+        commands.map_err(|reason| status::rejected(reason, 0))?,
+    )
+    .await?;
+    Ok(pb::CorrectContactResponse {})
+}
+
+pub(crate) async fn disown(
+    port: &Port,
+    request: Request<pb::DisownOrderRequest>,
+) -> Result<pb::DisownOrderResponse, Status> {
+    let message = request.get_ref();
+    let (call, order) = admit(port, &request, message.event_id, &message.order_id)?;
+    let search = call.search().across_channels();
+    let purchase = search
+        .purchase(message.event_id, order)
+        .await
+        .map_err(search_error)?;
+    if !purchase.has_address(&message.mail) {
+        return Err(status::rejected(Rejection::UnknownOrder, 0));
+    }
+    send_in_order(&call, purchase.reports(!message.is_withdrawn)).await?;
+    Ok(pb::DisownOrderResponse {})
+}
+
+/// Once an order has changed, a failure is an unknown outcome, which a retry completes.
+async fn send_in_order(
+    call: &SubjectCall<'_>,
+    commands: Vec<(u64, Service)>,
+) -> Result<(), Status> {
+    let mut has_changed = false;
+    for command in commands {
+        let is_dry_run =
+            matches!(&command.1, Service::CorrectContact { correction } if correction.is_dry_run);
+        let result = call.send(vec![command]).await;
+        result.map_err(|error| {
+            if has_changed {
+                status::unknown_outcome()
+            } else {
+                error
+            }
+        })?;
+        has_changed |= !is_dry_run;
+    }
+    Ok(())
+}

@@ -1,0 +1,172 @@
+//! Finds what belongs to the owner of an email address, as `Sale::owner_of` decides it: the purchases that now have
+//! the address, with their attendees and earlier contacts, and nothing of those that were moved to another.
+
+use std::collections::BTreeSet;
+
+use cluster::node::Indexes;
+use domain::vault::Origin;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use onsale_api::privacy::{Criterion, Field, Person};
+use proto::cluster::v1::FoundEnvelope;
+
+use super::{CONCURRENT_EVENTS, ENTRIES_MAX, Entry, Findings, Search, SearchFailure, check_limit};
+use crate::routing::Router;
+use crate::{customers, shops};
+
+#[doc(hidden)]
+impl Search {
+    /// Lets Onsale's own shop see the orders that the organiser itself has sold, and what staff have entered.
+    pub fn across_channels(self) -> Search {
+        let is_own_shop = self
+            .partner
+            .is_some_and(|it| shops::is_own_shop(self.router.cluster(), it));
+        Search {
+            includes_in_house: is_own_shop,
+            includes_staff: self.includes_staff || is_own_shop,
+            ..self
+        }
+    }
+
+    /// Leaves out the purchases that were reported as somebody else's.
+    pub fn without_disowned(self) -> Search {
+        Search {
+            skips_disowned: true,
+            ..self
+        }
+    }
+
+    /// Returns the entries of an address's purchases, gifts and subscriptions.
+    pub async fn of_address(&self, mail: &str) -> Result<Findings, SearchFailure> {
+        if !self.router.is_ready() {
+            return Err(SearchFailure::NotReady);
+        }
+        let (search, mut findings) = (self.following_owners(), Findings::default());
+        search
+            .add_matches(
+                &Criterion::Text(Field::Mail, mail.into()),
+                None,
+                &mut findings,
+            )
+            .await?;
+        findings
+            .matched
+            .retain(|it| findings.entries.contains_key(it));
+        Ok(findings)
+    }
+
+    /// Adds the entries of the customers that staff have merged into the one with this address.
+    pub async fn add_merged(
+        &self,
+        mail: &str,
+        is_staff: bool,
+        findings: &mut Findings,
+    ) -> Result<(), SearchFailure> {
+        let organisers = BTreeSet::from_iter(
+            findings
+                .entries()
+                .filter_map(|it| self.events.get(&it.event_id)),
+        );
+        for organiser in organisers {
+            let merged = customers::merged_contacts(&*self.router, organiser, mail, is_staff).await;
+            let merged = merged.map_err(|it| SearchFailure::Unread(it.0))?;
+            findings
+                .entries
+                .extend(self.of_contacts(&merged).await?.entries);
+        }
+        Ok(())
+    }
+
+    /// Returns these contacts, given by event and entry number, and the entries that they own.
+    pub async fn of_contacts(&self, contacts: &[(u64, u32)]) -> Result<Findings, SearchFailure> {
+        let (search, mut findings) = (self.following_owners(), Findings::default());
+        let master = self.router.master_file().read().ok();
+        let mut visible = contacts.to_vec();
+        visible.retain(|(event_id, _)| self.events.contains_key(event_id));
+        let (search, master) = (&search, master.as_deref());
+        let queries = stream::iter(visible).map(|(event_id, number)| async move {
+            search
+                .in_event(event_id, master, &Criterion::Entry(event_id, number))
+                .await
+        });
+        let mut answers = queries.buffer_unordered(CONCURRENT_EVENTS);
+        while let Some(found) = answers.try_next().await? {
+            findings.add(found);
+            check_limit(findings.entries.len(), ENTRIES_MAX)?;
+        }
+        findings.entries.retain(|_, entry| self.is_visible(entry));
+        findings
+            .matched
+            .retain(|it| findings.entries.contains_key(it));
+        Ok(findings)
+    }
+
+    /// Returns everything that an export or an erasure covers for an address.
+    pub async fn find_owned(&self, mail: &str, is_staff: bool) -> Result<Findings, SearchFailure> {
+        let mut findings = self.of_address(mail).await?;
+        self.add_merged(mail, is_staff, &mut findings).await?;
+        // The shop derives its subjects from the address that was first typed, so they prove nothing about an order. They
+        // still lead to the names with which a signed-in visitor joined a waiting room.
+        let is_match = |it: &Entry| findings.matched.contains(&(it.event_id, it.number));
+        let is_trusted = |it: &Entry| {
+            is_staff
+                && !(may_be_shops(&it.person.subject)
+                    && (!it.person.order_url.is_empty()
+                        || shops::is_own_shop(self.router.cluster(), it.kept.partner)))
+        };
+        let others = self
+            .of_subjects(&findings, |it| is_match(it) && is_trusted(it))
+            .await?;
+        let mut entrants = self
+            .of_subjects(&findings, |it| is_match(it) && !is_trusted(it))
+            .await?;
+        entrants
+            .entries
+            .retain(|_, it| matches!(it.kept.origin, Origin::Entrant { .. }));
+        findings.add(others);
+        findings.add(entrants);
+        self.add_replaced(&mut findings).await?;
+        Ok(findings)
+    }
+
+    fn following_owners(&self) -> Search {
+        Search {
+            follows_owners: true,
+            ..self.clone()
+        }
+    }
+}
+
+impl Findings {
+    /// Completes an erasure: removes the erased addresses from the organisers' customers, and extends its receipt.
+    #[doc(hidden)]
+    pub async fn scrub_customers(
+        &self,
+        router: &dyn Router,
+        indexes: &mut Indexes,
+    ) -> Result<(), SearchFailure> {
+        let events = Vec::from_iter(
+            self.events
+                .iter()
+                .filter_map(|(id, has_data)| has_data.then_some(*id)),
+        );
+        customers::scrub(router, events, indexes)
+            .await
+            .map_err(|it| SearchFailure::Unread(it.0))
+    }
+}
+
+/// Returns whether an envelope that a leader has found is the wanted person's. One with a partner's own customer ID that
+/// differs from the buyer's is another person, and is found only by its own details.
+pub(super) fn is_wanted(found: &FoundEnvelope, person: &Person) -> bool {
+    let is_separate = found.has_other_subject && !may_be_shops(&person.subject);
+    if found.is_through_owner {
+        !is_separate
+    } else {
+        is_separate || !found.has_other_owner
+    }
+}
+
+/// The shop's subjects are empty, or 32 hexadecimal digits.
+fn may_be_shops(subject: &str) -> bool {
+    matches!(subject.len(), 0 | 32) && subject.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
