@@ -1,6 +1,6 @@
 //! Handlers for the order page: its timeline, receipt and contact details, and who holds its tickets.
 
-use onsale_admin::box_office::{contact, holders, receipt, timeline};
+use onsale_admin::box_office::{contact, holders, open_orders, receipt, timeline};
 use onsale_api::responses::{Applied, PrintedOrder};
 use onsale_auth::role::Right::*;
 
@@ -10,6 +10,9 @@ use crate::route_table::RouteTable;
 
 #[rustfmt::skip] // A table.
 pub fn routes(routes: &mut RouteTable) {
+    routes.get("/v1/open-orders", needs(ReadOrders).organiser_scoped(), list_open)
+        .query::<open_orders::OpenOrderSearch>().response::<open_orders::OpenOrders>()
+        .summary("Lists the orders whose payment is awaited, and those reported as having a wrong email address.");
     routes.get("/v1/events/{event_id}/orders/{order_id}/timeline", needs(ReadOrders), read_timeline)
         .response::<timeline::Timeline>()
         .summary("Lists what happened to an order, who did it, and which messages went out.");
@@ -21,7 +24,8 @@ pub fn routes(routes: &mut RouteTable) {
         .summary("Returns the buyer's contact details.");
     routes.patch("/v1/events/{event_id}/orders/{order_id}/contact", needs(ManageOrders), correct)
         .body::<contact::ContactDetails>().response::<Applied>()
-        .summary("Adds or corrects the buyer's contact details in this event. A change sends the tickets again.");
+        .summary("Adds or corrects the buyer's contact details, also while the payment is awaited. A change sends \
+             the tickets again. A new email address moves the whole purchase, and replaces its codes.");
     routes.post("/v1/events/{event_id}/orders/{order_id}/resend", needs(ManageOrders), resend)
         .response::<Applied>()
         .summary("Sends the buyer the order's tickets again. Their codes stay the same.");
@@ -42,6 +46,12 @@ async fn read_timeline(call: Call) -> Response {
 async fn read_receipt(call: Call) -> Response {
     let (event_id, order) = (call.event_id()?, call.order_id()?);
     call.reply(move |admin| async move { receipt::read(&admin, event_id, order).await })
+        .await
+}
+
+async fn list_open(call: Call) -> Response {
+    let (search, caller) = (call.query()?, call.caller()?);
+    call.reply(move |admin| async move { open_orders::list(&admin, &caller, search).await })
         .await
 }
 

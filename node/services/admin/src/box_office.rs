@@ -10,6 +10,8 @@ pub mod door_search;
 pub mod exchanges;
 pub mod holders;
 mod leases;
+#[doc(hidden)]
+pub mod open_orders;
 pub(crate) mod order_list;
 mod order_reports;
 pub mod pairing;

@@ -45,10 +45,9 @@ impl OrderScope {
     fn check(self, sale: &Sale, subject: Subject) -> Result<(), Problem> {
         let is_confined = self.is_confined(sale);
         let (owner, unknown) = match subject {
-            Subject::Order(id) if is_confined || self.hides_lease(sale, id) => (
-                sale.order(id).map(|order| order.partner),
-                Rejection::UnknownOrder,
-            ),
+            Subject::Order(id) if is_confined || self.hides_lease(sale, id) => {
+                (sale.seller_of(id), Rejection::UnknownOrder)
+            }
             Subject::Hold(id) if is_confined => (
                 sale.hold(id).map(|hold| hold.partner),
                 Rejection::UnknownHold,

@@ -3,7 +3,7 @@
 import { get, send } from "../api.js";
 import { action, formDialog, notify, rethrowPartial, submit } from "../ask.js";
 import { callout, panel, saveFile } from "../components.js";
-import { bar, field, h, input, mutedText, select } from "../dom.js";
+import { bar, check, field, h, input, mutedText, select } from "../dom.js";
 import { icon } from "../icons.js";
 import { t } from "../text.js";
 
@@ -14,11 +14,15 @@ import { t } from "../text.js";
 const ignoreIfGone = (error) =>
   ["ORDER_CANCELLED", "UNKNOWN_ORDER", "UNKNOWN_EVENT"].includes(error.reason) ? null : Promise.reject(error);
 
-/** @param {OrderView} view */
-async function openContactDialog({ page, path, order }) {
+/**
+ * @param {Page} page
+ * @param {number} eventId
+ * @param {string} orderId
+ */
+export async function openContactDialog(page, eventId, orderId) {
   /** @param {number} id */
-  const contactPath = (id) => /** @type {const} */ (`/v1/events/${id}/orders/${order.order_id}/contact`);
-  const { details, is_sending, season_event_ids: linkedEventIds } = await get(`${path}/contact`);
+  const contactPath = (id) => /** @type {const} */ (`/v1/events/${id}/orders/${orderId}/contact`);
+  const { details, is_sending, season_event_ids: linkedEventIds } = await get(contactPath(eventId));
   // A season ticket has an order in each of its events. The first event lists them all; the others list only the first.
   const seasonEventIds =
     linkedEventIds.length === 1
@@ -43,6 +47,7 @@ async function openContactDialog({ page, path, order }) {
         { value: details.email, inputmode: "email", autocapitalize: "off", autofocus: true },
         details.email ? t("buyer.email.hint") : "",
       ),
+      details.email && check(t("buyer.keep_codes"), "keep_codes", false),
       h(
         "div",
         { class: "pair" },
@@ -64,15 +69,24 @@ async function openContactDialog({ page, path, order }) {
       is_sending ? mutedText(t("buyer.edit.hint")) : callout("warn", t("buyer.no_email")),
       seasonEventIds.length > 0 && mutedText(t("buyer.season")),
     ],
-    async ({ name, email, phone, language, postal_address, billing_address, vat_number }, key) => {
+    async ({ name, email, phone, language, postal_address, billing_address, vat_number, keep_codes }, key) => {
       // The page's event is saved last, so after an interruption the page shows the old details and the clerk tries
       // again. Repeating a correction sends no message twice.
-      const others = seasonEventIds.filter((id) => id !== page.event.event_id);
-      for (const [index, id] of [...others, page.event.event_id].entries()) {
+      const others = seasonEventIds.filter((id) => id !== eventId);
+      for (const [index, id] of [...others, eventId].entries()) {
         const saved = send(
           "PATCH",
           contactPath(id),
-          { name, email, phone, language, postal_address, billing_address, vat_number },
+          {
+            name,
+            email,
+            phone,
+            language,
+            postal_address,
+            billing_address,
+            vat_number,
+            keep_codes: keep_codes ? true : undefined,
+          },
           key,
         );
         await (index < others.length ? saved.catch(ignoreIfGone) : saved).catch(index > 0 ? rethrowPartial : null);
@@ -129,7 +143,7 @@ export function buyer(view, { name, mail }) {
     page.may("orders:manage") &&
       order.tickets.length > 0 &&
       bar(
-        action([icon("edit"), t("buyer.edit")], () => openContactDialog(view)),
+        action([icon("edit"), t("buyer.edit")], () => openContactDialog(page, page.event.event_id, order.order_id)),
         action([icon("mail"), t("buyer.resend")], resend),
       ),
     page.may("personal:manage") && mail && privacyButtons(page, mail),

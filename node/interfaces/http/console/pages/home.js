@@ -23,6 +23,7 @@ const ISSUE_PAGES = {
   refunds_owed: "/payments",
   unpaid_debts: "/reports?report=settlement",
   unusual_orders: "/orders",
+  disowned_orders: "/orders",
   // Messages that could not be delivered.
   post_set_aside: "/orders",
   room_shut: "/queue",

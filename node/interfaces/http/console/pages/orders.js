@@ -4,6 +4,7 @@ import { get, getUnless, send, stepKey, withQuery } from "../api.js";
 import { action, formDialog, isUnknownOutcome, notify, retryError, submit } from "../ask.js";
 import { empty } from "../components.js";
 import { bar, card, check, field, fill, h, input, link, mutedText, select } from "../dom.js";
+import { openOrderCards, openOrders } from "../order/open.js";
 import { reasonField } from "../refund/parts.js";
 import { exportLinks, records, reportTable, table } from "../table.js";
 import { browserZone, money, t, timeElement, word } from "../text.js";
@@ -97,6 +98,7 @@ export async function open(page) {
   const { page: start, ...query } = params;
   const filter = { ...withDays(query, page.zone ?? browserZone), q: params.q && withSeatLabel(params.q), event };
   const found = await get(withQuery("/v1/reports/orders", { ...filter, page: start }), signal);
+  const waiting = start || params.state || params.from || params.until ? [] : await openOrders(page, params.q);
   const list = h("div");
   /** @type {string[]} */
   let names = JSON.parse(localStorage.getItem("onsale-columns") ?? "null") ?? DEFAULT_COLUMNS;
@@ -157,33 +159,35 @@ export async function open(page) {
       ),
     ),
     event && (await Promise.all([unusualOrdersCard(page), undelivered(page)])),
-    card(
-      null,
-      found.rows.length
-        ? [
-            h(
-              "div",
-              { class: "bar spread" },
-              columns,
-              bar(
-                exportLinks("/v1/reports/orders", filter, t("column.orders")),
-                exportLinks("/v1/reports/tickets", filter, t("column.tickets")),
+    openOrderCards(page, waiting),
+    (found.rows.length > 0 || found.next_page || waiting.length === 0) &&
+      card(
+        null,
+        found.rows.length
+          ? [
+              h(
+                "div",
+                { class: "bar spread" },
+                columns,
+                bar(
+                  exportLinks("/v1/reports/orders", filter, t("column.orders")),
+                  exportLinks("/v1/reports/tickets", filter, t("column.tickets")),
+                ),
               ),
-            ),
-            list,
-          ]
-        : Object.keys(params).length > 0 || found.next_page
-          ? empty("search", t(found.next_page ? "orders.none.yet" : "orders.none"), t("orders.examples"))
-          : empty("receipt", t("orders.empty"), t("orders.empty.hint")),
-      found.about.events_elsewhere > 0 && mutedText(t("elsewhere", { count: found.about.events_elsewhere })),
-      bar(
-        found.next_page && link(t("next"), withQuery(href, { ...query, page: found.next_page }), "button"),
-        event &&
-          page.may("money:refund") &&
-          Object.keys(query).length > 0 &&
-          records(found).some(({ tickets }) => tickets) &&
-          action(t("orders.refund"), () => refundAll(page, filter)),
+              list,
+            ]
+          : Object.keys(params).length > 0 || found.next_page
+            ? empty("search", t(found.next_page ? "orders.none.yet" : "orders.none"), t("orders.examples"))
+            : empty("receipt", t("orders.empty"), t("orders.empty.hint")),
+        found.about.events_elsewhere > 0 && mutedText(t("elsewhere", { count: found.about.events_elsewhere })),
+        bar(
+          found.next_page && link(t("next"), withQuery(href, { ...query, page: found.next_page }), "button"),
+          event &&
+            page.may("money:refund") &&
+            Object.keys(query).length > 0 &&
+            records(found).some(({ tickets }) => tickets) &&
+            action(t("orders.refund"), () => refundAll(page, filter)),
+        ),
       ),
-    ),
   ];
 }

@@ -4,6 +4,7 @@ import { get, now, send, withQuery } from "../api.js";
 import { action, form, formDialog, notify, showMessage, submit } from "../ask.js";
 import { badge, empty, panel } from "../components.js";
 import { bar, button, field, h, input, link, mutedText, select } from "../dom.js";
+import { buyerCell, editButton, openOrders } from "../order/open.js";
 import { table } from "../table.js";
 import { detail, money, t, time, toLocalTime } from "../text.js";
 import { amountField, amountOf, readAmount } from "./charges.js";
@@ -112,12 +113,10 @@ function openUploadDialog(page, tariff) {
  * @param {Page} page
  * @param {Api["Tariff"]} tariff
  * @param {Api["BankTransfer"]} transfer
+ * @param {Api["OpenOrder"]} [buyer]
  */
-function row(
-  { path, href, zone, may, reload },
-  tariff,
-  { order_id, hold_id, reference, state, amount, received, refund_due, deadline },
-) {
+function row(page, tariff, { order_id, hold_id, reference, state, amount, received, refund_due, deadline }, buyer) {
+  const { path, href, zone, may, reload } = page;
   const isAwaited = state === "awaiting";
   const today = toLocalTime(now(), zone).slice(0, 10);
   const openReceiptDialog = () =>
@@ -161,12 +160,14 @@ function row(
       { class: "reference" },
       state === "paid" && may("orders:read") ? link(reference, `${href}/orders/${order_id}`) : reference,
     ),
+    buyer ? buyerCell(buyer) : "",
     badge(t(`payments.transfer.${shown}`), { paid: "good", overdue: "warn" }[shown]),
     time(deadline, zone, "day"),
     money(amount, tariff),
     money(received, tariff),
     bar(
       may("money:refund") && button(t("payments.received.record"), openReceiptDialog, "small"),
+      buyer && editButton(page, buyer),
       isAwaited && may("orders:manage") && button(t("payments.release"), confirmRelease, "small ghost danger"),
     ),
   ];
@@ -185,9 +186,11 @@ export async function transfersPanel(page, tariff) {
     params: { search },
   } = page;
   const { awaited, transfers } = await get(withQuery(`${path}/bank-transfers`, { search }), signal);
+  const buyers = new Map((awaited ? await openOrders(page, search) : []).map((order) => [order.order_id, order]));
   const title = t("payments.transfers");
   const headings = [
     t("payments.reference"),
+    t("buyer.title"),
     t("column.state"),
     t("payments.deadline"),
     `#${t("payments.amount")}`,
@@ -210,7 +213,7 @@ export async function transfersPanel(page, tariff) {
       ? table(
           title,
           headings,
-          transfers.slice(0, SHOWN_MAX).map((one) => row(page, tariff, one)),
+          transfers.slice(0, SHOWN_MAX).map((one) => row(page, tariff, one, buyers.get(one.order_id))),
         )
       : search && empty("search", t("payments.search.none")),
     transfers.length > SHOWN_MAX &&

@@ -1,15 +1,18 @@
 //! Lets staff read and correct a buyer's contact details, and resend an order's tickets.
 
+use std::sync::Arc;
+
 use domain::Feature;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, OrderId};
 use domain::rejection::Rejection;
-use domain::vault::DisclosureKind;
-use onsale_api::operation::Answer;
+use domain::vault::{DisclosureKind, Envelope, Origin};
+use onsale_api::operation::{Answer, Operator};
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
 use onsale_api::responses::Applied;
+use onsale_engine::privacy_search::purchase::has_same_mail;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use units::message;
@@ -30,6 +33,9 @@ pub struct ContactDetails {
     /// A new address issues an invoice, and cancels an earlier one.
     billing_address: Option<String>,
     vat_number: Option<String>,
+    /// A new email address gives the tickets new codes. Set this to keep them, if the old address is the buyer's too.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    keep_codes: Option<bool>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -41,8 +47,24 @@ pub struct OrderContact {
     season_event_ids: Vec<u64>,
 }
 
+/// Returns an order's contact, and whether the order has tickets. Its payment may still be awaited.
+async fn stored_contact(
+    admin: &Admin,
+    event_id: u64,
+    order: OrderId,
+) -> Answer<(Option<Arc<Envelope>>, bool)> {
+    let stored = admin.query(event_id, move |sale, _| {
+        let contact = sale.contact_entry(order).map(|it| Arc::clone(&it.envelope));
+        (sale.order(order).is_some() || sale.is_awaited(order))
+            .then(|| (contact, sale.tickets(order).is_ok()))
+    });
+    Ok(stored
+        .await?
+        .ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?)
+}
+
 pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderContact> {
-    let encrypted = admin.whole_order(event_id, order).await?.contact;
+    let (encrypted, _) = stored_contact(admin, event_id, order).await?;
     let person =
         (admin.decryptor(event_id).decrypt(encrypted.as_ref())).map_err(Problem::rejected)?;
     let season_event_ids = admin.query(event_id, move |sale, _| {
@@ -61,6 +83,7 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderC
             postal_address: Some(person.paper_to),
             billing_address: Some(person.invoice_to),
             vat_number: Some(person.vat_number),
+            keep_codes: None,
         },
     };
     if encrypted.is_some() {
@@ -69,7 +92,7 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderC
     Ok(contact)
 }
 
-/// Changes the contact on behalf of the order's partner. Any change resends the tickets.
+/// Changes an order's contact. Any change resends the tickets, and a new email address moves the whole purchase.
 pub async fn correct(
     admin: &Admin,
     event_id: u64,
@@ -78,10 +101,24 @@ pub async fn correct(
     details: ContactDetails,
 ) -> Answer<Applied> {
     admin.require_feature(Feature::EmailChanges)?;
-    let stored = admin.whole_order(event_id, order).await?;
+    let (encrypted, has_tickets) = stored_contact(admin, event_id, order).await?;
     let current =
-        (admin.decryptor(event_id).decrypt(stored.contact.as_ref())).map_err(Problem::rejected)?;
-    let person = details.apply_to(current)?;
+        (admin.decryptor(event_id).decrypt(encrypted.as_ref())).map_err(Problem::rejected)?;
+    let keeps_codes = details.keep_codes.unwrap_or(false);
+    let person = details.apply_to(current.clone())?;
+    let is_moved = !has_same_mail(&current, &person);
+    if encrypted.is_some()
+        && (is_moved || !has_tickets)
+        && admin.has_feature(Feature::ContactCorrections)
+    {
+        let purchase = admin.purchase_contacts(event_id, order).await?;
+        let commands = purchase
+            .corrections(&person, true, keeps_codes)
+            .map_err(Problem::rejected)?;
+        let applied = send_in_order(admin, key, commands).await?;
+        return Ok(applied.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?);
+    }
+    let stored = admin.whole_order(event_id, order).await?;
     let seller = (stored.order.partner, stored.order.channel);
     let describe = Service::DescribeOrder {
         order,
@@ -90,6 +127,64 @@ pub async fn correct(
     };
     let result = admin.command_as(seller, event_id, key, describe.into());
     Ok(result.await?.applied)
+}
+
+/// Returns the commands that move a purchase to another email address, with that of the named order last.
+pub(crate) async fn address_change(
+    admin: &Admin,
+    (event_id, order): (u64, OrderId),
+    mail: &str,
+    keeps_codes: bool,
+) -> Answer<Vec<(u64, Service)>> {
+    let purchase = admin.purchase_contacts(event_id, order).await?;
+    let details = ContactDetails {
+        email: Some(mail.into()),
+        ..ContactDetails::default()
+    };
+    let person = details.apply_to(purchase.buyer.clone())?;
+    Ok(purchase
+        .corrections(&person, true, keeps_codes)
+        .map_err(Problem::rejected)?)
+}
+
+/// Returns the last command's result.
+pub(crate) async fn send_in_order(
+    admin: &Admin,
+    key: IdempotencyKey,
+    commands: Vec<(u64, Service)>,
+) -> Answer<Option<Applied>> {
+    let mut last = None;
+    for (event_id, command) in commands {
+        let result = admin.run_service(event_id, key, command).await;
+        if result.is_err() && last.is_some() {
+            let reason = "only some orders of the purchase have been changed. Repeat the request";
+            return Err(Problem::unknown_outcome().with_explanation(reason).into());
+        }
+        last = Some(result?);
+    }
+    Ok(last)
+}
+
+impl Admin {
+    /// Moves the purchase whose contact has this entry number. Does nothing for any other entry.
+    pub(crate) async fn correct_address(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        number: u32,
+        mail: &str,
+    ) -> Answer<()> {
+        let findings = self.find_contacts(caller, &[(event_id, number)]).await?;
+        let origin = findings
+            .entries()
+            .find(|it| it.number == number)
+            .map(|it| it.kept.origin);
+        if let Some(Origin::Order { order } | Origin::Checkout { order, .. }) = origin {
+            let commands = address_change(self, (event_id, order), mail, false).await?;
+            send_in_order(self, IdempotencyKey(0), commands).await?;
+        }
+        Ok(())
+    }
 }
 
 /// Queues the order's confirmation again. Refuses if nothing would reach the buyer.

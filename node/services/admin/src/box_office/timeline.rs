@@ -241,7 +241,7 @@ fn add_audit_steps(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number
             continue;
         }
         let kind = match CommandKind::from_number(record.kind) {
-            Some(CommandKind::DescribeOrder) => Kind::ContactChanged,
+            Some(CommandKind::DescribeOrder | CommandKind::CorrectContact) => Kind::ContactChanged,
             Some(CommandKind::ResendOrder) => Kind::Resent,
             Some(CommandKind::RecordReceipt) => Kind::ReferenceAdded,
             Some(CommandKind::DescribeTicket) if principal.route.ends_with("/medium") => {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use cluster::level::FIRST;
 use domain::Feature;
-use domain::after_sale::{RETRYING_MAX, UndeliveredMessage};
+use domain::after_sale::{OutboxTopic, RETRYING_MAX, SlowPaymentStage, UndeliveredMessage};
 use domain::command::{Resolution, Service};
 use domain::ids::IdempotencyKey;
 use domain::rejection::Rejection;
@@ -22,6 +22,7 @@ use serde_json::{Value, json};
 
 use super::dispatcher::NO_SERVER;
 use crate::Admin;
+use crate::box_office::contact;
 
 /// How long a new cluster may serve requests before it raises its log level, the version of the replicated log's rules
 /// that decides which features are enabled.
@@ -206,6 +207,44 @@ impl Admin {
         Ok(applied)
     }
 
+    /// Moves the purchase of a buyer's undelivered email to a corrected address.
+    async fn move_purchase_of(
+        &self,
+        event_id: u64,
+        message: &UndeliveredMessage,
+        to: &str,
+    ) -> Answer<()> {
+        let (sequence, order) = (message.sequence, message.order);
+        let read = self.query(event_id, move |sale, _| {
+            let entry = sale.outbox_entry(sequence - 1)?;
+            let awaited = sale
+                .slow_payment_of(entry)
+                .filter(|_| sale.guest(entry).is_some());
+            let order = order
+                .filter(|_| !entry.what.is_for_guest())
+                .or(awaited.map(|it| it.order))?;
+            sale.contact_entry(order).map(|_| (order, entry.what))
+        });
+        if let Some((order, topic)) = read.await? {
+            // An address that did not get the first email has no codes or links, and the resent one changes its order.
+            let is_first = matches!(
+                topic,
+                OutboxTopic::Addressed { .. }
+                    | OutboxTopic::SlowPayment {
+                        stage: SlowPaymentStage::Started,
+                        ..
+                    }
+            );
+            let mut commands =
+                contact::address_change(self, (event_id, order), to, is_first).await?;
+            if is_first {
+                commands.pop();
+            }
+            contact::send_in_order(self, IdempotencyKey(0), commands).await?;
+        }
+        Ok(())
+    }
+
     async fn corrected_contact(
         &self,
         event_id: u64,
@@ -225,6 +264,9 @@ impl Admin {
         *address(&mut candidate) = to.to_owned();
         if let Some((_, reason)) = candidate.errors().first() {
             return Err(Problem::bad_request(format!("to: {reason}")).into());
+        }
+        if !candidate.mail.is_empty() && self.has_feature(Feature::ContactCorrections) {
+            self.move_purchase_of(event_id, &message, to).await?;
         }
         let replica = self.fresh_replica(event_id).await?;
         let read = self.read(&replica, move |sale, _| {

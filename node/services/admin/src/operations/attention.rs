@@ -17,25 +17,30 @@ impl Admin {
         for event in self.events_visible_to(caller) {
             let totals = match self.replica(event.sale_id) {
                 Ok(replica) => {
-                    let if_archived = |note: &ArchiveSummary| Some((note.attention, 0));
+                    let if_archived = |note: &ArchiveSummary| Some((note.attention, [0; 2]));
                     let read = |sale: &domain::Sale, now_ms| {
-                        (counts(sale, now_ms), sale.awaited_places_at_cap())
+                        let awaited = u64::from(sale.awaited_places_at_cap());
+                        let disowned = sale.disowned_orders().count() as u64;
+                        (counts(sale, now_ms), [awaited, disowned])
                     };
                     replica.read_or_cached(read, if_archived).await
                 }
                 Err(_) => Err(ReadFailure::Stopped),
             };
-            let (totals, awaited) = match totals {
+            let (totals, [awaited, disowned]) = match totals {
                 Ok(totals) => totals,
                 // The first and most urgent kind is a frozen sale.
-                Err(ReadFailure::Frozen) => (std::array::from_fn(|kind| u64::from(kind == 0)), 0),
+                Err(ReadFailure::Frozen) => {
+                    (std::array::from_fn(|kind| u64::from(kind == 0)), [0; 2])
+                }
                 Err(_) => {
                     events_elsewhere += 1;
                     continue;
                 }
             };
-            let at_cap = (("awaited_at_cap", Right::ReadOrders), u64::from(awaited));
-            let kinds = KINDS.into_iter().zip(totals).chain([at_cap]);
+            let at_cap = (("awaited_at_cap", Right::ReadOrders), awaited);
+            let reported = (("disowned_orders", Right::ReadOrders), disowned);
+            let kinds = KINDS.into_iter().zip(totals).chain([at_cap, reported]);
             for (urgency, ((kind, right), count)) in kinds.enumerate() {
                 if count > 0 && caller.role.may(right) {
                     let issue = Matter {

@@ -12,16 +12,17 @@ use actors::SaleHandle;
 use cluster::node::Indexes;
 use domain::Feature;
 use domain::command::Service;
-use domain::ids::{IdempotencyKey, PartnerId};
+use domain::ids::{IdempotencyKey, OrderId, PartnerId};
 use domain::vault::{DisclosureKind, Envelope, Purpose};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::operation::{Answer, Operator};
-use onsale_api::privacy::{Person, receipt};
+use onsale_api::privacy::{Criterion, Field, Person, receipt};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{ChangePrivacy, SubjectQuery};
 use onsale_api::responses;
 use onsale_api::text::{id_text, time_text};
 use onsale_engine::privacy::{Decryptor, MasterKeys};
+use onsale_engine::privacy_search::purchase::Purchase;
 use onsale_engine::privacy_search::{self, CONCURRENT_EVENTS, Findings, Search, SearchFailure};
 use onsale_engine::routing::Router as _;
 use tokio::time::{Instant, sleep};
@@ -166,6 +167,61 @@ impl Admin {
             }
             findings = self.find_person(caller, &query).await?;
         }
+        self.erase_findings(&findings).await
+    }
+
+    /// Exports these contacts, given by event and entry number, and the entries that they own.
+    pub(crate) async fn export_contacts(
+        &self,
+        caller: &Operator,
+        contacts: &[(u64, u32)],
+    ) -> Answer<responses::PersonalEntries> {
+        let findings = self.find_contacts(caller, contacts).await?;
+        self.run_commands(findings.audit_commands()).await?;
+        Ok(view(&findings, Person::clone))
+    }
+
+    /// Erases what `export_contacts` returns.
+    pub(crate) async fn erase_contacts(
+        &self,
+        caller: &Operator,
+        contacts: &[(u64, u32)],
+    ) -> Answer<responses::Erased> {
+        self.erase_findings(&self.find_contacts(caller, contacts).await?)
+            .await
+    }
+
+    pub(crate) async fn find_contacts(
+        &self,
+        caller: &Operator,
+        contacts: &[(u64, u32)],
+    ) -> Answer<Findings> {
+        let search = self.personal_search(|it| caller.can_access(it), None);
+        Ok(search.of_contacts(contacts).await.map_err(problem)?)
+    }
+
+    /// Reads the contacts of an order's purchase in the events of its organiser. It works on any node.
+    pub(crate) async fn purchase_contacts(
+        &self,
+        event_id: u64,
+        order: OrderId,
+    ) -> Answer<Purchase> {
+        let event = self.event_entry(event_id)?;
+        let search = self.personal_search(|it| it == event.organiser, None);
+        Ok(search.purchase(event_id, order).await.map_err(problem)?)
+    }
+
+    fn personal_search(
+        &self,
+        knows_organiser: impl Fn(&str) -> bool,
+        partner: Option<PartnerId>,
+    ) -> Search {
+        let (router, until) = (Arc::clone(self.router()), Instant::now() + RETRY_TIMEOUT);
+        Search::new(router, knows_organiser, partner, until)
+    }
+
+    async fn erase_findings(&self, findings: &Findings) -> Answer<responses::Erased> {
+        let router = &**self.router();
         // Some events may already have erased their part, so any later failure has an unknown outcome.
         let unknown = || {
             Problem::unknown_outcome()
@@ -175,11 +231,15 @@ impl Admin {
         for round in findings.erasures(router) {
             applied.extend(self.run_commands(round).await.map_err(|_| unknown())?);
         }
-        let indexes = privacy_search::scrub_indexes(router, &findings, &applied).map_err(|_| {
+        let mut indexes = privacy_search::scrub_indexes(router, findings, &applied).map_err(|_| {
             let reason = "an event is being moved, and its copy was not erased. Repeat the request when \
                  the move has finished";
             Problem::unknown_outcome().with_explanation(reason)
         })?;
+        findings
+            .scrub_customers(router, &mut indexes)
+            .await
+            .map_err(|_| unknown())?;
         Ok(responses::Erased {
             erased: findings.entries().len() as u32,
             erasure: self.scrub_report(&indexes),
@@ -225,9 +285,14 @@ impl Admin {
 
     async fn find_entries(&self, caller: &Operator, query: &SubjectQuery) -> Answer<Findings> {
         self.require_feature(Feature::PersonalData)?;
-        let (router, until) = (Arc::clone(self.router()), Instant::now() + RETRY_TIMEOUT);
-        let search = Search::new(router, |it| caller.can_access(it), query.partner(), until);
-        Ok(search.find(&query.criterion()?).await.map_err(problem)?)
+        let search = self.personal_search(|it| caller.can_access(it), query.partner());
+        let findings = match query.criterion()? {
+            Criterion::Text(Field::Mail, mail) if self.has_feature(Feature::ContactCorrections) => {
+                search.find_owned(&mail, true).await
+            }
+            criterion => search.find(&criterion).await,
+        };
+        Ok(findings.map_err(problem)?)
     }
 
     /// Runs each command on its event. Returns each event's ID with the log index of its command.
