@@ -118,10 +118,16 @@ check(12, "a corrected address ends the old links and codes", async ({ language,
   await press(stranger, text("orders.contact.change"));
   await stranger.getByText(text("sign_in.for_order")).waitFor();
   await inspect(stranger, "sign-in");
+  await stranger.goto(order);
+  await press(stranger, text("orders.disown.title"));
+  await stranger.goto((await askForEmail(stranger, cluster, typo)).link);
+  await submit(stranger);
+  await inspect(stranger, "not-mine");
+  await submit(stranger);
+  assert.equal((await cluster.call("GET", `/v1/open-orders?event=${id}`)).orders[0].is_disowned, true);
 
   await press(page, text("orders.contact.change"));
   await page.fill("input[name=email]", email);
-  await page.check("input[name=reissue]");
   await inspect(page, "order-contact");
   await submit(page);
   await stranger.goto(order);
@@ -163,7 +169,7 @@ check(12, "a corrected address ends the old links and codes", async ({ language,
 
 check(
   12,
-  "a partly exchanged order does not open a successor that was corrected and erased",
+  "a correction and an erasure reach both orders of a partial exchange",
   async ({ cluster, url, tab, text }) => {
     const page = await tab();
     const order = await buy(page, url(`/e/${await cluster.event()}/tickets`), { email: "split@example.org" });
@@ -181,12 +187,8 @@ check(
     await erase(page, url, text);
 
     await page.goto(order);
-    for (const key of ["partly_exchanged", "remaining_total"]) await page.getByText(text(`orders.${key}`)).waitFor();
-    await press(page, text("orders.contact.change"));
-    await page.getByText(text("orders.contact.other_order")).waitFor();
-    await correct("remainder@example.org");
-    await page.getByText(text("orders.done.contact")).waitFor();
-    assert.equal(await page.getByText(text("orders.successor")).count(), 0);
+    await page.getByText(text("orders.replaced_link")).waitFor();
+    assert.deepEqual((await cluster.call("POST", "/v1/subjects/search", { email: "split@example.org" })).entries, []);
   },
   { languages: ["en"] },
 );

@@ -123,7 +123,10 @@ async fn perform_action(
     // "withdraw" cancels a bank transfer, "switch" changes the payment method, and "choose" starts over with other
     // seats.
     match (action, &held.hold.open_payment) {
-        ("withdraw", Some(open)) if open.transfer.is_some() => basket.id.release(cx).await?,
+        ("withdraw", Some(open)) if open.transfer.is_some() => {
+            pending::open_order(cx, basket, open).await?;
+            basket.id.release(cx).await?;
+        }
         // A button on a stale page must not release tickets whose payment is pending.
         _ if state::is_pending(&held.hold) => {}
         ("switch", Some(open)) => payment::abandon(cx, basket, open).await?,

@@ -37,6 +37,15 @@ pub fn renew(path: &str, secrets: &[Vec<u8>], target: Option<Target>) -> Option<
     let keys = Keys::new(secrets)?;
     // Opening at time 0 ignores the token's expiry.
     if let Ok(value) = keys.open(purpose, token, 0) {
+        // A correction stores one link in all orders of a purchase, but each email leads to its own order.
+        if let Some(target) = target.filter(|it| kind == "o" && it.gift_place.is_none())
+            && let Some(order_id) = target.order_id
+            && let Ok(link) = postcard::from_bytes::<OrderLink>(&value)
+            && link.is_replacement()
+        {
+            let own = seal(&keys, purpose, &link.related(target.event_id, &order_id))?;
+            return Some(format!("/{language}/o/{own}{query}"));
+        }
         let renewed = keys.seal(purpose, &value, u64::MAX);
         // A gift is identified by the token that is stored with it. So if a ticket's token has changed, fall through
         // and build a `GiftLink`, which refers to the stored one.

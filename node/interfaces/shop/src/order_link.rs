@@ -102,6 +102,37 @@ impl OrderLink {
         }
     }
 
+    /// Refuses a link that a change of address has replaced. Returns the current link, and whether the visitor owns it.
+    pub fn authorise(
+        self,
+        cx: &Context,
+        contact: &api::Contact,
+        email_changes: u32,
+    ) -> Result<(OrderLink, bool), Error> {
+        // Changing the email address stores a replacement link in the contact. `newest` is that link, if the visitor
+        // presented a different one. Only the owner may still use a replaced link.
+        let newest = OrderLink::read(cx, &contact.order_url)
+            .ok()
+            .map(|newest| newest.related(self.event_id, &self.order_id))
+            .filter(|newest| newest.revision > 0 && *newest != self);
+        let link = newest.unwrap_or(self);
+        // When staff change the email address, no replacement link is stored, so only a sign-in opens the order.
+        let needs_sign_in = link.revision < email_changes;
+        let is_owner = (link.belongs_to_browser(cx) && !needs_sign_in)
+            || sign_in::email(cx)
+                .is_some_and(|email| sign_in::normalize_email(&contact.mail) == Some(email));
+        // Old links stay invalid after an erasure: it removes `newest`, but `email_changes` still requires a sign-in.
+        if (needs_sign_in || newest.is_some()) && !is_owner {
+            return Err(Error::Invalid(cx.t("orders.replaced_link").into()));
+        }
+        Ok((link, is_owner))
+    }
+
+    /// Returns whether a change of address has made this link.
+    pub fn is_replacement(&self) -> bool {
+        self.revision > 0
+    }
+
     pub fn belongs_to_browser(&self, cx: &Context) -> bool {
         self.browser
             .zip(cx.buyer_cookie())
@@ -191,25 +222,7 @@ impl Order {
         };
         let details = cx.call(request).await?;
         let contact = details.contact.clone().unwrap_or_default();
-        // Changing the email address stores a replacement link in the contact. `newest` is that link, if the visitor
-        // presented a different one. Only the owner may still use a replaced link.
-        let newest = OrderLink::read(cx, &contact.order_url)
-            .ok()
-            .filter(|newest| {
-                newest.revision > 0 && newest.related(event_id, &presented.order_id) != presented
-            });
-        let link = newest.map_or(presented, |newest| {
-            newest.related(event_id, &presented.order_id)
-        });
-        // When staff change the email address, no replacement link is stored, so only a sign-in opens the order.
-        let needs_sign_in = link.revision < details.email_changes;
-        let is_owner = (link.belongs_to_browser(cx) && !needs_sign_in)
-            || sign_in::email(cx)
-                .is_some_and(|email| sign_in::normalize_email(&contact.mail) == Some(email));
-        // Old links stay invalid after an erasure: it removes `newest`, but `email_changes` still requires a sign-in.
-        if (needs_sign_in || newest.is_some()) && !is_owner {
-            return Err(Error::Invalid(cx.t("orders.replaced_link").into()));
-        }
+        let (link, is_owner) = presented.authorise(cx, &contact, details.email_changes)?;
         let mut tickets = tickets(cx, event_id, link.id(), Vec::new()).await?;
         for gift in tickets.iter_mut().filter(|ticket| ticket.is_given) {
             (gift.code, gift.rotating) = (String::new(), None);
@@ -222,6 +235,33 @@ impl Order {
             tickets,
             is_owner,
         })
+    }
+
+    /// Reads only the contact, which is all that an order has while its payment is awaited. The second value is whether
+    /// it was reported as somebody else's.
+    pub async fn open_contact(cx: &Context, presented: OrderLink) -> Result<(Order, bool), Error> {
+        let request = api::GetContactRequest {
+            event_id: presented.event_id,
+            order_id: presented.id(),
+        };
+        let found = match cx.call(request).await {
+            Err(refusal) if is_unsupported(&refusal) => Default::default(),
+            found => found?,
+        };
+        let contact = found.contact.unwrap_or_default();
+        let (link, is_owner) = presented.authorise(cx, &contact, found.email_changes)?;
+        let order = Order {
+            link,
+            order: Default::default(),
+            details: api::GetOrderDetailsResponse {
+                email_changes: found.email_changes,
+                ..Default::default()
+            },
+            contact,
+            tickets: Vec::new(),
+            is_owner,
+        };
+        Ok((order, found.is_disowned))
     }
 
     /// Returns the redirect to the sign-in page, unless the visitor is the owner.
@@ -283,6 +323,11 @@ pub async fn tickets(
         }
         response => Ok(response?.tickets),
     }
+}
+
+/// Returns whether a call was refused because the cluster has not finished its upgrade to release 0.4.
+pub fn is_unsupported(refusal: &Refusal) -> bool {
+    refusal.is("UPGRADE_UNFINISHED") || refusal.is("UNKNOWN_METHOD")
 }
 
 pub fn last_segment(url: &str) -> &str {

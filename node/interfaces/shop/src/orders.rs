@@ -1,6 +1,7 @@
 //! The pages that a buyer uses after paying: the order list, an order, a ticket, and their personal data.
 
 mod contact;
+mod disown;
 mod invoice;
 mod list;
 mod order;
@@ -11,8 +12,8 @@ mod sign_in_pages;
 mod ticket;
 mod ticket_card;
 
+pub use contact::{awaited_card, open_awaited};
 pub use qr::text_code;
-pub use recent::add as remember;
 
 use crate::order_link::Order;
 use crate::prelude::*;
@@ -32,6 +33,8 @@ pub fn routes(routes: &mut Routes) {
     routes.get("/o/{token}", order::page);
     routes.get("/o/{token}/contact", contact::address_page);
     routes.post("/o/{token}/contact", contact::address_page);
+    routes.get("/o/{token}/not-mine", disown::page);
+    routes.post("/o/{token}/not-mine", disown::page);
     routes.get("/o/{token}/invoice", contact::billing_page);
     routes.post("/o/{token}/invoice", contact::billing_page);
     routes.get("/o/{token}/invoice/{number}", invoice::page);

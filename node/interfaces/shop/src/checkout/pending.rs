@@ -11,6 +11,7 @@ use crate::{format, orders, queue};
 /// Leads from the order link in an email back to the basket, on any device.
 pub async fn reopen(cx: Context) -> Reply {
     let link = OrderLink::read(&cx, cx.param("token"))?;
+    let link = orders::open_awaited(&cx, link).await?.link;
     let (event_id, payment) = (link.event_id, link.payment(&cx).await?);
     let id = BasketId {
         event_id,
@@ -50,6 +51,16 @@ pub async fn reopen(cx: Context) -> Reply {
     cx.redirect(format!("{}?returned=1", basket.path(&cx)))
 }
 
+/// Refuses a visitor who got the basket's link through an email address that has since been corrected.
+pub async fn open_order(
+    cx: &Context,
+    basket: &Basket,
+    payment: &api::Payment,
+) -> Result<crate::order_link::Order, Error> {
+    let link = OrderLink::new(basket.id.event_id, &payment.order_id, basket.browser);
+    orders::open_awaited(cx, link).await
+}
+
 pub async fn show(
     cx: &Context,
     basket: &Basket,
@@ -57,9 +68,8 @@ pub async fn show(
     payment: &api::Payment,
     problems: &FormErrors,
 ) -> Reply {
-    let event_id = basket.id.event_id;
-    let link = OrderLink::new(event_id, &payment.order_id, basket.browser);
-    orders::remember(cx, link);
+    let order = open_order(cx, basket, payment).await?;
+    let link = order.link;
     let transfer = payment.transfer.as_deref();
     let until = summary::deadline(cx, held, payment.pay_until_ms);
     let is_overdue = payment.pay_until_ms < held.hold.now_ms;
@@ -82,6 +92,7 @@ pub async fn show(
             }
         }
         section.card { h2 { (cx.t("checkout.summary")) } (summary::totals(cx, basket, held)) }
+        (orders::awaited_card(cx, &order))
         @if transfer.is_some() {
             details.card.no-print {
                 summary { (cx.t("pending.transfer.other_way")) }

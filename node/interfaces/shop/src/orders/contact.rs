@@ -3,10 +3,13 @@
 //! In the API's contact, `paper_to` is the postal address for paper tickets, `invoice_to` is the billing address, and
 //! `subject` identifies the person for data export and erasure.
 
-use super::{back_to_order, invoice};
-use crate::order_link::{Order, OrderLink, ticket_position, tickets};
+use super::{back_to_order, invoice, recent};
+use crate::order_link::{Order, OrderLink, is_unsupported, ticket_position, tickets};
 use crate::prelude::*;
 use crate::sign_in;
+
+/// The cookie with the link of an awaited order whose address was corrected.
+const AWAITED: &str = "awaited";
 
 /// Why a form was not saved.
 #[derive(Default)]
@@ -60,8 +63,49 @@ fn can_redirect_paper(order: &Order) -> bool {
     !order.contact.paper_to.is_empty() && order.details.tracking_number.is_empty()
 }
 
+/// Opens the contact of an order whose payment is awaited. A basket knows only the order's first link, so a later one
+/// that this browser has opened counts too.
+pub async fn open_awaited(cx: &Context, link: OrderLink) -> Result<Order, Error> {
+    let is_later = |it: &OrderLink| {
+        !link.is_replacement() && it.is_replacement() && it.order_id == link.order_id
+    };
+    let later = cx
+        .cookie(AWAITED)
+        .and_then(|it| cx.unseal(AWAITED, it).ok())
+        .filter(is_later);
+    let link = later.map_or(link, |it| it.related(link.event_id, &link.order_id));
+    let (order, _) = Order::open_contact(cx, link).await?;
+    recent::add(cx, order.link);
+    if order.link.is_replacement() {
+        cx.set_cookie(AWAITED, &cx.seal(AWAITED, &order.link, u64::MAX), None);
+    }
+    Ok(order)
+}
+
+/// Shows the address that an awaited order's tickets will go to.
+pub fn awaited_card(cx: &Context, order: &Order) -> Markup {
+    html! {
+        @if !order.contact.mail.is_empty() {
+            section.card id="contact" {
+                h2 { (cx.t("orders.contact.title")) }
+                p { (order.contact.name) br; (order.contact.mail) }
+                p.no-print { a href={ (cx.url(order.link.path(cx))) "/contact" } { (cx.t("orders.contact.change")) } }
+                (super::disown::link(cx, order))
+            }
+        }
+    }
+}
+
 pub async fn address_page(cx: Context) -> Reply {
-    let order = Order::open(&cx).await?;
+    let order = match Order::open(&cx).await {
+        Err(Error::Refused(refusal)) if refusal.is("UNKNOWN_ORDER") => {
+            let awaited = open_awaited(&cx, OrderLink::read(&cx, cx.param("token"))?).await?;
+            Some(awaited)
+                .filter(|it| !it.contact.mail.is_empty())
+                .ok_or(Error::Refused(refusal))?
+        }
+        order => order?,
+    };
     if let Some(redirect) = order.require_owner(&cx) {
         return Ok(redirect);
     }
@@ -79,8 +123,9 @@ pub async fn address_page(cx: Context) -> Reply {
             (Field::new(&cx, "paper_to", cx.t("orders.contact.postal_address")).multiline().autocomplete("street-address")
                 .required().max(400).value(&order.contact.paper_to).error(problem.get("paper_to")))
         }
-        (ui::checkbox(&cx, "reissue", cx.t("orders.contact.reissue")))
-        @if !order.order.successor_order_ids.is_empty() { (ui::notice(Tone::Warning, cx.t("orders.contact.other_order"))) }
+        @if !order.tickets.is_empty() && !order.details.is_read_only {
+            (ui::checkbox(&cx, "reissue", cx.t("orders.contact.reissue")))
+        }
     };
     show(&cx, &order, cx.t("orders.contact.change"), &problem, fields).await
 }
@@ -99,8 +144,29 @@ async fn change_address(cx: &Context, order: &Order) -> Result<OrderLink, Error>
         contact.subject = sign_in::subject_id(cx, &email);
         contact.mail = email;
     }
-    save(cx, order, contact).await?;
-    if cx.has("reissue") {
+    sign_in::limit_emails(cx, &contact.mail)?;
+    let request = api::CorrectContactRequest {
+        event_id: link.event_id,
+        order_id: link.id(),
+        contact: Some(contact.clone()),
+    };
+    let has_new_codes = match cx.call(request).await {
+        Ok(_) => link != order.link,
+        // An order whose contact was erased has nothing to correct.
+        Err(refusal)
+            if is_unsupported(&refusal)
+                || order.details.contact.is_none() && refusal.is("UNKNOWN_ORDER") =>
+        {
+            save(cx, order, contact).await?;
+            false
+        }
+        // The new address has reached a limit. Signing in would not help, and the buyer may not own it.
+        Err(refusal) if refusal.is(sign_in::NEEDED) => {
+            return Err(Error::Invalid(cx.t("orders.contact.refused").into()));
+        }
+        Err(refusal) => return Err(refusal.into()),
+    };
+    if cx.has("reissue") && !has_new_codes {
         reissue(cx, order).await?;
     }
     Ok(link)
@@ -179,6 +245,7 @@ async fn request_invoice(cx: &Context, order: &Order) -> Result<usize, Error> {
         vat_number: cx.value("vat_number").into(),
         ..order.contact.clone()
     };
+    sign_in::limit_emails(cx, &contact.mail)?;
     save(cx, order, contact).await?;
     let documents = Order::open(cx).await?.details.invoices;
     let index = documents.iter().rposition(|it| !it.is_credit_note);
@@ -187,7 +254,6 @@ async fn request_invoice(cx: &Context, order: &Order) -> Result<usize, Error> {
 
 /// Each change sends the order's confirmation again.
 async fn save(cx: &Context, order: &Order, contact: api::Contact) -> Result<(), Error> {
-    sign_in::limit_emails(cx, &contact.mail)?;
     let request = api::DescribeOrderRequest {
         event_id: order.link.event_id,
         idempotency_key: cx.idempotency_key(&order.details.contact_entry),

@@ -3,7 +3,7 @@
 use futures::future::join_all;
 
 use super::{confirmation, event, no_tickets_texts, recent, sign_in_pages};
-use crate::order_link::{GiftLink, OrderLink, tickets};
+use crate::order_link::{GiftLink, Order, OrderLink, tickets};
 use crate::prelude::*;
 use crate::sign_in;
 use crate::timetable::at_ticket_time;
@@ -27,18 +27,25 @@ struct Entry {
 impl Entry {
     /// With `is_timed`, reads the tickets to show their time slot or departure instead of the event's start.
     async fn load(cx: &Context, listed: api::ListedOrder, is_timed: bool) -> Entry {
+        let link = order_link(cx, &listed);
         let (event_id, order) = (listed.event_id, listed.order.unwrap_or_default());
         // `gift_place` is the position of a ticket that this person received as a gift, or 0 for their own order.
-        let (path, mut summary) = if listed.gift_place > 0 {
+        let (path, mut summary) = if listed.gift_place > 0 && listed.order_url.is_empty() {
+            // A transfer at the counter stores no link.
+            let given = tickets(cx, event_id, link.id(), vec![listed.gift_place])
+                .await
+                .unwrap_or_default();
+            let path = given
+                .first()
+                .map_or_else(|| "/orders".into(), |it| link.ticket(it).path(cx));
+            (path, cx.t("orders.gift_for_you").to_owned())
+        } else if listed.gift_place > 0 {
             let url = &listed.order_url;
             let link = GiftLink::new(event_id, &order.order_id, listed.gift_place, url);
             (link.path(cx, url), cx.t("orders.gift_for_you").to_owned())
         } else {
-            // If the stored link is unreadable, start from a blank one that no browser owns.
-            let link = OrderLink::read(cx, &listed.order_url)
-                .unwrap_or_else(|_| OrderLink::new(0, &[], [0; 16]));
             (
-                link.related(event_id, &order.order_id).path(cx),
+                link.path(cx),
                 cx.tf("orders.number", &[("number", &order.number)]),
             )
         };
@@ -69,10 +76,17 @@ impl Entry {
         let Ok(details) = cx.call(request).await else {
             return Entry::pending(cx, link).await;
         };
+        link.authorise(
+            cx,
+            &details.contact.unwrap_or_default(),
+            details.email_changes,
+        )
+        .ok()?;
         let listed = api::ListedOrder {
             event_id: link.event_id,
             order: details.order,
             gift_place: 0,
+            email_changes: details.email_changes,
             order_url: link.path(cx),
             ticket_count: details.tickets.len() as u32,
         };
@@ -84,12 +98,17 @@ impl Entry {
         if link.payment(cx).await.ok()?.state() != api::PaymentState::Processing {
             return None;
         }
-        Some(Entry {
+        Order::open_contact(cx, link).await.ok()?;
+        Some(Entry::awaited(cx, link).await)
+    }
+
+    async fn awaited(cx: &Context, link: OrderLink) -> Entry {
+        Entry {
             event: event(cx, link.event_id).await,
             path: link.path(cx),
             summary: cx.t("pending.listed").into(),
             ending: None,
-        })
+        }
     }
 
     fn is_upcoming(&self) -> bool {
@@ -97,6 +116,15 @@ impl Entry {
         self.ending.is_none()
             && (starts_ms == 0 || ends_ms.max(starts_ms + ASSUMED_LENGTH_MS) > now_ms() as i64)
     }
+}
+
+/// Without a readable stored link, as after a correction by staff, this makes one that no browser owns.
+fn order_link(cx: &Context, listed: &api::ListedOrder) -> OrderLink {
+    let order_id = listed.order.as_ref().map_or(&[][..], |it| &it.order_id);
+    let stored = OrderLink::read(cx, &listed.order_url);
+    stored
+        .unwrap_or_else(|_| OrderLink::emailed(0, &[], listed.email_changes))
+        .related(listed.event_id, order_id)
 }
 
 pub async fn page(cx: Context) -> Reply {
@@ -130,6 +158,7 @@ async fn buyer_orders(cx: &Context, email: &str) -> Result<Markup, Error> {
     cx.check_rate_limit(&LISTS, sign_in::mailbox_key(email).as_bytes(), 1)?;
     let person = Some(api::Person {
         known_by: Some(api::person::KnownBy::Mail(email.into())),
+        is_verified: true,
     });
     let found = cx.call(api::ListOrdersRequest { person }).await?;
     let orders = found.orders.into_iter().enumerate();
@@ -138,7 +167,13 @@ async fn buyer_orders(cx: &Context, email: &str) -> Result<Markup, Error> {
             .await;
     let (mut upcoming, earlier): (Vec<_>, Vec<_>) =
         entries.into_iter().partition(Entry::is_upcoming);
-    for link in recent::all(cx) {
+    let mut on_this_device = recent::all(cx);
+    for listed in found.awaited {
+        let link = order_link(cx, &listed);
+        on_this_device.retain(|it| it.order_id != link.order_id);
+        upcoming.push(Entry::awaited(cx, link).await);
+    }
+    for link in on_this_device {
         upcoming.extend(Entry::pending(cx, link).await);
     }
     upcoming.sort_by_key(|entry| entry.event.starts_at_ms);

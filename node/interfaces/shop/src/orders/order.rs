@@ -28,6 +28,7 @@ pub async fn page(cx: Context) -> Reply {
     recent::add(&cx, order.link);
     let terms = async {
         match order.details.season_event_id {
+            _ if order.details.is_read_only => Markup::default(),
             // 0 means that the order is not part of a season ticket.
             0 => terms::for_order(&cx, link.event_id, &link.order_id, &event.time_zone).await,
             _ => terms::for_season_order(&cx, link.event_id, link.id(), &event.time_zone).await,
@@ -73,6 +74,7 @@ pub async fn page(cx: Context) -> Reply {
             }
             div.stack.no-print {
                 (view.actions())
+                @if has_tickets && order.details.is_read_only { p.muted { (cx.t("orders.contact.box_office")) } }
                 (view.money())
                 (view.contact())
                 @if has_tickets && !terms.0.is_empty() { section.card { h2 { (cx.t("orders.terms")) } (terms) } }
@@ -313,7 +315,7 @@ impl View<'_> {
                             (ui::icon("download")) (invoice::title(cx, document)) " · " (order.money(cx, document.total))
                         }
                     }
-                    @if price.total > 0 && !order.tickets.is_empty() && !order.contact.mail.is_empty() {
+                    @if price.total > 0 && !order.tickets.is_empty() && !order.contact.mail.is_empty() && !details.is_read_only {
                         a href={ (self.path) "/invoice" } { (ui::icon("plus")) (invoice::request_title(cx, order)) }
                     }
                 }
@@ -335,6 +337,7 @@ impl View<'_> {
                     @if !tickets.is_empty() {
                         div.order-menu { a href={ (self.path) "/contact" } { (ui::icon("mail")) (cx.t("orders.contact.change")) } }
                     }
+                    (super::disown::link(cx, self.order))
                 }
             }
         }

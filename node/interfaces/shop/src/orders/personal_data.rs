@@ -1,4 +1,4 @@
-//! Exports and erases what the shop has collected under a verified email address.
+//! Exports and erases what belongs to a verified email address.
 
 use serde_json::{Value, json};
 
@@ -12,6 +12,7 @@ fn rate_limited_person(cx: &Context, email: &str) -> Result<Option<api::Person>,
     cx.check_rate_limit(&REQUESTS, sign_in::mailbox_key(email).as_bytes(), 1)?;
     Ok(Some(api::Person {
         known_by: Some(api::person::KnownBy::Mail(email.into())),
+        is_verified: true,
     }))
 }
 
@@ -41,8 +42,11 @@ pub async fn export(cx: Context) -> Reply {
             }));
         }
     }
+    let awaited = Vec::from_iter(listed.awaited.into_iter().map(|it| {
+        json!({ "event_id": it.event_id, "order_id": id(&it.order.unwrap_or_default().order_id) })
+    }));
     let entries = cx.call(api::ExportSubjectRequest { person }).await?.entries;
-    let file = json!({ "email": email, "orders": orders, "personal_data": Vec::from_iter(entries.iter().map(entry)) });
+    let file = json!({ "email": email, "orders": orders, "awaited_payments": awaited, "personal_data": Vec::from_iter(entries.iter().map(entry)) });
     Ok(Response::new("application/json", format!("{file:#}\n")).download("my-data.json"))
 }
 
