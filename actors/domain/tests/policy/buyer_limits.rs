@@ -252,7 +252,7 @@ fn no_sequence_of_checkouts_and_payments_exceeds_the_limit() {
             let some = orders[rng.below(orders.len())];
             match rng.below(5) {
                 0 => shop.now_ms += 3_600_000,
-                1 => _ = shop.refund(some, &[]),
+                1 => _ = shop.apply(Command::CancelOrder { order: some }),
                 _ => _ = shop.pay(some),
             }
             let tickets = orders
