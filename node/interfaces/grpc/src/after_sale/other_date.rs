@@ -26,7 +26,7 @@ use crate::call::Call;
 use crate::payment_page::Page;
 use crate::payments::Payments;
 use crate::privacy::seal_person;
-use crate::sales::{Sales, id_or_key, parse_id};
+use crate::sales::{id_or_key, parse_id};
 use crate::{CallCategory, Port, reads, status};
 
 const LEVEL: u32 = CommandKind::RequestExchange.about().level;
@@ -285,21 +285,20 @@ impl<'a> Subject<'a> {
                 None => None,
             });
         }
-        let request = call.new_request(EncryptedCommand {
+        let contact = holders.pop().flatten();
+        let buyer = contact.as_ref().map(|it| (self.hold, (&it.tags).into()));
+        let command = EncryptedCommand {
             event_id: new.event_id,
             key: None,
             service: Service::RequestExchange {
                 exchange: Arc::new(exchange),
                 provider: ShortString::new(&new.provider).unwrap_or_default(),
-                contact: holders.pop().flatten(),
+                contact,
                 check: call.buyer_check,
                 email_changes: old.email_changes,
                 holders,
             },
-        });
-        Sales::new(self.port.clone())
-            .execute(request)
-            .await
-            .map(drop)
+        };
+        crate::contacts::check_out(self.port, call, command, buyer).await
     }
 }

@@ -329,10 +329,7 @@ fn quote_form(
 }
 
 fn limit_exchanges(change: &OrderChange<'_>) -> Result<(), Error> {
-    let mailbox = sign_in::mailbox_key(&change.order.contact.mail);
-    change
-        .cx
-        .check_rate_limit(&EXCHANGES, mailbox.as_bytes(), 1)
+    sign_in::limit_inbox(change.cx, &EXCHANGES, &change.order.contact.mail).map(drop)
 }
 
 async fn submit(change: &OrderChange<'_>, proposal: &Proposal) -> Reply {
