@@ -71,6 +71,7 @@ const ADDED_AFTER_0_3: &[&str] = &[
     "ProbeSales",
     "QuoteDateExchange",
     "RecallGift",
+    "SetAnswers",
 ];
 
 /// Generates the table of partner rpcs: an array of `Method`, and an index constant and `Rpc` impl for each.

@@ -129,6 +129,7 @@ mod sell_at_counter;
 mod send_ticket;
 mod separate_customer;
 mod service;
+mod set_answers;
 mod set_beacon;
 mod set_default_email;
 mod set_note;

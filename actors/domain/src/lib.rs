@@ -47,6 +47,8 @@
 pub mod stored;
 
 pub mod after_sale;
+#[doc(hidden)]
+pub mod answers;
 pub mod audit_log;
 #[doc(hidden)]
 pub mod basket;

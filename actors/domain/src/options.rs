@@ -7,14 +7,14 @@ use crate::sale::Sale;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EventOptions {
     pub questions: Vec<Question>,
+    pub limits: crate::buyer_limits::CheckoutLimits,
     /// How long tickets are reserved for a party of the waiting list. Without it, the list only notifies.
     pub waitlist_reserve_ms: Option<u64>,
-    pub limits: crate::buyer_limits::CheckoutLimits,
 }
 
 stored!(EventOptions:
-    waitlist_reserve_ms
     limits
+    waitlist_reserve_ms
     questions
 );
 

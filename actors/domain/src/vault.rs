@@ -52,6 +52,7 @@ pub struct Vault {
     /// The envelope of each visitor who has a contact, by the visitor's number.
     visitors: BTreeMap<u32, u32>,
     waitlist: BTreeSet<u32>,
+    answers: BTreeSet<((OrderId, u16), u32)>,
     /// The number of envelopes that each master key opens.
     by_key: BTreeMap<u64, u32>,
 }
@@ -341,6 +342,15 @@ impl Vault {
         found.filter_map(|(order, number)| Some((*order, *number, self.get(*number)?)))
     }
 
+    #[doc(hidden)]
+    pub fn has_answers(&self) -> bool {
+        !self.answers.is_empty()
+    }
+
+    pub(crate) fn latest_answers(&self, of: (OrderId, u16)) -> Option<u32> {
+        Some(self.answers.range((of, 0)..=(of, u32::MAX)).next_back()?.1)
+    }
+
     pub(crate) fn visitor(&self, visitor: u32) -> Option<&VaultEntry> {
         self.get(*self.visitors.get(&visitor)?)
     }
@@ -388,6 +398,7 @@ impl Vault {
         let number = self.total_stored();
         if let Some(entry) = &entry {
             self.count_key(&entry.envelope, 1);
+            self.answers.extend(entry.answered().map(|of| (of, number)));
             let tags = entry.envelope.tags.indexed();
             self.tagged.extend(tags.map(|tag| (tag, number)));
             self.by_purpose.insert((entry.origin.purpose(), number));
@@ -422,6 +433,9 @@ impl Vault {
     pub(crate) fn remove(&mut self, number: u32) -> Option<VaultEntry> {
         let entry = self.entries.get_mut(number as usize)?.take()?;
         self.count_key(&entry.envelope, -1);
+        if let Some(of) = entry.answered() {
+            self.answers.remove(&(of, number));
+        }
         for tag in entry.envelope.tags.indexed() {
             self.tagged.remove(&(tag, number));
         }

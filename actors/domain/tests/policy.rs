@@ -27,6 +27,7 @@ mod parsing;
 mod postings;
 mod pricing;
 mod promo_codes;
+mod questions;
 mod queue;
 mod railway;
 mod returns;

@@ -123,6 +123,7 @@ messages! {
     76 GiveBackGiftRequest => command::<pb::GiveBackGiftRequest>;
     77 GetWaitlistPlaceRequest => query::<pb::GetWaitlistPlaceRequest>;
     78 ChangeWaitlistPlaceRequest => query::<pb::ChangeWaitlistPlaceRequest>;
+    79 SetAnswersRequest => query::<pb::SetAnswersRequest>;
 }
 
 /// Decodes a message, and asserts that it survives a round trip.

@@ -197,6 +197,14 @@ impl<'a> Draw<'a> {
         })
     }
 
+    /// Returns answers for an order and its first ticket.
+    pub fn answers(&self) -> Vec<(u16, Arc<Envelope>)> {
+        let mut envelope = Envelope::clone(&self.person());
+        envelope.tags = Tags::default();
+        envelope.tags.invoice_to = domain::answers::MARKER;
+        vec![(0, Arc::new(envelope.clone())), (1, Arc::new(envelope))]
+    }
+
     /// Never uses `Method::Other`, by which the oracle recognises the credit of an exchange.
     pub fn tender(&self) -> Tender {
         let sessions = self

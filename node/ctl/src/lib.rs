@@ -5,6 +5,7 @@
 mod terminal;
 
 mod after_sale;
+mod answers;
 mod apply;
 mod args;
 mod audit;

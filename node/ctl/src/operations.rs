@@ -35,6 +35,7 @@ pub fn orders(client: &Client, verb: Orders, json: bool) -> anyhow::Result<Outpu
             };
             Output::new(&row, table(&page) + &tables::seat_list(&row.places))
         }
+        Orders::Answers(args) => crate::answers::run(client, &args),
         Orders::Reinstate(args) => super::reinstate::run(client, &args, json),
         Orders::Cancel(OrderOrHold { id, event }) => {
             let path = format!("/v1/orders/{}", percent_encode(&id));

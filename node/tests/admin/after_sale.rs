@@ -12,6 +12,7 @@ mod invoices;
 mod mistakes;
 mod money;
 mod privacy;
+mod questions;
 mod resale;
 mod reschedule;
 mod sms;

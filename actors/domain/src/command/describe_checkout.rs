@@ -22,11 +22,16 @@ impl Sale {
         holders: &[(u16, Arc<Envelope>)],
         group: u64,
     ) -> SeatsResult {
-        check_len(holders.len(), CHECKOUT_HOLDERS_MAX)?;
         let contact = contact.map(|contact| (None, contact));
         let named = holders.iter().map(|(place, holder)| (Some(*place), holder));
         // The contact comes last, so that the holders are already set when it triggers the confirmation.
         let people = named.chain(contact);
+        // Answers travel with the holders, under their position instead of a place.
+        let (answers, holders): (Vec<_>, Vec<_>) =
+            holders.iter().cloned().partition(|it| it.1.has_answers());
+        let holders = holders.as_slice();
+        check_len(holders.len(), CHECKOUT_HOLDERS_MAX)?;
+        check_len(answers.len().saturating_sub(1), CHECKOUT_HOLDERS_MAX)?;
         self.vault.check_all(people.clone().map(|(_, it)| it))?;
         for (_, holder) in holders {
             self.check_holder(holder)?;
@@ -35,7 +40,9 @@ impl Sale {
             let held = self.seating.check_hold(hold, partner)?;
             self.orders.check_no_open_payment(hold)?;
             let tickets = self.seating.tickets_in(&held.hold().seats);
-            if holders.iter().any(|it| u32::from(it.0) >= tickets) {
+            if holders.iter().any(|it| u32::from(it.0) >= tickets)
+                || answers.iter().any(|it| u32::from(it.0) > tickets)
+            {
                 return Err(Rejection::UnknownTicket);
             }
         }
@@ -71,6 +78,12 @@ impl Sale {
             };
             // Ignore details that were stored for a different hold under the same order ID.
             if hold.is_some() && hold != self.orders.get(order).map(|it| it.hold) {
+                continue;
+            }
+            if let Some(position) = place.filter(|_| entry.envelope.has_answers()) {
+                if self.orders.check_paid(order, entry.partner).is_ok() {
+                    self.store_answers(order, position, &entry.envelope);
+                }
                 continue;
             }
             // A rejection is harmless: the order is another partner's, or an exchange has kept the ticket's holder.

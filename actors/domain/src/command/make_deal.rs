@@ -171,6 +171,7 @@ impl Sale {
         // The new money for the tickets themselves, without a resale's premium (the amount above face value).
         let mut amount = due;
         let (mut inherited, mut holders, mut chosen_at_ms) = (None, Vec::new(), None);
+        let mut answers = Vec::new();
         // Set by a resale: the seller's order and profit.
         let mut premium = None;
         // Set by an exchange: the old order with its goodwill refunds, and the premium that it carried.
@@ -194,6 +195,8 @@ impl Sale {
                     let kind = self.ticket_class(ticket).kind.to_owned();
                     (kind, self.ticket_record(ticket.number).cloned())
                 }));
+                let places = Vec::from_iter(old.tickets.iter().map(|it| it.number.place));
+                answers = self.answers_for_exchange(id, &places);
                 let tickets = old.tickets.len() as u32;
                 let (_, funds) = self.apply_removal(old, credit, changes);
                 self.record_exchange(id, order);
@@ -233,6 +236,8 @@ impl Sale {
             Target::Places(places) => self.hold_exact_seats(owner, &places, price, changes).ok(),
         };
         let seats = held.map(|held| self.place_order(held, (order, new), reference, changes));
+        let types = Vec::from_iter(holders.iter().map(|it| it.0.clone()));
+        self.inherit_answers(order, &types, &answers);
         self.inherit_holders(order, holders);
         if let Some(lineage) = &mut lineage {
             self.resolve_notice_places(order, lineage);

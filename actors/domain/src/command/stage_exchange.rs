@@ -21,7 +21,9 @@ impl Sale {
             return no_seats();
         }
         let (held, _) = self.check_exchange_cart(exchange)?;
-        check_len(holders.len(), exchange.ticket_types.len())?;
+        // The holders are followed by the answers for the order and for each ticket.
+        let tickets = exchange.ticket_types.len();
+        check_len(holders.len().saturating_sub(1), tickets.saturating_mul(2))?;
 
         self.changing = true;
         self.take_exchange_people(exchange);

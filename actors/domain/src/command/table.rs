@@ -351,6 +351,9 @@ commands! {
     146 SetPolicyWithOptions "set_policy_with_options" Operator Frees Remembered Other 4 =>
         { policy: Arc<Policy>, options: Arc<crate::options::EventOptions> }
         seasons: Ok(()), apply: sale.replace_policy(policy, options);
+    147 SetAnswers "set_answers" Partner Neither Remembered Other 4 =>
+        { order: OrderId, answers: Vec<(u16, Arc<Envelope>)> }
+        seasons: Ok(()), apply: sale.set_answers(partner, *order, answers);
     150 UndoScan "undo_scan" Operator Neither Remembered Other 3 =>
         {
             ticket: TicketNumber,

@@ -195,6 +195,10 @@ impl Sale {
         let holders = (0..=u16::MAX).map(|place| person(Some(place)));
         let holders = Vec::from_iter(exchange.ticket_types.iter().cloned().zip(holders));
         self.sell_for_credit(work, held, new, changes)?;
+        let answers = (0..=u16::MAX).skip(holders.len());
+        let answers = answers.take(holders.len().saturating_add(1));
+        let answers = Vec::from_iter(answers.map(|place| person(Some(place))));
+        self.inherit_answers(order, &exchange.ticket_types, &answers);
         self.copy_personal_data(
             work.inheritance.seller,
             order,

@@ -63,8 +63,12 @@ impl Envelope {
 
     pub(crate) fn is_valid(&self) -> bool {
         let lens = [self.key.len(), self.sealed.len()];
-        lens.iter().all(|len| (1..=SEALED_BYTES_MAX).contains(len))
-            && self.tags.words.len() <= WORDS_MAX
+        let max = if self.has_answers() {
+            crate::answers::SEALED_BYTES_MAX
+        } else {
+            SEALED_BYTES_MAX
+        };
+        lens.iter().all(|len| (1..=max).contains(len)) && self.tags.words.len() <= WORDS_MAX
     }
 
     /// Returns the part that is identical across retries. It keeps only 16 bits of `print`, because request hashes

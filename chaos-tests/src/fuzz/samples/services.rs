@@ -123,6 +123,7 @@ pub(super) fn all() -> Vec<Service> {
         RewrapEnvelopes { keys: vec![((0, 5), vec![7])] },
         RecordAttempts { attempts: domain::command::Attempts { destination: text("shop"), from: 2, next: 3, retrying: vec![message], ..Default::default() } },
         ResendOrder { order: OrderId(31) },
+        SetAnswers { order: OrderId(31), answers: vec![(1, Arc::default())] },
         CorrectContact { correction: domain::command::Correction {
             order: OrderId(31), replaces: 5, contact: Arc::default(), email_changes: 1, keeps_codes: false, by_staff: true, is_dry_run: false,
         } },

@@ -16,6 +16,7 @@ use crate::product::fixture::{self, PARTNER, REHEARSAL, STARTS_MS};
 pub const GENERATORS: &[Generator] = &[
     (6, change_settings),
     (2, block_seat),
+    (1, ask_question),
     (2, change_phase),
     (8, |d| rehearse(&d.at(REHEARSAL)?)),
 ];
@@ -43,6 +44,12 @@ fn change_settings(d: &Draw<'_>) -> Option<()> {
         9 => d.send(Service::SetSchedule { schedule }),
         _ => d.send(Service::SkipGap { since_ms: d.now_ms - 1_000, to_ms: d.now_ms + 100 }),
     }
+}
+
+fn ask_question(d: &Draw<'_>) -> Option<()> {
+    let mut options = d.sale.options().clone();
+    options.questions = vec![Default::default()];
+    d.send(Service::for_policy(d.sale.policy().clone(), options))
 }
 
 fn block_seat(d: &Draw<'_>) -> Option<()> {

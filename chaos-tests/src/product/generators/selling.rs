@@ -48,7 +48,7 @@ fn pay_online(d: &Draw<'_>) -> Option<()> {
         order,
         hold: Some(hold),
         contact: Some(d.person()),
-        holders: Vec::new(),
+        holders: d.answers(),
         group: 0,
     })?;
     d.send(Command::StartPayment {

@@ -24,6 +24,7 @@ pub const GENERATORS: &[Generator] = &[
     (2, wrong_address),
     (1, |d| d.send(Service::DescribeOrder { order: d.order()?, contact: Some(d.person()), referral: String::new() })),
     (1, |d| d.send(Service::ResendOrder { order: d.order()? })),
+    (2, |d| d.send(Service::SetAnswers { order: d.order()?, answers: d.answers() })),
     (1, |d| d.send(Service::AskReminder { contact: d.person() })),
     (1, |d| d.send(Service::JoinWaitlist { contact: d.person(), party: 2 })),
     (1, |d| d.send(Service::DropCheckouts { orders: vec![d.pick(d.sale.unsettled_payments())?.order] })),

@@ -39,6 +39,8 @@ pub enum Orders {
         /// Order ID (a UUID).
         order: String,
     },
+    /// Show an order's answers to the event's questions, or correct one.
+    Answers(crate::answers::Args),
     /// Cancel an order on behalf of its partner. The seats are released, and the partner refunds the buyer.
     Cancel(OrderOrHold),
     /// Reapply orders, refunds and scans from after a restore point. Reports conflicting orders and blocks their seats.

@@ -431,6 +431,14 @@ impl AfterSaleService for AfterSale {
         Ok(Response::new(pb::DescribeOrderResponse { log_index }))
     }
 
+    async fn set_answers(
+        &self,
+        request: Request<pb::SetAnswersRequest>,
+    ) -> RpcResult<pb::SetAnswersResponse> {
+        let log_index = crate::answers::set(&self.port, request).await?;
+        Ok(Response::new(pb::SetAnswersResponse { log_index }))
+    }
+
     async fn ask_reminder(
         &self,
         request: Request<pb::AskReminderRequest>,

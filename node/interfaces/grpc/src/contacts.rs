@@ -52,7 +52,7 @@ pub(crate) async fn store(
     if let Some(person) = &checkout.contact {
         contact = Some(seal_person(port, call, event_id, person, LEVEL).await?);
     }
-    for (place, person) in &checkout.holders {
+    for (place, person) in &crate::answers::check_checkout(port, call, event_id, checkout).await? {
         let envelope = seal_person(port, call, event_id, person, LEVEL).await?;
         holders.push((*place, envelope));
     }

@@ -3,6 +3,7 @@
 //! [`serve`] runs them on an injected listener. [`for_peers`] offers their reads to nodes that have no replica of an event.
 
 mod after_sale;
+mod answers;
 mod buying;
 mod call;
 mod catalogue;

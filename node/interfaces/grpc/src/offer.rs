@@ -138,6 +138,7 @@ fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
             }
         })),
         real_names: privacy.real_names,
+        questions: crate::answers::question_messages(sale),
         contact_use: data_use(&privacy.contact),
         holder_use: data_use(&privacy.admission),
         reminder_use: data_use(&privacy.reminder),

@@ -37,6 +37,7 @@ struct EncryptedDetails {
     contact: Option<Arc<Envelope>>,
     recipients: Vec<Option<Arc<Envelope>>>,
     customers: Vec<Option<Arc<Envelope>>>,
+    answers: Vec<(u16, Arc<Envelope>)>,
 }
 
 pub(crate) async fn get(
@@ -214,6 +215,7 @@ impl EncryptedDetails {
             contact: envelope(case.contact),
             recipients: recipients.collect(),
             customers: customers.collect(),
+            answers: sale.answers(id),
         })
     }
 
@@ -234,6 +236,7 @@ impl EncryptedDetails {
             envelope.map(|it| decryptor.decrypt(Some(&it))).transpose()
         };
         let mut details = self.details;
+        details.answers = crate::answers::answer_messages(decryptor.answers(&self.answers)?);
         details.contact = decrypt(self.contact)?.map(contact);
         for (ticket, recipient) in details.tickets.iter_mut().zip(self.recipients) {
             if let Some((gift, person)) = ticket.gift.as_mut().zip(decrypt(recipient)?) {
@@ -265,6 +268,7 @@ pub(crate) fn contact(person: Person) -> pb::Contact {
         invoice_to: person.invoice_to,
         subject: person.subject,
         order_url: person.order_url,
+        answers: Vec::new(),
         buyer_check: pb::BuyerCheck::Unspecified.into(),
         vat_number: person.vat_number,
     }

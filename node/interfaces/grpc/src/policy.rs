@@ -94,6 +94,7 @@ const fn row(method: usize) -> Policy {
         rpc::LIST_OFFERS => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::DESCRIBE_TICKET => (Right::Sell, Scope::Event, CORE),
         rpc::DESCRIBE_ORDER => (Right::Sell, Scope::Event, CORE),
+        rpc::SET_ANSWERS => (Right::Sell, Scope::Event, CORE),
         rpc::JOIN_GROUP | rpc::GET_GROUP => (Right::Sell, Scope::Event, CORE),
         rpc::GET_CASE => (Right::Sell, Scope::Event, CORE),
         rpc::GET_ORDER_DETAILS => (Right::Sell, Scope::Event, CORE),

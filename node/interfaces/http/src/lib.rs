@@ -6,6 +6,7 @@
 mod accounting;
 mod after_sale;
 mod aliases;
+mod answers;
 mod attendance;
 mod audit;
 mod bank_transfers;

@@ -113,7 +113,7 @@ async fn list_orders(call: Call, list: List) -> Response {
             next_page: cursor
                 .position()
                 .map(|(event_id, below)| format!("{event_id}.{below}")),
-            ..Table::new(cursor.about.clone(), &cursor.list.columns(), rows)
+            ..Table::new(cursor.about.clone(), &cursor.columns(), rows)
         };
         Ok((table, Some(cursor)))
     };

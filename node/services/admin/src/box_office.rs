@@ -1,6 +1,8 @@
 //! Use cases of the ticket counter and the venue's doors: selling, finding and changing orders, and checking tickets
 //! in.
 
+#[doc(hidden)]
+pub mod answers;
 pub mod attendance;
 pub(crate) mod check_in;
 pub mod contact;

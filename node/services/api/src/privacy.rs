@@ -1,5 +1,7 @@
 //! Personal data and the criteria for finding it. The engine encrypts and searches it.
 
+#[doc(hidden)]
+pub mod answers;
 pub mod normalize;
 mod person;
 pub mod receipt;

@@ -268,7 +268,7 @@ impl Evidence {
                     matches!(
                         item.origin,
                         Origin::Order { .. } | Origin::Ticket { .. } | Origin::Recipient { .. }
-                    )
+                    ) || item.answered().is_some()
                 });
                 self.expired
                     .extend(lasting.map(|item| (number, item.clone())));

@@ -4,6 +4,8 @@
 //! It is a crate of its own so that exports are fully optimised while the other use cases compile quickly.
 
 pub mod accounting;
+#[doc(hidden)]
+pub mod answers;
 pub mod export;
 mod facts;
 pub mod lists;

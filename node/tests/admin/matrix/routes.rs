@@ -372,6 +372,7 @@ impl Route {
             (_, "/counter/holds") => return CART.into(),
             (_, "/holds/{hold_id}/reservation") => crate::admin::counter::reservation(),
             (_, "/orders/{order_id}/tickets/{place}/holder") => json!({ "holder": "Ada" }),
+            ("PATCH", "/orders/{order_id}/answers") => json!({ "answers": [] }),
             ("PATCH", "/orders/{order_id}/contact") => json!({ "name": "Ada" }),
             (_, "/orders/{order_id}/tickets/{place}/transfer") => {
                 json!({ "holder": "Bo", "email": "bo@buyer.example" })

@@ -298,6 +298,9 @@ impl Row for Rpc {
                 // These requests have this one field.
                 rpc_sample(node, label, pb::ExportSubjectRequest { person })
             }
+            "set_answers" => {
+                for_event!(SetAnswersRequest, idempotency_key: id(), order_id: order())
+            }
             "get_order_details" => for_event!(GetOrderDetailsRequest, order_id: order()),
             "get_contact" => for_event!(GetContactRequest, order_id: order()),
             "correct_contact" => {

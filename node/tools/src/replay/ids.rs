@@ -56,6 +56,7 @@ pub fn order_of(command: &Command<'_>) -> Option<OrderId> {
             | Service::EndGift { order, .. }
             | Service::OfferTicket { order, .. }
             | Service::DescribeTicket { order, .. }
+            | Service::SetAnswers { order, .. }
             | Service::DescribeOrder { order, .. }
             | Service::JoinGroup { order, .. }
             | Service::NotePayment { order, .. }

@@ -69,6 +69,7 @@ impl Service {
                 | AcceptGift
                 | DescribeCheckout
                 | DescribeTicket
+                | SetAnswers
                 | DescribeOrder
                 | ReserveHold
                 | ResolveMessages
@@ -93,6 +94,7 @@ impl Service {
             Service::AcceptGift {
                 holder, recipient, ..
             } => holder.iter_mut().chain(recipient).collect(),
+            Service::SetAnswers { answers, .. } => answers.iter_mut().map(|(_, it)| it).collect(),
             // A cleared tender must be encoded even without an envelope. Other commands without one are unchanged.
             other if has_tender => Vec::from_iter(other.envelope_mut()),
             other => vec![other.envelope_mut()?],

@@ -19,11 +19,11 @@ impl Parser<'_> {
     pub(super) fn options(&mut self, fields: &mut Fields<'_, '_>) -> EventOptions {
         EventOptions {
             questions: self.questions(fields.get("question")),
+            limits: self.checkout_limits(fields),
             waitlist_reserve_ms: self.table(fields.get("waiting_list"), |parser, fields| {
                 let max_ms = domain::waitlist::RESERVE_MS_MAX;
                 parser.duration_up_to(fields, "reserve_for", max_ms, "7 days")
             }),
-            limits: self.checkout_limits(fields),
         }
     }
 }

@@ -24,7 +24,7 @@ impl Parser<'_> {
 
     fn question(&mut self, fields: &mut Fields<'_, '_>) -> Option<Question> {
         let [id, label] = ["id", "label"].map(|key| fields.require(key, &mut self.reader));
-        let id = id.and_then(|id| self.reader.id(id));
+        let id = id.and_then(|id| self.question_id(id));
         let label = label.and_then(|label| self.short_text(label));
         let kinds = QuestionKind::ALL.map(|kind| (kind.name(), kind));
         let kind = self.choice(fields.get("kind"), &kinds).unwrap_or_default();
@@ -44,6 +44,18 @@ impl Parser<'_> {
             id: id?,
             label: label?,
         })
+    }
+
+    /// An ID becomes the name of a column in exports, where it is not quoted.
+    fn question_id(&mut self, value: &Value<'_>) -> Option<String> {
+        let id = self.reader.id(value)?;
+        if !id
+            .chars()
+            .all(|it| it.is_alphanumeric() || "-_".contains(it))
+        {
+            self.error(value.span(), message!("questions.id"));
+        }
+        Some(id)
     }
 
     fn question_choices(&mut self, value: Option<&Value<'_>>) -> Vec<String> {

@@ -22,6 +22,13 @@ impl Seasons {
         others: &[u64],
         checkout: &Checkout,
     ) -> Result<(), Status> {
+        // The first event's questions apply, and every event gets a copy of the answers.
+        let checkout = &Checkout {
+            key: checkout.key.clone(),
+            contact: checkout.contact.clone(),
+            holders: crate::answers::check_checkout(&self.port, call, first, checkout).await?,
+            ..*checkout
+        };
         let store = |event_id: u64| async move {
             let result = contacts::store(&self.port, call, event_id, checkout).await;
             result.map_err(|error| with_event_id(event_id, error))

@@ -176,6 +176,8 @@ pub async fn sell(
     let method: Method = PaymentMethod::of_reference(&request.payment_reference).into();
     let (expected_total, tendered) = (request.total, request.tendered);
     let code = request.voucher.clone();
+    let answers = request.answers.clone();
+    let last_answered = answers.iter().map(|it| u32::from(it.place)).max();
     let (hold, payment, contact) = request.into_domain()?;
     let (partner, order) = (seller(caller).0, OrderId(key.0));
     if tendered.is_some() && !matches!(method, Method::Cash) {
@@ -201,7 +203,10 @@ pub async fn sell(
     };
     // On a retry the hold is gone. The checks are skipped, and the sale repeats its first answer.
     let check = move |sale: &Sale, _| {
-        sale.hold(hold).map_or(Ok(()), |_| {
+        sale.hold(hold).map_or(Ok(()), |held| {
+            if last_answered.is_some_and(|it| it > sale.primary_places(&held.seats).seats()) {
+                return Err(Problem::rejected(Rejection::UnknownTicket));
+            }
             check_printable(sale, partner)?;
             let total = sale.price_of_hold(hold).map_or(0, |it| it.price.total);
             // A voucher pays at most the total. With a total of 5,000 and a balance of 2,000, the clerk collects 3,000.
@@ -216,6 +221,18 @@ pub async fn sell(
     } else {
         Some(admin.encrypt_person(event_id, partner, &contact).await?)
     };
+
+    let mut set_answers = None;
+    if !answers.is_empty() {
+        let command = super::answers::command(admin, event_id, (order, partner), &answers);
+        match Box::pin(command).await {
+            Ok(command) => set_answers = Some(command),
+            // A retry must report its sale, even if the questions have changed since.
+            Err(Refusal::Problem(problem))
+                if problem.status == 400 && admin.whole_order(event_id, order).await.is_ok() => {}
+            Err(refusal) => return Err(refusal),
+        }
+    }
 
     if voucher.is_some() || has_counter_commands(admin) {
         let tender = Tender {
@@ -253,6 +270,14 @@ pub async fn sell(
                 .command_as(seller(caller), event_id, step(key, 4), describe.into())
                 .await
                 .map_err(retry_unless_gone(key))?;
+        }
+    }
+    if let Some(command) = set_answers {
+        let stored = admin.command_as(seller(caller), event_id, step(key, 0x40), command.into());
+        match stored.await {
+            // An earlier attempt has stored them, and they or their questions have changed since.
+            Err(Refusal::Problem(problem)) if problem.reason == "KEY_REUSED" => {}
+            result => drop(result.map_err(retry_unless_gone(key))?),
         }
     }
     let printed = admin.print_order(event_id, key, order).await;

@@ -13,6 +13,7 @@ use domain::rejection::Rejection;
 use domain::vault::{DisclosureKind, Envelope};
 use domain::{Sale, Ticket, TicketNumber};
 use onsale_api::operation::Answer;
+use onsale_api::privacy::answers::QuestionAnswer;
 use onsale_api::problem::Problem;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::seat_names::ticket_seat_name;
@@ -21,6 +22,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tickets::kit::{Kit, Listed};
 
+use super::answers::EncryptedForDoor;
 use crate::Admin;
 
 /// Limits one read, because it blocks the sale's actor.
@@ -73,6 +75,9 @@ struct DoorTicket {
     /// The buyer's name, unless the ticket was given away.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     buyer: String,
+    /// The answers that the event shows at the door.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    answers: Vec<QuestionAnswer>,
 }
 
 type SharedRevisions = Arc<tokio::sync::Mutex<Revisions>>;
@@ -159,7 +164,11 @@ impl DoorLists {
 impl DoorOrder {
     fn has_names(&self) -> bool {
         let mut tickets = self.tickets.iter();
-        tickets.any(|ticket| !ticket.buyer.is_empty() || !ticket.listed.holder.is_empty())
+        tickets.any(|ticket| {
+            !ticket.buyer.is_empty()
+                || !ticket.listed.holder.is_empty()
+                || !ticket.answers.is_empty()
+        })
     }
 }
 
@@ -261,6 +270,7 @@ struct RawTicket {
     listed: Listed,
     holder: Option<Arc<Envelope>>,
     is_transferred: bool,
+    answers: EncryptedForDoor,
 }
 
 impl RawOrder {
@@ -282,6 +292,7 @@ impl RawOrder {
         let returned = returned.collect();
         let tickets = valid.into_iter().map(|ticket| RawTicket {
             listed: Listed::of(sale, &ticket),
+            answers: EncryptedForDoor::of(sale, &ticket),
             holder: sale.holder(ticket.number).cloned(),
             is_transferred: sale
                 .ticket_record(ticket.number)
@@ -301,7 +312,8 @@ impl RawOrder {
         let tickets = self.tickets.iter();
         let tickets = tickets.map(|it| {
             let seat = it.ticket.place.seat;
-            (&it.listed, seat, fingerprint(&it.holder), it.is_transferred)
+            let personal = (fingerprint(&it.holder), it.answers.fingerprint());
+            (&it.listed, seat, personal, it.is_transferred)
         });
         let buyer = fingerprint(&self.buyer);
         let content = (self.issued, buyer, Vec::from_iter(tickets), &self.returned);
@@ -327,7 +339,12 @@ impl RawOrder {
             } else {
                 buyer.clone()
             };
-            tickets.push(DoorTicket { listed, buyer });
+            let answers = encrypted.answers.decrypt(decryptor)?;
+            tickets.push(DoorTicket {
+                listed,
+                buyer,
+                answers,
+            });
         }
         Ok(DoorOrder {
             number: index + 1,

@@ -12,6 +12,7 @@ use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::reports::Filter;
 use onsale_auth::role::Right;
+use onsale_reports::answers::AnswerColumns;
 use onsale_reports::lists::List;
 use onsale_reports::order_search::{self, OrderSearch};
 use onsale_reports::{EventFacts, OrderFacts, Provenance, Row};
@@ -40,6 +41,8 @@ pub struct OrderScan {
     /// A stack of the remaining events' IDs, each with the order number below which its scan starts.
     events: Vec<(u64, u32)>,
     current: Option<EventScan>,
+    /// Only the list of a single event has answers.
+    answers: Option<AnswerColumns>,
 }
 
 struct EventScan {
@@ -86,7 +89,13 @@ impl Admin {
         let events = events
             .into_iter()
             .map(|event_id| (event_id, if event_id == first { below } else { u32::MAX }));
+        let mut answers = None;
+        if let Some(event_id) = event {
+            let columns = move |sale: &domain::Sale, _| AnswerColumns::of(sale, list);
+            answers = self.read(&self.replica(event_id)?, columns).await?;
+        }
         Ok(OrderScan {
+            answers,
             scope: self.order_scope(caller),
             admin: self,
             list,
@@ -101,6 +110,13 @@ impl Admin {
 }
 
 impl OrderScan {
+    #[doc(hidden)]
+    pub fn columns(&self) -> Vec<onsale_reports::Column> {
+        let mut columns = self.list.columns();
+        columns.extend(self.answers.iter().flat_map(AnswerColumns::columns));
+        columns
+    }
+
     /// Returns the event ID and order number at which the scan resumes, or `None` at its end.
     pub fn position(&self) -> Option<(u64, u32)> {
         let current = self.current.as_ref();
@@ -138,7 +154,7 @@ impl OrderScan {
                         && let Some(facts) = OrderFacts::of(sale, below)
                         && !scope.is_some_and(|scope| scope.hides_lease(sale, facts.order.id))
                     {
-                        found.push(facts);
+                        found.push((sale.answers(facts.order.id), facts));
                     }
                 }
                 (found, below)
@@ -146,9 +162,9 @@ impl OrderScan {
             let (mut found, below) = page.await?;
             let event_id = scan.event.event_id;
             let decryptor = self.admin.decryptor(event_id).masked_if(self.is_masked);
-            for order in &mut found {
+            for (answers, order) in &mut found {
                 let has_names = order.decrypt(&decryptor).map_err(Problem::rejected)?;
-                if has_names && !self.is_masked && !scan.is_audited {
+                if (has_names || !answers.is_empty()) && !self.is_masked && !scan.is_audited {
                     self.admin
                         .audit_read(event_id, DisclosureKind::List)
                         .await?;
@@ -159,8 +175,13 @@ impl OrderScan {
             if !found.is_empty() && scan.event.map.sections.is_empty() {
                 scan.event = self.admin.with_plan(&scan.replica, scan.event).await?;
             }
-            for order in &found {
+            for (answers, order) in &found {
+                let first = rows.len();
                 self.list.add_rows(&mut rows, &scan.event, order);
+                if let Some(columns) = &self.answers {
+                    let answers = decryptor.answers(answers).map_err(Problem::rejected)?;
+                    columns.extend(&mut rows[first..], order, &answers);
+                }
             }
             // The page covered the orders `below..from`. Once `below` is 0, the next pass starts on the next event.
             (limit, scanned) = (limit - found.len(), scanned + (from - below));

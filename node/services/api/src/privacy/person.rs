@@ -5,6 +5,8 @@ use domain::Feature;
 use domain::stored::Stored;
 use units::text::person::Terms;
 
+use super::answers;
+
 /// A person's contact details. Does not implement `Debug`, so that they cannot end up in a log.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Person {
@@ -64,6 +66,15 @@ impl Person {
         ]
     }
 
+    /// Wraps encoded answers for an envelope.
+    #[doc(hidden)]
+    pub fn from_answers(note: String) -> Person {
+        Person {
+            note,
+            ..Person::default()
+        }
+    }
+
     /// Returns the lowest log level at which all nodes can read these fields.
     pub fn level(&self) -> u32 {
         let has_only_old_fields = self.fields()[LEVEL_2_FIELDS..]
@@ -103,6 +114,14 @@ impl Person {
 
     /// Returns the names and values of the fields that are not empty.
     pub fn non_empty_fields<C: FromIterator<(String, String)>>(&self) -> C {
+        if answers::is_encoded(&self.note) {
+            let all = answers::decode(&self.note, 0).into_iter();
+            let field = |it: answers::QuestionAnswer| {
+                let name = format!("answer_{}", it.question_id);
+                (name, format!("{}: {}", it.label, it.value))
+            };
+            return all.map(field).collect();
+        }
         self.fields()
             .into_iter()
             .filter(|(_, text)| !text.is_empty())
@@ -117,6 +136,11 @@ impl Person {
 
     /// Masks the data, keeping the first letter of the name and email address, and the phone number's last two digits.
     pub fn masked(&self) -> Person {
+        if answers::is_encoded(&self.note) {
+            let mut all = answers::decode(&self.note, 0);
+            all.iter_mut().for_each(|it| it.value = STARS.into());
+            return Person::from_answers(answers::encode(&all));
+        }
         // Keeps `first` leading and `last` trailing characters, unless that would hide nothing.
         let mask = |text: &str, first: usize, last: usize| {
             let letters: Vec<char> = text.chars().collect();

@@ -59,6 +59,10 @@ pub struct CounterOrder {
     pub voucher: Option<String>,
     /// The cash that the buyer handed over, in minor units. The receipt shows it with the change.
     pub tendered: Option<i64>,
+    /// Answers to the event's questions. The API does not insist on the required ones.
+    #[serde(default)]
+    #[doc(hidden)]
+    pub answers: Vec<crate::privacy::answers::NewAnswer>,
     /// The buyer's name, which staff can search for.
     #[serde(default)]
     name: String,

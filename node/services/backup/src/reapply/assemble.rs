@@ -75,6 +75,7 @@ fn import_price_lists(state: &mut SaleState, versions: &Versions<'_>, plan: &mut
 /// Adds the envelopes (encrypted personal data) that recorded orders and tickets refer to.
 fn import_envelopes(state: &mut SaleState, versions: &Versions<'_>, plan: &mut Plan) {
     let mut checkouts = missing_checkouts(versions, plan);
+    checkouts.extend(missing_answers(versions, plan));
     let references = plan.records.values_mut().flat_map(Record::envelopes_mut);
     let references = references.chain(&mut checkouts);
     let mut references: Vec<&mut u32> = references.filter(|number| **number >= FOREIGN).collect();
@@ -123,6 +124,21 @@ fn missing_checkouts(versions: &Versions<'_>, plan: &Plan) -> Vec<u32> {
         _ => None,
     });
     missing.collect()
+}
+
+/// Returns references to the later answers of reinstated orders, except those that were set since the restore.
+fn missing_answers(versions: &Versions<'_>, plan: &Plan) -> Vec<u32> {
+    let base = versions.base.state.vault.as_ref();
+    let later = |state: &SaleState| {
+        let entries = (FOREIGN..).zip(state.vault.iter().flat_map(|it| &it.kept));
+        let entries = entries.skip(base.map_or(0, |it| it.kept.len()));
+        let answers = entries.filter_map(|(number, it)| Some((it.as_ref()?.answered()?, number)));
+        std::collections::BTreeMap::from_iter(answers)
+    };
+    let current = later(versions.current.state);
+    let mut missing = later(versions.recorded.state);
+    missing.retain(|of, _| plan.records.contains_key(&of.0) && !current.contains_key(of));
+    missing.into_values().collect()
 }
 
 /// Stores each order under its number, and fills any unused numbers before it with placeholders.

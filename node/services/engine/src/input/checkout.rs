@@ -7,6 +7,7 @@ use domain::ids::{HoldId, OrderId};
 use domain::stored::Stored as _;
 use domain::vault::CHECKOUT_HOLDERS_MAX;
 use onsale_api::privacy::Person;
+use onsale_api::privacy::answers::{self, QuestionAnswer};
 use proto::channel::v1 as pb;
 
 use super::{CommandBuffers, Refused, ToRecord, Violations};
@@ -33,9 +34,12 @@ impl Checkout {
         contact: Option<&pb::Contact>,
         holders: &[pb::Holder],
     ) -> Result<Option<Checkout>, Refused> {
+        let mut contact = contact.cloned();
+        let answers = contact.as_mut().map(|it| std::mem::take(&mut it.answers));
+        let (contact, answers) = (contact.as_ref(), answers.unwrap_or_default());
         // Treat an empty contact as absent, so that it does not replace the contact that an exchange inherits.
         let contact = contact.filter(|contact| **contact != pb::Contact::default());
-        if contact.is_none() && holders.is_empty() {
+        if contact.is_none() && holders.is_empty() && answers.is_empty() {
             return Ok(None);
         }
         let (mut violations, mut buffers) = (Violations::default(), CommandBuffers::default());
@@ -51,8 +55,25 @@ impl Checkout {
             holders: violations.holders(&format!("{prefix}holders"), holders, tickets),
             group: 0,
         });
+        let checkout = checkout.map(|mut checkout| {
+            checkout.holders.extend(answers.into_iter().map(unchecked));
+            checkout
+        });
         violations.finish(checkout)
     }
+}
+
+/// Encodes an answer for `Checkout::holders`. It has no label until it is checked against the event's questions.
+fn unchecked(answer: pb::QuestionAnswer) -> (u16, Person) {
+    let place = u16::try_from(answer.place).unwrap_or(u16::MAX);
+    let answer = QuestionAnswer {
+        question_id: answer.question_id,
+        place,
+        label: String::new(),
+        kind: String::new(),
+        value: answer.value,
+    };
+    (place, Person::from_answers(answers::encode([&answer])))
 }
 
 /// Returns a purchase's order, hold and maximum ticket count. A hold's size is unknown here, so its count is
@@ -157,7 +178,7 @@ impl ToRecord for EncryptedCommand {
         if self.service.to_bytes().len() > BODY_BYTES_MAX {
             violations.add(
                 "holders",
-                "are too long for one call. Name some of them with DescribeTicket",
+                "are too long for one call. Name some of them with DescribeTicket, or send fewer answers at once",
             );
         }
         Command::from(self.service.clone())

@@ -105,7 +105,12 @@ impl Violations {
             order_url,
             vat_number,
             buyer_check: _,
+            answers,
         } = contact;
+        if !answers.is_empty() {
+            let reason = "are accepted only with a payment. Send them with SetAnswers";
+            self.add(&format!("{field}.answers"), reason);
+        }
         let joined = |address: &str| address.lines().collect::<Vec<_>>().join(", ");
         let mut line = |name: &str, text: &str| self.text_line(&format!("{field}.{name}"), text);
         Person {

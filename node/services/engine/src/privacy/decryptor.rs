@@ -5,6 +5,7 @@ use std::sync::Arc;
 use domain::rejection::Rejection;
 use domain::vault::Envelope;
 use onsale_api::privacy::Person;
+use onsale_api::privacy::answers::{self, QuestionAnswer};
 
 use super::MasterKeyFile;
 
@@ -47,6 +48,16 @@ impl Decryptor {
         } else {
             person
         })
+    }
+
+    /// Decrypts the result of `Sale::answers`.
+    #[doc(hidden)]
+    pub fn answers(&self, all: &[(u16, Arc<Envelope>)]) -> Result<Vec<QuestionAnswer>, Rejection> {
+        let mut decrypted = Vec::new();
+        for (place, envelope) in all {
+            decrypted.extend(answers::decode(&self.decrypt(Some(envelope))?.note, *place));
+        }
+        Ok(decrypted)
     }
 
     #[deprecated = "renamed to `unmasked`"]

@@ -269,6 +269,12 @@ impl MasterKeys {
     }
 
     fn tags(&self, event_id: u64, partner: PartnerId, person: &Person) -> Tags {
+        if onsale_api::privacy::answers::is_encoded(&person.note) {
+            return Tags {
+                invoice_to: domain::answers::MARKER,
+                ..Tags::default()
+            };
+        }
         let tag = |field, text| self.tag(event_id, field, text);
         let mut words = self.word_tags(event_id, &format!("{} {}", person.name, person.mail));
         words.extend(Some(tag(Field::PhoneTail, &person.phone)).filter(|tag| *tag != 0));

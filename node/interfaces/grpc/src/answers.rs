@@ -1,0 +1,148 @@
+//! Shows partners an event's questions, and checks and encrypts their answers.
+
+use domain::Feature;
+use domain::command::Service;
+use domain::ids::{OrderId, SaleId};
+use domain::questions::{Question, QuestionKind};
+use onsale_api::privacy::Person;
+use onsale_api::privacy::answers::{self, NewAnswer, QuestionAnswer};
+use onsale_engine::input::{Checkout, EncryptedCommand};
+use onsale_engine::routing::peer::peer_request;
+use proto::channel::v1 as pb;
+use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
+use tonic::{Request, Status};
+
+use crate::call::Call;
+use crate::privacy::seal_person;
+use crate::reads::{self, Consistency, Location};
+use crate::sales::{Sales, parse_id};
+use crate::{CallCategory, Port, status};
+
+/// Serves `SetAnswers`, and returns the log index.
+pub(crate) async fn set(
+    port: &Port,
+    request: Request<pb::SetAnswersRequest>,
+) -> Result<u64, Status> {
+    let (call, message) = (Call::new(&request), request.into_inner());
+    let (event_id, level) = (message.event_id, Feature::EventOptions.level());
+    let order = OrderId(parse_id("order_id", &message.order_id)?);
+    if port.partners()?.router.log_level() < level {
+        return Err(status::upgrade_unfinished(level));
+    }
+    let given = message.answers.into_iter().map(|it| NewAnswer {
+        question_id: it.question_id,
+        place: u16::try_from(it.place).unwrap_or(u16::MAX),
+        value: it.value,
+    });
+    let (given, mut answers) = (Vec::from_iter(given), Vec::new());
+    for (place, person) in check(port, &call, event_id, &given).await? {
+        answers.push((
+            place,
+            seal_person(port, &call, event_id, &person, level).await?,
+        ));
+    }
+    let request = call.new_request(EncryptedCommand {
+        event_id,
+        key: Some(message.idempotency_key.to_vec()),
+        service: Service::SetAnswers { order, answers },
+    });
+    Ok(Sales::new(port.clone()).execute(request).await?.log_index)
+}
+
+/// Returns a checkout's holders, followed by its answers. Checks those answers that have no label yet.
+pub(crate) async fn check_checkout(
+    port: &Port,
+    call: &Call,
+    event_id: u64,
+    checkout: &Checkout,
+) -> Result<Vec<(u16, Person)>, Status> {
+    let (mut checked, mut given) = (Vec::new(), Vec::new());
+    for (place, person) in &checkout.holders {
+        match answers::decode(&person.note, *place).pop() {
+            Some(it) if it.value.trim().is_empty() => {}
+            Some(it) if it.label.is_empty() => given.push(NewAnswer {
+                question_id: it.question_id,
+                place: it.place,
+                value: it.value,
+            }),
+            _ => checked.push((*place, person.clone())),
+        }
+    }
+    if !given.is_empty() {
+        checked.extend(Box::pin(check(port, call, event_id, &given)).await?);
+    }
+    Ok(checked)
+}
+
+async fn check(
+    port: &Port,
+    call: &Call,
+    event_id: u64,
+    given: &[NewAnswer],
+) -> Result<Vec<(u16, Person)>, Status> {
+    let notes = answers::apply(&questions(port, call, event_id).await?, &[], given);
+    let notes = notes.map_err(|reason| status::bad_field("answers", &reason))?;
+    Ok(Vec::from_iter(
+        notes
+            .into_iter()
+            .map(|(place, note)| (place, Person::from_answers(note))),
+    ))
+}
+
+async fn questions(port: &Port, call: &Call, event_id: u64) -> Result<Vec<Question>, Status> {
+    let (reader, deadline) = reads::admit(port, CallCategory::Selling, &call.new_request(()))?;
+    match reads::find_replica(port, reader, SaleId(event_id), Consistency::Any, deadline).await? {
+        Location::Local(replica) => {
+            let read = replica.read_now(|sale, _| sale.options().questions.clone());
+            reads::await_local(deadline, read).await
+        }
+        Location::Remote(channel) => {
+            let message = pb::GetOfferRequest {
+                event_id,
+                ..Default::default()
+            };
+            let request = peer_request(message, reader, Some(deadline));
+            let mut client = CatalogueServiceClient::new(channel);
+            let response = reads::await_peer(deadline, client.get_offer(request)).await?;
+            let offer = response.into_inner().offer.unwrap_or_default();
+            Ok(offer.questions.into_iter().map(read_question).collect())
+        }
+    }
+}
+
+pub(crate) fn question_messages(sale: &domain::Sale) -> Vec<pb::Question> {
+    let questions = sale.options().questions.iter().cloned();
+    Vec::from_iter(questions.map(|it| pb::Question {
+        id: it.id,
+        label: it.label,
+        kind: it.kind.name().into(),
+        choices: it.choices,
+        per_ticket: it.is_per_ticket,
+        required: it.is_required,
+        ticket_types: it.types,
+    }))
+}
+
+fn read_question(message: pb::Question) -> Question {
+    let kind = QuestionKind::ALL
+        .into_iter()
+        .find(|it| it.name() == message.kind);
+    Question {
+        id: message.id,
+        label: message.label,
+        kind: kind.unwrap_or_default(),
+        choices: message.choices,
+        is_per_ticket: message.per_ticket,
+        ..Question::default()
+    }
+}
+
+pub(crate) fn answer_messages(answers: Vec<QuestionAnswer>) -> Vec<pb::QuestionAnswer> {
+    Vec::from_iter(answers.into_iter().map(|it| pb::QuestionAnswer {
+        question_id: it.question_id,
+        place: it.place.into(),
+        value: it.value,
+        label: it.label,
+        kind: it.kind,
+    }))
+}
