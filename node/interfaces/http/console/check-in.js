@@ -1,9 +1,10 @@
 // The console's check-in form: one field for a barcode, a number or a name, the verdict, and the tickets that match.
 
-import { get, send } from "./api.js";
+import { get, send, withQuery } from "./api.js";
 import { action, form, submit } from "./ask.js";
 import { badge, callout } from "./components.js";
 import { bar, card, field, fill, h, mutedText, select } from "./dom.js";
+import { answersLine } from "./door/answers.js";
 import { detail, seatName, t, time, word } from "./text.js";
 
 /**
@@ -151,6 +152,14 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
     // List the used ticket, so that staff can see its last scan and undo it.
     if (reason === "already_redeemed") query ||= id;
     const matchCount = refresh();
+    // The verdict does not wait for the answers, and stands without them.
+    const answers = h("p", { hidden: true });
+    if (id) {
+      get(withQuery(`${path}/gate/answers`, { ticket: id }), signal).then(
+        (found) => fill(answers, answersLine(found.answers)).toggleAttribute("hidden", !found.answers.length),
+        () => {},
+      );
+    }
     // A name that did not identify one ticket, but has matches, asks for a choice instead of showing a refusal.
     if (kind === "name" && !id && ["invalid", "ambiguous"].includes(reason) && (await matchCount)) {
       fill(verdict, callout("info", t("checkin.choose")));
@@ -163,6 +172,7 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
         { class: `verdict ${passes ? "open" : "bad"}` },
         h("strong", {}, passes ? `✓ ${t(exit ? "checkin.goodbye" : "gate.passes")}` : `✕ ${word("gate", reason)}`),
         h("p", {}, [place && seatName(place), holder].filter(Boolean).join(" · ")),
+        answers,
         advice && h("p", { class: "sentence" }, detail(advice)),
         // Without its check letters, the number could be from another performance's ticket.
         passes && kind === "number" && !/\p{L}/u.test(text) && h("p", {}, t("gate.date")),

@@ -44,6 +44,7 @@ mod prelude;
 mod preview;
 mod probe;
 mod proof_of_work;
+mod questions;
 mod queue;
 mod response;
 mod routes;

@@ -65,10 +65,13 @@ function tick() {
 function show(form, page) {
   const focused = selectorOf(document.activeElement ?? form);
   const codes = form.querySelector("#codes");
+  const answers = [...new FormData(form)].filter(([name]) => name.startsWith("answer-"));
   // Newer choices stay as they are, because the next update sends them.
   for (const part of form.querySelectorAll(isOutdated ? "#form-state" : "[data-live]")) {
     part.replaceWith(page.getElementById(part.id) ?? part);
   }
+  // The buyer may have gone on typing during the update.
+  for (const [name, value] of answers) Object.assign(document.getElementById(name) ?? {}, { value });
   if (codes) form.querySelector("#codes")?.replaceWith(codes);
   form.action = page.getElementById("checkout")?.getAttribute("action") ?? form.action;
   history.replaceState(null, "", form.action);
@@ -151,7 +154,7 @@ form?.addEventListener("keydown", (event) => {
     return;
   }
   event.preventDefault();
-  (find("#checkout input:invalid") ?? find("#pay"))?.focus();
+  (find("#checkout :is(input, select):invalid") ?? find("#pay"))?.focus();
 });
 // A page from the back-forward cache shows a basket that may be paid by now.
 addEventListener("pageshow", (event) => event.persisted && form && update(form, "update"));

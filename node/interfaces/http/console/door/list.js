@@ -9,8 +9,8 @@ import { read, write } from "./storage.js";
 
 /**
  * @typedef {{id: string, type: string, place: string, section?: number | null, holder?: string, buyer?: string,
- *   medium?: string, barcode?: string, is_blocked?: boolean, is_rotating_only?: boolean, scans?: Api["Passage"][]}}
- *   Ticket
+ *   medium?: string, barcode?: string, is_blocked?: boolean, is_rotating_only?: boolean, scans?: Api["Passage"][],
+ *   answers?: Api["QuestionAnswer"][]}} Ticket
  */
 /** @typedef {{number: number, issued: number, tickets: Ticket[], returned?: string[]}} Order */
 /** @typedef {Record<string, Record<string, string>>} TypeNames */

@@ -4,6 +4,7 @@
 
 import { fill, h } from "../dom.js";
 import { detail, inLanguage, seatName, t, word } from "../text.js";
+import { answersLine } from "./answers.js";
 import { readNumber, staticCode, ticketId } from "./codes.js";
 import { device, title } from "./device.js";
 import { NOT_FOUND } from "./judge.js";
@@ -82,10 +83,26 @@ export function verdictPanel(signal) {
   const advice = h("p", { class: "advice" });
   const name = h("p");
   const ticket = h("p");
+  const answers = h("p");
   const footer = h("small");
-  const element = h("div", { id: "verdict", role: "status", "data-count": 0 }, headline, advice, name, ticket, footer);
+  const element = h(
+    "div",
+    { id: "verdict", role: "status", "data-count": 0 },
+    headline,
+    advice,
+    name,
+    answers,
+    ticket,
+    footer,
+  );
   let fadeTimer = 0;
   let shownId = "";
+
+  function showAnswers() {
+    const text = answersLine(offlineBundle() ? byNumber(shownId)?.answers : []);
+    if (answers.textContent !== text) fill(answers, text);
+    answers.hidden = !text;
+  }
 
   /**
    * @param {string} tone
@@ -99,6 +116,7 @@ export function verdictPanel(signal) {
     fill(headline, words);
     fill(advice, why);
     fill(name, verdict?.holder || listedName(shownId));
+    showAnswers();
     fill(ticket, verdict && describe(shownId, verdict.ticket_type, verdict.place));
     fill(
       footer,
@@ -131,6 +149,7 @@ export function verdictPanel(signal) {
   addEventListener("updated", () => name.textContent === listedName(shownId) || fill(name, listedName(shownId)), {
     signal,
   });
+  addEventListener("updated", showAnswers, { signal });
   display("", ready());
   return { element, say: display, show };
 }

@@ -6,6 +6,7 @@
 import { get, withQuery } from "../api.js";
 import { badge, callout, empty, panel } from "../components.js";
 import { bar, h, mutedText } from "../dom.js";
+import { answersPanel } from "../order/answers.js";
 import { buyer } from "../order/buyer.js";
 import { printButtons } from "../order/print.js";
 import { ticketActions } from "../order/ticket-actions.js";
@@ -93,12 +94,13 @@ export async function open(page) {
   // The order's number, buyer and seller come from its row in the orders report.
   const row = records(rows).find(({ order_id }) => order_id === order.order_id) ?? {};
   const view = { page, path, order, tariff };
-  const [owed, charges, refunds, list, history] = await Promise.all([
+  const [owed, charges, refunds, list, history, answers] = await Promise.all([
     refundOwed(view),
     orderCharges(view),
     refundButtons(view),
     ticketList(view, row.places ?? ""),
     timeline(view, row.partner === "house" ? t("house") : row.partner),
+    answersPanel(view),
   ]);
   const head = {
     title: t("order.title", { number: String(row.number ?? "") }),
@@ -126,7 +128,7 @@ export async function open(page) {
           list,
         ),
       ),
-      h("div", { class: "stack" }, buyer(view, row), history.element),
+      h("div", { class: "stack" }, buyer(view, row), answers, history.element),
     ),
   ];
 }

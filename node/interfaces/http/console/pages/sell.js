@@ -11,6 +11,7 @@ import { callout, iconButton } from "../components.js";
 import { bar, button, card, fill, h, mutedText, refill, select } from "../dom.js";
 import { FREE } from "../hall.js";
 import { houseSeatsForSale } from "../house-seats.js";
+import { eventQuestions } from "../order/answers.js";
 import { byPrice, legend, seatMap } from "../seat-map.js";
 import { Cart, isPending, settle } from "../sell/cart.js";
 import { onKeys } from "../sell/keys.js";
@@ -83,7 +84,7 @@ function placeLine(cart, types, place, at) {
 /** @param {Page} page */
 export async function open(page) {
   const { path, signal } = page;
-  const tariff = await get(`${path}/tariff`, signal);
+  const [tariff, questions] = await Promise.all([get(`${path}/tariff`, signal), eventQuestions(page)]);
   // An earlier sale or reservation has an unknown outcome. `settle` repeats its request before another can start.
   if (isPending(path)) {
     const { order, body } = await settle(path);
@@ -104,7 +105,7 @@ export async function open(page) {
   painter.colouring = colouring;
   const cart = new Cart(page, hall, show);
   const reserved = reservations(page, cart, (reservation) => cart.reset(reservation).then(paying.focus));
-  const paying = payment(page, tariff, cart, ({ order, body }) => {
+  const paying = payment(page, tariff, questions, cart, ({ order, body }) => {
     // The hold is no longer the cart's to release.
     cart.held = null;
     reserved.opener.hidden = true;

@@ -11,16 +11,19 @@ import { money, plainAmount, t } from "../text.js";
 import { line } from "../tickets.js";
 import { minorUnits } from "../till/amount.js";
 import { METHODS } from "../till/widgets.js";
+import { cartAnswers } from "./answers.js";
 import { isPending, settle } from "./cart.js";
 import { askReservation } from "./reservations.js";
 
 /**
  * @param {Page} page
  * @param {Api["Tariff"]} tariff
+ * @param {Api["EventQuestions"]} questions
  * @param {import("./cart.js").Cart} cart
  * @param {(outcome: Awaited<ReturnType<typeof settle>>) => void} ondone
  */
-export function payment(page, tariff, cart, ondone) {
+export function payment(page, tariff, questions, cart, ondone) {
+  const answers = cartAnswers(questions, tariff, cart);
   const [name, email] = ["text", "email"].map((type) => h("input", { type, autocomplete: "off" }));
   const code = h("input", { autocomplete: "off", onchange: applyCodes });
   const voucher = h("input", { autocomplete: "off", onchange: readBalance });
@@ -40,6 +43,7 @@ export function payment(page, tariff, cart, ondone) {
   const reserve = button(t("reserve"), askToReserve);
   const element = form(
     [
+      answers.element,
       credit,
       paid,
       change,
@@ -121,7 +125,7 @@ export function payment(page, tariff, cart, ondone) {
     const total = payable();
     // Nobody is charged a price that the button did not show, unless the clerk typed ahead with cash in hand.
     const isUnconfirmed = shown === undefined ? total && tendered === undefined : total !== shown;
-    if (!held || isUnconfirmed) return;
+    if (!held || isUnconfirmed || !element.reportValidity()) return;
     // The negated comparison also rejects NaN.
     if (tendered !== undefined && !(tendered >= (total ?? 0))) {
       throw new Error(t("sell.tendered.bad", { amount: money(total ?? 0, tariff) }));
@@ -141,7 +145,15 @@ export function payment(page, tariff, cart, ondone) {
       await settle(page.path, {
         method: "POST",
         tail: "/counter/orders",
-        body: { hold_id: held.hold_id, payment_reference, total, tendered, voucher: spent, ...buyer },
+        body: {
+          hold_id: held.hold_id,
+          payment_reference,
+          total,
+          tendered,
+          voucher: spent,
+          ...buyer,
+          ...answers.given(),
+        },
       }),
     );
     if (printKey) document.body.dispatchEvent(new KeyboardEvent("keydown", { key: printKey, bubbles: true }));
@@ -166,6 +178,7 @@ export function payment(page, tariff, cart, ondone) {
       contents: { places, codes, complimentary },
     } = cart;
     element.hidden = !held && !cart.isChanging;
+    answers.show(element.hidden || reservation !== filledFor);
     // The cart is empty or has another reservation, so the previous customer's details must go.
     if (element.hidden || reservation !== filledFor) {
       name.value = reservation?.name ?? "";

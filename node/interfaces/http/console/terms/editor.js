@@ -19,6 +19,7 @@ import { elementOf, showErrors } from "./fields.js";
 import { filesForm } from "./files.js";
 import { paymentsForm } from "./payments.js";
 import { firstPrices, pricesForm } from "./prices.js";
+import { questionsForm } from "./questions.js";
 import { refundsForm } from "./refunds.js";
 import { windowForm } from "./sales-window.js";
 import { saveDraft } from "./save.js";
@@ -44,6 +45,7 @@ const TABS = {
     form: paymentsForm,
   },
   refunds: { keys: ["returns", "transfer", "waiting_list"], form: refundsForm },
+  questions: { keys: ["question"], form: questionsForm },
   entry: { keys: ["entry", "time_zone"], form: entryForm },
   window: { keys: ["sale_opens_at", "sale_closes_at"], form: windowForm },
   room: { keys: [] },

@@ -6,6 +6,7 @@ use crate::offer::{self, Sale};
 use crate::order_link::OrderLink;
 use crate::plan::{Plan, plan};
 use crate::prelude::*;
+use crate::questions::{Answers, AskedTicket, Questionnaire};
 use crate::queue::{self, Gate};
 use crate::{sign_in, terms};
 
@@ -155,6 +156,7 @@ async fn form(cx: &Context, sale: &Sale, person: &Person<'_>) -> Result<Markup, 
         );
     };
     let plan = plan(cx, event_id).await?;
+    let answers = Answers::read(cx, event_id);
     let terms = terms::for_offer(cx, event_id, ticket, &event.time_zone).await;
     let legal = |page: &str| cx.url(format!("/legal/{page}?event={event_id}"));
     Ok(cx.form(cx.path(), html! {
@@ -164,6 +166,8 @@ async fn form(cx: &Context, sale: &Sale, person: &Person<'_>) -> Result<Markup, 
             (person.fields(true))
             (deal::fields(cx, sale, offer.total, 0))
         }
+        (questionnaire(cx, sale, &offer.ticket_type, &answers).render(cx, |_| cx.is_post()))
+        input type="hidden" name="type" value=(offer.ticket_type);
         section.card {
             h2 { (cx.t("checkout.summary")) }
             div.stack.tight.small.muted {
@@ -188,8 +192,33 @@ async fn form(cx: &Context, sale: &Sale, person: &Person<'_>) -> Result<Markup, 
     }))
 }
 
+fn questionnaire<'a>(
+    cx: &Context,
+    sale: &'a Sale,
+    ticket_type: &str,
+    answers: &'a Answers,
+) -> Questionnaire<'a> {
+    Questionnaire {
+        event_id: sale.event.event_id,
+        questions: &sale.offer.questions,
+        tickets: vec![AskedTicket {
+            key: "resale".into(),
+            title: sale.type_name(cx.language(), ticket_type),
+            ticket_type: ticket_type.into(),
+            is_add_on: false,
+        }],
+        answers,
+    }
+}
+
 async fn buy(cx: &Context, sale: &Sale, person: &Person<'_>) -> Reply {
     let (mut contact, price) = (person.contact()?, quoted_amount(cx, "asking")?);
+    let (answers, mut is_valid) = (Answers::read(cx, sale.event.event_id), true);
+    let questions = questionnaire(cx, sale, cx.value("type"), &answers);
+    contact.answers = questions.check(cx, |_, _| is_valid = false);
+    if !is_valid {
+        return Err(Error::Invalid(cx.t("questions.check").into()));
+    }
     // A purchase that costs no real money could be used to flood a mailbox.
     if price == 0 || sale.event.test_mode {
         sign_in::limit_emails(cx, &contact.mail)?;

@@ -70,6 +70,7 @@ pub async fn page(cx: Context) -> Reply {
                 (view.status())
                 (successors(&cx, &order).await)
                 (view.tickets())
+                (crate::questions::summary(&cx, &order.details.answers))
                 @if has_tickets && !profile.message.is_empty() { div.card { (ui::paragraphs(&profile.message)) } }
             }
             div.stack.no-print {
