@@ -79,8 +79,14 @@ impl Sale {
             }
             None => {
                 self.changing = true;
-                self.store_envelope(source, old.origin, contact, Some(number), old.counted);
                 self.vault.remove(number);
+                // The link keeps the customer's ID, even if the subject changes.
+                self.vault.push(Some(crate::vault::VaultEntry {
+                    envelope: Arc::clone(contact),
+                    replaces: Some(number),
+                    at_ms: self.now_ms,
+                    ..old.clone()
+                }));
                 if self.payment(order).is_some_and(|it| it.is_processing()) {
                     self.notify_payer(order, SlowPaymentStage::Started);
                 }

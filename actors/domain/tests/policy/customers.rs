@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use domain::Sale;
-use domain::command::{Request, Service};
+use domain::command::{Correction, Request, Service};
 use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
 use domain::organiser::customers::{FindCustomers, GetChecksums, Key, Lookup, updates};
 use domain::organiser::{Organiser, Query as _};
@@ -147,4 +147,36 @@ fn envelope_number_that_a_restore_reuses_gets_another_customer() {
     buy(&mut restored, 2);
     let id = host.feed(&lost.sale)[0].0;
     assert_eq!(host.feed(&restored.sale), [(id + 1, vec![2])]);
+}
+
+#[test]
+fn id_survives_the_correction_of_an_unpaid_order_with_a_new_subject() {
+    let (mut shop, mut host, order) = (Shop::new(""), Host::new(), OrderId(77));
+    let [old, contact] = [1, 2].map(|key: u8| {
+        let mut contact = envelope(&key.to_string(), |tags, tag| {
+            (tags.mail, tags.subject) = (tag, tag)
+        });
+        Arc::make_mut(&mut contact).sealed = vec![key];
+        contact
+    });
+    let replaces = old.fingerprint();
+    shop.run(Service::DescribeCheckout {
+        order,
+        hold: None,
+        contact: Some(old),
+        holders: Vec::new(),
+        group: 0,
+    });
+    let id = host.feed(&shop.sale)[0].0;
+    let correction = Correction {
+        order,
+        replaces,
+        contact,
+        email_changes: 0,
+        keeps_codes: false,
+        by_staff: true,
+        is_dry_run: false,
+    };
+    shop.run(Service::CorrectContact { correction });
+    assert_eq!(host.feed(&shop.sale), [(id, vec![2])]);
 }
