@@ -4,7 +4,7 @@
 //! after any interruption, and stored events need no separate migration.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use actors::SaleHandle;
@@ -33,16 +33,38 @@ const BLOCKS_PER_READ: u32 = 32;
 /// A vault with fewer envelopes is always compared whole.
 const LARGE_VAULT: u32 = 4_096;
 
-/// The last feed of each event. Its lock is held during a feed.
 #[derive(Default)]
-pub(super) struct Progress(Mutex<BTreeMap<SaleId, Arc<tokio::sync::Mutex<Option<Fed>>>>>);
+pub(super) struct Progress(Mutex<BTreeMap<SaleId, Slot>>);
+
+#[derive(Clone, Default)]
+struct Slot {
+    last: Option<Fed>,
+    /// Held during a comparison. A reader who needs none does not wait for it.
+    turn: Arc<tokio::sync::Mutex<()>>,
+}
 
 #[derive(Clone, Copy)]
 struct Fed {
-    /// Set if the whole vault was compared.
+    is_whole: bool,
     version: Option<Version>,
-    envelopes: u32,
+    head: Head,
     mirror: Mirror,
+}
+
+/// While these counters stay the same, so do an event's contacts.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+struct Head {
+    envelopes: u32,
+    live: u32,
+    erased: u32,
+    revision: u64,
+    archived: Option<Mirror>,
+}
+
+impl Progress {
+    fn slots(&self) -> MutexGuard<'_, BTreeMap<SaleId, Slot>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }
 
 type Version = (GroupId, u64);
@@ -66,9 +88,7 @@ impl Customers {
             if round.is_multiple_of(FULL_ROUND) {
                 last_events.clear();
                 self.progress
-                    .0
-                    .lock()
-                    .unwrap_or_else(PoisonError::into_inner)
+                    .slots()
                     .retain(|event, _| self.led_replica(*event).is_some());
             }
             let last_versions = std::mem::take(&mut versions);
@@ -194,42 +214,28 @@ impl Customers {
         is_quick: bool,
     ) -> Result<(), FailureReason> {
         let event = replica.id();
-        let slot = Arc::clone(
-            self.progress
-                .0
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .entry(event)
-                .or_default(),
-        );
-        let mut slot = slot.lock().await;
-        let (last, version) = (slot.filter(|it| it.mirror == mirror), version(replica));
-        if version.is_some() && last.is_some_and(|it| it.version == version) {
+        let slot = self.progress.slots().entry(event).or_default().clone();
+        let (last, version) = (slot.last.filter(|it| it.mirror == mirror), version(replica));
+        if version.is_some() && last.is_some_and(|it| it.is_whole && it.version == version) {
             return Ok(());
         }
-        let head = replica.read_or_cached(
-            |sale, _| (sale.vault().total_stored(), sale.erased_envelopes(), None),
-            |summary: &ArchiveSummary| {
-                Some((0, summary.vault.mirror.erased, Some(summary.vault.mirror)))
-            },
-        );
-        let (envelopes, erased, archived) = head.await.map_err(read_failed)?;
-        let mut fed = Fed {
-            version,
-            envelopes,
-            mirror,
-        };
+        let head = read_head(replica).await?;
+        let Head {
+            envelopes, erased, ..
+        } = head;
+        let is_current = last.is_some_and(|it| it.is_whole && it.head == head)
+            || head.archived.or((envelopes == 0).then(Mirror::default)) == Some(mirror);
         let first = last
             .filter(|_| is_quick && envelopes > LARGE_VAULT && erased == mirror.erased)
-            .map_or(0, |it| it.envelopes);
-        if first > 0 {
-            fed.version = None;
-        }
-        let is_current = match archived {
-            Some(archived) => archived == mirror,
-            None => first == envelopes && (first > 0 || mirror == Mirror::default()),
+            .map_or(0, |it| it.head.envelopes);
+        let mut fed = Fed {
+            is_whole: is_current || first == 0,
+            version,
+            head,
+            mirror,
         };
-        if !is_current {
+        if !is_current && (first == 0 || first != envelopes) {
+            let _turn = slot.turn.lock().await;
             let first_block = first >> BLOCK_BITS;
             let (base, known) = self
                 .query(organiser, &GetChecksums { event, first_block })
@@ -244,7 +250,7 @@ impl Customers {
                 .send(organiser, updates(event, (base, &known), blocks, erased))
                 .await?;
         }
-        *slot = Some(fed);
+        self.progress.slots().entry(event).or_default().last = Some(fed);
         Ok(())
     }
 
@@ -281,6 +287,27 @@ impl Customers {
         }
         Ok(result)
     }
+}
+
+async fn read_head(replica: &SaleHandle) -> Result<Head, FailureReason> {
+    let live = |sale: &Sale, _| Head {
+        envelopes: sale.vault().total_stored(),
+        live: sale.vault().live_count(),
+        erased: sale.erased_envelopes(),
+        revision: sale.revision().0,
+        archived: None,
+    };
+    let archived = |summary: &ArchiveSummary| {
+        Some(Head {
+            erased: summary.vault.mirror.erased,
+            archived: Some(summary.vault.mirror),
+            ..Head::default()
+        })
+    };
+    replica
+        .read_or_cached(live, archived)
+        .await
+        .map_err(read_failed)
 }
 
 /// Returns the changed blocks from `first` on. It reads upwards, so it cannot miss a contact that moves meanwhile.
