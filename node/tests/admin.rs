@@ -15,6 +15,7 @@ pub mod client;
 mod controls;
 mod counter;
 mod counter_refunds;
+mod customers;
 mod examples;
 mod forwarding;
 mod halls;

@@ -128,6 +128,9 @@ pub enum Noun {
     /// Manage personal data: purposes, retention, export and erasure.
     #[command(subcommand)]
     Privacy(super::privacy::Privacy),
+    /// Find, merge, correct, export and erase customers.
+    #[command(subcommand)]
+    Customers(super::customers::Verb),
     /// Check and rotate the master key, and revoke links after a leak.
     #[command(subcommand)]
     MasterKey(super::master_key::Verb),

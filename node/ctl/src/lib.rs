@@ -15,6 +15,7 @@ pub mod check_in;
 mod client;
 mod clock;
 mod compat;
+mod customers;
 mod errors;
 mod event_names;
 mod events;
@@ -149,6 +150,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Orders { verb } => operations::orders(&client, verb, json)?,
         args::Noun::Holds { verb } => operations::holds(&client, verb, json)?,
         args::Noun::MasterKey(verb) => master_key::run(&client, verb)?,
+        args::Noun::Customers(verb) => customers::run(&client, verb)?,
         args::Noun::Privacy(verb) => privacy::run(&client, verb)?,
         args::Noun::Queue { verb } => waiting_room::run(&client, verb)?,
         args::Noun::Profile(verb) => profile::run(&client, verb)?,

@@ -105,12 +105,7 @@ pub fn run(client: &Client, verb: Privacy) -> anyhow::Result<Output> {
         }
         Privacy::Find(person) => render_entries(client.post("/v1/subjects/search", &person)?),
         Privacy::Export(person) => render_entries(client.post("/v1/subjects/export", &person)?),
-        Privacy::Erase(person) => {
-            let json: Value = client.post("/v1/subjects/erase", &person)?;
-            let erasure = report(json["erasure"].clone(), ERASURE_FIELDS, &[]).table;
-            let table = format!("erased: {}\n{erasure}", json["erased"]);
-            Output::new(&json, table)?.unchanged_if(json["erased"] == 0, "no personal data matches")
-        }
+        Privacy::Erase(person) => render_erased(client.post("/v1/subjects/erase", &person)?)?,
         Privacy::Erasure { receipt } => {
             let query = receipt.map(|receipt| format!("?receipt={}", percent_encode(&receipt)));
             let path = format!("/v1/erasures{}", query.unwrap_or_default());
@@ -124,7 +119,13 @@ fn render_terms(json: Value) -> Output {
     report(json, lines, &[("purposes", "purpose keep_days statement")])
 }
 
-fn render_entries(json: Value) -> Output {
+pub fn render_erased(json: Value) -> anyhow::Result<Output> {
+    let erasure = report(json["erasure"].clone(), ERASURE_FIELDS, &[]).table;
+    let table = format!("erased: {}\n{erasure}", json["erased"]);
+    Ok(Output::new(&json, table)?.unchanged_if(json["erased"] == 0, "no personal data matches"))
+}
+
+pub fn render_entries(json: Value) -> Output {
     if let Some(events) = json.get("incomplete_events") {
         eprintln!(
             "warning: other spellings of the name may be missing for the events {events}, which are archived or \

@@ -234,6 +234,7 @@ impl Running {
             logs,
             tracer: tracer.clone(),
         }));
+        admin.start_customers();
         tokio::spawn(Arc::clone(&admin).run_retention());
         tokio::spawn(Arc::clone(&admin).maintain_organisers());
         Arc::clone(&admin).watch_master_key(&registry)?;

@@ -20,6 +20,7 @@ mod checkout;
 mod clock;
 mod console;
 mod cookie;
+mod customers;
 mod door;
 mod emails;
 mod events;

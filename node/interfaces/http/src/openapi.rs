@@ -157,7 +157,7 @@ fn parameters(route: &Endpoint, inputs: &mut SchemaGenerator) -> Vec<Value> {
             "event_id" | "actor_id" | "node_id" | "group_id" | "index" | "place" | "sequence" => {
                 json!({ "type": "integer", "minimum": 0 })
             }
-            "order_id" | "hold_id" | "debt_id" | "hall_id" | "till_id" => {
+            "order_id" | "hold_id" | "debt_id" | "hall_id" | "till_id" | "customer_id" => {
                 json!({ "type": "string", "format": "uuid" })
             }
             "report" => inputs.subschema_for::<onsale_api::reports::Report>().into(),

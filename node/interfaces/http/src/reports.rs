@@ -10,10 +10,11 @@ use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use onsale_admin::OrderScan;
+use onsale_api::customers::ReturningBuyersQuery;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::reports::{CSV, Format, NDJSON, Report, XLSX};
-use onsale_api::requests::{FormatQuery, OrderQuery, ReportQuery};
+use onsale_api::requests::{OrderQuery, ReportQuery};
 use onsale_api::responses::SeatSales;
 use onsale_auth::role::Right::*;
 use onsale_auth::shares::Permit;
@@ -50,8 +51,8 @@ pub fn routes(routes: &mut RouteTable) {
         .query::<OrderQuery>()
         .summary("Lists the remaining tickets of the matching orders.");
     table_responses(routes.get("/v1/reports/returning-buyers", needs(ReadMoney).organiser_scoped(), returning_buyers))
-        .query::<FormatQuery>()
-        .summary("Lists the buyers of more than one event, by pseudonym.");
+        .query::<ReturningBuyersQuery>()
+        .summary("Lists the customers who bought for more than one event, by pseudonym or by name.");
     routes.get("/v1/events/{event_id}/seat-sales", needs(ReadEvents), seat_sales)
         .response::<SeatSales>()
         .summary("Returns when and through which channel each seat was sold.");
@@ -92,9 +93,9 @@ async fn event_report(call: Call, report: Report) -> Response {
 }
 
 async fn returning_buyers(call: Call) -> Response {
-    let (admin, caller, FormatQuery { format }) =
+    let (admin, caller, ReturningBuyersQuery { format, names }) =
         (Arc::clone(&call.app.admin), call.caller()?, call.query()?);
-    let build = async move { Ok((admin.returning_buyers(&caller).await?, None)) };
+    let build = async move { Ok((admin.returning_customers(&caller, names).await?, None)) };
     reply_table(&call, format, build.boxed()).await
 }
 

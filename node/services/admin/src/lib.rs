@@ -6,6 +6,7 @@
 // Use cases, by subject.
 #[doc(hidden)]
 pub mod box_office;
+mod customers;
 mod events;
 #[doc(hidden)]
 pub mod money;

@@ -5,7 +5,7 @@
 //! `hides_lease`. A *lease* is an order that assigns seats to a box office, which sells them offline.
 
 use domain::ids::{HoldId, OrderId, PartnerId};
-use domain::policy::SellerKind;
+use domain::organiser::customers::Viewer;
 use domain::rejection::Rejection;
 use domain::{Feature, Sale};
 use onsale_api::operation::{Answer, Operator};
@@ -31,9 +31,14 @@ pub struct OrderScope {
 
 impl OrderScope {
     pub fn is_confined(self, sale: &Sale) -> bool {
-        let seller = sale.policy().seller(self.partner);
-        let is_in_house = seller.is_none_or(|seller| seller.kind == SellerKind::Site);
-        !self.all_orders.unwrap_or(is_in_house)
+        self.viewer().is_confined(sale)
+    }
+
+    pub(crate) fn viewer(self) -> Viewer {
+        Viewer {
+            partner: self.partner,
+            all_orders: self.all_orders,
+        }
     }
 
     /// Returns whether an order is another partner's lease. It contains the codes of unsold tickets, so it is hidden

@@ -8,6 +8,8 @@ pub mod accounting;
 pub mod aliases;
 pub mod attendance;
 pub mod checklist;
+#[doc(hidden)]
+pub mod customers;
 pub mod feature_flags;
 pub mod forecast;
 pub mod gap;

@@ -76,6 +76,7 @@ pub enum Reason {
     IndexOff,
     DeadlinePassed,
     UnknownOutcome,
+    UnknownCustomer,
 }
 
 impl Reason {
@@ -95,6 +96,7 @@ impl Reason {
             Reason::UnknownInvitation => (404, "UNKNOWN_INVITATION", "No such invitation", Never),
             Reason::UnknownUpload => (404, "UNKNOWN_UPLOAD", "No such upload", Never),
             Reason::UnknownHall => (404, "UNKNOWN_HALL", "No such hall", Never),
+            Reason::UnknownCustomer => (404, "UNKNOWN_CUSTOMER", "No such customer", Never),
             Reason::HallChanged => (409, "HALL_CHANGED", "The hall has changed", Never),
             Reason::HallQuotaExceeded => (409, "HALL_QUOTA_EXCEEDED", "Storage is full", Never),
             Reason::UnknownTill => (404, "UNKNOWN_TILL", "No such cash session", Never),

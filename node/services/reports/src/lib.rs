@@ -17,6 +17,8 @@ pub mod tallies;
 mod xlsx;
 
 pub use self::facts::{EventFacts, OrderFacts, section_counts};
+#[doc(hidden)]
+pub use self::table::decimal;
 pub use self::table::{Cell, Column, Kind, Provenance, Row, Table, Totals};
 
 #[doc(hidden)] // Former names, kept for compatibility.

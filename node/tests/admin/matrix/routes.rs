@@ -91,6 +91,7 @@ impl Row for Route {
             (_, "/v1/profile" | "/v1/uploads" | "/v1/unused-uploads") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/tills/") => Some("404 UNKNOWN_TILL"),
             (_, path) if path.starts_with("/v1/halls/") => Some("404 UNKNOWN_HALL"),
+            (_, path) if path.starts_with("/v1/customers/") => Some("404 UNKNOWN_CUSTOMER"),
             (_, "/v1/mail-server" | "/v1/mail-server/test") => Some("403 FORBIDDEN"),
             ("PUT", "/v1/payment-accounts/{account}") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/payment-accounts/") => Some("404 UNKNOWN_PATH"),
@@ -273,6 +274,7 @@ impl Route {
                 crate::admin::halls::save(node);
                 node.get("/v1/organiser-actors")["organisers"][0]["actor_id"].to_string()
             }
+            "{customer_id}" => crate::admin::customers::add(node),
             "{till_id}" => crate::admin::till::open(node),
             "{hall_id}" => crate::admin::halls::save(node),
             "{upload_id}" => crate::admin::profile::upload(node),
@@ -344,6 +346,12 @@ impl Route {
         let body = match (self.method, self.tail()) {
             ("GET" | "DELETE", _) => return String::new(),
             (_, "/v1/events" | "/v1/plans/convert") => return HALL.into(),
+            (_, "/v1/customers/{customer_id}/merge") => {
+                json!({ "duplicate_id": crate::admin::customers::add(node) })
+            }
+            (_, "/v1/customers/{customer_id}/correct-email") => {
+                json!({ "email": format!("new{}@buyer.example", unique_number()) })
+            }
             (_, "/v1/tills") => crate::admin::till::open_request(),
             (_, "/v1/tills/{till_id}/movements") => json!({ "amount": 1, "note": "Change" }),
             (_, "/v1/tills/{till_id}/close") => json!({ "counted": 1 }),

@@ -3,7 +3,7 @@
 import { get, send } from "../api.js";
 import { action, formDialog, notify, rethrowPartial, submit } from "../ask.js";
 import { callout, panel, saveFile } from "../components.js";
-import { bar, check, field, h, input, mutedText, select } from "../dom.js";
+import { bar, check, field, h, input, link, mutedText, select } from "../dom.js";
 import { icon } from "../icons.js";
 import { t } from "../text.js";
 
@@ -140,6 +140,9 @@ export function buyer(view, { name, mail }) {
   return panel(
     { title: t("buyer.title"), icon: "user" },
     h("div", {}, name && h("p", {}, h("b", {}, name)), mail ? h("p", {}, mail) : mutedText(t("buyer.none"))),
+    page.may("personal:read") &&
+      (name || mail) &&
+      link(t("customer.open"), `#/customers?event=${page.event.event_id}&order_id=${order.order_id}`),
     page.may("orders:manage") &&
       order.tickets.length > 0 &&
       bar(

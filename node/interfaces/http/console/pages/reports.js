@@ -53,6 +53,23 @@ function reportChart(name, report) {
   return chart.element;
 }
 
+/**
+ * @param {Api["Table"]} report
+ * @param {string} caption
+ */
+const buyersTable = (report, caption) =>
+  table(
+    caption,
+    [t("column.name"), t("column.email"), ...["events", "orders", "tickets"].map((name) => `#${t(`column.${name}`)}`)],
+    records(report).map(({ customer_id, name, email, phone, pseudonym, events, orders, tickets }) => [
+      customer_id ? link(name || email || phone || pseudonym, `#/customers/${customer_id}`) : pseudonym,
+      email,
+      events,
+      orders,
+      tickets,
+    ]),
+  );
+
 /** @param {Page} page */
 function closePeriodButton({ path, reload }) {
   const done = () => {
@@ -115,7 +132,8 @@ async function reportView(page, name) {
     name === "returning-buyers"
       ? "/v1/reports/returning-buyers"
       : /** @type {const} */ (`${page.path}/reports/${name}`);
-  const report = await get(withQuery(path, { step, compare, until }), signal);
+  const names = (name === "returning-buyers" && page.may("personal:read")) || undefined;
+  const report = await get(withQuery(path, { step, compare, until, names }), signal);
   /**
    * @param {string} parameter
    * @param {(string | number)[][]} options
@@ -156,12 +174,15 @@ async function reportView(page, name) {
           ),
         name === "heat" && link(t("report.heat.map"), `${href}?by=time`),
       ),
-      exportLinks(path, { step, compare, until }),
+      exportLinks(path, { step, compare, until, names }),
     ),
     report.rows.length
       ? [
           reportChart(name, report),
-          reportTable({ ...report, rows: report.rows.slice(0, ROWS_SHOWN) }, t(`report.${name}`)),
+          (names ? buyersTable : reportTable)(
+            { ...report, rows: report.rows.slice(0, ROWS_SHOWN) },
+            t(`report.${name}`),
+          ),
         ]
       : empty("chart", t("report.empty")),
     (report.rows_in_all ?? 0) > ROWS_SHOWN &&

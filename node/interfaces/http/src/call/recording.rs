@@ -164,6 +164,7 @@ fn safe_id<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
         "hold_id" | "order_id" | "debt_id" | "upload_id" | "hall_id" | "till_id" => {
             requests::id("id", text).is_ok()
         }
+        "customer_id" => requests::id("id", text).is_ok(),
         "actor_id" => text.parse::<u64>().is_ok(),
         // A secret looks like any other name, so only existing names count.
         "key_id" => admin.has_key(text),

@@ -173,6 +173,7 @@ impl Admin {
         event_id: u64,
         number: u32,
         mail: &str,
+        keeps_codes: bool,
     ) -> Answer<()> {
         let findings = self.find_contacts(caller, &[(event_id, number)]).await?;
         let origin = findings
@@ -180,7 +181,7 @@ impl Admin {
             .find(|it| it.number == number)
             .map(|it| it.kept.origin);
         if let Some(Origin::Order { order } | Origin::Checkout { order, .. }) = origin {
-            let commands = address_change(self, (event_id, order), mail, false).await?;
+            let commands = address_change(self, (event_id, order), mail, keeps_codes).await?;
             send_in_order(self, IdempotencyKey(0), commands).await?;
         }
         Ok(())

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use actors::SaleHandle;
 use cluster::map::SaleEntry;
-use domain::ids::IdempotencyKey;
 use domain::order::OrderState;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
@@ -19,7 +18,6 @@ use onsale_reports::{
 use serde_json::json;
 
 use crate::Admin;
-use crate::type_erased::blocking;
 
 /// The number of orders in one read.
 pub(crate) const PAGE_SIZE: u32 = 500;
@@ -84,22 +82,6 @@ impl Admin {
             }
         }
         Ok(Table::new(header, tally.columns(), rows))
-    }
-
-    pub async fn returning_buyers(&self, caller: &Operator) -> Answer<Table> {
-        // The secret belongs to no event or request (hence the zeros), so all nodes compute the same pseudonyms.
-        let secret = self.seed(0, IdempotencyKey(0)).await?.0;
-        let mut buyers = tallies::ReturningBuyers::new(secret);
-        let mut header = self.report_header("returning-buyers", None);
-        for event in self.events_visible_to(caller) {
-            match self.local_event_facts(event.sale_id).await? {
-                // `buyers` accumulates over all events, so the rows of a single event are not needed.
-                Some((replica, event)) => drop(self.tally(&replica, &event, &mut buyers).await?),
-                None => header.events_elsewhere += 1,
-            }
-        }
-        let columns = buyers.columns();
-        Ok(blocking(move || Table::new(header, columns, buyers.into_rows())).await?)
     }
 
     /// Lists each run of adjacent sold seats, with the channel and the time of its sale.

@@ -283,7 +283,11 @@ impl Admin {
         Ok(findings)
     }
 
-    async fn find_entries(&self, caller: &Operator, query: &SubjectQuery) -> Answer<Findings> {
+    pub(crate) async fn find_entries(
+        &self,
+        caller: &Operator,
+        query: &SubjectQuery,
+    ) -> Answer<Findings> {
         self.require_feature(Feature::PersonalData)?;
         let search = self.personal_search(|it| caller.can_access(it), query.partner());
         let findings = match query.criterion()? {

@@ -133,8 +133,24 @@ impl ReturningBuyers {
         }
     }
 
+    #[doc(hidden)]
+    pub fn add_for(&mut self, buyer: Pseudonym, facts: &OrderFacts) {
+        let totals = self.buyers.entry(buyer).or_default();
+        if totals.last_event != self.events + 1 {
+            totals.last_event = self.events + 1;
+            totals.events += 1;
+        }
+        totals.orders += 1;
+        totals.tickets += facts.tickets.len() as u32;
+    }
+
     /// Returns the rows after all events have been added. Buyers with the most events come first.
     pub fn into_rows(self) -> Vec<Row> {
+        self.into_buyers().into_iter().map(|(_, row)| row).collect()
+    }
+
+    #[doc(hidden)]
+    pub fn into_buyers(self) -> Vec<(Pseudonym, Row)> {
         let buyers = self.buyers.into_iter();
         let mut returning = Vec::from_iter(buyers.filter(|(_, it)| it.events > 1));
         returning.sort_by_key(|(buyer, it)| (Reverse((it.events, it.tickets)), buyer.0));
@@ -142,7 +158,7 @@ impl ReturningBuyers {
             // The prefix keeps a spreadsheet from reading the pseudonym as a number.
             let mut row = vec![Cell::Text(format!("p{:016x}", buyer.0))];
             row.extend([totals.events, totals.orders, totals.tickets].map(Cell::count));
-            row
+            (buyer, row)
         });
         rows.collect()
     }
@@ -173,13 +189,7 @@ impl Tally for ReturningBuyers {
             order.partner
         };
         let buyer = Pseudonym::of(&self.key, partner, order.buyer);
-        let totals = self.buyers.entry(buyer).or_default();
-        if totals.last_event != self.events + 1 {
-            totals.last_event = self.events + 1;
-            totals.events += 1;
-        }
-        totals.orders += 1;
-        totals.tickets += facts.tickets.len() as u32;
+        self.add_for(buyer, facts);
     }
 
     /// Only marks the end of an event. The rows span all events, so they come from `into_rows`.
