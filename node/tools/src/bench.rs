@@ -13,6 +13,7 @@ use onsale::config::TlsConfig;
 use crate::local::{LocalCluster, Profile, Settings};
 
 mod baseline;
+mod customers;
 mod gate;
 mod loadgen;
 mod measure;
@@ -116,6 +117,9 @@ pub struct Args {
     /// Number of tickets in the gate workload.
     #[arg(long, default_value_t = 40_000, value_parser = clap::value_parser!(u32).range(100..=200_000))]
     tickets: u32,
+    /// Instead of a workload, import this many customers of one organiser, and time the searches for them.
+    #[arg(long, conflicts_with_all = ["workload", "against", "tls"], value_parser = clap::value_parser!(u32).range(1_000..=10_000_000))]
+    customers: Option<u32>,
     /// In the page workload, keep selling up to this many orders, then cancel the event and time the refunds.
     #[arg(long, value_name = "ORDERS", value_parser = clap::value_parser!(u64).range(1..=150_000))]
     cancel_at: Option<u64>,
@@ -305,6 +309,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
 
 /// Runs the workload, and returns its report as text and as JSON.
 async fn run_workload(args: &Args) -> anyhow::Result<(String, String)> {
+    if let Some(count) = args.customers {
+        return customers::run(args, count).await;
+    }
     if args.workload == Workload::Queue {
         let report = queue::run(args).await?;
         return Ok((report.text(), serde_json::to_string_pretty(&report)?));

@@ -216,6 +216,20 @@ impl Api {
             .map(drop)
     }
 
+    pub(crate) fn import_orders(&self, event: u64, csv: &str) -> anyhow::Result<()> {
+        let slow_api = Api {
+            agent: agent(CREATION_MAX),
+            ..self.clone()
+        };
+        let path = format!("/v1/events/{event}/imports?kind=orders");
+        slow_api.call_raw(Method::Post, &path, csv.as_bytes())?;
+        Ok(())
+    }
+
+    pub(crate) fn get_json(&self, path: &str) -> anyhow::Result<serde_json::Value> {
+        self.call(Method::Get, path, b"")
+    }
+
     /// Reads a route below an event.
     pub fn read(&self, event: u64, route: &str) -> anyhow::Result<Vec<u8>> {
         self.call_raw(Method::Get, &format!("/v1/events/{event}/{route}"), b"")
