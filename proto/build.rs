@@ -6,6 +6,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let files = [
         "onsale/channel/v1/admission.proto",
         "onsale/channel/v1/after_sale.proto",
+        "onsale/channel/v1/basket.proto",
         "onsale/channel/v1/catalogue.proto",
         "onsale/channel/v1/inventory.proto",
         "onsale/channel/v1/offer.proto",
@@ -20,6 +21,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "onsale/channel/v1/tickets.proto",
         "onsale/cluster/v1/actor.proto",
         "onsale/cluster/v1/move.proto",
+        "onsale/cluster/v1/notice.proto",
         "onsale/cluster/v1/peer.proto",
         "onsale/cluster/v1/upload.proto",
         "onsale/cluster/v1/vault.proto",
@@ -64,6 +66,7 @@ const ADDED_AFTER_0_3: &[&str] = &[
     "CorrectContact",
     "DisownOrder",
     "ExchangeDate",
+    "GetBasket",
     "GetContact",
     "GetWaitlistPlace",
     "GiveBackGift",
@@ -72,6 +75,7 @@ const ADDED_AFTER_0_3: &[&str] = &[
     "QuoteDateExchange",
     "RecallGift",
     "SetAnswers",
+    "StartBasketPayment",
 ];
 
 /// Generates the table of partner rpcs: an array of `Method`, and an index constant and `Rpc` impl for each.

@@ -199,6 +199,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) {
         if let Some(held) = hold.and_then(|id| self.seating.check_hold(id, partner).ok()) {
+            self.withdraw_from_basket(order);
             self.release_held(held, changes);
         } else if self.payment(order).is_some() {
             self.change_payment(order, |it| (it.stage, it.lapsed) = (Stage::Over, None));

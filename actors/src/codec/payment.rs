@@ -1,6 +1,7 @@
 //! Builds the payment status of an order as partners see it (`onsale.channel.v1.Payment`).
 
 use bytes::Bytes;
+use domain::basket::Basket;
 use domain::hold::Hold;
 use domain::ids::{OrderId, PartnerId};
 use domain::order::{Order, OrderState};
@@ -8,7 +9,7 @@ use domain::rejection::Rejection;
 use domain::sale::PriceWithList;
 use domain::season::{PURCHASE_ROUND, Season, SeasonStatus};
 use domain::{Charge, Sale, Stage};
-use proto::channel::v1::{BankTransfer, Payment, PaymentState};
+use proto::channel::v1::{BankTransfer, BasketHold, GetBasketResponse, Payment, PaymentState};
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::status as told;
@@ -20,6 +21,15 @@ const MARGIN_MS: u64 = 30_000;
 /// Returns the payment status of one of the partner's own orders. The caller fills in the payment page's URL.
 pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, Rejection> {
     let Some(payment) = sale.payment(id) else {
+        // A free basket has no payment, but its events need time to decide.
+        let basket = sale.coordinated_basket(id);
+        if basket.is_some_and(|it| it.partner == partner) && sale.is_basket_settling(id) {
+            return Ok(Payment {
+                order_id: bytes(id.0),
+                state: PaymentState::Closing.into(),
+                ..Payment::default()
+            });
+        }
         return match (sale.order(id), sale.price_of_order(id)) {
             (Some(order), Some(priced)) if order.partner == partner => free_status(&order, &priced),
             _ => Err(Rejection::UnknownPayment),
@@ -55,6 +65,7 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
         state: match payment.stage {
             Stage::Awaiting if payment.is_processing() => PaymentState::Processing,
             Stage::Awaiting => PaymentState::Awaiting,
+            Stage::Paid if sale.basket(id).is_some() => basket_state(sale, id),
             Stage::Paid if sale.is_exchange_deciding(id) => PaymentState::Closing,
             Stage::Paid if payment.is_for_exchange() => sale
                 .tickets(id)
@@ -72,7 +83,9 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
         amount: payment.money.amount,
         url: String::new(),
         statement_descriptor: sale.policy().statement_descriptor.clone(),
-        ticket_count: hold.map_or(0, |hold| sale.counted_tickets(&hold.seats)),
+        // Only the other events of a basket know their tickets.
+        ticket_count: (hold.filter(|_| sale.basket(id).is_none()))
+            .map_or(0, |hold| sale.counted_tickets(&hold.seats)),
         started_at_ms: payment.asked_at_ms,
         pay_until_ms: match deal_ends_ms {
             Some(end_ms) => end_ms - MARGIN_MS,
@@ -118,6 +131,32 @@ fn season_state(season: Option<&Season>) -> PaymentState {
         }
         SeasonStatus::Sold => PaymentState::Paid,
         SeasonStatus::Unsold | SeasonStatus::Cancelled => PaymentState::Over,
+    }
+}
+
+/// Returns the state of a basket's payment after the money has arrived.
+fn basket_state(sale: &Sale, id: OrderId) -> PaymentState {
+    if sale.is_basket_settling(id) {
+        PaymentState::Closing
+    } else if sale.order(id).is_some() {
+        PaymentState::Paid
+    } else {
+        PaymentState::Over
+    }
+}
+
+/// Lists the parts of a basket.
+#[doc(hidden)]
+pub fn basket(sale: &Sale, basket: &Basket) -> GetBasketResponse {
+    let parts = basket.parts.iter().map(|part| BasketHold {
+        event_id: part.event.0,
+        hold_id: bytes(part.hold.0),
+        total: part.total,
+    });
+    GetBasketResponse {
+        order_id: bytes(basket.order.0),
+        parts: parts.collect(),
+        is_settling: sale.is_basket_settling(basket.order),
     }
 }
 

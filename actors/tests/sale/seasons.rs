@@ -23,6 +23,7 @@ macro_rules! at_both_levels {
     )*};
 }
 
+mod baskets;
 mod data_loss;
 mod paid;
 mod simulation;

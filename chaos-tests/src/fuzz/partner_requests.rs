@@ -124,6 +124,8 @@ messages! {
     77 GetWaitlistPlaceRequest => query::<pb::GetWaitlistPlaceRequest>;
     78 ChangeWaitlistPlaceRequest => query::<pb::ChangeWaitlistPlaceRequest>;
     79 SetAnswersRequest => query::<pb::SetAnswersRequest>;
+    85 StartBasketPaymentRequest => query::<pb::StartBasketPaymentRequest>;
+    86 GetBasketRequest => query::<pb::GetBasketRequest>;
 }
 
 /// Decodes a message, and asserts that it survives a round trip.

@@ -10,7 +10,7 @@ use crate::after_sale::{EventStatus, SlowPaymentStage};
 use crate::change::Change;
 use crate::hold::Hold;
 use crate::ids::{HoldId, OrderId, SaleId};
-use crate::orders::{Payment, Stage};
+use crate::orders::{Payment, Stage, WaitStage};
 use crate::price::ShortString;
 use crate::protocol::Message;
 use crate::rejection::Rejection;
@@ -59,7 +59,9 @@ impl Sale {
         let update = match (payment.stage, payment.transfer()) {
             (Stage::Awaiting, None) => BasketUpdate::Paying { until_ms },
             (Stage::Awaiting, Some(_)) => BasketUpdate::Awaited { until_ms },
-            (Stage::Over, Some(_)) => BasketUpdate::Ended,
+            (Stage::Over, Some(_)) if matches!(payment.wait(), WaitStage::Ended { .. }) => {
+                BasketUpdate::Ended
+            }
             _ => return,
         };
         let basket = Arc::clone(basket);

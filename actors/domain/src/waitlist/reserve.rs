@@ -85,6 +85,7 @@ impl Sale {
                 Err(_) => self.vault.remove_visitor(party.visitor),
                 Ok(_) if self.vault.visitor(party.visitor).is_some() => return true,
                 Ok(_) if self.orders.check_no_open_payment(party.hold).is_err() => {}
+                Ok(_) if self.basket_of_hold(party.hold).is_some() => {}
                 Ok(held) => _ = self.release_held(held, changes),
             }
             false

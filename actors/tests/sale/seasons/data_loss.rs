@@ -14,7 +14,7 @@ use super::simulation::{EVENTS, HOLD, ORDER, Simulation, TTL_MS, buy};
 const LEVEL: u32 = Feature::Protocol.level();
 
 impl Simulation {
-    fn resolve(&mut self) {
+    pub(super) fn resolve(&mut self) {
         self.sent.clear();
         let (epoch, since_ms) = (self.sales[0].protocol().serial.epoch + 1, 0);
         for event in 0..EVENTS {
@@ -34,7 +34,7 @@ impl Simulation {
 
 /// Runs the actions, and returns every combination of the states that the events had on the way. An event may also have
 /// lost its hold.
-fn cuts(mut sim: Simulation, actions: [fn(&mut Simulation); 2]) -> Vec<Simulation> {
+pub(super) fn cuts(mut sim: Simulation, actions: [fn(&mut Simulation); 2]) -> Vec<Simulation> {
     let mut expired = sim.clone();
     expired.advance(TTL_MS);
     let mut histories = Vec::from_iter(expired.sales.into_iter().map(|sale| vec![sale]));

@@ -26,7 +26,7 @@ use super::{CANCEL, begin, commands, confirm, crashes_at, refusal};
 const PRICES: [i64; EVENTS] = [2_000, 2_000, 0];
 pub(super) const TOTAL: i64 = 4_000;
 
-fn charge_name() -> ChargeName {
+pub(super) fn charge_name() -> ChargeName {
     ChargeName {
         provider: ShortString::new("sandbox").expect("is short"),
         reference: payment(),
@@ -96,7 +96,7 @@ impl Simulation {
         }
     }
 
-    fn payment_state(&self) -> PaymentState {
+    pub(super) fn payment_state(&self) -> PaymentState {
         let status = actors::codec::payment::status(&self.sales[0], ORDER, PARTNER);
         status.unwrap().state()
     }

@@ -4,6 +4,7 @@
 
 mod after_sale;
 mod answers;
+mod basket;
 mod buying;
 mod call;
 mod catalogue;

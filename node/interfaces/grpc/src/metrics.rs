@@ -50,7 +50,8 @@ const BUCKETS: [f64; 12] = [
 
 /// Services and RPCs that many nodes never serve. A duration histogram costs 15 time series, so theirs are created only
 /// by the first call.
-const RARE_SERVICES: [&str; 7] = [
+const RARE_SERVICES: [&str; 8] = [
+    "/onsale.channel.v1.BasketService/",
     "/onsale.channel.v1.SalesService/ProbeSales",
     "/onsale.channel.v1.CatalogueService/GetOffer",
     "/onsale.channel.v1.CatalogueService/GetFlags",

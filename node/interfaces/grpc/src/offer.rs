@@ -130,6 +130,10 @@ fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
         sends_email: !sale.policy().is_silent,
         waitlist_reserve_ms: sale.options().waitlist_reserve_ms.unwrap_or(0),
         rotating_code_only: sale.policy().is_rotating_only,
+        transfer_terms_id: sale.policy().bank_transfer.as_ref().map_or(0, |terms| {
+            let terms = format!("{} {}", terms.account.iban, terms.keep_ms());
+            xxh3_128(terms.as_bytes()) as u64
+        }),
         providers: Vec::from_iter(sale.bank_transfer_offer(now_ms).map(|terms| {
             pb::ProviderOffer {
                 name: domain::Payment::BANK_TRANSFER.to_owned(),
@@ -195,6 +199,9 @@ fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Pa
     offer.sends_email &= notifier.sends_email(&event.organiser, destinations);
     destinations.retain(|name| !offer.rotating_code_only && notifier.carries_paper(name));
     crate::season::events::add_to(offer, event.event_id, partners);
+    if domain::Feature::Protocol.is_active_at(partners.router.log_level()) {
+        offer.basket_events_max = domain::basket::EVENTS_MAX as u32;
+    }
     offer.apple_wallet = wallets.signer.is_some() && !offer.rotating_code_only;
     offer.google_wallet = wallets.account.is_some();
 }

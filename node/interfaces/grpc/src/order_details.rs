@@ -199,6 +199,9 @@ impl EncryptedDetails {
             is_disputed: sale.is_disputed(id),
             receipts: case.receipts.into_iter().collect(),
             season_event_id: season.map_or(0, |season| season.terms.first.0),
+            basket_event_ids: sale.basket(id).map_or_else(Vec::new, |basket| {
+                basket.parts.iter().map(|part| part.event.0).collect()
+            }),
             is_waiting_for_group: case
                 .gathering
                 .as_ref()

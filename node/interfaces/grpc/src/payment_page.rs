@@ -111,6 +111,16 @@ impl Page {
         })
     }
 
+    /// Says on the page that the payment covers this many other events too.
+    pub(crate) fn for_basket(mut self, others: usize) -> Page {
+        let purchase = &mut self.options.purchase;
+        if *purchase != Purchase::default() {
+            purchase.event += &format!(" (+{others})");
+            purchase.date.clear();
+        }
+        self
+    }
+
     /// Fails if an operator has suspended the provider by opening its circuit breaker.
     pub fn check_available(&self) -> Result<(), Status> {
         if let Some(provider) = &self.provider

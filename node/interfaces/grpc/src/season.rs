@@ -7,7 +7,7 @@ mod contact;
 pub(crate) mod events;
 mod holds;
 mod payment;
-mod view;
+pub(crate) mod view;
 
 use std::time::Duration;
 

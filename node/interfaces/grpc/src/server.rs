@@ -14,6 +14,7 @@ use onsale_engine::routing::Router;
 use onsale_engine::wait_times::WaitTimes;
 use proto::channel::v1::admission_service_server::AdmissionServiceServer;
 use proto::channel::v1::after_sale_service_server::AfterSaleServiceServer;
+use proto::channel::v1::basket_service_server::BasketServiceServer;
 use proto::channel::v1::catalogue_service_server::CatalogueServiceServer;
 use proto::channel::v1::payments_service_server::PaymentsServiceServer;
 use proto::channel::v1::prices_service_server::PricesServiceServer;
@@ -29,6 +30,7 @@ use tonic_health::server::HealthReporter;
 use tower::{Service as _, ServiceBuilder};
 
 use crate::after_sale::AfterSale;
+use crate::basket::Baskets;
 use crate::catalogue::Catalogue;
 use crate::error_details::ErrorDetailsLayer;
 use crate::guard::Guard;
@@ -96,6 +98,7 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
     let after_sale = AfterSaleServiceServer::new(AfterSale::new(port.clone()));
     let payments = PaymentsServiceServer::new(Payments::new(port.clone()));
     let seasons = SeasonServiceServer::new(Seasons::new(port.clone()));
+    let baskets = BasketServiceServer::new(Baskets::new(port.clone()));
     let waiting_room = AdmissionServiceServer::new(admission.clone());
     let sessions = SessionServiceServer::new(Sessions {
         partners: partners.clone(),
@@ -109,6 +112,7 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
         .add_service(after_sale.max_decoding_message_size(bytes_max))
         .add_service(payments.max_decoding_message_size(bytes_max))
         .add_service(seasons.max_decoding_message_size(bytes_max))
+        .add_service(baskets.max_decoding_message_size(bytes_max))
         .add_service(waiting_room.max_decoding_message_size(bytes_max))
         .add_service(sessions.max_decoding_message_size(bytes_max));
     let sales = Arc::new(Sales::new(port));
@@ -183,9 +187,10 @@ fn serve_with_tonic(
 }
 
 /// The services that reflection lists. Messages of other packages can be looked up, but their services are hidden.
-const SERVICES: [&str; 13] = [
+const SERVICES: [&str; 14] = [
     "onsale.channel.v1.AdmissionService",
     "onsale.channel.v1.AfterSaleService",
+    "onsale.channel.v1.BasketService",
     "onsale.channel.v1.CatalogueService",
     "onsale.channel.v1.PaymentsService",
     "onsale.channel.v1.PricesService",
@@ -224,6 +229,7 @@ pub fn for_peers(router: Arc<dyn Router>, waits: Arc<WaitTimes>) -> Routes {
         .add_service(PaymentsServiceServer::new(Payments::new(port.clone())))
         .add_service(SalesServiceServer::new(Sales::new(port.clone())))
         .add_service(SeasonServiceServer::new(Seasons::new(port.clone())))
+        .add_service(BasketServiceServer::new(Baskets::new(port.clone())))
         .add_service(AdmissionServiceServer::new(Admission::new(Rooms::new(
             port, waits,
         ))));

@@ -361,10 +361,37 @@ impl Row for Rpc {
                 };
                 rpc_sample(node, label, request)
             }
+            "start_basket_payment" | "get_basket" => basket_sample(node, label, event_id),
             _ if self.method.path.contains("SeasonService") => season_sample(node, label, event_id),
             other => panic!("{other} needs a sample"),
         }
     }
+}
+
+/// Returns the sample of a basket rpc. The basket has tickets for this event and a new one.
+fn basket_sample<'a>(node: &'a TestNode, label: &'static str, event_id: u64) -> Sample<'a> {
+    let (other, order_id) = (node.add_event(OPERA), id());
+    node.put_on_sale(other);
+    let part = |event_id| {
+        let held = node.shop_rpc("place_hold", best_hold(event_id, 1));
+        let held: pb::PlaceHoldResponse = held.unwrap();
+        pb::BasketPart {
+            total: held.price.unwrap().total,
+            payment: Some(pb::StartPaymentRequest {
+                event_id,
+                idempotency_key: order_id.clone(),
+                hold_id: held.hold_id,
+                ..Default::default()
+            }),
+        }
+    };
+    let parts = [event_id, other].map(part).into();
+    let pay = pb::StartBasketPaymentRequest { parts };
+    if label == "start_basket_payment" {
+        return rpc_sample(node, label, pay);
+    }
+    let _: pb::StartBasketPaymentResponse = node.shop_rpc("start_basket_payment", pay).unwrap();
+    rpc_sample(node, label, pb::GetBasketRequest { event_id, order_id })
 }
 
 /// Returns the sample of a season ticket rpc. The season consists of this event and a new one.

@@ -1,0 +1,327 @@
+//! `BasketService`: holds in several events that are bought with one payment.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actors::codec::answer::AnswerDetail;
+use domain::basket::{Basket, BasketPart, EVENTS_MAX};
+use domain::command::{CommandKind, Service};
+use domain::ids::{HoldId, OrderId, PartnerId, SaleId};
+use domain::price::{AMOUNT_MAX, ShortString};
+use domain::rejection::Rejection;
+use domain::{Money, Payment};
+use futures::future::try_join_all;
+use onsale_engine::input::{EncryptedCommand, Violations};
+use onsale_engine::routing::peer::{is_rejected_with, peer_request};
+use proto::channel::v1 as pb;
+use proto::channel::v1::basket_service_client::BasketServiceClient;
+use proto::channel::v1::basket_service_server::BasketService;
+use proto::channel::v1::payments_service_server::PaymentsService as _;
+use tokio::time::{sleep, timeout_at};
+use tonic::{Request, Response, Status};
+
+use crate::call::Call;
+use crate::payment_page::Page;
+use crate::payments::Payments;
+use crate::reads::{self, Consistency, Location};
+use crate::sales::{Sales, id_or_key, parse_id};
+use crate::season::view::with_event_id;
+use crate::seat_maps::SeatMaps;
+use crate::{CallCategory, Partners, Port, contacts, offer, status};
+
+const POLL_PAUSE: Duration = Duration::from_millis(25);
+
+pub(crate) struct Baskets {
+    port: Port,
+    seat_maps: SeatMaps,
+}
+
+#[tonic::async_trait]
+impl BasketService for Baskets {
+    async fn start_basket_payment(
+        &self,
+        request: Request<pb::StartBasketPaymentRequest>,
+    ) -> Result<Response<pb::StartBasketPaymentResponse>, Status> {
+        let partners = self.port.partners()?;
+        let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
+        let level = CommandKind::PayBasket.about().level;
+        if level > partners.router.log_level() {
+            return Err(status::upgrade_unfinished(level));
+        }
+        let call = Call::new(&request);
+        let (basket, payments) = read_request(request.into_inner(), reader.partner)?;
+        let started = timeout_at(deadline, self.start(&call, basket, payments)).await;
+        let payment = Some(started.map_err(|_| status::unknown_outcome())??);
+        Ok(Response::new(pb::StartBasketPaymentResponse { payment }))
+    }
+
+    async fn get_basket(
+        &self,
+        request: Request<pb::GetBasketRequest>,
+    ) -> Result<Response<pb::GetBasketResponse>, Status> {
+        let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
+        let message = request.into_inner();
+        let (event, order) = (
+            SaleId(message.event_id),
+            OrderId(parse_id("order_id", &message.order_id)?),
+        );
+        match reads::find_replica(&self.port, reader, event, Consistency::Leader, deadline).await? {
+            Location::Remote(channel) => {
+                let request = peer_request(message, reader, Some(deadline));
+                let mut client = BasketServiceClient::new(channel);
+                let response = reads::await_peer(deadline, client.get_basket(request)).await?;
+                Ok(Response::new(response.into_inner()))
+            }
+            Location::Local(replica) => {
+                reads::await_local(deadline, replica.read_barrier()).await?;
+                let read = replica.read(move |sale| {
+                    let basket = sale
+                        .basket(order)
+                        .filter(|it| it.partner == reader.partner)?;
+                    Some(actors::codec::payment::basket(sale, basket))
+                });
+                let basket = reads::await_local(deadline, read).await?;
+                basket
+                    .map(Response::new)
+                    .ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))
+            }
+        }
+    }
+}
+
+impl Baskets {
+    pub fn new(port: Port) -> Baskets {
+        Baskets {
+            port,
+            seat_maps: SeatMaps::default(),
+        }
+    }
+
+    /// `payments` has one request for each of the basket's parts.
+    async fn start(
+        &self,
+        call: &Call,
+        mut basket: Basket,
+        mut payments: Vec<pb::StartPaymentRequest>,
+    ) -> Result<pb::Payment, Status> {
+        let partners = self.port.partners()?;
+        let offers = Vec::from_iter(
+            basket
+                .parts
+                .iter()
+                .map(|part| self.offer(call, part.event.0)),
+        );
+        let offers = try_join_all(offers).await?;
+        let (event, offer) = &offers[0];
+        (basket.is_test, basket.currency) =
+            (event.test_mode, Money::new(&offer.currency, 0).currency);
+        let (page, provider) = if basket.total().amount > 0 {
+            let page = Page::new(&mut payments[0], partners).map_err(status::bad_request)?;
+            page.check_available()?;
+            (
+                Some(page.for_basket(offers.len() - 1)),
+                payments[0].provider.clone(),
+            )
+        } else {
+            (None, String::new())
+        };
+        check_events(partners, &offers, &provider)?;
+        for payment in &mut payments {
+            payment.provider.clone_from(&provider);
+        }
+
+        // The first event comes last, so that a payment starts only if every part can be sold.
+        let basket = Arc::new(basket);
+        let others = payments.iter().enumerate().skip(1);
+        try_join_all(Vec::from_iter(
+            others.map(|(at, it)| self.submit(call, &basket, at, it)),
+        ))
+        .await?;
+        match (self.submit(call, &basket, 0, &payments[0]).await?, page) {
+            (_, None) => self.await_free_order(call, &payments[0]).await,
+            (Some(AnswerDetail::Payment(payment)), Some(page)) => {
+                page.open(partners, *payment).await
+            }
+            // The payment ended so long ago that the sale no longer stores it.
+            _ => Err(status::rejected(Rejection::UnknownPayment, 0)),
+        }
+    }
+
+    async fn offer(
+        &self,
+        call: &Call,
+        event_id: u64,
+    ) -> Result<(pb::Event, pb::SaleOffer), Status> {
+        let request = call.new_request(pb::GetOfferRequest {
+            event_id,
+            ..Default::default()
+        });
+        let response = offer::get(&self.port, &self.seat_maps, request).await;
+        let response = response.map_err(|error| with_event_id(event_id, error))?;
+        Ok((
+            response.event.unwrap_or_default(),
+            response.offer.unwrap_or_default(),
+        ))
+    }
+
+    /// Stores the people of the part at `at`, and sends its event the basket.
+    async fn submit(
+        &self,
+        call: &Call,
+        basket: &Arc<Basket>,
+        at: usize,
+        payment: &pb::StartPaymentRequest,
+    ) -> Result<Option<AnswerDetail>, Status> {
+        let (event_id, prefix) = (payment.event_id, format!("parts[{at}].payment."));
+        let request = call.new_request(payment.clone());
+        let stored = contacts::store_for_payment(&self.port, &request, &prefix, payment).await;
+        stored.map_err(|error| with_event_id(event_id, error))?;
+        let request = call.new_request(EncryptedCommand {
+            event_id,
+            key: Some(payment.idempotency_key.to_vec()),
+            service: Service::PayBasket {
+                event: SaleId(event_id),
+                basket: Arc::clone(basket),
+                provider: ShortString::new(&payment.provider).unwrap_or_default(),
+            },
+        });
+        let result = Sales::new(self.port.clone()).execute(request).await;
+        Ok(result
+            .map_err(|error| with_event_id(event_id, error))?
+            .detail)
+    }
+
+    /// Polls until the events have decided. A free basket that was refused leaves no payment behind.
+    async fn await_free_order(
+        &self,
+        call: &Call,
+        first: &pb::StartPaymentRequest,
+    ) -> Result<pb::Payment, Status> {
+        loop {
+            let (event_id, order_id) = (first.event_id, first.order_id.clone());
+            let request = call.new_request(pb::GetPaymentRequest { event_id, order_id });
+            let response = Payments::new(self.port.clone()).get_payment(request).await;
+            match response.map(|it| it.into_inner().payment.unwrap_or_default()) {
+                Ok(payment) if payment.state() != pb::PaymentState::Closing => return Ok(payment),
+                Err(error) if is_rejected_with(&error, Rejection::UnknownPayment) => {
+                    return Ok(pb::Payment {
+                        order_id: first.order_id.clone(),
+                        hold_id: first.hold_id.clone(),
+                        state: pb::PaymentState::Over.into(),
+                        ..Default::default()
+                    });
+                }
+                _ => sleep(POLL_PAUSE).await,
+            }
+        }
+    }
+}
+
+/// Returns the basket, still without its currency and mode, and each part's request with the fields that they share.
+fn read_request(
+    request: pb::StartBasketPaymentRequest,
+    partner: PartnerId,
+) -> Result<(Basket, Vec<pb::StartPaymentRequest>), Status> {
+    let (mut violations, len) = (Violations::default(), request.parts.len());
+    if !(2..=EVENTS_MAX).contains(&len) {
+        violations.add(
+            "parts",
+            format!("must have 2 to {EVENTS_MAX} entries, but has {len}"),
+        );
+    }
+    let first = request
+        .parts
+        .first()
+        .and_then(|it| it.payment.clone())
+        .unwrap_or_default();
+    violations.uuid("parts[0].payment.idempotency_key", &first.idempotency_key);
+    let order_id = id_or_key(first.order_id.clone(), first.idempotency_key.clone());
+    let mut basket = Basket {
+        order: OrderId(violations.uuid("parts[0].payment.order_id", &order_id)),
+        partner,
+        currency: [0; 3],
+        is_test: false,
+        parts: Vec::new(),
+    };
+    let mail = |it: &pb::StartPaymentRequest| it.contact.as_ref().map(|it| it.mail.clone());
+    let mut payments = Vec::new();
+    for (at, part) in request.parts.into_iter().enumerate().take(EVENTS_MAX) {
+        let (mut payment, total) = (part.payment.unwrap_or_default(), part.total);
+        let (event, field) = (SaleId(payment.event_id), |name: &str| {
+            format!("parts[{at}].{name}")
+        });
+        if basket.parts.iter().any(|it| it.event == event) {
+            violations.add(
+                &field("payment.event_id"),
+                "is listed twice. Put an event's tickets into one hold",
+            );
+        }
+        if !(0..=AMOUNT_MAX).contains(&total) {
+            violations.add(
+                &field("total"),
+                format!("must be between 0 and {AMOUNT_MAX}"),
+            );
+        }
+        if payment.group_number > 0 {
+            violations.add(
+                &field("payment.group_number"),
+                "must be 0, because a basket cannot join a group",
+            );
+        }
+        if payment.contact.is_none() {
+            payment.contact.clone_from(&first.contact);
+            // The answers are to the first event's questions.
+            if let Some(contact) = &mut payment.contact {
+                contact.answers.clear();
+            }
+        } else if mail(&payment) != mail(&first) {
+            violations.add(
+                &field("payment.contact.mail"),
+                "must be the same in all parts",
+            );
+        }
+        let hold = HoldId(violations.uuid(&field("payment.hold_id"), &payment.hold_id));
+        basket.parts.push(BasketPart { event, hold, total });
+        (payment.idempotency_key, payment.order_id) =
+            (first.idempotency_key.clone(), order_id.clone());
+        payments.push(payment);
+    }
+    violations
+        .finish((basket, payments))
+        .map_err(status::bad_request)
+}
+
+/// Checks that the first event may take the money of the others.
+fn check_events(
+    partners: &Partners,
+    offers: &[(pb::Event, pb::SaleOffer)],
+    provider: &str,
+) -> Result<(), Status> {
+    let has_account = |event: &pb::Event| {
+        let providers = partners.config.providers.of_event(SaleId(event.event_id));
+        providers.iter().any(|it| it.name.is(provider))
+    };
+    let ((first, terms), mut violations) = (&offers[0], Violations::default());
+    for (at, (event, offer)) in offers.iter().enumerate().skip(1) {
+        let difference = if event.organiser != first.organiser {
+            "organiser"
+        } else if event.test_mode != first.test_mode {
+            "test mode setting"
+        } else if (&offer.currency, offer.decimals) != (&terms.currency, terms.decimals) {
+            "currency"
+        } else if has_account(event) != has_account(first) {
+            "payment account"
+        } else if provider == Payment::BANK_TRANSFER
+            && offer.transfer_terms_id != terms.transfer_terms_id
+        {
+            "account and time limits for bank transfers"
+        } else {
+            continue;
+        };
+        violations.add(
+            &format!("parts[{at}].payment.event_id"),
+            format!("must have the same {difference} as the first event. Pay for it separately"),
+        );
+    }
+    violations.finish(()).map_err(status::bad_request)
+}
