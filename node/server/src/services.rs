@@ -31,6 +31,7 @@ use onsale_engine::wait_times::WaitTimes;
 use onsale_grpc::{Partners, RpcMetrics};
 use prometheus::Registry;
 use proto::cluster::v1::move_service_server::MoveServiceServer;
+use proto::cluster::v1::notice_service_server::NoticeServiceServer;
 use tls::{Listener, Tls};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
@@ -153,6 +154,7 @@ impl Engine {
         let routes = onsale_grpc::for_peers(Arc::clone(&router) as _, Arc::clone(&waits));
         let routes = routes.add_service(MoveServiceServer::new(MoveStepServer(Arc::clone(&sales))));
         let routes = routes.add_service(ActorServer::service(Arc::clone(&router)));
+        let routes = routes.add_service(NoticeServiceServer::new(grpc_config.notifier.clone()));
         let peers = Forwarding::add_to(
             routes,
             Forwarding::service(Arc::clone(&router) as _, &gateway_config, tracer.clone()),

@@ -28,6 +28,8 @@ mod webhook;
 pub use config::{Config, Destination, DestinationConfig, PayloadKind};
 pub use guarded::{AddressGuard, guarded_agent};
 pub use mail_server::MailServer;
+#[doc(hidden)]
+pub use notice::EmailSection;
 pub use notice::{
     Attachment, Calendar, CalendarEntry, Details, Email, EventChange, IssueReason, Language,
     Languages, Notice, NoticeKind, NoticeTicket, Organiser, PriceLine, RefundMethod, TicketOutcome,

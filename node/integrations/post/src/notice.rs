@@ -9,7 +9,7 @@ mod plain;
 mod wording;
 
 pub use calendar::{Calendar, CalendarEntry};
-pub use email::{Attachment, Email};
+pub use email::{Attachment, Email, EmailSection};
 pub use languages::{Language, Languages};
 
 /// A message to a buyer. Amounts and times are already formatted.

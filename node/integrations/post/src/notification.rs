@@ -8,6 +8,24 @@ use crate::{Notice, text};
 pub trait Adapter: Send + Sync {
     /// Makes one blocking delivery attempt. The message may have arrived even if this fails.
     fn deliver(&self, message: &Notification) -> Result<Receipt, DeliveryError>;
+
+    /// Delivers an email that confirms other orders too. By default, their text goes above the organiser's footer.
+    #[doc(hidden)]
+    fn deliver_with(
+        &self,
+        message: &Notification,
+        sections: &[crate::EmailSection],
+    ) -> Result<Receipt, DeliveryError> {
+        if sections.is_empty() {
+            return self.deliver(message);
+        }
+        let mut message = message.clone();
+        if let Some(notice) = &mut message.notice {
+            let texts = String::from_iter(sections.iter().map(|it| it.text.clone() + "\n\n"));
+            notice.details.organiser.footer.insert_str(0, &texts);
+        }
+        self.deliver(&message)
+    }
 }
 
 /// One message to one destination.

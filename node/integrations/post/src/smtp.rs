@@ -49,7 +49,15 @@ impl Smtp {
 
 impl Adapter for Smtp {
     fn deliver(&self, notification: &Notification) -> Result<Receipt, DeliveryError> {
-        let (to, content) = message::compose(&self.from, notification)?;
+        self.deliver_with(notification, &[])
+    }
+
+    fn deliver_with(
+        &self,
+        notification: &Notification,
+        sections: &[crate::EmailSection],
+    ) -> Result<Receipt, DeliveryError> {
+        let (to, content) = message::compose(&self.from, notification, sections)?;
         let deadline = Instant::now() + self.timeout;
         loop {
             let connect = || self.connector.connect(deadline);

@@ -4,8 +4,12 @@ use std::fmt;
 use std::sync::{Arc, OnceLock};
 
 use domain::ids::{IdempotencyKey, PartnerId};
+use futures::future::BoxFuture;
 use onsale_api::privacy::Person;
 use onsale_auth::OverLimit;
+use proto::cluster::v1::notice_service_server::NoticeService;
+use proto::cluster::v1::{RenderSectionRequest, RenderSectionResponse};
+use tonic::{Request, Response, Status};
 
 /// An email with which a buyer signs in to a shop. It is never stored.
 pub struct SignInEmail {
@@ -35,6 +39,15 @@ pub trait Notifications: Send + Sync {
 
     /// Returns whether any of the `listed` destinations sends email. If none is listed, the default is checked.
     fn sends_email(&self, organiser: &str, listed: &[String]) -> bool;
+
+    /// Renders an order of an event that this node leads, for its basket's email.
+    #[doc(hidden)]
+    fn render_section(
+        &self,
+        _request: RenderSectionRequest,
+    ) -> BoxFuture<'_, anyhow::Result<RenderSectionResponse>> {
+        Box::pin(async { Err(anyhow::anyhow!("this node renders no emails")) })
+    }
 }
 
 /// Cheap to clone. It has no destinations until it is connected.
@@ -58,6 +71,23 @@ impl Notifier {
 
     pub fn carries_paper(&self, destination: &str) -> bool {
         self.0.get().is_some_and(|it| it.carries_paper(destination))
+    }
+}
+
+#[tonic::async_trait]
+impl NoticeService for Notifier {
+    async fn render_section(
+        &self,
+        request: Request<RenderSectionRequest>,
+    ) -> Result<Response<RenderSectionResponse>, Status> {
+        let notifications = self
+            .0
+            .get()
+            .ok_or_else(|| Status::unavailable("the node is starting"))?;
+        let section = notifications.render_section(request.into_inner()).await;
+        section
+            .map(Response::new)
+            .map_err(|error| Status::unavailable(error.to_string()))
     }
 }
 

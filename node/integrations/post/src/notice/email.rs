@@ -30,9 +30,60 @@ pub struct Attachment {
     pub bytes: Arc<[u8]>,
 }
 
+/// An order as a part of another order's email.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct EmailSection {
+    pub text: String,
+    /// Table rows.
+    pub html: String,
+    pub inline: Vec<Attachment>,
+    pub attachments: Vec<Attachment>,
+}
+
 impl Notice {
     pub fn email(&self) -> Email {
+        self.email_with(&[])
+    }
+
+    pub(crate) fn email_with(&self, sections: &[EmailSection]) -> Email {
         let (wording, organiser) = (Wording::new(self), &self.details.organiser);
+        let (mut inline, mut attachments) = self.files();
+        for (number, section) in (2..).zip(sections) {
+            inline.extend_from_slice(&section.inline);
+            attachments.extend(section.attachments.iter().map(|file| Attachment {
+                name: file.name.replace('.', &format!("-{number}.")),
+                ..file.clone()
+            }));
+        }
+        let rows = String::from_iter(sections.iter().map(|it| it.html.as_str()));
+        let logo = organiser.logo.iter().map(|(logo, ..)| logo.clone());
+        Email {
+            text: plain::body(self, &wording, sections),
+            html: html::page(self, &wording, &rows),
+            subject: wording.subject,
+            from_name: single_line(&organiser.name),
+            reply_to: single_line(&organiser.email),
+            inline: logo.chain(inline).collect(),
+            attachments,
+        }
+    }
+
+    #[doc(hidden)]
+    pub fn into_section(mut self) -> EmailSection {
+        // The email has the organiser's message once.
+        self.details.organiser.message.clear();
+        let (wording, (inline, attachments)) = (Wording::new(&self), self.files());
+        EmailSection {
+            text: plain::order(&self, &wording),
+            html: html::appendix(&self, &wording),
+            inline,
+            attachments,
+        }
+    }
+
+    /// Returns the pictures of the codes, and the attachments.
+    fn files(&self) -> (Vec<Attachment>, Vec<Attachment>) {
         let file = |name: &str, content_type: &str, bytes: &[u8]| {
             (!bytes.is_empty()).then(|| Attachment {
                 name: name.into(),
@@ -40,7 +91,6 @@ impl Notice {
                 bytes: bytes.into(),
             })
         };
-        let logo = organiser.logo.iter().map(|(logo, ..)| logo.clone());
         let codes = (1..)
             .zip(self.shown_tickets())
             .filter_map(|(number, it)| file(&html::code_name(number, it), "image/png", &it.png));
@@ -49,15 +99,7 @@ impl Notice {
             file("tickets.pdf", "application/pdf", &self.details.pdf),
             file("event.ics", calendar::CONTENT_TYPE, ics.as_bytes()),
         ];
-        Email {
-            text: plain::body(self, &wording),
-            html: html::page(self, &wording),
-            subject: wording.subject,
-            from_name: single_line(&organiser.name),
-            reply_to: single_line(&organiser.email),
-            inline: logo.chain(codes).collect(),
-            attachments: attachments.into_iter().flatten().collect(),
-        }
+        (codes.collect(), attachments.into_iter().flatten().collect())
     }
 
     pub fn sms(&self) -> String {
@@ -75,5 +117,39 @@ impl Email {
                 &format!("src=\"data:{};base64,{data}\"", picture.content_type),
             )
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{Details, Notice, NoticeKind, NoticeTicket};
+
+    #[test]
+    fn section_adds_its_tickets_and_files_to_one_email() {
+        let notice = |event: &str| Notice {
+            to: "ada@example.org".into(),
+            name: "Ada".into(),
+            language: "en".into(),
+            event: event.into(),
+            order: "1".into(),
+            about: NoticeKind::Tickets {
+                tickets: vec![NoticeTicket {
+                    code: event.into(),
+                    png: vec![1],
+                    ..Default::default()
+                }],
+            },
+            details: Details {
+                pdf: vec![1],
+                ..Details::default()
+            },
+        };
+        let email = notice("Outward").email_with(&[notice("<Return>").into_section()]);
+        assert!(email.text.contains("<Return>") && email.html.contains("&lt;Return&gt;"));
+        assert_eq!(email.text.matches("Ada").count(), 1);
+        assert_eq!(email.standalone_html().matches("data:image/png").count(), 2);
+        assert_ne!(email.inline[0].name, email.inline[1].name);
+        let files = Vec::from_iter(email.attachments.iter().map(|it| it.name.as_str()));
+        assert_eq!(files, ["tickets.pdf", "tickets-2.pdf"]);
     }
 }

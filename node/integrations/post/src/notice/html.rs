@@ -16,44 +16,20 @@ const RULE: &str = "1px solid #d9dde5";
 const LOGO_WIDTH_MAX: f64 = 220.0;
 const LOGO_HEIGHT_MAX: f64 = 64.0;
 
-pub(super) fn page(notice: &Notice, wording: &Wording) -> String {
+/// `sections` has the rows of the other orders that the email confirms.
+pub(super) fn page(notice: &Notice, wording: &Wording, sections: &str) -> String {
     let (language, details) = (notice.phrases(), &notice.details);
     let style = "margin:0 0 16px;font-size:26px;line-height:1.25";
     let mut body = element("h1", style, &wording.title);
     for text in [&wording.greeting, &wording.text, &wording.more] {
         body += &element("p", "margin:0 0 12px", text);
     }
-    let mut rows = vec![
-        row("", &body),
-        section(&bank_details(notice)),
-        section(&event(notice)),
-    ];
-    if let Some((label, address)) = &wording.link {
-        rows.push(section(&button(label, address)));
-    }
-    rows.push(section(&lines(&details.organiser.message)));
-    for (number, shown) in (1..).zip(notice.shown_tickets()) {
-        rows.push(section(&ticket(notice, number, shown)));
-    }
-    rows.push(section(&element("div", MUTED, &wording.instructions)));
-    let terms = details
-        .refund_terms
-        .iter()
-        .map(|term| element("p", "margin:0 0 4px;font-size:14px", term));
-    for (label, content) in [
-        ("label.price", price(notice)),
-        ("label.refunds", terms.collect()),
-    ] {
-        if !content.is_empty() {
-            let style = "margin:8px 0 6px;font-size:17px";
-            let heading = element("h2", style, language.text(label));
-            rows.push(section(&(heading + &content)));
-        }
-    }
+    let rows =
+        row("", &body) + &section(&bank_details(notice)) + &order(notice, wording) + sections;
     let card = format!(
         "padding:24px 20px;background-color:#ffffff;border-radius:10px;border-top:4px solid {ACCENT}"
     );
-    let main = masthead(&details.organiser) + &table(&rows.concat());
+    let main = masthead(&details.organiser) + &table(&rows);
     let footer_style = format!("padding:16px 20px;{MUTED}font-size:13px");
     let content = row(&card, &main) + &row(&footer_style, &footer(&details.organiser, wording));
     format!(
@@ -83,6 +59,45 @@ pub(super) fn page(notice: &Notice, wording: &Wording) -> String {
         preview = escape(&wording.text),
         background = "#eef0f4",
     )
+}
+
+/// Returns the rows that add this order to the email of another.
+pub(super) fn appendix(notice: &Notice, wording: &Wording) -> String {
+    let notes = [&wording.more].into_iter().chain(&wording.small_print);
+    let notes = String::from_iter(notes.map(|note| element("div", MUTED, note)));
+    row(
+        "padding-top:24px",
+        &table(&(order(notice, wording) + &section(&notes))),
+    )
+}
+
+/// Returns the rows with the event, its tickets, the price and the terms.
+fn order(notice: &Notice, wording: &Wording) -> String {
+    let (language, details) = (notice.phrases(), &notice.details);
+    let mut rows = vec![section(&event(notice))];
+    if let Some((label, address)) = &wording.link {
+        rows.push(section(&button(label, address)));
+    }
+    rows.push(section(&lines(&details.organiser.message)));
+    for (number, shown) in (1..).zip(notice.shown_tickets()) {
+        rows.push(section(&ticket(notice, number, shown)));
+    }
+    rows.push(section(&element("div", MUTED, &wording.instructions)));
+    let terms = details
+        .refund_terms
+        .iter()
+        .map(|term| element("p", "margin:0 0 4px;font-size:14px", term));
+    for (label, content) in [
+        ("label.price", price(notice)),
+        ("label.refunds", terms.collect()),
+    ] {
+        if !content.is_empty() {
+            let style = "margin:8px 0 6px;font-size:17px";
+            let heading = element("h2", style, language.text(label));
+            rows.push(section(&(heading + &content)));
+        }
+    }
+    rows.concat()
 }
 
 /// Returns the file name and content ID of a ticket's QR code. Tickets count from 1.

@@ -1,7 +1,7 @@
 //! Renders a message to a buyer as plain text and as an SMS.
 
 use super::wording::Wording;
-use super::{EventChange, IssueReason, Notice, NoticeKind};
+use super::{EmailSection, EventChange, IssueReason, Notice, NoticeKind};
 use crate::text::single_line;
 
 /// A longer link would cost more than one further SMS segment.
@@ -18,20 +18,36 @@ impl Notice {
     pub(crate) fn plain_text(&self) -> PlainText {
         let wording = Wording::new(self);
         PlainText {
-            text: body(self, &wording),
+            text: body(self, &wording, &[]),
             sms: sms(self, &wording),
             subject: wording.subject,
         }
     }
 }
 
-pub(super) fn body(notice: &Notice, wording: &Wording) -> String {
+pub(super) fn body(notice: &Notice, wording: &Wording, sections: &[EmailSection]) -> String {
+    let organiser = &notice.details.organiser;
+    let mut blocks = vec![
+        block([&wording.greeting]),
+        block([&wording.text]),
+        order(notice, wording),
+    ];
+    blocks.extend(sections.iter().map(|section| section.text.clone()));
+    let postal = [organiser.name.as_str()]
+        .into_iter()
+        .chain(organiser.address.lines());
+    let contact = [&organiser.email, &organiser.phone, &organiser.website].map(String::as_str);
+    blocks.extend([block(postal.chain(contact)), paragraphs(&organiser.footer)]);
+    blocks.retain(|block| !block.is_empty());
+    blocks.join("\n\n") + "\n"
+}
+
+/// Returns the paragraphs between the main statement and the organiser's address.
+pub(super) fn order(notice: &Notice, wording: &Wording) -> String {
     let (language, details) = (notice.phrases(), &notice.details);
     let organiser = &details.organiser;
     let event = [&notice.event].into_iter().chain(&details.dates);
     let mut blocks = vec![
-        block([&wording.greeting]),
-        block([&wording.text]),
         block([&wording.more]),
         block(bank_details(notice)),
         block(event.chain([&details.venue, &details.address])),
@@ -60,17 +76,9 @@ pub(super) fn body(notice: &Notice, wording: &Wording) -> String {
         let heading = language.text("label.refunds");
         blocks.push(format!("{heading}\n{}", block(&details.refund_terms)));
     }
-    let postal = [organiser.name.as_str()]
-        .into_iter()
-        .chain(organiser.address.lines());
-    let contact = [&organiser.email, &organiser.phone, &organiser.website].map(String::as_str);
-    blocks.extend([
-        block(&wording.small_print),
-        block(postal.chain(contact)),
-        paragraphs(&organiser.footer),
-    ]);
+    blocks.push(block(&wording.small_print));
     blocks.retain(|block| !block.is_empty());
-    blocks.join("\n\n") + "\n"
+    blocks.join("\n\n")
 }
 
 fn bank_details(notice: &Notice) -> Vec<String> {

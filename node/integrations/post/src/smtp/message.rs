@@ -54,13 +54,14 @@ impl Mailbox {
 pub fn compose(
     from: &Mailbox,
     notification: &Notification,
+    sections: &[crate::EmailSection],
 ) -> Result<(Mailbox, Vec<u8>), DeliveryError> {
     let notice = notification.notice.as_ref().ok_or_else(|| {
         DeliveryError::refused("the notification has no text to send as an email")
     })?;
     let to = Mailbox::new(&notice.name, &notice.to)
         .ok_or_else(|| DeliveryError::refused("the recipient is not a valid email address"))?;
-    let email = notice.email();
+    let email = notice.email_with(sections);
     let mut from = from.clone();
     if from.name.is_empty() {
         from.name = header_text(&email.from_name);

@@ -6,6 +6,7 @@
 //!                                                     └─ Destination  renders and sends one message
 //! ```
 
+mod basket;
 mod destination;
 mod mail_servers;
 mod metrics;

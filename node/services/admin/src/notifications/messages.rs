@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use domain::Sale;
 use domain::after_sale::{EventStatus, OutboxEntry, OutboxTopic, Reversal};
+use domain::basket::Basket;
 use domain::ids::{OrderId, PartnerId};
 use domain::rejection::Rejection;
 use domain::vault::Envelope;
@@ -33,6 +34,8 @@ pub struct Draft {
     order: Option<OrderId>,
     subject: Subject,
     reversal: Option<Reversal>,
+    /// Set for an email that confirms a whole basket, or concerns its payment.
+    pub(super) basket: Option<Arc<Basket>>,
     /// The recipient. Empty until `decrypt`.
     pub to: Person,
 }
@@ -100,6 +103,13 @@ impl Draft {
             {
                 return None;
             }
+            // The first event of its basket sends this confirmation.
+            (PayloadKind::Mail, OutboxTopic::Addressed { .. })
+                if sale.shares_basket_email(order?)
+                    && sale.order(order?)?.placed_at_ms == entry.at_ms =>
+            {
+                return None;
+            }
             // A guest is a recipient other than the buyer, such as a waiting visitor or the recipient of a gift.
             (PayloadKind::Orders, _) if topic.is_for_guest() => return None,
             (PayloadKind::Orders, _) => Subject::Order(read_order()?),
@@ -131,7 +141,13 @@ impl Draft {
                 Subject::Notice(facts, Arc::clone(contact), partner, target)
             }
         };
+        let purchase = match (payload_kind, topic) {
+            (PayloadKind::Mail, OutboxTopic::Addressed { .. }) => order,
+            (PayloadKind::Mail, _) => sale.slow_payment_of(entry).map(|it| it.order),
+            _ => None,
+        };
         Some(Draft {
+            basket: purchase.and_then(|order| sale.coordinated_basket(order).cloned()),
             sequence: number + 1,
             has_stable_id: sale.has_stable_message_id(number),
             entry,
@@ -140,6 +156,48 @@ impl Draft {
             reversal,
             to: Person::default(),
         })
+    }
+
+    /// Reads the confirmation of an order whose tickets go into the email of its basket's first event.
+    pub(super) fn basket_section(sale: &Sale, order: OrderId) -> Option<Draft> {
+        if !sale.shares_basket_email(order) {
+            return None;
+        }
+        let entry = OutboxEntry {
+            at_ms: sale.order(order)?.placed_at_ms,
+            subject: sale.tickets(order).ok()?.first()?.number.order,
+            what: OutboxTopic::Addressed {
+                paper: false,
+                invoice: false,
+            },
+            delivered: 0,
+        };
+        let (partner, contact) = recipient(sale, entry, Some(order))?;
+        let facts = Box::new(Facts::read(sale, entry, None)?);
+        let target = link_target(sale, entry, Some(order));
+        Some(Draft {
+            sequence: 0,
+            has_stable_id: false,
+            entry,
+            order: Some(order),
+            subject: Subject::Notice(facts, Arc::clone(contact), partner, target),
+            reversal: None,
+            basket: None,
+            to: Person::default(),
+        })
+    }
+
+    /// Writes the content of an email. See `render`.
+    pub(super) fn notice(&self, context: &RenderContext, with_files: bool) -> Option<post::Notice> {
+        let Subject::Notice(facts, ..) = &self.subject else {
+            return None;
+        };
+        let format = if with_files {
+            Format::Email
+        } else {
+            Format::Text
+        };
+        Some(notices::write(facts, context, &self.to, format))
     }
 
     /// Decrypts the personal data that the message needs.

@@ -11,10 +11,11 @@ use onsale_api::privacy::Person;
 use onsale_auth::breaker::Breaker;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::ClusterRouter;
-use post::{Adapter, DeliveryError, DestinationConfig, Notification, PayloadKind};
+use post::{Adapter, DeliveryError, DestinationConfig, EmailSection, Notification, PayloadKind};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::{Instant, sleep_until};
 
+use super::basket::{self, Sections};
 use super::metrics::DeliveryMetrics;
 use super::priority;
 use super::queue::{Job, Outcome};
@@ -57,6 +58,7 @@ pub struct EventState {
     pub decryptor: Decryptor,
     pub router: Arc<ClusterRouter>,
     pub own_shop: Option<OwnShop>,
+    pub sections: Sections,
     pub rendering: Rendering,
     /// The first sending thread that needs this builds it.
     pub context: LazyLock<anyhow::Result<RenderContext>, MakeContext>,
@@ -124,14 +126,15 @@ impl Destination {
             Draft::read(sale, job.sequence - 1, kind, partner)
                 .filter(|_| sale.reset_count() == resets)
         });
-        let Some(draft) = draft.await.map_err(unavailable)? else {
+        let Some(mut draft) = draft.await.map_err(unavailable)? else {
             return Ok((Outcome::Obsolete, None));
         };
+        let sections = self.sections(&event, &mut draft).await?;
         // Rendering lowers the thread's priority for good, so it gets a new thread instead of one from the pool.
         let (sender, receiver) = oneshot::channel();
         let thread = std::thread::Builder::new().name("notification".into());
         let send = move || {
-            let result = self.send(&event, draft, job.previous, render_permit);
+            let result = self.send(&event, draft, &sections, job.previous, render_permit);
             drop(connection);
             let _abandoned = sender.send(result);
         };
@@ -142,10 +145,32 @@ impl Destination {
         receiver.await.map_err(panicked)?
     }
 
+    /// Returns the other orders that a basket's confirmation includes.
+    async fn sections(
+        &self,
+        event: &EventState,
+        draft: &mut Draft,
+    ) -> Result<Vec<EmailSection>, DeliveryError> {
+        let Some(basket) = draft.basket.clone().filter(|_| draft.order().is_some()) else {
+            return Ok(Vec::new());
+        };
+        let result = draft.decrypt(&event.decryptor);
+        result.map_err(|reason| unavailable(onsale_api::rejection::explanation(reason)))?;
+        let sections = event
+            .sections
+            .collect(&basket, &draft.to.mail, !is_webhook(&self.config));
+        // Another event's outage delays only this message.
+        sections.await.map_err(|error| DeliveryError::Deferred {
+            why: format!("{error:#}"),
+            after: None,
+        })
+    }
+
     fn send(
         &self,
         event: &EventState,
         mut draft: Draft,
+        sections: &[EmailSection],
         previous: u32,
         render_permit: Option<OwnedSemaphorePermit>,
     ) -> Result<AttemptResult, DeliveryError> {
@@ -160,18 +185,24 @@ impl Destination {
         draft.renew_link(event.own_shop.as_ref(), &event.router, context.event_id);
         let render = || draft.render(context, &self.config, previous);
         // Render an order's email only when the CPU is idle. Other emails, such as "your turn", are cheap and urgent.
-        let message =
+        let mut message =
             if render_permit.is_some() && niceness == priority::IDLE && draft.order().is_some() {
                 priority::when_idle(render).map_err(unavailable)?
             } else {
                 render()
             };
         drop(render_permit);
-        let receipt = self.adapter.deliver(&message).map_err(|mut error| {
-            let cause = cause_of(&mut error);
-            *cause = without_addresses(&draft.to.redact(cause));
-            error
-        })?;
+        if let (Some(notice), Some(basket)) = (&mut message.notice, &draft.basket) {
+            basket::describe(notice, basket, &event.router);
+        }
+        let receipt = self
+            .adapter
+            .deliver_with(&message, sections)
+            .map_err(|mut error| {
+                let cause = cause_of(&mut error);
+                *cause = without_addresses(&draft.to.redact(cause));
+                error
+            })?;
         self.metrics.count_attempt(self.config.carries, None);
         // Printing and invoicing services return a reference, which is stored with the order.
         let has_receipt = matches!(

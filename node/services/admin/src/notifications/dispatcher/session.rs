@@ -171,6 +171,7 @@ impl<'a> Session<'a> {
             decryptor,
             router,
             own_shop: self.dispatcher.own_shop.clone(),
+            sections: super::basket::Sections::new(self.dispatcher),
             rendering: self.dispatcher.rendering.clone(),
             context: LazyLock::new(context),
         })))

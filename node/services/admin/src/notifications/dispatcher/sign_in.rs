@@ -11,6 +11,7 @@ use onsale_auth::breaker::BreakerState;
 use onsale_engine::notifier::{NotQueued, Notifications, SignInEmail};
 use onsale_engine::profile::Profile;
 use post::{DeliveryError, Details, Notice, NoticeKind, Notification, Organiser, PayloadKind};
+use proto::cluster::v1::{RenderSectionRequest, RenderSectionResponse};
 use tokio::sync::Semaphore;
 
 use super::{Dispatcher, NO_SERVER};
@@ -96,6 +97,13 @@ impl Notifications for Dispatcher {
         listed
             .iter()
             .any(|name| self.kind(name) == Some(PayloadKind::Mail))
+    }
+
+    fn render_section(
+        &self,
+        request: RenderSectionRequest,
+    ) -> futures::future::BoxFuture<'_, anyhow::Result<RenderSectionResponse>> {
+        Box::pin(async move { super::basket::Sections::new(self).render(request).await })
     }
 
     fn carries_paper(&self, destination: &str) -> bool {
