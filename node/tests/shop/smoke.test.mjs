@@ -65,6 +65,7 @@ async function signIn(page, { cluster, url }, email) {
   await open(page, (await cluster.email(email, /sign_in/)).links[0]);
   await submit(page);
   await open(page, url("/orders/erase"));
+  await open(page, url("/basket"));
 }
 
 async function afterSale(page, { url }, id, order) {

@@ -3,32 +3,42 @@
 //! The token (`basket`) names a *hold*, the engine's temporary reservation of seats, and carries what the buyer has
 //! typed. Every request reads the hold's `state` from the engine, and shows the `form`, a `pending` payment or one of
 //! the `status` pages. The ticket pickers create a basket with [`place`].
+//!
+//! A basket can have holds in several events. A `cookie` lists the browser's holds, and the `overview` decides which of
+//! them are paid together.
 
+mod answers;
 mod basket;
 mod change;
+mod cookie;
 mod details;
 mod form;
 mod group;
 mod holding;
 mod limits;
 mod methods;
+mod overview;
 mod payment;
 mod pending;
 mod state;
 mod status;
 mod summary;
 
-pub use holding::{Selection, held_seats, hold, place};
+pub use holding::{Selection, adopt, held_seats, hold, place};
 pub use limits::limit_code_attempts;
 pub use methods::{BANK_TRANSFER, page_options, provider_choices};
 
 use crate::metrics::{Outcome, Step};
 use crate::prelude::*;
+use crate::questions::Answers;
 use basket::Basket;
 use details::{Details, FormErrors};
+use overview::Overview;
 use state::{HeldBasket, State};
 
 pub fn routes(routes: &mut Routes) {
+    routes.get("/basket", overview::page);
+    routes.post("/basket", overview::forget);
     routes.get("/c/{token}", show);
     routes.post("/c/{token}", submit);
     routes.get("/o/{token}/payment", pending::reopen);
@@ -54,6 +64,7 @@ async fn render(cx: &Context, basket: &Basket, problems: &FormErrors) -> Reply {
     match state? {
         State::Held(held) => match &held.hold.open_payment {
             Some(open) if state::is_pending(&held.hold) => {
+                cookie::write(cx, cookie::without(cx, |id| basket.contains(id)));
                 pending::show(cx, basket, &held, open, problems).await
             }
             Some(_) => status::paying(cx, basket, &held, problems).await,
@@ -64,20 +75,29 @@ async fn render(cx: &Context, basket: &Basket, problems: &FormErrors) -> Reply {
         state @ (State::Ended { .. } | State::Cancelled) => {
             status::ended(cx, basket, &state, problems).await
         }
-        State::Ordered(order_id) => group::show_or_redirect(cx, basket, order_id).await,
+        State::Regrouped(basket) => cx.redirect(basket.path(cx) + "?note=changed"),
+        State::Ordered(order_id) => {
+            // The link may be older than the payment, so only the engine knows which other holds were bought.
+            let others = cookie::without(cx, |id| *id == basket.id);
+            Box::pin(Overview::read(cx, others)).await.save(cx);
+            group::show_or_redirect(cx, basket, order_id).await
+        }
     }
 }
 
 async fn submit(cx: Context) -> Reply {
     let mut basket = Basket::open(&cx, cx.param("token"))?;
     if cx.has("email") {
-        basket.details = Details::read(&cx);
+        basket.change_parts(|part| {
+            part.details = Details::read(&cx, &part.prefix);
+            part.answers = Answers::read(&cx, part.id.event_id);
+        });
     }
     let mut problems = FormErrors::default();
     let outcome = match state::read(&cx, &basket).await? {
         State::Held(held) => perform_action(&cx, &mut basket, *held, &mut problems).await,
         State::Ended { .. } | State::Cancelled if cx.value("do") == "again" => {
-            holding::renew(&cx, &basket).await.map(Some)
+            Box::pin(holding::renew(&cx, &mut basket)).await.map(Some)
         }
         _ => Ok(None),
     };
@@ -87,6 +107,7 @@ async fn submit(cx: Context) -> Reply {
         Err(Error::Refused(refusal))
             if state::is_hold_gone(&refusal)
                 || refusal.is("PAYMENT_OPEN")
+                || refusal.is("SEASON_UNDER_WAY")
                 || refusal.is("KEY_REUSED") =>
         {
             None
@@ -97,7 +118,7 @@ async fn submit(cx: Context) -> Reply {
             Some(crate::sign_in::prompt_url(&cx, &back, basket.id.event_id))
         }
         Err(error) => {
-            problems.add_error(&cx, error)?;
+            report(&cx, &basket, error, &mut problems).await?;
             None
         }
     };
@@ -110,6 +131,56 @@ async fn submit(cx: Context) -> Reply {
     }
 }
 
+/// Shows an error at the part whose event has raised it, or else at the one for which a code was entered.
+async fn report(
+    cx: &Context,
+    basket: &Basket,
+    error: Error,
+    problems: &mut FormErrors,
+) -> Result<(), Error> {
+    let has_refused = |part: &&Basket| matches!(&error, Error::Refused(it) if it.get("event_id") == part.id.event_id.to_string());
+    let has_code = |part: &&Basket| !cx.value(&part.field("code")).is_empty();
+    let part = basket
+        .parts()
+        .find(has_refused)
+        .or_else(|| basket.parts().find(has_code));
+    match part.filter(|_| !basket.others.is_empty()) {
+        Some(part) => {
+            let title = summary::title_of(cx, part).await;
+            problems.add_error(cx, error, &part.prefix, Some(title))
+        }
+        None => problems.add_error(cx, error, "", None),
+    }
+}
+
+/// Releases every part, the first one first, because that ends any payment.
+async fn release(cx: &Context, basket: &Basket) -> Result<(), Error> {
+    for part in basket.parts() {
+        match part.id.release(cx).await {
+            Err(refusal) if state::is_hold_gone(&refusal) => {}
+            result => result?,
+        }
+    }
+    cookie::write(cx, cookie::without(cx, |id| basket.contains(id)));
+    Ok(())
+}
+
+/// Leads to the organiser's other events. The cookie brings the buyer back to this basket.
+async fn browse(cx: &Context, basket: &Basket, held: &HeldBasket) -> String {
+    // The buyer can still choose in the time that is left.
+    let _refusal = change::extend(cx, basket, held).await;
+    cookie::write_with_details(cx, cookie::with(cx, basket));
+    let filter = if cx.value("do") == "other-date" {
+        ("series", held.sale.event.series_id.to_string())
+    } else {
+        ("organiser", held.sale.event.organiser.clone())
+    };
+    cx.url(format!(
+        "/search?{}",
+        serde_urlencoded::to_string([filter]).unwrap_or_default()
+    ))
+}
+
 /// Performs the posted action on a basket that still holds its seats. Returns the next URL, or `None` to stay on the
 /// basket.
 async fn perform_action(
@@ -119,7 +190,7 @@ async fn perform_action(
     problems: &mut FormErrors,
 ) -> Result<Option<String>, Error> {
     let action = cx.value("do");
-    basket.update_from(&held.hold);
+    held.update(basket);
     // "withdraw" cancels a bank transfer, "switch" changes the payment method, and "choose" starts over with other
     // seats.
     match (action, &held.hold.open_payment) {
@@ -132,14 +203,23 @@ async fn perform_action(
         ("switch", Some(open)) => payment::abandon(cx, basket, open).await?,
         ("switch" | "withdraw", None) => {}
         ("extend", _) => change::extend(cx, basket, &held).await?,
-        ("release", _) => basket.id.release(cx).await?,
+        ("release", _) => release(cx, basket).await?,
         ("pay", Some(open)) => return payment::resume(cx, basket, &held, open).await,
         // The basket cannot be edited while a payment is open.
         (_, Some(_)) => {}
         ("choose", None) => {
             // Otherwise the picker could not offer the same seats to a different party.
-            basket.id.release(cx).await?;
+            release(cx, basket).await?;
             return Ok(Some(change::new_choice_url(cx, basket)));
+        }
+        (_, None) if action.ends_with("drop") => {
+            let is_dropped = |part: &Basket| part.field("drop") == action;
+            let (dropped, kept): (Vec<_>, Vec<_>) =
+                basket.split().into_iter().partition(is_dropped);
+            if let Some((dropped, kept)) = Basket::join(dropped).zip(Basket::join(kept)) {
+                release(cx, &dropped).await?;
+                *basket = kept;
+            }
         }
         (_, None) => {
             // The form carries the total, and fingerprints of the tickets and terms that it showed. If any of them has
@@ -153,11 +233,27 @@ async fn perform_action(
             } else {
                 held
             };
+            // A voucher pays only for its own event, whose tickets then need a basket of their own.
+            if !basket.others.is_empty() && held.parts().any(|part| part.credit > 0) {
+                return Ok(Some(
+                    holding::finish(cx, basket.clone()).await? + "?note=changed",
+                ));
+            }
+            if matches!(action, "" | "update") {
+                cookie::update(cx, basket);
+            }
+            let added = basket
+                .parts()
+                .zip(held.parts())
+                .find(|(part, _)| part.field("add") == action);
+            if let Some((part, held)) = added {
+                return Ok(Some(change::picker_url(cx, basket, part, held)));
+            }
             // No total is negative, so a missing one counts as changed.
             let shown_total = cx.value("total").parse::<i64>().unwrap_or(-1);
             let url = cx.url(basket.path(cx));
             return match action {
-                "add" => Ok(Some(change::picker_url(cx, basket, &held))),
+                "other-date" | "other-event" => Ok(Some(browse(cx, basket, &held).await)),
                 "pay" if shown_total != held.due() => Ok(Some(format!("{url}?was={shown_total}"))),
                 _ if !is_current => Ok(Some(format!("{url}?note=changed"))),
                 "pay" if has_new_conditions => Ok(Some(format!("{url}?note=conditions"))),

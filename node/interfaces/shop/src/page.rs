@@ -9,6 +9,8 @@ use crate::response::{Reply, Response};
 use crate::routes::split_language;
 use crate::{assets, color, ui};
 
+/// The cookie that a browser has while it has unpaid tickets.
+pub const BASKET_COOKIE: &str = "basket";
 /// The names of the legal pages.
 pub const LEGAL_PAGES: [&str; 4] = ["imprint", "terms", "privacy", "accessibility"];
 
@@ -134,7 +136,7 @@ impl Page {
                     (self.head)
                 }
                 body {
-                    @if !self.is_embedded { (self.header(profile, name)) }
+                    @if !self.is_embedded { (self.header(profile, name)) (self.basket_reminder()) }
                     main.narrow[self.is_narrow] id="main" {
                         @if self.step > 0 { (self.steps()) }
                         (body)
@@ -185,12 +187,26 @@ impl Page {
                 }
                 nav aria-label=(cx.t("core.menu")) {
                     a href=(cx.url("/search")) { (ui::icon("search")) span { (cx.t("core.search")) } }
+                    a href=(cx.url("/basket")) { (ui::icon("basket")) span { (cx.t("basket.title")) } }
                     a href=(cx.url("/orders")) { (ui::icon("user")) span { (cx.t("core.my_tickets")) } }
                     @for other in Language::all().filter(|other| *other != cx.language()) {
                         a href={ "/" (other.code()) (target) } lang=(other.code()) hreflang=(other.code()) {
                             (other.text("core.language").unwrap_or_default())
                         }
                     }
+                }
+            }
+        }
+    }
+
+    /// Points to unpaid tickets. A public page sees no cookies, and has only the link in its header.
+    fn basket_reminder(&self) -> Markup {
+        let cx = &self.cx;
+        let is_at_basket = self.step == 2 || cx.path().ends_with("/basket");
+        html! {
+            @if !is_at_basket && cx.cookie(BASKET_COOKIE).is_some_and(|it| !it.is_empty()) {
+                aside.basket-reminder.no-print aria-label=(cx.t("basket.title")) {
+                    (cx.t("basket.reminder")) " " a href=(cx.url("/basket")) { (cx.t("basket.view")) }
                 }
             }
         }

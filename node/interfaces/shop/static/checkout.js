@@ -64,7 +64,7 @@ function tick() {
  */
 function show(form, page) {
   const focused = selectorOf(document.activeElement ?? form);
-  const codes = form.querySelector("#codes");
+  const codes = form.querySelectorAll("details[id$=codes]");
   const answers = [...new FormData(form)].filter(([name]) => name.startsWith("answer-"));
   // Newer choices stay as they are, because the next update sends them.
   for (const part of form.querySelectorAll(isOutdated ? "#form-state" : "[data-live]")) {
@@ -72,7 +72,7 @@ function show(form, page) {
   }
   // The buyer may have gone on typing during the update.
   for (const [name, value] of answers) Object.assign(document.getElementById(name) ?? {}, { value });
-  if (codes) form.querySelector("#codes")?.replaceWith(codes);
+  for (const entry of codes) document.getElementById(entry.id)?.replaceWith(entry);
   form.action = page.getElementById("checkout")?.getAttribute("action") ?? form.action;
   history.replaceState(null, "", form.action);
   (find(focused) ?? find("[name=name]"))?.focus({ preventScroll: true });
@@ -93,7 +93,7 @@ async function update(form, action) {
   const done = find(`#${action}`)?.dataset.done;
   const body = new URLSearchParams([...new FormData(form)].map(([name, value]) => [name, String(value)]));
   body.set("do", action);
-  body.delete("code");
+  for (const field of form.querySelectorAll(".code-entry input")) body.delete(field.getAttribute("name") ?? "");
   setText("#announcement", "");
   const response = await fetch(form.action, { method: "POST", body }).catch(() => null);
   const page = response && (await parse(response).catch(() => null));
@@ -149,7 +149,7 @@ form?.addEventListener("keydown", (event) => {
     event.key !== "Enter" ||
     event.isComposing ||
     !(event.target instanceof HTMLInputElement) ||
-    event.target.name === "code"
+    event.target.closest(".code-entry")
   ) {
     return;
   }

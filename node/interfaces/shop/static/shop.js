@@ -65,7 +65,15 @@ addEventListener("submit", (event) => {
   // A form that downloads a file never leaves the page.
   setTimeout(clearBusy, 10_000);
 });
-addEventListener("pageshow", clearBusy);
+addEventListener("pageshow", (event) => {
+  clearBusy();
+  // After Back, a browser may restore the value that led away, although the rest of the page is for the old one.
+  const visit = /** @type {PerformanceNavigationTiming | undefined} */ (performance.getEntriesByType("navigation")[0]);
+  if (!event.persisted && visit?.type !== "back_forward") return;
+  setTimeout(() => {
+    for (const form of document.forms) if (form.hasAttribute("data-auto-submit")) form.reset();
+  });
+});
 
 const problem = document.querySelector("[aria-invalid=true]") ?? document.querySelector(".notice.danger");
 if (problem instanceof HTMLElement) {

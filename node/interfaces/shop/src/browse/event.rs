@@ -218,6 +218,7 @@ fn notices(cx: &Context, sale: &Sale) -> Markup {
                 @if let Some(room) = event.waiting_room.as_ref().filter(|room| status == Status::Announced && room.lobby_at_ms > confirmed_ms()) {
                     " " (at("browse.notice.lobby", room.lobby_at_ms))
                 }
+                @if status == Status::TemporarilyUnavailable { " " a href=(cx.url("/basket")) { (cx.t("basket.view")) } }
             }))
         }
         @if event.previous_starts_at_ms > 0 && !status.is_over() {

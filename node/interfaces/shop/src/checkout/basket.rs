@@ -1,5 +1,7 @@
 //! The basket, which is stored in the checkout link. It identifies a hold, and carries the data that the engine either
 //! never stores or discards when the hold expires.
+//!
+//! A basket has one *part* for each event. [`Basket`] is one part, and the first carries the others.
 
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
@@ -7,11 +9,15 @@ use serde::{Deserialize, Serialize};
 use super::details::{Details, Holder};
 use crate::order_link::OrderLink;
 use crate::prelude::*;
+use crate::questions::Answers;
 
 const PURPOSE: &str = "basket";
 const LIFETIME_MS: u64 = 30 * 86_400_000;
 /// The most payments that a basket can start, including those that were refused.
 const ATTEMPTS_MAX: u32 = 12;
+
+/// The contents of a link: the first part, the others, and the answers of all. Release 0.3 has only the first.
+type Sealed = (Basket, Vec<Basket>, Vec<Answers>);
 
 /// Identifies a hold, or the holds of a season ticket.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -42,6 +48,14 @@ pub struct Basket {
     pub details: Details,
     /// When the basket's link was renewed, for example from the order link of a slow payment. Otherwise 0.
     pub reopened_ms: u64,
+    // The fields above are a released format, so `token` appends the rest to it.
+    #[serde(skip)]
+    pub answers: Answers,
+    #[serde(skip)]
+    pub others: Vec<Basket>,
+    /// Starts the names of this part's form fields. It is empty for the first part.
+    #[serde(skip)]
+    pub prefix: String,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -52,6 +66,24 @@ pub struct Ticket {
 }
 
 impl BasketId {
+    pub fn new(event_id: u64, hold: &[u8]) -> BasketId {
+        BasketId {
+            event_id,
+            other_event_ids: Vec::new(),
+            hold: hold.to_vec(),
+        }
+    }
+
+    /// Lists the holds of a basket whose payment has started.
+    pub fn all_of(basket: &api::GetBasketResponse) -> Vec<BasketId> {
+        Vec::from_iter(
+            basket
+                .parts
+                .iter()
+                .map(|it| BasketId::new(it.event_id, &it.hold_id)),
+        )
+    }
+
     pub fn hold_id(&self) -> Bytes {
         self.hold.clone().into()
     }
@@ -106,7 +138,70 @@ impl BasketId {
 
 impl Basket {
     pub fn open(cx: &Context, token: &str) -> Result<Basket, Error> {
-        cx.unseal(PURPOSE, token)
+        let Ok((first, others, answers)) = cx.unseal::<Sealed>(PURPOSE, token) else {
+            return cx.unseal(PURPOSE, token);
+        };
+        let parts = [first].into_iter().chain(others).zip(answers);
+        Basket::join(parts.map(|(part, answers)| Basket { answers, ..part })).ok_or(Error::BadLink)
+    }
+
+    /// Makes one basket of these parts, if there are any. They share the buyer's name, address and payment method.
+    pub fn join(parts: impl IntoIterator<Item = Basket>) -> Option<Basket> {
+        let mut parts = Vec::from_iter(parts);
+        let typed = parts
+            .iter()
+            .map(|it| &it.details)
+            .find(|it| !it.email.is_empty())
+            .cloned();
+        for (at, part) in parts.iter_mut().enumerate() {
+            part.prefix = if at == 0 {
+                String::new()
+            } else {
+                format!("part{at}-")
+            };
+            if let Some(Details {
+                name,
+                email,
+                provider,
+                ..
+            }) = typed.clone()
+            {
+                (part.details.name, part.details.email, part.details.provider) =
+                    (name, email, provider);
+            }
+        }
+        let mut parts = parts.into_iter();
+        let first = parts.next()?;
+        Some(Basket {
+            others: parts.collect(),
+            ..first
+        })
+    }
+
+    /// Returns each part on its own.
+    pub fn split(&self) -> Vec<Basket> {
+        Vec::from_iter(self.parts().map(|part| Basket {
+            others: Vec::new(),
+            ..part.clone()
+        }))
+    }
+
+    pub fn parts(&self) -> impl Iterator<Item = &Basket> {
+        std::iter::once(self).chain(&self.others)
+    }
+
+    pub fn change_parts(&mut self, mut change: impl FnMut(&mut Basket)) {
+        change(self);
+        self.others.iter_mut().for_each(change);
+    }
+
+    pub fn contains(&self, id: &BasketId) -> bool {
+        self.parts().any(|part| part.id == *id)
+    }
+
+    /// Returns this part's name for a form field, a button or an element.
+    pub fn field(&self, name: &str) -> String {
+        format!("{}{name}", self.prefix)
     }
 
     pub fn token(&self, cx: &Context) -> String {
@@ -114,7 +209,9 @@ impl Basket {
         let timestamp = self.id.hold.iter().take(6);
         let created_ms = timestamp.fold(0, |ms, byte| ms << 8 | u64::from(*byte));
         let expires_at_ms = self.reopened_ms.max(created_ms) + LIFETIME_MS;
-        cx.seal(PURPOSE, self, expires_at_ms)
+        let events = self.parts().count();
+        let answers = Vec::from_iter(self.parts().map(|part| part.answers.for_link(events)));
+        cx.seal(PURPOSE, &(self, &self.others, answers), expires_at_ms)
     }
 
     pub fn path(&self, cx: &Context) -> String {
@@ -176,7 +273,7 @@ impl Basket {
 
     /// Identifies the tickets that a form showed, because its fields refer to them by position.
     pub fn fingerprint(&self) -> String {
-        fingerprint(&(&self.tickets, &self.trip))
+        String::from_iter(self.parts().map(|it| fingerprint(&(&it.tickets, &it.trip))))
     }
 
     pub fn lines(&self) -> Vec<api::HoldLine> {
@@ -237,6 +334,18 @@ pub fn fingerprint(contents: &impl std::fmt::Debug) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn links_are_compatible_with_release_0_3() {
+        // Event 7 and the hold [9], with every other field empty.
+        let released = [&[7_u8, 0, 1, 9][..], &[0; 29]].concat();
+        assert!(postcard::from_bytes::<Sealed>(&released).is_err());
+        let basket: Basket = postcard::from_bytes(&released).unwrap();
+        assert!(basket.id == BasketId::new(7, &[9]));
+        let sealed: Sealed = (basket.clone(), vec![basket], Vec::new());
+        let bytes: Vec<u8> = postcard::to_extend(&sealed, Vec::new()).unwrap();
+        assert!(bytes.starts_with(&released));
+    }
 
     #[test]
     fn names_stay_with_their_seats_when_a_seat_is_added_before_them() {

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use futures::future::join_all;
 
 use super::basket::{Basket, Ticket};
-use super::limits;
 use super::state::{HeldBasket, voucher_credit};
+use super::{answers, limits};
 use crate::prelude::*;
 
 const CODES_MAX: usize = 5;
 
-/// Applies all of the form's changes with one call, and returns the updated hold.
+/// Applies the form's changes, and returns the updated holds.
 pub async fn apply(
     cx: &Context,
     basket: &mut Basket,
@@ -21,12 +21,30 @@ pub async fn apply(
     if basket.id.is_season() {
         return Ok(held);
     }
+    let mut has_changed = apply_to_part(cx, basket, &held).await?;
+    for (part, held) in basket.others.iter_mut().zip(&held.others) {
+        has_changed |= apply_to_part(cx, part, held).await?;
+    }
+    if !has_changed {
+        return Ok(held);
+    }
+    let held = HeldBasket::read(cx, basket).await?;
+    held.update(basket);
+    Ok(held)
+}
+
+/// Applies one part's changes with one call. Returns whether there were any.
+async fn apply_to_part(
+    cx: &Context,
+    basket: &mut Basket,
+    held: &HeldBasket,
+) -> Result<bool, Error> {
     let mut wanted = edited(cx, basket);
-    if strands_companion(&held, &wanted.tickets) {
+    if strands_companion(held, &wanted.tickets) {
         return Err(Error::Invalid(cx.t("checkout.companion_first").into()));
     }
-    let (code, had_post) = (cx.value("code"), held.hold.by_post);
-    let by_post = cx.value("delivery") == "post" && limits::can_post(&held);
+    let (code, had_post) = (cx.value(&basket.field("code")), held.hold.by_post);
+    let by_post = cx.value(&basket.field("delivery")) == "post" && limits::can_post(held);
     // Resolves to whether anything changed. `limit_code_attempts` below runs it under the rate limit for wrong codes.
     let apply_changes = async {
         if !code.is_empty() {
@@ -42,7 +60,9 @@ pub async fn apply(
             }
             // Only the delivery changes. Leave the tickets out of the request, so that they keep their prices.
             (change.lines, change.codes, change.trip) = (Vec::new(), Vec::new(), None);
-        } else if wanted.tickets == basket.tickets && by_post == had_post && !cx.has("remove_code")
+        } else if wanted.tickets == basket.tickets
+            && by_post == had_post
+            && !cx.has(&basket.field("remove_code"))
         {
             // The only change is a new code, which must not raise the price.
             change.total_max = Some(held.price.total);
@@ -55,13 +75,10 @@ pub async fn apply(
             Err(refusal) => Err(refusal.into()),
         }
     };
-    if !limits::limit_code_attempts(cx, usize::from(!code.is_empty()), apply_changes).await? {
-        return Ok(held);
-    }
+    let has_changed =
+        limits::limit_code_attempts(cx, usize::from(!code.is_empty()), apply_changes).await?;
     *basket = wanted;
-    let held = HeldBasket::read(cx, basket).await?;
-    basket.update_from(&held.hold);
-    Ok(held)
+    Ok(has_changed)
 }
 
 /// Returns whether the basket would give up its last wheelchair place, but keep a companion seat.
@@ -80,7 +97,7 @@ fn strands_companion(held: &HeldBasket, wanted: &[Ticket]) -> bool {
 async fn release_seat(cx: &Context, basket: &Basket, wanted: &Basket) -> Result<bool, Error> {
     let mut rest = basket.tickets.clone();
     let removed = cx
-        .number("remove")
+        .number(&basket.field("remove"))
         .map(|at| at as usize)
         .filter(|at| *at < rest.len())
         .map(|at| rest.remove(at));
@@ -112,20 +129,22 @@ async fn release_seat(cx: &Context, basket: &Basket, wanted: &Basket) -> Result<
 fn edited(cx: &Context, basket: &Basket) -> Basket {
     let mut basket = basket.clone();
     for (at, ticket) in basket.tickets.iter_mut().enumerate() {
-        let field = format!("type{at}");
+        let field = format!("{}type{at}", basket.prefix);
         if cx.has(&field) {
             ticket.ticket_type = cx.value(&field).into();
         }
     }
-    let removed = cx.number("remove").map(|at| at as usize);
+    let removed = cx.number(&basket.field("remove")).map(|at| at as usize);
     if let Some(at) = removed.filter(|at| *at < basket.tickets.len() && basket.tickets.len() > 1) {
+        answers::remove_ticket(&mut basket, at);
         basket.tickets.remove(at);
         if at < basket.details.holders.len() {
             basket.details.holders.remove(at);
         }
     }
-    basket.codes.retain(|code| code != cx.value("remove_code"));
-    if cx.has("remove_voucher") {
+    let removed = cx.value(&basket.field("remove_code"));
+    basket.codes.retain(|code| code != removed);
+    if cx.has(&basket.field("remove_voucher")) {
         basket.voucher.clear();
     }
     basket
@@ -145,7 +164,18 @@ async fn enter_code(cx: &Context, basket: &mut Basket, code: &str) -> Result<(),
     Ok(())
 }
 
+/// Extends every part. Fails if the one that expires first cannot be extended.
 pub async fn extend(cx: &Context, basket: &Basket, held: &HeldBasket) -> Result<(), Refusal> {
+    for (part, its) in basket.parts().zip(held.parts()) {
+        let result = extend_part(cx, part, its).await;
+        if std::ptr::eq(its, held.soonest()) {
+            result?;
+        }
+    }
+    Ok(())
+}
+
+async fn extend_part(cx: &Context, basket: &Basket, held: &HeldBasket) -> Result<(), Refusal> {
     if held.extension_ms() == 0 {
         return Err(Refusal::new("EXTENSION_TOO_LONG"));
     }
@@ -163,9 +193,9 @@ pub async fn extend(cx: &Context, basket: &Basket, held: &HeldBasket) -> Result<
     results.into_iter().try_for_each(|result| result.map(drop))
 }
 
-/// Returns the picker that adds tickets to this basket.
-pub fn picker_url(cx: &Context, basket: &Basket, held: &HeldBasket) -> String {
-    let mut query = vec![("basket", basket.token(cx)), ("quantity", "1".into())];
+/// Returns the picker that adds tickets to one part of the `whole` basket.
+pub fn picker_url(cx: &Context, whole: &Basket, basket: &Basket, held: &HeldBasket) -> String {
+    let mut query = vec![("basket", whole.token(cx)), ("quantity", "1".into())];
     let seated = held.hold.tickets.iter().find(|it| it.seat.is_some());
     query.extend(seated.map(|ticket| ("category", ticket.category.to_string())));
     if let Some((from, to)) = basket.trip.clone() {

@@ -28,20 +28,21 @@ pub struct Holder {
 }
 
 impl Details {
-    pub fn read(cx: &Context) -> Details {
+    /// Reads the fields that all parts of a basket share, and those of the part with this prefix.
+    pub fn read(cx: &Context, prefix: &str) -> Details {
         // Truncate to one character over the limit: this bounds the size, but an overlong text still fails validation.
         let text =
             |name: &str, max: usize| cx.value(name).chars().take(max + 1).collect::<String>();
         let holder = |at| Holder {
-            name: text(&format!("holder{at}"), NAME_MAX),
-            document: text(&format!("document{at}"), DOCUMENT_MAX),
+            name: text(&format!("{prefix}holder{at}"), NAME_MAX),
+            document: text(&format!("{prefix}document{at}"), DOCUMENT_MAX),
         };
         let mut holders: Vec<_> = (0..HOLDERS_MAX).map(holder).collect();
         while holders.pop_if(|it| *it == Holder::default()).is_some() {}
         Details {
             name: text("name", NAME_MAX),
             email: text("email", TEXT_BYTES_MAX),
-            address: text("address", TEXT_BYTES_MAX),
+            address: text(&format!("{prefix}address"), TEXT_BYTES_MAX),
             provider: text("provider", NAME_MAX),
             holders,
         }
@@ -80,29 +81,46 @@ impl FormErrors {
     }
 
     /// Puts an error next to the field that caused it. Returns it if the buyer can do nothing about it.
-    pub fn add_error(&mut self, cx: &Context, error: Error) -> Result<(), Error> {
+    /// `prefix` starts the field names of the part that failed, and `title` names it if the basket has several.
+    pub fn add_error(
+        &mut self,
+        cx: &Context,
+        error: Error,
+        prefix: &str,
+        title: Option<String>,
+    ) -> Result<(), Error> {
         let mut field = String::new();
         if let Error::Refused(refusal) = &error {
             for path in &refusal.fields {
                 match path.rsplit_once("contact.").map(|(_, name)| name) {
                     Some("mail") => self.add("email", cx.t("checkout.email_invalid")),
                     Some("name") => self.add("name", cx.t("checkout.name_missing")),
-                    Some("paper_to") => self.add("address", cx.t("checkout.address_missing")),
+                    Some("paper_to") => self.add(
+                        &format!("{prefix}address"),
+                        cx.t("checkout.address_missing"),
+                    ),
                     _ => {}
                 }
             }
-            if refusal.is("UNKNOWN_CODE") && !cx.value("code").is_empty() {
-                field = "code".into();
+            if refusal.is("UNKNOWN_CODE") && !cx.value(&format!("{prefix}code")).is_empty() {
+                field = format!("{prefix}code");
             } else if refusal.is("DOCUMENT_IN_USE") {
                 // `place` is the ticket's position, counted from 1. The form's fields count from 0.
-                let document = format!("document{}", refusal.number("place").unwrap_or(1) - 1);
+                let document = format!(
+                    "{prefix}document{}",
+                    refusal.number("place").unwrap_or(1) - 1
+                );
                 if cx.has(&document) {
                     field = document;
                 }
             }
         }
         if self.is_empty() {
-            self.add(&field, &cx.form_error_message(error)?);
+            let mut message = cx.form_error_message(error)?;
+            if let Some(title) = title.filter(|_| field.is_empty()) {
+                message = cx.tf("basket.about", &[("event", &title), ("text", &message)]);
+            }
+            self.add(&field, &message);
         }
         Ok(())
     }

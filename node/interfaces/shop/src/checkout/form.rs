@@ -9,11 +9,14 @@ use super::limits::TICKETS_MAX;
 use super::methods::{BANK_TRANSFER, provider_choices};
 use super::state::{self, HeldBasket};
 use super::summary::{self, seat_name};
+use super::{answers, overview};
 use crate::prelude::*;
 use crate::sign_in;
 
+/// Renders one part of a basket. The first part also renders what they share.
 struct Form<'a> {
     cx: &'a Context,
+    whole: &'a Basket,
     basket: &'a Basket,
     held: &'a HeldBasket,
     problems: &'a FormErrors,
@@ -28,26 +31,33 @@ pub async fn show(
     problems: &FormErrors,
 ) -> Reply {
     let mut basket = basket.clone();
-    basket.update_from(&held.hold);
-    let (basket, event) = (&basket, &held.sale.event);
-    let mut form = Form {
-        cx,
-        basket,
-        held,
-        problems,
-        price_list: None,
-    };
-    if !basket.codes.is_empty() {
-        let event_id = event.event_id;
-        let request = api::GetPriceListRequest { event_id };
-        // The list may be up to five seconds old.
-        form.price_list = cx.cached(request, 5).await.ok();
+    held.update(&mut basket);
+    let (basket, mut forms) = (&basket, Vec::new());
+    for (part, held) in basket.parts().zip(held.parts()) {
+        let mut price_list = None;
+        if !part.codes.is_empty() {
+            let event_id = part.id.event_id;
+            // The list may be up to five seconds old.
+            price_list = cx
+                .cached(api::GetPriceListRequest { event_id }, 5)
+                .await
+                .ok();
+        }
+        forms.push(Form {
+            cx,
+            whole: basket,
+            basket: part,
+            held,
+            problems,
+            price_list,
+        });
     }
+    let (form, others) = (&forms[0], overview::notices(cx, basket).await);
     let (terms, conditions) = summary::conditions(cx, basket, held).await;
     let note = note(cx, basket, held).await?;
     let group = super::group::condition_notice(cx, held).await;
     let body = html! {
-        (ui::event_header(cx, &held.dated_event))
+        @if basket.others.is_empty() { (ui::event_header(cx, &held.dated_event)) }
         form id="checkout" class="stack" method="post" action=(cx.url(basket.path(cx))) {
             // Enter in a field presses the first button, which must not be the one that costs money.
             button id="update" hidden name="do" value="update" formnovalidate {}
@@ -56,12 +66,20 @@ pub async fn show(
                 input type="hidden" name="contents" value=(basket.fingerprint());
             }
             div.timer-bar { h1 { (cx.t("checkout.title")) } (summary::timer(cx, held)) }
-            div id="notices" class="stack" data-live { (problems.notice()) (note) (group) }
+            div id="notices" class="stack" data-live { (problems.notice()) (note) (group) (others) }
             template id="not-sent" { (ui::notice(Tone::Danger, cx.t("checkout.not_sent"))) }
             div.split {
-                div.stack { (form.tickets()) (form.contact()) (form.holders()) (form.delivery()) (form.providers()) }
+                div.stack {
+                    @if basket.others.is_empty() {
+                        (form.tickets()) (form.other_events()) (form.contact()) (form.holders()) (form.questions()) (form.delivery())
+                    } @else {
+                        @for form in &forms { (form.part()) }
+                        (form.other_events()) (form.contact())
+                    }
+                    (form.providers())
+                }
                 aside id="summary" class="card" role="region" aria-labelledby="summary-title" data-live {
-                    (form.summary(&terms))
+                    (form.summary(&terms, forms.iter().find_map(Form::payment_blocker)))
                     input type="hidden" name="conditions" value=(conditions);
                 }
             }
@@ -102,8 +120,45 @@ async fn note(cx: &Context, basket: &Basket, held: &HeldBasket) -> Result<Markup
 impl Form<'_> {
     /// Returns a field's value from a rejected submission, unless the tickets have changed since.
     fn posted(&self, field: &str) -> Option<&str> {
-        let is_current = self.cx.value("contents") == self.basket.fingerprint();
+        let is_current = self.cx.value("contents") == self.whole.fingerprint();
         (is_current && self.cx.has(field)).then(|| self.cx.value(field))
+    }
+
+    /// Renders everything about one of several events.
+    fn part(&self) -> Markup {
+        let (cx, held) = (self.cx, self.held);
+        html! {
+            div class="part stack" role="group" aria-label=(summary::title(cx, &held.dated_event)) {
+                (ui::event_header(cx, &held.dated_event))
+                @if let Some(trip) = &held.trip { p { b { (trip) } } }
+                (self.tickets()) (self.holders()) (self.questions())
+                @if super::limits::can_post(held) || held.sale.offer.rotating_code_only { (self.delivery()) }
+            }
+        }
+    }
+
+    /// Offers to add the organiser's other events, if this basket can take them.
+    fn other_events(&self) -> Markup {
+        let (cx, sale) = (self.cx, &self.held.sale);
+        let has_room = self.whole.parts().count() < sale.offer.basket_events_max as usize;
+        let button = |action: &str, label: &str| {
+            html! {
+                button id=(action) class="button small" name="do" value=(action) formnovalidate { (ui::icon("plus")) (label) }
+            }
+        };
+        html! {
+            @if has_room && !self.basket.id.is_season() && !sale.offer.has_groups {
+                div.row {
+                    @if sale.event.series_id != 0 { (button("other-date", cx.t("basket.other_date"))) }
+                    (button("other-event", if self.held.trip.is_some() { cx.t("basket.other_trip") } else { cx.t("basket.other_event") }))
+                }
+            }
+        }
+    }
+
+    fn questions(&self) -> Markup {
+        let questionnaire = answers::questionnaire(self.cx, self.basket, self.held);
+        questionnaire.render(self.cx, |field| self.problems.get(field).is_some())
     }
 
     fn tickets(&self) -> Markup {
@@ -114,7 +169,7 @@ impl Form<'_> {
             .unwrap_or(TICKETS_MAX)
             .min(held.sale.tickets_max());
         html! {
-            section id="tickets" class="card" data-live {
+            section id=(basket.field("tickets")) class="card" data-live {
                 div class="row between" {
                     h2 { (cx.tn(if can_change { "checkout.tickets" } else { "checkout.season_tickets" }, count)) }
                     span.price { (held.money(cx, held.price.total)) }
@@ -123,11 +178,16 @@ impl Form<'_> {
                 @if can_change {
                     div.row {
                         @if count < max || held.sale.offer.has_inventory {
-                            button id="add" class="button small" name="do" value="add" formnovalidate {
+                            button id=(basket.field("add")) class="button small" name="do" value=(basket.field("add")) formnovalidate {
                                 (ui::icon("plus")) (cx.t("checkout.add"))
                             }
                         }
                         (self.update_button())
+                        @if !self.whole.others.is_empty() {
+                            button id=(basket.field("drop")) class="button quiet small" name="do" value=(basket.field("drop")) formnovalidate {
+                                (cx.t("basket.remove"))
+                            }
+                        }
                     }
                     (self.codes())
                 } @else {
@@ -155,13 +215,14 @@ impl Form<'_> {
         let current = basket.tickets[at].ticket_type.as_str();
         let seat = seat_name(cx, held, ticket);
         let types = self.types(ticket.category as usize, current);
-        let posted = self.posted(&format!("type{at}"));
+        let field = basket.field(&format!("type{at}"));
+        let posted = self.posted(&field);
         let chosen = posted.filter(|id| types.contains(id)).unwrap_or(current);
         html! {
             div.grow {
                 b { (seat) }
                 @if can_change && types.len() > 1 {
-                    select id={ "type" (at) } name={ "type" (at) }
+                    select id=(field) name=(field)
                         aria-label=(cx.tf("checkout.type_of", &[("seat", &seat)])) data-update {
                         @for id in types { option value=(id) selected[id == chosen] { (self.type_name(id)) } }
                     }
@@ -170,7 +231,7 @@ impl Form<'_> {
                 }
             }
             @if can_change && basket.tickets.len() > 1 {
-                button class="button quiet" name="remove" value=(at) formnovalidate
+                button class="button quiet" name=(basket.field("remove")) value=(at) formnovalidate
                     aria-label=(cx.tf("checkout.remove", &[("item", &seat)])) {
                     (ui::icon("close"))
                 }
@@ -225,7 +286,7 @@ impl Form<'_> {
                 li {
                     (ui::icon("tag"))
                     div.grow { b { (code) } span class="small muted" { (effect) } }
-                    button class="button quiet" name=(button) value=(code) formnovalidate
+                    button class="button quiet" name=(basket.field(button)) value=(code) formnovalidate
                         aria-label=(cx.tf("checkout.remove", &[("item", &code)])) {
                         (ui::icon("close"))
                     }
@@ -239,12 +300,12 @@ impl Form<'_> {
                     @if held.credit > 0 { (entry(&basket.voucher, cx.t("checkout.voucher"), "remove_voucher")) }
                 }
             }
-            details id="codes" open[!cx.value("code").is_empty()] {
+            details id=(basket.field("codes")) open[!cx.value(&basket.field("code")).is_empty()] {
                 summary { (cx.t("checkout.have_code")) }
                 div.code-entry {
-                    (Field::new(cx, "code", cx.t("checkout.code")).autocomplete("off").max(64)
-                        .error(problems.get("code")))
-                    button id="apply" class="button" name="do" value="update" formnovalidate {
+                    (Field::new(cx, &basket.field("code"), cx.t("checkout.code")).autocomplete("off").max(64)
+                        .error(problems.get(&basket.field("code"))))
+                    button id=(basket.field("apply")) class="button" name="do" value="update" formnovalidate {
                         (cx.t("checkout.apply"))
                     }
                 }
@@ -338,8 +399,8 @@ impl Form<'_> {
     /// Returns the fields for the ticket at `at`, which is the `nth` that is not an add-on.
     fn holder(&self, at: usize, nth: usize, seat: &str) -> Markup {
         let (cx, basket, held, problems) = (self.cx, self.basket, self.held, self.problems);
-        let name = format!("holder{at}");
-        let document = format!("document{at}");
+        let name = basket.field(&format!("holder{at}"));
+        let document = basket.field(&format!("document{at}"));
         let typed = basket.details.holder(at);
         // People who registered in the waiting room are picked from a list. `typed.name` then holds a list index.
         if let Some(registered) = &basket.registered {
@@ -371,8 +432,10 @@ impl Form<'_> {
     fn delivery(&self) -> Markup {
         let (cx, basket, held, problems) = (self.cx, self.basket, self.held, self.problems);
         let (offer, hold) = (&held.sale.offer, &held.hold);
+        let [delivery, title, address] =
+            ["delivery", "delivery-title", "address"].map(|it| basket.field(it));
         let by_post = self
-            .posted("delivery")
+            .posted(&delivery)
             .map_or(hold.by_post, |method| method == "post");
         let digital = if !offer.sends_email {
             cx.t("checkout.on_screen")
@@ -388,19 +451,19 @@ impl Form<'_> {
             }
         };
         html! {
-            section id="delivery" class="card" {
-                h2 id="delivery-title" { (cx.t("checkout.delivery")) }
+            section id=(delivery) class="card delivery" {
+                h2 id=(title) { (cx.t("checkout.delivery")) }
                 @if super::limits::can_post(held) && !basket.id.is_season() {
-                    fieldset id="ways" class="choices" aria-labelledby="delivery-title" data-update data-live {
-                        (ui::choice("radio", "delivery", "email", !by_post,
+                    fieldset id=(basket.field("ways")) class="choices" aria-labelledby=(title) data-update data-live {
+                        (ui::choice("radio", &delivery, "email", !by_post,
                             method(cx.t("checkout.digital"), digital, 0)))
-                        (ui::choice("radio", "delivery", "post", by_post,
+                        (ui::choice("radio", &delivery, "post", by_post,
                             method(cx.t("checkout.paper"), cx.t("checkout.by_post"), hold.postage)))
                     }
                     div class="postal stack" {
-                        (Field::new(cx, "address", cx.t("checkout.address")).multiline()
+                        (Field::new(cx, &address, cx.t("checkout.address")).multiline()
                             .autocomplete("street-address").hint(cx.t("checkout.address_hint"))
-                            .value(&basket.details.address).error(problems.get("address")))
+                            .value(&basket.details.address).error(problems.get(&address)))
                         (self.update_button())
                     }
                 } @else {
@@ -414,13 +477,20 @@ impl Form<'_> {
     fn providers(&self) -> Markup {
         let (cx, basket, held) = (self.cx, self.basket, self.held);
         let providers = &held.providers(basket);
-        let is_obvious = providers.len() < 2 && providers.iter().all(|it| it.name != BANK_TRANSFER);
+        let is_reduced = !basket.others.is_empty()
+            && held
+                .parts()
+                .any(|it| it.sale.offer.providers.len() > providers.len());
+        let is_obvious = !is_reduced
+            && providers.len() < 2
+            && providers.iter().all(|it| it.name != BANK_TRANSFER);
         html! {
             section id="providers" class="card" hidden[is_obvious || held.due() == 0] data-live {
                 h2 id="providers-title" { (cx.t("checkout.payment")) }
                 fieldset.choices aria-labelledby="providers-title" {
                     (provider_choices(cx, providers, &basket.details.provider))
                 }
+                @if is_reduced { p class="small muted" { (cx.t("basket.fewer_methods")) } }
             }
         }
     }
@@ -428,7 +498,7 @@ impl Form<'_> {
     /// Returns why the basket cannot be paid for now.
     fn payment_blocker(&self) -> Option<String> {
         let (cx, held) = (self.cx, self.held);
-        if held.hold.is_event_cancelled {
+        let text = if held.hold.is_event_cancelled {
             Some(cx.explain(&Refusal::new("EVENT_CANCELLED")))
         } else if held.hold.has_no_entry || held.hold.entry_ended_ms.is_some() {
             Some(cx.t("checkout.no_entry").into())
@@ -438,10 +508,15 @@ impl Form<'_> {
         } else {
             (held.due() > 0 && held.providers(self.basket).is_empty())
                 .then(|| cx.t("checkout.no_provider").into())
+        }?;
+        if self.whole.others.is_empty() {
+            return Some(text);
         }
+        let event = summary::title(cx, &held.dated_event);
+        Some(cx.tf("basket.about", &[("event", &event), ("text", &text)]))
     }
 
-    fn summary(&self, terms: &Markup) -> Markup {
+    fn summary(&self, terms: &Markup, blocker: Option<String>) -> Markup {
         let (cx, basket, held) = (self.cx, self.basket, self.held);
         let legal = |page: &str| cx.url(format!("/legal/{page}?event={}", basket.id.event_id));
         html! {
@@ -456,7 +531,7 @@ impl Form<'_> {
                 }
             }
             (summary::totals(cx, basket, held))
-            @if let Some(obstacle) = self.payment_blocker() {
+            @if let Some(obstacle) = blocker {
                 (ui::notice(Tone::Warning, obstacle))
             } @else {
                 button id="pay" class="button primary wide" name="do" value="pay" {

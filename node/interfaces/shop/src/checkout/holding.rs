@@ -1,19 +1,20 @@
 //! Places the *hold*, the engine's temporary reservation of seats, for a buyer's selection, and creates its basket.
 //!
-//! A browser has one basket for an event. Choosing again, after going back or in another tab, changes that basket.
+//! A browser has one hold for an event. Choosing again, after going back or in another tab, changes that hold. A hold for
+//! another event joins the basket if they can be paid together.
 
 use super::basket::{Basket, BasketId};
+use super::cookie;
 use super::details::Holder;
 use super::limits::{self, UnpaidHolds};
-use super::state::{is_hold_gone, is_pending};
+use super::overview::{Overview, is_ordered};
+use super::state::{self, is_hold_gone};
 use crate::buyer_key;
 use crate::metrics::{Outcome, Step};
 use crate::offer;
 use crate::prelude::*;
 use crate::queue::{Gate, gate};
 
-const COOKIE: &str = "basket";
-const COOKIE_LIFETIME: Duration = Duration::from_secs(2 * 3_600);
 /// The member class to which a price list gives its season discount.
 const SEASON_MEMBER: &str = "season";
 const GROUP_CHARS_MAX: usize = 64;
@@ -34,6 +35,14 @@ pub struct Selection {
     pub basket: String,
 }
 
+/// The result of holding a selection.
+enum Placed {
+    /// The buyer has to wait at this path.
+    Queued(String),
+    /// A part, and the query that tells the buyer what became of an earlier choice.
+    Held(Box<Basket>, &'static str),
+}
+
 /// Holds the selection. Returns the full path of the checkout, or of the queue if it is not the buyer's turn.
 pub async fn place(cx: &Context, mut selection: Selection) -> Result<String, Error> {
     selection.codes.retain(|code| !code.is_empty());
@@ -47,12 +56,21 @@ pub async fn place(cx: &Context, mut selection: Selection) -> Result<String, Err
             group: selection.group.chars().take(GROUP_CHARS_MAX).collect(),
             ..Basket::default()
         };
-        create(cx, selection, basket).await
+        match create(cx, selection, basket).await? {
+            Placed::Queued(path) => Ok(path),
+            Placed::Held(basket, note) => Ok(finish(cx, *basket).await? + note),
+        }
     };
     let placed = limits::limit_code_attempts(cx, codes, Box::pin(placed)).await;
     cx.metrics()
         .count_step(Step::Basket, Outcome::from_result(&placed));
     placed
+}
+
+/// Puts an existing hold into the browser's basket. Returns the full path of the checkout.
+pub async fn adopt(cx: &Context, event_id: u64, hold_id: &[u8]) -> Result<String, Error> {
+    let id = BasketId::new(event_id, hold_id);
+    finish(cx, state::rebuild(cx, id, cx.buyer()).await?).await
 }
 
 /// Places a hold that is not a basket, under the same limits.
@@ -65,11 +83,7 @@ pub async fn hold(
     } else {
         &request.hold_id
     };
-    let id = BasketId {
-        event_id: request.event_id,
-        other_event_ids: Vec::new(),
-        hold: hold.to_vec(),
-    };
+    let id = BasketId::new(request.event_id, hold);
     let mut unpaid = UnpaidHolds::lock(cx, id.event_id).await?;
     unpaid
         .reserve(cx, &id, None, count_tickets(&request.lines))
@@ -83,13 +97,39 @@ pub async fn held_seats(cx: &Context, event_id: u64) -> Vec<api::SeatRun> {
         return Vec::new();
     };
     match id.read(cx, event_id).await {
-        Ok(hold) if !is_pending(&hold) => hold.seats,
+        Ok(hold) if !is_ordered(&hold) => hold.seats,
         _ => Vec::new(),
     }
 }
 
-/// Holds the seats of an expired or released basket again.
-pub async fn renew(cx: &Context, basket: &Basket) -> Result<String, Error> {
+/// Holds the seats of a basket's expired or released parts again. If one fails, `basket` keeps those that did not.
+pub async fn renew(cx: &Context, basket: &mut Basket) -> Result<String, Error> {
+    let (mut parts, mut note) = (basket.split(), "");
+    for (at, part) in basket.split().into_iter().enumerate() {
+        if part.tickets.is_empty() || parts.len() > 1 && is_live(cx, &part).await? {
+            continue;
+        }
+        match renew_part(cx, &part).await? {
+            Placed::Queued(path) => return Ok(path),
+            Placed::Held(renewed, its_note) => (parts[at], note) = (*renewed, note.max(its_note)),
+        }
+        *basket = Basket::join(parts.clone()).unwrap_or_default();
+        if at + 1 < parts.len() {
+            cookie::write(cx, cookie::with(cx, basket));
+        }
+    }
+    Ok(finish(cx, basket.clone()).await? + note)
+}
+
+/// Returns whether a part can still go to the checkout.
+pub async fn is_live(cx: &Context, part: &Basket) -> Result<bool, Error> {
+    match part.id.read(cx, part.id.event_id).await {
+        Err(refusal) if is_hold_gone(&refusal) => Ok(false),
+        hold => Ok(!is_ordered(&hold?)),
+    }
+}
+
+async fn renew_part(cx: &Context, basket: &Basket) -> Result<Placed, Error> {
     if basket.id.is_season() {
         // A season ticket's holds do not all expire at the same moment, so release any that remain.
         basket.id.release(cx).await?;
@@ -105,8 +145,8 @@ pub async fn renew(cx: &Context, basket: &Basket) -> Result<String, Error> {
     create(cx, selection, basket.clone()).await
 }
 
-/// Places a new hold, or changes the browser's existing one. Returns the path of the checkout or the queue.
-async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Result<String, Error> {
+/// Places a new hold, or changes the browser's existing one.
+async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Result<Placed, Error> {
     let Selection {
         event_id,
         other_event_ids,
@@ -149,11 +189,19 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
         basket.reopened_ms = today_ms;
     }
     if let Some(queue) = apply_pass(cx, &mut request, &mut basket).await? {
-        return Ok(queue);
+        return Ok(Placed::Queued(queue));
     }
     let tickets = check_size(cx, &basket, &request.lines).await?;
 
+    let others = cookie::without(cx, |id| id.event_id == event_id);
+    if others.len() >= cookie::PARTS_MAX
+        && Box::pin(Overview::read(cx, others)).await.live_parts() >= cookie::PARTS_MAX
+    {
+        return Err(Error::Invalid(cx.t("basket.too_many").into()));
+    }
+
     // Reuse or change the browser's earlier basket, if it has one.
+    let mut note = "";
     let mut unpaid = UnpaidHolds::lock(cx, event_id).await?;
     let earlier = earlier_basket(cx, &unpaid, &basket).await?;
     let is_own = |(id, hold): &(BasketId, api::GetHoldResponse)| {
@@ -163,10 +211,16 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
     };
     if let Some((id, hold)) = earlier.filter(is_own) {
         // Keep the earlier basket as it is if this form was resubmitted, or if its payment has started.
-        if id == basket.id || hold.open_payment.is_some() {
-            basket.id = id;
-            return finish(cx, basket).await;
+        if id == basket.id {
+            return Ok(Placed::Held(Box::new(basket), ""));
         }
+        if is_being_paid(cx, &id, &hold).await {
+            return Ok(Placed::Held(
+                Box::new(Basket { id, ..basket }),
+                "?note=paying",
+            ));
+        }
+        note = "?note=replaced";
         // A season ticket's holds cannot be changed together, so release the earlier basket and place a new hold below.
         if id.is_season() || basket.id.is_season() {
             id.release(cx).await?;
@@ -188,7 +242,10 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
                 Err(refusal) if refusal.is("KEY_REUSED") => true,
                 changed => changed?.seats == hold.seats,
             };
-            return Ok(finish(cx, basket).await? + if is_same { "" } else { "?note=replaced" });
+            return Ok(Placed::Held(
+                Box::new(basket),
+                if is_same { "" } else { note },
+            ));
         }
     }
 
@@ -210,12 +267,28 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
     match (placed, from_cookie(cx, event_id)) {
         // This form was submitted before and changed the cookie's basket, so show that one.
         (Err(refusal), Some(id)) if refusal.is("KEY_REUSED") => {
-            finish(cx, Basket { id, ..basket }).await
+            Ok(Placed::Held(Box::new(Basket { id, ..basket }), ""))
         }
         (Err(refusal), _) if !is_hold_gone(&refusal) => Err(refusal.into()),
         // If the hold has already ended, the basket's page explains that.
-        _ => finish(cx, basket).await,
+        _ => Ok(Placed::Held(Box::new(basket), note)),
     }
+}
+
+/// Returns whether a hold's payment has started. During a basket's payment, only its first hold says so.
+async fn is_being_paid(cx: &Context, id: &BasketId, hold: &api::GetHoldResponse) -> bool {
+    for other in cookie::without(cx, |other| other == id) {
+        let started = other
+            .id
+            .read(cx, other.id.event_id)
+            .await
+            .ok()
+            .and_then(|it| it.basket);
+        if started.is_some_and(|it| BasketId::all_of(&it).contains(id)) {
+            return true;
+        }
+    }
+    hold.open_payment.is_some() || hold.basket.is_some()
 }
 
 /// Applies the buyer's waiting-room pass, if there is one. Returns the queue's path if the buyer has to wait.
@@ -257,7 +330,7 @@ async fn earlier_basket(
     for id in candidates {
         match id.read(cx, id.event_id).await {
             // A buyer can order more while the money for the first order is on its way.
-            Ok(hold) if is_pending(&hold) && id != new.id => {}
+            Ok(hold) if is_ordered(&hold) && id != new.id => {}
             Ok(hold) => return Ok(Some((id, hold))),
             Err(refusal) if is_hold_gone(&refusal) => {}
             Err(refusal) => return Err(refusal.into()),
@@ -267,26 +340,29 @@ async fn earlier_basket(
 }
 
 fn from_cookie(cx: &Context, event_id: u64) -> Option<BasketId> {
-    cx.unseal::<BasketId>("basket cookie", cx.cookie(COOKIE)?)
-        .ok()
-        .filter(|id| id.event_id == event_id)
+    let mut ids = cookie::read(cx).into_iter().map(|part| part.id);
+    ids.rfind(|id| id.event_id == event_id)
 }
 
-/// Adds the selection to the basket that it names.
+/// Adds the selection to its event's part of the basket that it names.
 async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
-    let mut basket = Basket::open(cx, &selection.basket)?;
-    if basket.id.event_id != selection.event_id
-        || basket.id.is_season()
-        || !selection.other_event_ids.is_empty()
-    {
-        return Err(Error::BadLink);
-    }
+    let whole = Basket::open(cx, &selection.basket)?;
+    let part = whole
+        .split()
+        .into_iter()
+        .find(|it| it.id.event_id == selection.event_id);
+    let part = part.filter(|it| !it.id.is_season() && selection.other_event_ids.is_empty());
+    let mut basket = part.ok_or(Error::BadLink)?;
     let mut unpaid = UnpaidHolds::lock(cx, selection.event_id).await?;
     let hold = match basket.id.read(cx, selection.event_id).await {
-        Ok(hold) if hold.open_payment.is_none() => hold,
-        Err(refusal) if !is_hold_gone(&refusal) => return Err(refusal.into()),
-        _ => return Ok(cx.url(basket.path(cx))),
+        Err(refusal) if is_hold_gone(&refusal) => {
+            return Ok(cx.url(whole.path(cx)) + "?note=not_added");
+        }
+        hold => hold?,
     };
+    if is_being_paid(cx, &basket.id, &hold).await {
+        return Ok(cx.url(whole.path(cx)) + "?note=not_added");
+    }
     if selection.trip.is_some() && selection.trip != hold.trip {
         return Err(Error::Invalid(cx.t("checkout.other_trip").into()));
     }
@@ -303,19 +379,24 @@ async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
     match cx.call(change).await {
         // `KEY_REUSED` means that this form was already applied. Its request differs now, because the basket has grown.
         Err(refusal) if !refusal.is("KEY_REUSED") => Err(refusal.into()),
-        _ => finish(cx, basket).await,
+        _ => finish(cx, whole).await,
     }
 }
 
-/// Updates the basket from its hold, stores its ID in the cookie, and returns the checkout's path.
-async fn finish(cx: &Context, mut basket: Basket) -> Result<String, Error> {
+/// Updates the basket from its holds, joins it with the browser's others, and returns the checkout's path.
+pub async fn finish(cx: &Context, mut basket: Basket) -> Result<String, Error> {
+    let parts = cookie::with(cx, &basket);
+    if parts.len() > 1 {
+        let overview = Box::pin(Overview::read(cx, parts)).await;
+        overview.save(cx);
+        return Ok(cx.url(overview.basket_with(&basket.id).unwrap_or(basket).path(cx)));
+    }
     match basket.id.read(cx, basket.id.event_id).await {
         Ok(hold) => basket.update_from(&hold),
         Err(refusal) if is_hold_gone(&refusal) => {}
         Err(refusal) => return Err(refusal.into()),
     }
-    let token = cx.seal("basket cookie", &basket.id, u64::MAX);
-    cx.set_cookie(COOKIE, &token, Some(COOKIE_LIFETIME));
+    cookie::write(cx, basket.split());
     Ok(cx.url(basket.path(cx)))
 }
 

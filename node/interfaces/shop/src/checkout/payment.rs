@@ -3,11 +3,13 @@
 //! Every tab and instance derives the same key for an attempt, so repeating one starts no second payment. The contact
 //! goes with it, so the tickets are sent even if the buyer never comes back.
 
+use futures::FutureExt as _;
+
 use super::basket::Basket;
 use super::details::{DOCUMENT_MAX, Details, FormErrors, Holder, NAME_MAX};
 use super::methods::{BANK_TRANSFER, page_options};
 use super::state::HeldBasket;
-use super::{change, limits};
+use super::{answers, change, limits};
 use crate::prelude::*;
 use crate::{sandbox, sign_in, voucher};
 
@@ -23,8 +25,12 @@ pub async fn start(
     problems: &mut FormErrors,
 ) -> Result<Option<String>, Error> {
     // Validate the buyer's input. Both calls add their errors to `problems`.
-    let contact = contact(cx, &basket.details, held, problems);
-    holders(cx, basket, held, &contact.subject, problems);
+    let mut email = String::new();
+    for (part, held) in basket.parts().zip(held.parts()) {
+        let contact = contact(cx, part, held, problems);
+        holders(cx, part, held, &contact.subject, problems);
+        email = contact.mail;
+    }
     if !problems.is_empty() {
         return Ok(None);
     }
@@ -39,13 +45,14 @@ pub async fn start(
         None if held.due() == 0 => "",
         None => return Err(Error::Invalid(cx.t("checkout.no_provider").into())),
     };
-    let attempt = next_attempt(cx, basket, held, provider);
-    // These orders take seats without any money up front, so they are rate-limited.
-    if held.price.total == 0 || [sandbox::PROVIDER, BANK_TRANSFER].contains(&provider) {
-        limits::limit_free_order(cx, basket, &contact.mail, attempt).await
-    } else {
-        attempt.await
+    let mut attempt = next_attempt(cx, basket, held, provider).boxed();
+    for (part, held) in basket.parts().zip(held.parts()) {
+        // These orders take seats without any money up front, so they are rate-limited.
+        if held.price.total == 0 || [sandbox::PROVIDER, BANK_TRANSFER].contains(&provider) {
+            attempt = limits::limit_free_order(cx, part, &email, attempt).boxed();
+        }
     }
+    attempt.await
 }
 
 /// Tries the basket's fixed sequence of order IDs, skipping those of finished attempts, until one starts or resumes a
@@ -56,7 +63,7 @@ async fn next_attempt(
     held: &HeldBasket,
     provider: &str,
 ) -> Result<Option<String>, Error> {
-    if held.remaining_ms() < TIME_TO_PAY_MS {
+    if held.soonest().remaining_ms() < TIME_TO_PAY_MS {
         // The buyer can still pay in the time that is left.
         let _refusal = change::extend(cx, basket, held).await;
     }
@@ -159,7 +166,7 @@ fn add_details(
     request: &mut api::StartPaymentRequest,
 ) {
     let problems = &mut FormErrors::default();
-    let mut contact = contact(cx, &basket.details, held, problems);
+    let mut contact = contact(cx, basket, held, problems);
     let link = if held.sale.offer.has_groups {
         request.group_number = basket
             .group
@@ -180,12 +187,12 @@ fn return_url(cx: &Context, basket: &Basket, order_id: &[u8]) -> String {
     let cuts: [fn(&mut Basket); 4] = [
         |_| {},
         |basket| basket.tickets.clear(),
-        |basket| basket.details.holders.clear(),
+        |basket| (basket.details.holders, basket.answers) = Default::default(),
         |basket| basket.details = Details::default(),
     ];
     let mut shorter = basket.clone();
     for cut in cuts {
-        cut(&mut shorter);
+        shorter.change_parts(cut);
         let url = cx.absolute_url(format!("{}?returned=1", shorter.path(cx)));
         if url.len() <= URL_BYTES_MAX {
             return url;
@@ -202,7 +209,10 @@ async fn send(
     request: api::StartPaymentRequest,
 ) -> Result<Option<api::Payment>, Error> {
     let other_event_ids = basket.id.other_event_ids.clone();
-    if held.credit > 0 {
+    if !basket.others.is_empty() {
+        let request = basket_request(cx, basket, held, request);
+        Ok(cx.call(request).await?.payment)
+    } else if held.credit > 0 {
         voucher::pay(cx, request, &basket.voucher, held.due()).await
     } else if !basket.id.is_season() {
         Ok(cx.call(request).await?.payment)
@@ -230,6 +240,39 @@ async fn send(
     }
 }
 
+/// Adds the other parts to the first one's request. They get the buyer's details if it has them.
+fn basket_request(
+    cx: &Context,
+    basket: &Basket,
+    held: &HeldBasket,
+    first: api::StartPaymentRequest,
+) -> api::StartBasketPaymentRequest {
+    let mut parts = Vec::new();
+    for (part, held) in basket.others.iter().zip(&held.others) {
+        let mut payment = api::StartPaymentRequest {
+            event_id: part.id.event_id,
+            hold_id: part.id.hold_id(),
+            idempotency_key: first.idempotency_key.clone(),
+            ..Default::default()
+        };
+        if first.contact.is_some() {
+            add_details(cx, part, held, &mut payment);
+        }
+        parts.push(api::BasketPart {
+            payment: Some(payment),
+            total: held.price.total,
+        });
+    }
+    parts.insert(
+        0,
+        api::BasketPart {
+            payment: Some(first),
+            total: held.price.total,
+        },
+    );
+    api::StartBasketPaymentRequest { parts }
+}
+
 /// Returns the provider's page, if it asks for the amount that was on the button.
 fn page_url(
     cx: &Context,
@@ -254,10 +297,11 @@ fn page_url(
 /// Builds the buyer's contact, and adds invalid fields to `problems`. `paper_to` is the postal address.
 fn contact(
     cx: &Context,
-    details: &Details,
+    basket: &Basket,
     held: &HeldBasket,
     problems: &mut FormErrors,
 ) -> api::Contact {
+    let details = &basket.details;
     let missing = cx.t("checkout.name_missing");
     problems.require(cx, "name", &details.name, NAME_MAX, missing);
     let mail = sign_in::normalize_email(&details.email).unwrap_or_default();
@@ -267,7 +311,13 @@ fn contact(
     let mut paper_to = String::new();
     if held.hold.by_post {
         let missing = cx.t("checkout.address_missing");
-        problems.require(cx, "address", &details.address, usize::MAX, missing);
+        problems.require(
+            cx,
+            &basket.field("address"),
+            &details.address,
+            usize::MAX,
+            missing,
+        );
         paper_to.clone_from(&details.address);
     }
     api::Contact {
@@ -277,6 +327,8 @@ fn contact(
         buyer_check: sign_in::buyer_check(cx, &mail),
         mail,
         paper_to,
+        answers: answers::questionnaire(cx, basket, held)
+            .check(cx, |field, error| problems.add(field, error)),
         ..Default::default()
     }
 }
@@ -296,7 +348,10 @@ fn holders(
     let mut assigned: Vec<(usize, Holder)> = Vec::new();
     let name_missing = cx.t("checkout.holder_missing");
     for at in admissions {
-        let (mut holder, field) = (basket.details.holder(at), format!("holder{at}"));
+        let (mut holder, field) = (
+            basket.details.holder(at),
+            basket.field(&format!("holder{at}")),
+        );
         if let Some(registered) = &basket.registered {
             // Only people registered in the waiting room may be holders, so the name field holds an index into that
             // list.
@@ -307,7 +362,10 @@ fn holders(
             }
         } else if held.sale.offer.real_names {
             problems.require(cx, &field, &holder.name, NAME_MAX, name_missing);
-            let (field, missing) = (format!("document{at}"), cx.t("checkout.document_missing"));
+            let (field, missing) = (
+                basket.field(&format!("document{at}")),
+                cx.t("checkout.document_missing"),
+            );
             problems.require(cx, &field, &holder.document, DOCUMENT_MAX, missing);
         } else if holder.name.is_empty() {
             continue;

@@ -1,53 +1,30 @@
 //! The page of a basket whose payment takes days: the instructions for a bank transfer, or a pending direct debit.
 
 use super::basket::{Basket, BasketId};
-use super::details::{FormErrors, Holder};
-use super::state::{HeldBasket, is_hold_gone};
+use super::details::FormErrors;
+use super::state::{self, HeldBasket, is_hold_gone};
 use super::summary;
 use crate::order_link::OrderLink;
 use crate::prelude::*;
-use crate::{format, orders, queue};
+use crate::{format, orders};
 
 /// Leads from the order link in an email back to the basket, on any device.
 pub async fn reopen(cx: Context) -> Reply {
     let link = OrderLink::read(&cx, cx.param("token"))?;
     let link = orders::open_awaited(&cx, link).await?.link;
     let (event_id, payment) = (link.event_id, link.payment(&cx).await?);
-    let id = BasketId {
-        event_id,
-        other_event_ids: Vec::new(),
-        hold: payment.hold_id.to_vec(),
-    };
-    let hold = match id.read(&cx, event_id).await {
+    let id = BasketId::new(event_id, &payment.hold_id);
+    match id.read(&cx, event_id).await {
         // Reopen only if the link belongs to a transfer or debit that this hold's basket started.
-        Ok(hold) if payment.was_processing && id.payment_attempt_ids(&cx).contains(&link.id()) => {
-            hold
-        }
+        Ok(_) if payment.was_processing && id.payment_attempt_ids(&cx).contains(&link.id()) => {}
         Err(refusal) if !is_hold_gone(&refusal) => return Err(refusal.into()),
         // Another attempt paid for the hold. It may have another email address, so this link does not open its tickets.
         Err(refusal) if refusal.is("HOLD_CONFIRMED") => {
             return cx.redirect(format!("{}?ended=paid", link.path(&cx)));
         }
         _ => return cx.redirect(format!("{}?ended=1", link.path(&cx))),
-    };
-    let mut basket = Basket {
-        id,
-        browser: link.browser(&cx),
-        reopened_ms: now_ms(),
-        ..Basket::default()
-    };
-    basket.update_from(&hold);
-    // The link carries no waiting-room pass, so restore its restrictions: no more tickets, and in a high-demand sale
-    // only registered holders.
-    if let Some(room) = queue::room(&cx, event_id).await? {
-        basket.tickets_max = Some(basket.tickets.len() as u32);
-        let guests = queue::registered_guests(&cx, event_id, &hold.buyer).into_iter();
-        let guests = guests.map(|it| Holder {
-            name: it.name,
-            document: it.document,
-        });
-        basket.registered = room.high_demand.then(|| guests.collect());
     }
+    let basket = state::rebuild(&cx, id, link.browser(&cx)).await?;
     cx.redirect(format!("{}?returned=1", basket.path(&cx)))
 }
 
@@ -83,7 +60,7 @@ pub async fn show(
             h1 { (title) }
             p.lead id="pending" { (cx.tf(lead, &[("time", &until)])) }
         }
-        (problems.notice())
+        (problems.notice()) (summary::unused_choice_notice(cx))
         @if let Some(transfer) = transfer { (instructions(cx, held, payment, transfer)) }
         @if held.credit > 0 { (ui::notice(Tone::Info, cx.t("pending.voucher"))) }
         p.muted {

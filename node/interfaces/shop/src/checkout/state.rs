@@ -3,12 +3,13 @@
 
 use futures::future::join_all;
 
-use super::basket::Basket;
+use super::basket::{Basket, BasketId};
+use super::details::Holder;
 use super::methods::BANK_TRANSFER;
 use crate::offer::{self, Sale};
 use crate::plan::{Plan, plan};
 use crate::prelude::*;
-use crate::{timetable, voucher};
+use crate::{queue, timetable, voucher};
 
 pub enum State {
     /// The seats are reserved.
@@ -20,6 +21,8 @@ pub enum State {
     /// The seats are no longer kept for this order, whose debit is still pending.
     Overdue(Bytes),
     Ordered(Bytes),
+    /// In another tab, some of the holds were paid for alone or with others. This is the basket now.
+    Regrouped(Box<Basket>),
     Ended {
         is_expired: bool,
     },
@@ -43,10 +46,20 @@ pub struct HeldBasket {
     pub trip: Option<String>,
     /// `None` if the event has no numbered seats, or if the engine is shedding load.
     plan: Option<Arc<Plan>>,
+    /// The holds of `Basket::others`.
+    pub others: Vec<HeldBasket>,
 }
 
 impl HeldBasket {
     pub async fn read(cx: &Context, basket: &Basket) -> Result<HeldBasket, Error> {
+        let mut held = HeldBasket::read_part(cx, basket).await?;
+        for part in &basket.others {
+            held.others.push(HeldBasket::read_part(cx, part).await?);
+        }
+        Ok(held)
+    }
+
+    pub async fn read_part(cx: &Context, basket: &Basket) -> Result<HeldBasket, Error> {
         let id = &basket.id;
         let mut hold = id.read(cx, id.event_id).await?;
         let mut price = hold
@@ -68,6 +81,7 @@ impl HeldBasket {
             add_price(&mut price, &part);
         }
         let credit = match &hold.open_payment {
+            _ if hold.basket.is_some() => 0,
             Some(payment) => price.total - payment.amount,
             None if basket.voucher.is_empty() => 0,
             None => voucher_credit(cx, basket, &basket.voucher)
@@ -95,7 +109,27 @@ impl HeldBasket {
             sale,
             trip,
             plan,
+            others: Vec::new(),
         })
+    }
+
+    pub fn parts(&self) -> impl Iterator<Item = &HeldBasket> {
+        std::iter::once(self).chain(&self.others)
+    }
+
+    /// Returns the part that expires first.
+    pub fn soonest(&self) -> &HeldBasket {
+        self.parts()
+            .min_by_key(|it| it.hold.deadline_ms)
+            .unwrap_or(self)
+    }
+
+    /// Copies the tickets and codes of each hold into its part.
+    pub fn update(&self, basket: &mut Basket) {
+        basket.update_from(&self.hold);
+        for (part, held) in basket.others.iter_mut().zip(&self.others) {
+            part.update_from(&held.hold);
+        }
     }
 
     pub fn seat(&self, section: u32, seat: Option<u32>) -> Option<&api::Seat> {
@@ -105,13 +139,14 @@ impl HeldBasket {
 
     /// Returns the payment methods. A season ticket cannot wait for a bank transfer.
     pub fn providers(&self, basket: &Basket) -> Vec<api::ProviderOffer> {
-        let mut providers = self.sale.offer.providers.clone();
+        let mut providers = common_providers(&Vec::from_iter(self.parts()));
         providers.retain(|it| it.name != BANK_TRANSFER || !basket.id.is_season());
         providers
     }
 
+    /// Returns the amount to pay for all parts.
     pub fn due(&self) -> i64 {
-        self.price.total - self.credit
+        self.parts().map(|it| it.price.total - it.credit).sum()
     }
 
     pub fn money(&self, cx: &Context, amount: i64) -> String {
@@ -138,6 +173,50 @@ impl HeldBasket {
             (room_ms - MARGIN_MS).min(step_ms.into())
         }
     }
+}
+
+/// Returns the payment methods that pay into the same account for all of these events.
+pub fn common_providers(parts: &[&HeldBasket]) -> Vec<api::ProviderOffer> {
+    let first = &parts[0].sale.offer;
+    let mut providers = first.providers.clone();
+    for offer in parts[1..].iter().map(|it| &it.sale.offer) {
+        providers.retain(|it| {
+            offer.providers.iter().any(|other| other.name == it.name)
+                && (it.name != BANK_TRANSFER || offer.transfer_terms_id == first.transfer_terms_id)
+        });
+    }
+    providers
+}
+
+/// Makes a part for a hold that no link describes.
+pub async fn rebuild(cx: &Context, id: BasketId, browser: [u8; 16]) -> Result<Basket, Error> {
+    let mut basket = Basket {
+        id,
+        browser,
+        reopened_ms: now_ms(),
+        ..Basket::default()
+    };
+    let hold = match basket.id.read(cx, basket.id.event_id).await {
+        Err(refusal) if is_hold_gone(&refusal) => return Ok(basket),
+        hold => hold?,
+    };
+    basket.update_from(&hold);
+    // There is no waiting-room pass, so restore its restrictions: no more tickets, and in a high-demand sale only
+    // registered holders.
+    if let Some(room) = queue::room(cx, basket.id.event_id).await? {
+        basket.tickets_max = Some(basket.tickets.len() as u32);
+        basket.registered = room.high_demand.then(|| registered(cx, &basket.id, &hold));
+    }
+    Ok(basket)
+}
+
+/// Returns the people whom this browser has registered in the waiting room for a hold.
+pub fn registered(cx: &Context, id: &BasketId, hold: &api::GetHoldResponse) -> Vec<Holder> {
+    let guests = queue::registered_guests(cx, id.event_id, &hold.buyer).into_iter();
+    Vec::from_iter(guests.map(|it| Holder {
+        name: it.name,
+        document: it.document,
+    }))
 }
 
 fn add_price(sum: &mut api::Price, price: &api::Price) {
@@ -199,13 +278,18 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
                 .await?
                 .unwrap_or(State::Held(Box::new(held))));
         }
-        Ok(held) => return Ok(State::Held(Box::new(held))),
+        Ok(held) => return live_state(cx, basket, held).await,
         Err(Error::Refused(refusal)) if is_hold_gone(&refusal) => refusal,
         Err(error) => return Err(error),
     };
+    if !basket.others.is_empty()
+        && let Some(state) = broken_state(cx, basket).await?
+    {
+        return Ok(state);
+    }
     // The hold has ended. If it became an order, the refusal names that order.
     let order_id = hex::decode(ending.get("order_id").replace('-', "")).unwrap_or_default();
-    if !order_id.is_empty() && !id.is_season() {
+    if !order_id.is_empty() && !id.is_season() && basket.others.is_empty() {
         return Ok(State::Ordered(order_id.into()));
     }
     match payment_state(cx, basket).await? {
@@ -236,6 +320,76 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
     Ok(State::Ended {
         is_expired: !ending.is("HOLD_RELEASED"),
     })
+}
+
+/// Returns the state of a basket that has all of its holds. A payment decides which holds belong together.
+async fn live_state(cx: &Context, basket: &Basket, held: HeldBasket) -> Result<State, Error> {
+    let own = Vec::from_iter(basket.parts().map(|part| part.id.clone()));
+    let started = own
+        .iter()
+        .zip(held.parts())
+        .find_map(|(id, part)| match &part.hold.basket {
+            Some(started) => Some((BasketId::all_of(started), started.is_settling)),
+            None => part
+                .hold
+                .open_payment
+                .is_some()
+                .then(|| (vec![id.clone()], false)),
+        });
+    match started {
+        Some((ids, _)) if ids != own => regroup(cx, basket, ids).await,
+        Some((_, true)) => Ok(State::Settling),
+        _ => Ok(State::Held(Box::new(held))),
+    }
+}
+
+/// Looks at the later parts of a basket in which some hold has ended. Returns `None` if its payments decide its state.
+async fn broken_state(cx: &Context, basket: &Basket) -> Result<Option<State>, Error> {
+    let (event_id, mut unpaid) = (basket.id.event_id, vec![basket.id.clone()]);
+    for part in &basket.others {
+        match part.id.read(cx, part.id.event_id).await {
+            Err(refusal) if refusal.is("HOLD_CONFIRMED") => {}
+            Err(refusal) if !is_hold_gone(&refusal) => return Err(refusal.into()),
+            _ => unpaid.push(part.id.clone()),
+        }
+    }
+    // The first event commits before the others. So while it has its hold, they were paid for without it.
+    let first = match basket.id.read(cx, event_id).await {
+        Err(refusal) if is_hold_gone(&refusal) => return Ok(None),
+        hold => hold?,
+    };
+    if let Some(open) = first.open_payment {
+        let ids = first
+            .basket
+            .as_ref()
+            .map_or_else(|| vec![basket.id.clone()], BasketId::all_of);
+        if !basket.parts().map(|part| &part.id).eq(&ids) {
+            return regroup(cx, basket, ids).await.map(Some);
+        }
+        // The payment can no longer buy all parts, so close its page.
+        let order_id = open.order_id;
+        cx.call(api::AbandonPaymentRequest { event_id, order_id })
+            .await?;
+    } else if first.basket.is_some() {
+        return Ok(Some(State::Settling));
+    } else if unpaid.len() <= basket.others.len() {
+        return regroup(cx, basket, unpaid).await.map(Some);
+    }
+    Ok(None)
+}
+
+async fn regroup(cx: &Context, basket: &Basket, ids: Vec<BasketId>) -> Result<State, Error> {
+    let (known, mut parts) = (basket.split(), Vec::new());
+    for id in ids {
+        let part = known.iter().find(|part| part.id == id).cloned();
+        parts.push(match part {
+            Some(part) => part,
+            None => rebuild(cx, id, basket.browser).await?,
+        });
+    }
+    Ok(State::Regrouped(Box::new(
+        Basket::join(parts).ok_or(Error::BadLink)?,
+    )))
 }
 
 /// Returns the state of a basket that is paid, or may be.

@@ -3,7 +3,7 @@
 use super::basket::Basket;
 use super::details::FormErrors;
 use super::state::{HeldBasket, State, payments};
-use super::{change, summary};
+use super::{change, holding, overview, summary};
 use crate::prelude::*;
 
 /// Polls without scripts. With them, `checkout.js` reloads the page only when `data-wait` changes.
@@ -51,7 +51,8 @@ pub async fn paying(
         button id="release" class="button quiet wide" name="do" value="release" { (cx.t("checkout.cancel")) }
     };
     let mut basket = basket.clone();
-    basket.update_from(&held.hold);
+    held.update(&mut basket);
+    let others = overview::notices(cx, &basket).await;
     let body = html! {
         @if has_returned {
             (checking(cx, "paying", hint))
@@ -59,7 +60,7 @@ pub async fn paying(
             h1 data-wait="paying" { (cx.t("checkout.paying")) }
             p.muted { (cx.t("checkout.paying_hint")) }
         }
-        (problems.notice())
+        (problems.notice()) (summary::unused_choice_notice(cx)) (others)
         (cx.form(cx.url(basket.path(cx)), html! {
             div.timer-bar { (summary::timer(cx, held)) }
             div.card { (summary::totals(cx, &basket, held)) @if !has_returned { (buttons) } }
@@ -81,7 +82,37 @@ pub async fn ended(cx: &Context, basket: &Basket, state: &State, problems: &Form
     } else {
         cx.t("checkout.released")
     };
-    let event = cx.event(basket.id.event_id).await.ok();
+    let event = cx
+        .event(basket.id.event_id)
+        .await
+        .ok()
+        .filter(|_| basket.others.is_empty());
+    let (mut live, mut ended, mut rows) = (Vec::new(), Vec::new(), Vec::new());
+    for part in basket.split() {
+        if basket.others.is_empty() {
+            ended.push(part);
+        } else if holding::is_live(cx, &part).await? {
+            rows.push((
+                summary::title_of(cx, &part).await,
+                Tone::Info,
+                cx.t("basket.reserved"),
+            ));
+            live.push(part);
+        } else {
+            rows.push((
+                summary::title_of(cx, &part).await,
+                Tone::Warning,
+                cx.t("basket.not_reserved"),
+            ));
+            ended.push(part);
+        }
+    }
+    let title = if live.is_empty() {
+        title
+    } else {
+        cx.t("basket.partly_ended")
+    };
+    let tickets: usize = ended.iter().map(|part| part.tickets.len()).sum();
     let payments = payments(cx, basket).await?;
     let money = summary::unused_payment_notice(cx, basket, &payments).await?;
     let body = html! {
@@ -89,7 +120,8 @@ pub async fn ended(cx: &Context, basket: &Basket, state: &State, problems: &Form
         div class="card center" {
             div.status-mark { (ui::icon(if is_expired { "clock" } else { "undo" })) }
             h1 { (title) }
-            (problems.notice())
+            (problems.notice()) (summary::unused_choice_notice(cx))
+            @for (event, tone, state) in rows { p { (event) " " (ui::badge(tone, state)) } }
             @if let Some(money) = money {
                 (money)
             } @else if payments.iter().any(|payment| payment.transfer.is_some()) {
@@ -99,14 +131,17 @@ pub async fn ended(cx: &Context, basket: &Basket, state: &State, problems: &Form
             } @else {
                 p.muted { (cx.t("checkout.ended_hint")) }
             }
-            @if !basket.tickets.is_empty() {
+            @if tickets > 0 {
                 (cx.form(cx.url(basket.path(cx)), html! {
                     button id="again" class="button primary wide" name="do" value="again" {
-                        (cx.tn("checkout.again", basket.tickets.len()))
+                        (cx.tn("checkout.again", tickets))
                     }
                 }))
             }
-            a class="button wide" href=(change::new_choice_url(cx, basket)) { (cx.t("checkout.choose_others")) }
+            @if let Some(rest) = Basket::join(live) {
+                a id="rest" class="button wide" href=(cx.url(rest.path(cx))) { (cx.t("basket.rest")) }
+            }
+            a class="button wide" href=(change::new_choice_url(cx, ended.first().unwrap_or(basket))) { (cx.t("checkout.choose_others")) }
         }
     };
     summary::page(cx, basket, title).narrow().show(body).await

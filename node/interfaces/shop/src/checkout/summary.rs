@@ -24,7 +24,32 @@ pub fn deadline(cx: &Context, held: &HeldBasket, at_ms: u64) -> String {
     format!("{} ({name})", cx.date_time(at_ms, zone))
 }
 
+/// Names an event with its date, which tells the parts of a basket apart.
+pub fn title(cx: &Context, event: &api::Event) -> String {
+    match cx.event_dates(event).as_str() {
+        "" => cx.title(event).to_string(),
+        date => format!("{} · {date}", cx.title(event)),
+    }
+}
+
+pub async fn title_of(cx: &Context, part: &Basket) -> String {
+    match offer::load(cx, part.id.event_id).await {
+        Ok(sale) => title(cx, &sale.event),
+        Err(_) => cx.t("basket.some_event").to_owned(),
+    }
+}
+
+/// Says that the buyer's latest choice is not in the basket, if that is so.
+pub fn unused_choice_notice(cx: &Context) -> Markup {
+    match cx.value("note") {
+        "paying" => ui::notice(Tone::Warning, cx.t("basket.not_changed")),
+        "not_added" => ui::notice(Tone::Warning, cx.t("basket.not_added")),
+        _ => html! {},
+    }
+}
+
 pub fn timer(cx: &Context, held: &HeldBasket) -> Markup {
+    let held = held.soonest();
     let can_extend = held.extension_ms() > 0;
     let warning = if can_extend {
         cx.t("checkout.warning")
@@ -71,6 +96,19 @@ pub fn seat_name(cx: &Context, held: &HeldBasket, ticket: &api::HeldTicket) -> S
 
 /// Returns the refund terms, and a fingerprint of them, the date and the venue. The buyer agrees to those as shown.
 pub async fn conditions(cx: &Context, basket: &Basket, held: &HeldBasket) -> (Markup, String) {
+    let (mut parts, mut fingerprints) = (Vec::new(), String::new());
+    for (part, held) in basket.parts().zip(held.parts()) {
+        let (terms, shown) = part_conditions(cx, part, held).await;
+        parts.push((&held.dated_event, terms));
+        fingerprints += &shown;
+    }
+    let terms = html! {
+        @for (event, terms) in &parts { @if parts.len() > 1 { b { (title(cx, event)) } } (terms) }
+    };
+    (terms, fingerprints)
+}
+
+async fn part_conditions(cx: &Context, basket: &Basket, held: &HeldBasket) -> (Markup, String) {
     let event = &held.sale.event;
     let terms = if basket.id.is_season() {
         html! { p { (cx.t("checkout.season_terms")) " " (cx.t("after.return.season_hint")) } }
@@ -83,6 +121,17 @@ pub async fn conditions(cx: &Context, basket: &Basket, held: &HeldBasket) -> (Ma
 
 /// Renders the items and the total, which the law requires directly above the pay button.
 pub fn totals(cx: &Context, basket: &Basket, held: &HeldBasket) -> Markup {
+    let total = html! { div.total { dt { (cx.t("checkout.total")) } dd id="total" { (held.money(cx, held.due())) } } };
+    html! {
+        @if basket.others.is_empty() { (items(cx, basket, held, &total)) } @else {
+            @for (part, held) in basket.parts().zip(held.parts()) { (items(cx, part, held, &html! {})) }
+            dl.totals { (total) }
+        }
+        input type="hidden" name="total" value=(held.due());
+    }
+}
+
+fn items(cx: &Context, basket: &Basket, held: &HeldBasket, total: &Markup) -> Markup {
     let (sale, price, language) = (&held.sale, &held.price, cx.language());
     let mut discounts = Vec::new();
     let mut types = BTreeMap::<&str, (u32, i64)>::new();
@@ -133,12 +182,11 @@ pub fn totals(cx: &Context, basket: &Basket, held: &HeldBasket) -> Markup {
             }
             @if added_tax > 0 { (row(cx.t("checkout.tax"), added_tax)) }
             @if held.credit > 0 { (row(cx.t("checkout.voucher"), -held.credit)) }
-            div.total { dt { (cx.t("checkout.total")) } dd id="total" { (held.money(cx, held.due())) } }
+            (total)
         }
         @if price.tax > added_tax {
             p class="small muted tax" { (cx.tf("checkout.tax_included", &[("tax", &held.money(cx, price.tax))])) }
         }
-        input type="hidden" name="total" value=(held.due());
     }
 }
 

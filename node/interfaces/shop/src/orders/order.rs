@@ -65,6 +65,7 @@ pub async fn page(cx: Context) -> Reply {
         }
         (confirmation(&cx))
         (dates)
+        (basket_parts(&cx, &order).await)
         div.split.order {
             div.stack {
                 (view.status())
@@ -91,6 +92,13 @@ pub async fn page(cx: Context) -> Reply {
 
 /// Shows the payment of an order that has not been placed.
 async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
+    // The payment of a basket is in its first event.
+    let (event_id, order_id) = (link.event_id, link.id());
+    let basket = cx.call(api::GetBasketRequest { event_id, order_id }).await;
+    let first = basket.ok().and_then(|it| Some(it.parts.first()?.event_id));
+    if let Some(first) = first.filter(|first| *first != event_id) {
+        return cx.redirect(link.related(first, &link.order_id).path(cx));
+    }
     let payment = link.payment(cx).await?;
     // Bank transfers and direct debits take days, and have their own page. It redirects back here with `ended` once the
     // seats are no longer held, and with `ended=paid` if another payment bought them.
@@ -163,6 +171,32 @@ async fn successors(cx: &Context, order: &Order) -> Markup {
     html! {
         @if !links.is_empty() && !order.tickets.is_empty() { p.no-print { (cx.t("orders.partly_exchanged")) } }
         @for link in links { a.button.primary.wide.no-print href=(link) { (ui::icon("swap")) (cx.t("orders.successor")) } }
+    }
+}
+
+/// Links to the other orders of the same basket.
+async fn basket_parts(cx: &Context, order: &Order) -> Markup {
+    let (link, mut ids) = (order.link, order.details.basket_event_ids.clone());
+    ids.retain(|id| *id != link.event_id);
+    let mut events = Vec::new();
+    for id in ids {
+        let tickets = crate::order_link::tickets(cx, id, link.id(), Vec::new()).await;
+        let event = event(cx, id).await;
+        events.push(at_ticket_time(&event, &tickets.unwrap_or_default()));
+    }
+    html! {
+        @if !events.is_empty() {
+            section.card.no-print id="bought-with" {
+                h2 { (cx.t("basket.bought_with")) }
+                div.order-menu {
+                    @for event in &events {
+                        a href=(cx.url(link.related(event.event_id, &link.order_id).path(cx))) {
+                            (ui::icon("ticket")) span { b { (cx.title(event)) } " " (cx.event_dates(event)) }
+                        }
+                    }
+                }
+            }
+        }
     }
 }
 

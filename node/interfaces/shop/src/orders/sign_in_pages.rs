@@ -247,6 +247,7 @@ pub async fn link_page(cx: Context) -> Reply {
 pub async fn sign_out(cx: Context) -> Reply {
     sign_in::end_session(&cx);
     recent::clear(&cx);
+    cx.set_cookie(crate::page::BASKET_COOKIE, "", Some(Duration::ZERO));
     cx.redirect("/orders?done=signed_out")
 }
 

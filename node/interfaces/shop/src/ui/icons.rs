@@ -6,6 +6,7 @@ use maud::{Markup, html};
 pub fn icon(name: &str) -> Markup {
     let path = match name {
         "alert" => "M12 3.5 2.5 20h19zM12 10v4m0 3v.1",
+        "basket" => "M3 10h18l-2 10H5zm4.5 0 3-6m6 6-3-6M10 14v2.5m4-2.5v2.5",
         "bell" => "M4 17h16l-2-3V9.5a6 6 0 0 0-12 0V14zm6 3.5h4",
         "calendar" => "M4 5.5h16V20H4zM4 10h16M8 3v4m8-4v4",
         "check" => "m5 12.5 4.5 4.5L19 7.5",
