@@ -257,9 +257,11 @@ check(
     await page.fill("[name=name]", "Lei");
     await page.fill("[name=email]", "lei@example.org");
     await go(page);
-    await confirm(page, "given");
+    await confirm(page, "gift_offered");
     const link = async (address, pattern) =>
       (await cluster.email(address, pattern)).links.find((one) => /\/[ot]\//.test(one));
+    await page.goto(await link("lei@example.org", /\/t\//));
+    await go(page, "#accept");
     const old = [await link("giver@example.org", /\/o\//), await link("lei@example.org", /\/t\//)];
 
     await instance.kill();
@@ -304,10 +306,15 @@ check(13, "only the recipient of a gift gets its new code", async ({ cluster, la
   await go(page);
   await page.getByText(name).waitFor();
   await inspect(page, "give-review");
-  await moves(cluster, [], () => confirm(page, "given"));
+  await moves(cluster, [], () => confirm(page, "gift_offered"));
 
   const link = (await cluster.email(recipient, /\/t\//)).links.find((one) => one.includes("/t/"));
   await friend.goto(link);
+  assert.deepEqual(await valid(cluster, id, old), [true, true]);
+  assert.equal(await friend.locator(".qr").count(), 0);
+  await inspect(friend, "gift-invitation");
+  await go(friend, "#accept");
+  await page.goto(order);
   assert.deepEqual(await valid(cluster, id, [...old, await scan(friend.locator("#rotating svg"))]), [
     true,
     false,
@@ -328,6 +335,17 @@ check(13, "only the recipient of a gift gets its new code", async ({ cluster, la
     await page.goto(`${order}/${path}`);
     await page.getByText(text("after.given_away")).waitFor();
   }
+
+  // A ticket's link may be shared, so a return needs the recipient's sign-in. The money goes to the giver's card.
+  await friend.goto(link);
+  await go(friend, "#gift");
+  await go(friend, "#sign-in");
+  await friend.fill("[name=email]", recipient);
+  await go(friend, "main .button.primary");
+  await friend.goto((await cluster.email(recipient, /sign_in/)).links[0]);
+  await go(friend, "main .button.primary");
+  await inspect(friend, "gift-options");
+  await moves(cluster, ["refund 64.00"], () => go(friend, "#refund"));
 });
 
 check(13, "a resale charges the buyer and refunds the seller as quoted", async ({ cluster, url, tab, text }) => {

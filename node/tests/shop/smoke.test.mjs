@@ -58,6 +58,28 @@ async function queue(page, { cluster, url }) {
   await open(page, `${page.url()}/proof`);
 }
 
+/** Buys a seat through the waiting list, without the cookies of the browser that joined, and offers it as a gift. */
+async function waitAndGive(page, { cluster, url }) {
+  const id = await cluster.event({ policy: 'waiting_list.reserve_for = "2 hours"' });
+  await cluster.call("POST", `/v1/events/${id}/pause`);
+  await open(page, url(`/e/${id}/waitlist`));
+  await page.fill("[name=email]", "waiting@example.org");
+  await follow(page, "#join");
+  await cluster.call("POST", `/v1/events/${id}/resume`);
+  await page.context().clearCookies();
+  await open(page, (await cluster.email("waiting@example.org", /reserved for you/)).links[0]);
+  await follow(page, "#buy");
+  await checkOut(page);
+  await page.click("button[value=pay]");
+  await page.waitForURL(/\/o\//);
+  await follow(page, "a[href$='/give?place=1']");
+  await page.fill("[name=name]", "Lei");
+  await page.fill("[name=email]", "invited@example.org");
+  await follow(page, "#continue");
+  await follow(page, "#confirm");
+  await open(page, (await cluster.email("invited@example.org", /Ada Lovelace/)).links[0]);
+}
+
 async function signIn(page, { cluster, url }, email) {
   await open(page, url("/sign-in"));
   await page.fill("[name=email]", email);
@@ -100,6 +122,7 @@ async function openEveryPage(shop) {
   const email = "every-page@example.org";
   await browse(page, shop, id);
   await queue(page, shop);
+  await waitAndGive(page, shop);
   const order = await buy(page, url(`/e/${id}/tickets`), { quantity: 1, email });
   await signIn(page, shop, email);
   await afterSale(page, shop, id, order.split("?")[0]);

@@ -38,6 +38,7 @@ pub fn routes(routes: &mut Routes) {
     routes.post("/o/{token}/exchange-date/{choice}", exchange::confirm_date);
     routes.get("/o/{token}/give", gift::page);
     routes.post("/o/{token}/give", gift::page);
+    routes.post("/o/{token}/recall", gift::recall);
     routes.get("/o/{token}/resell", resell::page);
     routes.post("/o/{token}/resell", resell::page);
     routes.public("/e/{event}/resale", 1, offers::list);

@@ -32,6 +32,7 @@ pub fn renew(path: &str, secrets: &[Vec<u8>], target: Option<Target>) -> Option<
         "t" => "ticket",
         "c" => "basket",
         "q" => "queue place",
+        "w" => "waiting list",
         _ => return None,
     };
     let keys = Keys::new(secrets)?;
@@ -63,6 +64,10 @@ pub fn renew(path: &str, secrets: &[Vec<u8>], target: Option<Target>) -> Option<
         ("t", Some(order_id), Some(place)) => {
             let link = GiftLink::new(event_id, &order_id, place, token);
             format!("/{language}/t/{}", seal(&keys, "ticket", &link)?)
+        }
+        ("w", Some(hold), None) => {
+            let token = seal(&keys, "waiting list", &(event_id, hold))?;
+            format!("/{language}/w/{token}")
         }
         ("o" | "c", Some(order_id), None) => {
             let link = OrderLink::emailed(event_id, &order_id, email_changes);

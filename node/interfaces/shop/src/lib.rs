@@ -60,6 +60,7 @@ mod timetable;
 mod token;
 mod ui;
 mod voucher;
+mod waitlist;
 
 pub use config::Config;
 pub use listener::{Connection, Handshake};
@@ -81,6 +82,7 @@ fn all_routes(routes: &mut routes::Routes) {
     legal::routes(routes);
     orders::routes(routes);
     queue::routes(routes);
+    waitlist::routes(routes);
     sandbox::routes(routes);
     seats::routes(routes);
 }

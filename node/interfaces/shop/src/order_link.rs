@@ -200,6 +200,23 @@ impl GiftLink {
         }
     }
 
+    /// Returns the link of an invitation's ticket once it is accepted. It names the code, so it outlives an erasure.
+    pub fn accepted(&self, order_id: &[u8], ticket: &api::Ticket) -> GiftLink {
+        let ticket = TicketLink {
+            event_id: self.ticket.event_id,
+            order_id: order_id.try_into().unwrap_or_default(),
+            place: ticket_position(ticket),
+            generation: ticket.generation + 1,
+        };
+        GiftLink { ticket, ..*self }
+    }
+
+    /// Returns whether this is the invitation from which the stored link was made.
+    pub fn was_accepted_as(&self, cx: &Context, stored_url: &str) -> bool {
+        let accepted = cx.unseal::<GiftLink>("ticket", last_segment(stored_url));
+        accepted.is_ok_and(|link| link.stored == self.stored)
+    }
+
     pub fn replaces(&self, stored_url: &str) -> bool {
         !last_segment(stored_url).is_empty() && self.stored == GiftLink::hash(stored_url)
     }

@@ -40,6 +40,8 @@ pub fn routes(routes: &mut Routes) {
     routes.get("/o/{token}/invoice/{number}", invoice::page);
     routes.public("/t/worker.js", 60, ticket::worker);
     routes.get("/t/{token}", ticket::page);
+    routes.get("/t/{token}/gift", ticket::gift::page);
+    routes.post("/t/{token}/gift", ticket::gift::page);
     routes.get("/t/{token}/apple", ticket::apple_pass);
     routes.get("/t/{token}/google", ticket::google_pass);
 }

@@ -1,4 +1,4 @@
-//! The waiting room and the waiting list.
+//! The waiting room.
 //!
 //! A visitor's place in the queue is stored in an encrypted token (`Entry`). Their position is computed from that token
 //! and the room's cached state, so only visitors near the head of the queue cause calls to the engine.
@@ -11,13 +11,12 @@ mod challenge;
 mod draw;
 mod entrance;
 mod entry;
-mod join;
+pub mod join;
 mod names;
 mod overview;
 mod position;
 mod proof;
 mod waiting;
-mod waitlist;
 
 use self::entry::Entry;
 use crate::prelude::*;
@@ -54,8 +53,6 @@ pub fn routes(routes: &mut Routes) {
     routes.post("/q/{token}/notify", waiting::notify);
     routes.post("/q/{token}/names", waiting::save_names);
     routes.post("/q/{token}/leave", waiting::leave);
-    routes.get("/e/{event}/waitlist", waitlist::page);
-    routes.post("/e/{event}/waitlist", waitlist::submit);
 }
 
 /// Returns the cached state of the event's waiting room, if it has one.

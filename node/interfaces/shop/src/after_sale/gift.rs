@@ -1,7 +1,10 @@
-//! Gives a ticket away: the giver enters the recipient, reviews the details, and confirms. The ticket's new link goes
-//! only into the recipient's email. A ticket's `place` is its position in the order.
+//! Offers a ticket as a gift, and recalls it. The giver enters the recipient, reviews the details, and confirms. The link
+//! to the gift goes only into the recipient's email. A ticket's `place` is its position in the order.
+//!
+//! Until the cluster's upgrade is finished, a gift is transferred at once.
 
 use super::{OrderChange, Person};
+use crate::order_link::GiftLink;
 use crate::prelude::*;
 use crate::sign_in;
 
@@ -31,9 +34,15 @@ pub async fn page(cx: Context) -> Reply {
             .show(title, ui::notice(Tone::Info, cx.t("after.give.no_email")))
             .await;
     }
+    let is_offer = sale.offer.has_gift_offers;
+    // Recipients enter their own document when they accept.
+    let offer = api::SaleOffer {
+        real_names: sale.offer.real_names && !is_offer,
+        ..api::SaleOffer::clone(&sale.offer)
+    };
     let person = Person {
         cx: &cx,
-        offer: &sale.offer,
+        offer: &offer,
     };
     let mut form = html! {
         h2 { (cx.t("after.give.who")) }
@@ -48,10 +57,15 @@ pub async fn page(cx: Context) -> Reply {
         if cx.value("step") == "give" {
             let result = give(&change, place, recipient).await;
             if change.ok_or_show_error(result)?.is_some() {
-                return cx.redirect(change.path("?done=given"));
+                let done = if is_offer {
+                    "?done=gift_offered"
+                } else {
+                    "?done=given"
+                };
+                return cx.redirect(change.path(done));
             }
         } else {
-            form = review(&cx, &recipient);
+            form = review(&cx, &recipient, is_offer);
         }
     }
     let action = format!("{}?place={place}", cx.path());
@@ -63,7 +77,34 @@ pub async fn page(cx: Context) -> Reply {
     change.show(title, body).await
 }
 
-fn review(cx: &Context, recipient: &api::Contact) -> Markup {
+pub async fn recall(cx: Context) -> Reply {
+    let mut change = OrderChange::open(&cx).await?;
+    if let Some(sign_in) = change.order.require_owner(&cx) {
+        return Ok(sign_in);
+    }
+    let place = cx.number("place").ok_or(Error::NotFound)?;
+    if let Some(gift) = change.order.actions(place).gift {
+        let request = api::RecallGiftRequest {
+            event_id: change.event_id,
+            idempotency_key: cx.idempotency_key("recall"),
+            order_id: change.order.link.id(),
+            place,
+            gift_id: cx.number("gift").unwrap_or(gift.id),
+        };
+        let result = match cx.call(request).await {
+            Err(refusal) if refusal.is("NOT_ON_OFFER") => {
+                Err(Error::Invalid(cx.t("gift.too_late").into()))
+            }
+            result => result.map_err(Error::from),
+        };
+        if change.ok_or_show_error(result)?.is_none() {
+            return change.show(cx.t("gift.recall"), html! {}).await;
+        }
+    }
+    cx.redirect(change.path("?done=gift_recalled"))
+}
+
+fn review(cx: &Context, recipient: &api::Contact, is_offer: bool) -> Markup {
     html! {
         h2 { (cx.t("after.give.check")) }
         ul.facts {
@@ -71,7 +112,7 @@ fn review(cx: &Context, recipient: &api::Contact) -> Markup {
             li { (ui::icon("mail")) span { b { (recipient.mail) } } }
             @if !cx.value("document").is_empty() { li { (ui::icon("lock")) span { (cx.value("document")) } } }
         }
-        (ui::notice(Tone::Info, cx.t("after.give.final")))
+        (ui::notice(Tone::Info, if is_offer { cx.t("gift.review") } else { cx.t("after.give.final") }))
         @for name in ["name", "email", "document"] { input type="hidden" name=(name) value=(cx.value(name)); }
         button.button.primary.wide id="confirm" name="step" value="give" { (ui::icon("gift")) (cx.t("after.give.confirm")) }
         button.button.wide id="edit" name="step" value="edit" { (cx.t("after.give.edit")) }
@@ -85,6 +126,24 @@ async fn give(
 ) -> Result<(), Error> {
     let (cx, order) = (change.cx, &change.order);
     sign_in::limit_emails(cx, &recipient.mail)?;
+    if change.sale.offer.has_gift_offers {
+        let (event_id, order_id, idempotency_key) =
+            (change.event_id, order.link.id(), cx.idempotency_key("give"));
+        // Each invitation has its own link, which never opens the ticket of a later recipient.
+        let unique = format!("{idempotency_key:x}");
+        let link = GiftLink::new(event_id, &order_id, place, &unique);
+        recipient.order_url = cx.absolute_url(link.path(cx, ""));
+        let recipient = Some(recipient);
+        cx.call(api::OfferGiftRequest {
+            event_id,
+            idempotency_key,
+            order_id,
+            place,
+            recipient,
+        })
+        .await?;
+        return Ok(());
+    }
     recipient.order_url =
         cx.absolute_url(order.gift_path(cx, order.ticket(place).ok_or(Error::NotFound)?));
     let request = api::GiveTicketRequest {

@@ -262,7 +262,32 @@ impl View<'_> {
                     } @else {
                         p { (ui::badge(Tone::Info, cx.t("orders.ticket.given"))) " " (ticket.holder) }
                     }
+                    (self.gift(ticket))
                 }
+            }
+        }
+    }
+
+    /// Renders the recipient of a gift, and the form that recalls it.
+    fn gift(&self, ticket: &api::Ticket) -> Markup {
+        let (cx, place) = (self.cx, ticket_position(ticket));
+        let Some(gift) = self.order.actions(place).gift else {
+            return Markup::default();
+        };
+        let text = match (&gift.recipient, gift.is_pending) {
+            (Some(to), true) => cx.tf("gift.pending", &[("email", &to.mail)]),
+            (Some(to), false) => cx.tf("gift.accepted", &[("email", &to.mail)]),
+            (None, false) if gift.can_recall => cx.t("gift.unreachable").to_owned(),
+            (None, _) => String::new(),
+        };
+        html! {
+            @if !text.is_empty() { p.small { (text) } }
+            @if gift.can_recall {
+                (cx.form(format!("{}/recall", self.path), html! {
+                    input type="hidden" name="place" value=(place);
+                    input type="hidden" name="gift" value=(gift.id);
+                    button.button.small { (ui::icon("undo")) (cx.t("gift.recall")) }
+                }))
             }
         }
     }
@@ -279,7 +304,8 @@ impl View<'_> {
         let buttons = html! {
             a.button.primary.wide href=(own_page) { (ui::icon("ticket")) (cx.t("orders.ticket.open")) }
             (ticket_card::wallet_buttons(cx, &order.details, &own_page))
-            @if actions.can_give {
+            (self.gift(ticket))
+            @if actions.can_give && actions.gift.is_none() {
                 a.button.small href={ (self.path) "/give?place=" (actions.place) } { (ui::icon("gift")) (cx.t("orders.give")) }
             }
             @if actions.can_resell {

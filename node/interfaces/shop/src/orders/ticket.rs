@@ -1,8 +1,11 @@
 //! `/t/TOKEN`: one ticket with its rotating code and wallet passes. It shows nothing else of its order.
 
+pub mod gift;
+
 use super::{event, qr, ticket_card};
 use crate::order_link::{self, GiftLink, TicketLink, last_segment};
 use crate::prelude::*;
+use crate::sign_in;
 
 /// Limits wallet passes per ticket link, because signing one is expensive.
 const PASSES: Limit = Limit::new("wallet_passes", 20, Duration::from_secs(3_600));
@@ -13,11 +16,20 @@ struct Lookup {
     order_id: Bytes,
     details: api::GetOrderDetailsResponse,
     ticket: api::Ticket,
+    /// Set if the link is that of a gift's recipient.
+    gift: Option<api::Gift>,
+}
+
+impl Lookup {
+    /// Returns whether the link only invites its holder. The ticket then has no codes.
+    fn is_invitation(&self) -> bool {
+        self.gift.as_ref().is_some_and(|gift| gift.is_pending)
+    }
 }
 
 /// Finds the link's ticket, or returns `None` if it no longer belongs to the holder of this link. A ticket's `place` is
 /// its position in its order, and its `generation` rises whenever it gets a new code.
-async fn find(cx: &Context, link: TicketLink) -> Result<Option<Lookup>, Error> {
+async fn find(cx: &Context, link: TicketLink, with_actions: bool) -> Result<Option<Lookup>, Error> {
     let (event_id, mut pending) = (link.event_id, vec![Bytes::copy_from_slice(&link.order_id)]);
     let renewed_link = cx.unseal::<GiftLink>("ticket", cx.param("token")).ok();
     // An exchange moves tickets to a successor order, so search the link's own order first, and then its successors.
@@ -26,15 +38,24 @@ async fn find(cx: &Context, link: TicketLink) -> Result<Option<Lookup>, Error> {
         let request = api::GetOrderDetailsRequest {
             event_id,
             order_id: order_id.clone(),
-            with_actions: false,
+            with_actions,
         };
         let details = match cx.call(request).await {
             Err(refusal) if refusal.is("UNKNOWN_ORDER") => continue,
             details => details?,
         };
         let gift = details.tickets.iter().find(|it| {
-            last_segment(&it.recipient_url) == cx.param("token")
-                || renewed_link.is_some_and(|link| link.replaces(&it.recipient_url))
+            let recipient = it.gift.as_ref().and_then(|gift| gift.recipient.as_ref());
+            let url = recipient.map_or(&it.recipient_url, |contact| &contact.order_url);
+            // A ticket that staff transferred has no stored link, so its recipient signs in.
+            let is_signed_in = |to: &api::Contact| {
+                sign_in::email(cx)
+                    .is_some_and(|email| sign_in::normalize_email(&to.mail) == Some(email))
+            };
+            url.is_empty() && it.place == link.place && recipient.is_some_and(is_signed_in)
+                || last_segment(url) == cx.param("token")
+                || renewed_link
+                    .is_some_and(|link| link.replaces(url) || link.was_accepted_as(cx, url))
         });
         let gift_place = gift.map(|ticket| ticket.place);
         // A gift is recognised by its recipient's stored link, also in the orders that exchanges created. Any other
@@ -43,13 +64,25 @@ async fn find(cx: &Context, link: TicketLink) -> Result<Option<Lookup>, Error> {
             let places = vec![gift_place.unwrap_or(link.place)];
             let mut tickets = order_link::tickets(cx, event_id, order_id.clone(), places).await?;
             if let Some(ticket) = tickets.pop() {
-                let is_valid = ticket.rotating.is_some()
-                    && (gift_place.is_some() || ticket.generation == link.generation);
-                return Ok(is_valid.then_some(Lookup {
+                let place = order_link::ticket_position(&ticket);
+                let actions = details.tickets.iter().find(|it| it.place == place);
+                let gift = actions
+                    .and_then(|it| it.gift.clone())
+                    .filter(|_| gift_place.is_some() || ticket.is_given);
+                let mut found = Lookup {
                     order_id,
                     details,
                     ticket,
-                }));
+                    gift,
+                };
+                if found.is_invitation() {
+                    (found.ticket.code, found.ticket.rotating) = (String::new(), None);
+                    return Ok(Some(found));
+                }
+                let is_valid = found.ticket.rotating.is_some()
+                    && (gift_place.is_some() && found.ticket.is_given
+                        || found.ticket.generation == link.generation);
+                return Ok(is_valid.then_some(found));
             }
         }
         pending.extend(details.order.unwrap_or_default().successor_order_ids);
@@ -60,12 +93,18 @@ async fn find(cx: &Context, link: TicketLink) -> Result<Option<Lookup>, Error> {
 pub async fn page(cx: Context) -> Reply {
     let link = TicketLink::read(&cx)?;
     let event = event(&cx, link.event_id).await;
-    let Some(Lookup {
-        details, ticket, ..
-    }) = find(&cx, link).await?
-    else {
+    let Some(found) = find(&cx, link, false).await? else {
         return invalid_page(&cx, &event).await;
     };
+    if found.is_invitation() {
+        return cx.redirect(format!("/t/{}/gift", cx.param("token")));
+    }
+    let Lookup {
+        details,
+        ticket,
+        gift,
+        ..
+    } = found;
     let buttons = html! {
         (ticket_card::wallet_buttons(&cx, &details, cx.path()))
         button.button.small.js-only type="button" data-copy={ (cx.origin()) (cx.path()) } data-done=(cx.t("orders.copied")) {
@@ -79,6 +118,9 @@ pub async fn page(cx: Context) -> Reply {
         h1.sr-only { (cx.t("orders.ticket.title")) }
         (ticket_card::warnings(&cx, &event, &details))
         div.single-ticket { (ticket_card::card(&cx, &event, &ticket, "", codes(&cx, &ticket), buttons)) }
+        @if gift.is_some() && !details.is_event_cancelled && !details.is_read_only {
+            p.center.no-print { a.button.small id="gift" href={ (cx.path()) "/gift" } { (ui::icon("undo")) (cx.t("gift.options")) } }
+        }
         p.center.small.no-print id="offline" role="status" data-saved=(cx.t("orders.ticket.saved")) data-unsaved=(cx.t("orders.ticket.unsaved")) {}
         template id="saved-heading" { h1 { (cx.t("orders.title")) } p { (cx.t("orders.offline")) } }
         p.center.muted.small.no-print { (cx.t("orders.ticket.link_hint")) }
@@ -142,8 +184,8 @@ async fn for_wallet(
 ) -> Result<(u64, Bytes, u32), Error> {
     let link = TicketLink::read(cx)?;
     cx.check_rate_limit(&PASSES, cx.param("token").as_bytes(), 1)?;
-    let found = find(cx, link).await?.ok_or(Error::ExpiredLink)?;
-    if !is_offered(&found) {
+    let found = find(cx, link, false).await?.ok_or(Error::ExpiredLink)?;
+    if found.is_invitation() || !is_offered(&found) {
         return Err(Error::NotFound);
     }
     let place = order_link::ticket_position(&found.ticket);
