@@ -236,6 +236,7 @@ impl Running {
         }));
         admin.start_customers();
         tokio::spawn(Arc::clone(&admin).run_retention());
+        tokio::spawn(Arc::clone(&admin).run_redone_exchanges());
         tokio::spawn(Arc::clone(&admin).maintain_organisers());
         Arc::clone(&admin).watch_master_key(&registry)?;
         tokio::spawn(Arc::clone(&admin).run_offer_sync());

@@ -121,7 +121,9 @@ impl EventQuery for GetOldTickets {
             currency: sale.currency(),
             email_changes: sale.email_changes(self.order),
             contact: sale.contact(self.order).cloned(),
-            holders: holders.collect(),
+            holders: holders
+                .chain(sale.answers_for_exchange(self.order, &places))
+                .collect(),
             places,
         })
     }

@@ -21,6 +21,7 @@ mod printing;
 mod real_names;
 mod rebooking;
 pub mod receipt;
+mod redone_exchanges;
 pub mod reservations;
 pub(crate) mod search;
 mod tickets;

@@ -157,7 +157,7 @@ fn account_title(ledger: &Ledger, account: Account, partners: &BTreeMap<u32, Str
         Account::Bank => "Platform bank account".into(),
         Account::Organiser => "Organiser".into(),
         Account::Vouchers => "Unspent vouchers".into(),
-        Account::Seasons => "Season ticket clearing".into(),
+        Account::Seasons => "Clearing between events".into(),
         Account::ResaleProfit => "Resale sellers".into(),
         Account::FeeIncome => "Platform fee income".into(),
         Account::ProviderCost => "Provider fees".into(),

@@ -9,7 +9,7 @@ fn half_an_exchange_is_completed_and_listed_until_dismissed() {
     let (config, from) = (backup_config(store.path()), path_str(store.path()));
     let mut old = crate::admin::start(1, config.clone());
     let events = [(); 2].map(|()| open_event(&old));
-    let order = sell(&old, events[0], 0);
+    let order = confirm(&old, events[0], hold(&old, events[0], 0), "ada@example.org");
     until_backed_up(&config);
     let group = get(&old, &format!("/v1/events/{}", events[1]))["group"].take();
     let chunks = || {
@@ -35,6 +35,14 @@ fn half_an_exchange_is_completed_and_listed_until_dismissed() {
     let new = spare.start();
     assert_eq!(events.map(|event| sold(&new, event)), [0, 1]);
     assert_ok(ctl(&new, &["transactions", "list"]), id);
+    until("the new order has the buyer's contact", || {
+        let found = post(
+            &new,
+            "/v1/subjects/search",
+            json!({ "mail": "ada@example.org" }),
+        );
+        (found["entries"].as_array()?.len() == 2).then_some(())
+    });
     let until_counted = |count: f64| {
         until("the metric follows", || {
             (metric(&new, 0, "onsale_protocol_discrepancies") == count).then_some(())

@@ -7,6 +7,7 @@ use std::time::Duration;
 use domain::after_sale::{Rebooking, TradeIn};
 use domain::command::{self, PaymentReference, RebookStep, Service};
 use domain::exchange::Exchange;
+use domain::exchange::queries::GetCost;
 use domain::ids::{HoldId, IdempotencyKey, OrderId, SaleId};
 use domain::outcome::SeatRun;
 use domain::price::{AMOUNT_MAX, TICKETS_MAX};
@@ -159,6 +160,37 @@ async fn cart_size(admin: &Admin, caller: &Operator, other: &OtherEvent) -> Opti
     size.await.ok().flatten()
 }
 
+/// Returns what has to fund the cart as part of the old purchase. If the cart or its total is wrong, this is the given
+/// total, and the new event refuses the exchange.
+async fn cart_cost(
+    admin: &Admin,
+    caller: &Operator,
+    event_id: u64,
+    other: &OtherEvent,
+    command: &command::CounterExchange,
+) -> Answer<i64> {
+    let (order, places) = (command.order, command.places.clone());
+    let basis = admin.query(event_id, move |sale, _| sale.exchange_basis(order, &places));
+    let (Ok(basis), Ok(hold), Ok(())) = (
+        basis.await?,
+        requests::id("hold_id", &other.hold_id).map(HoldId),
+        admin.require_feature(Feature::Protocol),
+    ) else {
+        return Ok(other.total);
+    };
+    let partner = seller(caller).0;
+    let query = GetCost {
+        hold,
+        partner,
+        basis,
+    };
+    let cart =
+        onsale_engine::exchanges::read(&**admin.router(), SaleId(other.event_id), query).await;
+    let cart = cart.map_err(|failure| Problem::failed(failure, 0))?;
+    let cart = cart.ok().filter(|it| it.price.amount == other.total);
+    Ok(cart.map_or(other.total, |it| it.cost))
+}
+
 pub async fn quote(
     admin: &Admin,
     caller: &Operator,
@@ -169,11 +201,11 @@ pub async fn quote(
     let command = request
         .command(admin, caller, (event_id, order), key)
         .await?;
-    let new_count = match &request.other_event {
-        Some(other) => cart_size(admin, caller, other).await,
-        None => None,
-    };
-    let total = request.other_event.map(|other| other.total);
+    let (mut new_count, mut total) = (None, None);
+    if let Some(other) = &request.other_event {
+        new_count = cart_size(admin, caller, other).await;
+        total = Some(cart_cost(admin, caller, event_id, other, &command).await?);
+    }
     let map = admin.seat_names(&admin.leading_replica(event_id)?).await?;
     let quote = admin.query(event_id, move |sale, now_ms| {
         let quote = match total {
@@ -315,22 +347,32 @@ async fn begin(
 ) -> Answer<()> {
     let hold = HoldId(requests::id("hold_id", &other.hold_id)?);
     let payment = command.payment.clone();
-    let (events, total) = ((event_id, other.event_id), other.total);
+    let events = (event_id, other.event_id);
+    let cost = cart_cost(admin, caller, event_id, other, &command).await?;
     let read = admin.query(event_id, move |sale, now_ms| {
-        prepare_rebooking(sale, events, total, command, now_ms)
+        let owner = sale.order(command.order).map(|it| it.partner);
+        let answers = sale.answers_for_exchange(command.order, &command.places);
+        prepare_rebooking(sale, events, cost, command, now_ms).map(|it| (it, owner, answers))
     });
-    let (price, mut rebooking) = read.await?.map_err(Problem::rejected)?;
+    let ((currency, mut rebooking), owner, mut answers) = read.await?.map_err(Problem::rejected)?;
+    let price = Money::new(&currency, other.total);
     if rebooking.holders.len() > REBOOKED_MAX {
         let reason = message!("refund.many", REBOOKED_MAX);
         return Err(Problem::bad_request(reason).into());
     }
     // The buyer's and holders' details are encrypted for the old event, so encrypt them again for the new one.
-    for envelope in personal_data(&mut rebooking) {
-        *envelope = admin.reseal(envelope, events, seller(caller).0)?;
+    // Before log level 4, the counter becomes the seller.
+    let owner = owner.filter(|_| admin.require_feature(Feature::Protocol).is_ok());
+    for envelope in personal_data(&mut rebooking).chain(answers.iter_mut().flatten()) {
+        *envelope = match owner {
+            Some(partner) => admin.reseal_with(envelope, events, partner, |it| it)?,
+            None => admin.reseal(envelope, events, seller(caller).0)?,
+        };
     }
     let trade_in = rebooking.trade_in.clone();
     let (key, seller) = (IdempotencyKey(trade_in.new_order.0), seller(caller));
-    if admin.require_feature(Feature::Protocol).is_ok() {
+    if owner.is_some() {
+        let holders = rebooking.holders.iter().map(|it| it.1.clone());
         let exchange = Box::new(Exchange::new(
             &rebooking,
             hold,
@@ -341,7 +383,7 @@ async fn begin(
         let stage = Service::StageExchange {
             exchange: exchange.clone(),
             contact: rebooking.contact.clone(),
-            holders: rebooking.holders.iter().map(|it| it.1.clone()).collect(),
+            holders: holders.chain(answers).collect(),
         };
         let staged = admin.command_as(seller, other.event_id, key, stage.into());
         // Without seats, this retries an exchange that began before the upgrade.
@@ -376,14 +418,14 @@ fn personal_data(rebooking: &mut Rebooking) -> impl Iterator<Item = &mut Arc<Env
     holders.chain(&mut rebooking.contact)
 }
 
-/// Prices the trade-in in the old event. The personal data in the result is still encrypted for that event.
+/// Returns the old event's currency and the trade-in. The personal data is still encrypted for that event.
 fn prepare_rebooking(
     sale: &Sale,
     (old_event, new_event): (u64, u64),
     total: i64,
     command: command::CounterExchange,
     now_ms: u64,
-) -> Result<(Money, Rebooking), Rejection> {
+) -> Result<(String, Rebooking), Rejection> {
     let command::CounterExchange {
         order,
         places,
@@ -430,5 +472,5 @@ fn prepare_rebooking(
         contact: sale.contact(order).cloned(),
         holders: holders.collect(),
     };
-    Ok((Money::new(&currency, total), rebooking))
+    Ok((currency, rebooking))
 }

@@ -22,12 +22,22 @@ impl Admin {
         (from, to): (u64, u64),
         partner: PartnerId,
     ) -> Result<Arc<Envelope>, Problem> {
+        self.reseal_with(envelope, (from, to), partner, |person| Person {
+            subject: String::new(),
+            order_url: String::new(),
+            ..person
+        })
+    }
+
+    pub(super) fn reseal_with(
+        &self,
+        envelope: &Envelope,
+        (from, to): (u64, u64),
+        partner: PartnerId,
+        change: fn(Person) -> Person,
+    ) -> Result<Arc<Envelope>, Problem> {
         let sealed = self.router().master_file().open().and_then(|master| {
-            let person = Person {
-                subject: String::new(),
-                order_url: String::new(),
-                ..master.decrypt_person(from, envelope)?
-            };
+            let person = change(master.decrypt_person(from, envelope)?);
             master.encrypt_person(to, partner, &person)
         });
         sealed.map(Arc::new).map_err(Problem::rejected)

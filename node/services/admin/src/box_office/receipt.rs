@@ -140,10 +140,19 @@ impl OrderReceipt {
             tendered: entry.tender.tendered,
             is_credit: is_credit(entry),
         });
+        let placed_at_ms = sale.order(order)?.placed_at_ms;
+        let credit = sale.exchanged_from(order).map(|(_, it)| ReceiptPayment {
+            at: time_text(placed_at_ms),
+            method: PaymentMethod::Other,
+            amount: it,
+            tendered: 0,
+            is_credit: true,
+        });
+        let payments = credit.into_iter().chain(payments);
         let payments = payments.chain(refunded_elsewhere(sale, order));
         Some(OrderReceipt {
             number,
-            placed_at: time_text(sale.order(order)?.placed_at_ms),
+            placed_at: time_text(placed_at_ms),
             currency: list.map(|list| list.currency.clone()).unwrap_or_default(),
             decimals: list.map_or(0, |list| list.decimals),
             lines_include_tax: !amounts.is_net,

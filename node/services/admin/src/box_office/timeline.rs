@@ -171,7 +171,11 @@ fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Opti
     } else {
         Kind::Sold
     };
-    let mut steps = vec![step_with_clerk(sale.order(order)?.placed_at_ms, origin)];
+    let old = sale.exchanged_from(order);
+    let mut steps = vec![Step {
+        exchange: old.map(|((event, order), _)| RelatedOrder::new(event.0, order)),
+        ..step_with_clerk(sale.order(order)?.placed_at_ms, origin)
+    }];
     // A reversal takes tickets back, in a refund or an exchange. For an exchange, the order's after-sale record names
     // the new order: under `exchanges` if it is in this event, and under `rebooked` if it is in another.
     for (index, reversal) in (0_u32..).zip(sale.reversals(order)) {
@@ -257,7 +261,11 @@ fn add_audit_steps(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number
             // Any other command adds no step, but names the author of a reversal with the same timestamp.
             _ => {
                 let reversals = steps.iter_mut().filter(|it| it.kind == Kind::Reversal);
-                for step in reversals.filter(|it| it.at_ms == record.at_ms) {
+                // An exchange for another event is decided later. Its new order's ID is the request's key.
+                let key = principal.call[..].try_into().map(u128::from_be_bytes);
+                let key = key.map(id_text).unwrap_or_default();
+                let is_its = |step: &Step| step.exchange.iter().any(|it| it.order_id == key);
+                for step in reversals.filter(|it| it.at_ms == record.at_ms || is_its(it)) {
                     step.by.clone_from(&principal.actor);
                 }
                 continue;

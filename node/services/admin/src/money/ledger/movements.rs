@@ -81,7 +81,7 @@ impl Collector {
             |order: &OrderId| sale.funds(*order).iter().any(|fund| fund.source == source);
         let funded: Vec<OrderId> = successors.chain([id]).filter(is_funded).collect();
         let tickets = funded.iter().filter_map(|order| sale.tickets(*order).ok());
-        let parts = season_parts(sale, id);
+        let parts = season_parts(sale, id) + usize::from(sale.lent(source) > 0);
         let has_charge = movements.iter().any(|it| it.kind == Kind::Charge);
         let has_refund = movements.iter().any(|it| it.kind == Kind::Refund);
         let amounts = movements.iter().map(|movement| movement.amount);

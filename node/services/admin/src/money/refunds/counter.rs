@@ -4,7 +4,7 @@ use domain::Sale;
 use domain::command::{self, CommandKind, Service};
 use domain::ids::{IdempotencyKey, OrderId};
 use domain::rejection::Rejection;
-use domain::till::{Method, Purpose, Tender};
+use domain::till::{Purpose, Tender};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
@@ -84,16 +84,9 @@ impl CounterQuote {
             refund: quote.refund,
             at_counter: quote.at_counter,
             kept: quote.kept,
-            method: payment_method(sale, order),
+            method: sale.counter_method(order).map(Into::into),
         }
     }
-}
-
-fn payment_method(sale: &Sale, order: OrderId) -> Option<PaymentMethod> {
-    let paid = sale.till_entries(order).rfind(|entry| entry.amount > 0)?;
-    // Credit from the old tickets of an exchange is recorded as `Method::Other`. The buyer paid nothing.
-    let is_credit = paid.purpose == Purpose::Exchange && paid.tender.method == Method::Other;
-    (!is_credit).then(|| paid.tender.method.into())
 }
 
 pub(crate) fn require_upgraded(admin: &Admin) -> Result<(), Problem> {
@@ -220,7 +213,7 @@ pub async fn cancel(
             || sale
                 .quote_counter_refund(order, &[], command::RefundTerms::Void, now_ms)
                 .is_ok();
-        is_void.then(|| payment_method(sale, order))
+        is_void.then(|| sale.counter_method(order).map(PaymentMethod::from))
     });
     let Some(method) = void_method.await? else {
         return admin.cancel_order(event_id, key, order).await;

@@ -3,13 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use domain::after_sale::{
-    CodeChange, EventStatus, FundSource, GroupStage, OutboxEntry, OutboxTopic, Reversal,
-};
+use domain::after_sale::{CodeChange, EventStatus, GroupStage, OutboxEntry, OutboxTopic, Reversal};
 use domain::ids::OrderId;
 use domain::order::Order;
 use domain::outcome::SeatRuns;
 use domain::policy::RefundTier;
+use domain::purchase::SourceKind;
 use domain::rejection::{Phase, Rejection};
 use domain::sale::HoldLookup;
 use domain::till::{Method, Purpose};
@@ -351,6 +350,7 @@ fn purchase_occasion(sale: &Sale, order: &Order) -> Occasion {
         Some(at_ms) if at_ms < order.placed_at_ms => Occasion::Issued(IssueReason::Exchange),
         Some(_) => Occasion::Issued(IssueReason::Resale),
         None if sale.season(order.id).is_some() => Occasion::Issued(IssueReason::Season),
+        None if sale.exchanged_from(order.id).is_some() => Occasion::Issued(IssueReason::Exchange),
         None if rebooking_credit(sale, order.id).is_some() => {
             Occasion::Issued(IssueReason::Exchange)
         }
@@ -363,7 +363,7 @@ fn rebooking_credit(sale: &Sale, order: OrderId) -> Option<i64> {
     let case = sale.case(order).filter(|it| it.chosen_at_ms.is_none())?;
     // Such an order's first till entry is the credit, with the method `Other`, unless there was no credit.
     let first = case.till.first()?;
-    let credit = if first.tender.method == Method::Other {
+    let credit = if first.tender.method == Method::Other && sale.purchase(order).is_none() {
         first.amount
     } else {
         0
@@ -455,7 +455,7 @@ fn bill(sale: &Sale, order: &Order, tickets: &[TicketFacts]) -> Option<Bill> {
             .or_default() += 1;
     }
     let funds = sale.funds(order.id).into_iter();
-    let vouchers = funds.filter(|fund| matches!(fund.source, FundSource::Voucher { .. }));
+    let vouchers = funds.filter(|fund| sale.source_kind(fund.source) == SourceKind::Voucher);
     let occasion = purchase_occasion(sale, order);
     let is_exchange = matches!(occasion, Occasion::Issued(IssueReason::Exchange));
     let charged = match sale.payment(order.id) {

@@ -1,0 +1,72 @@
+//! Copies the contact to the new order of an exchange that was redone after a loss of data. The resolver cannot,
+//! because messages between events carry no personal data.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use domain::Sale;
+use domain::command::Service;
+use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
+use domain::purchase::Link;
+use onsale_engine::archive::ArchiveSummary;
+use onsale_engine::privacy_search::Search;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::Admin;
+
+const INTERVAL: Duration = Duration::from_secs(5);
+
+impl Admin {
+    /// Visits the events that this node leads, until the node stops.
+    #[doc(hidden)]
+    pub async fn run_redone_exchanges(self: Arc<Self>) {
+        let cluster = &self.parts.cluster;
+        loop {
+            sleep(INTERVAL).await;
+            for sale in self.router().sales.all() {
+                if cluster.leader(sale.group()) != Some(cluster.node_id()) {
+                    continue;
+                }
+                // An event with a discrepancy is never archived.
+                let read = sale.read_or_cached(
+                    |sale: &Sale, _| sale.exchanges_without_contact(),
+                    |_: &ArchiveSummary| Some(Vec::new()),
+                );
+                let Ok(Ok(orders)) = timeout(INTERVAL, read).await else {
+                    continue;
+                };
+                for (order, partner, old) in orders {
+                    // A failure is retried in the next round.
+                    self.copy_contact(old, sale.id().0, order, partner).await;
+                }
+            }
+        }
+    }
+
+    async fn copy_contact(
+        &self,
+        (from, old): Link,
+        to: u64,
+        order: OrderId,
+        partner: PartnerId,
+    ) -> Option<()> {
+        let router = Arc::clone(self.router());
+        let search = Search::new(router, |_| true, None, Instant::now() + INTERVAL);
+        let (entry, _) = search.part(from.0, old).await.ok()??.contact?;
+        let contact = self.reseal_with(&entry.envelope, (from.0, to), partner, |it| it);
+        let describe = Service::DescribeOrder {
+            order,
+            contact: Some(contact.ok()?),
+            referral: String::new(),
+        };
+        // The key has the layout of a UUIDv7: the time, the version, and bits of the order's ID.
+        let key = u128::from(self.confirmed_ms()) << 80 | 7 << 76 | 2 << 62 | order.0 << 66 >> 66;
+        let result = self.command_as(
+            (partner, ChannelId(0)),
+            to,
+            IdempotencyKey(key),
+            describe.into(),
+        );
+        result.await.ok().map(drop)
+    }
+}
