@@ -193,8 +193,12 @@ async fn perform_action(
     held.update(basket);
     // "withdraw" cancels a bank transfer, "switch" changes the payment method, and "choose" starts over with other
     // seats.
+    let has_moved = action == "withdraw"
+        && crate::terms::full_refund_until_ms(cx, basket.id.event_id, basket.id.hold_id())
+            .await
+            .is_some();
     match (action, &held.hold.open_payment) {
-        ("withdraw", Some(open)) if open.transfer.is_some() => {
+        ("withdraw", Some(open)) if open.transfer.is_some() || has_moved => {
             pending::open_order(cx, basket, open).await?;
             basket.id.release(cx).await?;
         }

@@ -28,6 +28,48 @@ pub async fn for_hold(cx: &Context, event_id: u64, hold_id: &[u8], zone: &str) -
     read(cx, request, zone).await
 }
 
+/// Returns the deadline for a full refund, if the event has moved since the hold was placed.
+pub async fn full_refund_until_ms(cx: &Context, event_id: u64, hold_id: Bytes) -> Option<u64> {
+    let request = api::GetTermsRequest {
+        event_id,
+        hold_id,
+        ..Default::default()
+    };
+    cx.call(request).await.ok()?.full_refund_until_ms
+}
+
+/// Tells a buyer whose payment is awaited how the event has changed. `until_ms` is from `full_refund_until_ms`.
+pub fn change_notice(cx: &Context, event: &api::Event, until_ms: Option<u64>) -> Markup {
+    let (title, zone) = (cx.title(event), &event.time_zone);
+    let facts = [
+        cx.event_dates(event),
+        cx.name(event, &event.venue).to_owned(),
+    ];
+    let now = Vec::from_iter(facts.into_iter().filter(|it| !it.is_empty())).join(" · ");
+    let mut text = if event.previous_starts_at_ms > 0 && event.starts_at_ms > 0 {
+        let previous = cx.date_time(event.previous_starts_at_ms, zone);
+        cx.tf(
+            "pending.changed.date",
+            &[("event", &title), ("date", &now), ("previous", &previous)],
+        )
+    } else if until_ms.is_some() {
+        cx.tf(
+            "pending.changed.other",
+            &[("event", &title), ("date", &now)],
+        )
+    } else {
+        return html! {};
+    };
+    if let Some(until_ms) = until_ms {
+        text += " ";
+        text += &cx.tf(
+            "pending.changed.refund",
+            &[("time", &cx.date_time(until_ms, zone))],
+        );
+    }
+    ui::notice(Tone::Warning, &text)
+}
+
 pub async fn for_order(cx: &Context, event_id: u64, order_id: &[u8], zone: &str) -> Markup {
     let request = api::GetTermsRequest {
         event_id,

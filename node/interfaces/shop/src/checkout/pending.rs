@@ -55,12 +55,21 @@ pub async fn show(
         Some(_) if is_overdue => (cx.t("pending.transfer.title"), "pending.transfer.overdue"),
         Some(_) => (cx.t("pending.transfer.title"), "pending.transfer.lead"),
     };
+    let (mut notices, mut has_moved) = (Vec::new(), false);
+    for part in Vec::from_iter(held.parts()) {
+        let event = &part.sale.event;
+        let until_ms =
+            crate::terms::full_refund_until_ms(cx, event.event_id, part.hold.hold_id.clone()).await;
+        notices.push(crate::terms::change_notice(cx, event, until_ms));
+        has_moved |= until_ms.is_some();
+    }
     let body = html! {
         div class="stack tight" {
             h1 { (title) }
             p.lead id="pending" { (cx.tf(lead, &[("time", &until)])) }
         }
         (problems.notice()) (summary::unused_choice_notice(cx))
+        @for notice in notices { (notice) }
         @if let Some(transfer) = transfer { (instructions(cx, held, payment, transfer)) }
         @if held.credit > 0 { (ui::notice(Tone::Info, cx.t("pending.voucher"))) }
         p.muted {
@@ -70,11 +79,11 @@ pub async fn show(
         }
         section.card { h2 { (cx.t("checkout.summary")) } (summary::totals(cx, basket, held)) }
         (orders::awaited_card(cx, &order))
-        @if transfer.is_some() {
+        @if transfer.is_some() || has_moved {
             details.card.no-print {
                 summary { (cx.t("pending.transfer.other_way")) }
                 (cx.form(cx.url(basket.path(cx)), html! {
-                    p.muted { (cx.t("pending.transfer.cancel_hint")) }
+                    p.muted { @if has_moved { (cx.t("pending.changed.cancel_hint")) } @else { (cx.t("pending.transfer.cancel_hint")) } }
                     button id="release" class="button wide" name="do" value="withdraw" {
                         (cx.t("pending.transfer.cancel"))
                     }
