@@ -1,10 +1,11 @@
 //! Applies the limits per buyer to a person, who is identified by the inbox of their email address.
 //!
 //! Nothing is counted in advance. The vault finds a person's contacts by `Tags::mailbox`, and their orders and holds
-//! say what they have now. Refunds, restores and erasure therefore need no bookkeeping here.
+//! say what they have now. Refunds and restores therefore need no bookkeeping here.
 
 mod awaited;
 mod claims;
+mod erased;
 
 use crate::change::Change;
 use crate::hold::Hold;
@@ -15,6 +16,7 @@ use crate::sale::Sale;
 use crate::vault::{Envelope, Tags};
 pub(crate) use awaited::CAPPED;
 use claims::{Claim, Standing};
+pub use erased::ErasedBuyers;
 
 /// The keyed hashes by which a person is found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -26,6 +26,8 @@ pub struct Extensions {
     pub baskets: Arc<crate::basket::Baskets>,
     pub options: Arc<crate::options::EventOptions>,
     pub directory_entry: Option<DirectoryEntry>,
+    /// `None` until a partner asks for limits by inbox.
+    pub erased_buyers: Option<Arc<crate::buyer_limits::ErasedBuyers>>,
 }
 
 stored!(Extensions:
@@ -41,6 +43,7 @@ stored!(Extensions:
     baskets
     options
     directory_entry
+    erased_buyers
 );
 
 impl Sale {

@@ -10,7 +10,7 @@ use crate::orders::{Deal, Payment, Stage};
 use crate::price::Price;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::vault::{Origin, VaultEntry};
+use crate::vault::Origin;
 
 /// What one order uses of the limits.
 pub(super) struct Claim<'a> {
@@ -113,7 +113,7 @@ impl Sale {
                     place: None,
                     ..
                 } if entry.partner == partner => {
-                    claims.extend(self.unpaid_order_claim(order, hold, entry));
+                    claims.extend(self.unpaid_order_claim(order, hold, partner));
                 }
                 _ => {}
             }
@@ -125,10 +125,22 @@ impl Sale {
             }
             Some(claim)
         }));
+        for (order, hold) in self.erased_orders(inbox) {
+            if self.orders.get(order).is_some() {
+                claims.extend(
+                    self.exchange_family(order)
+                        .into_iter()
+                        .filter_map(|it| self.order_claim(it)),
+                );
+            } else if self.payment(order).is_none_or(|it| it.partner == partner) {
+                claims.extend(self.unpaid_order_claim(order, hold, partner));
+            }
+        }
         claims.sort_by_key(|it| it.standing);
         // Several attempts to pay for one hold count once.
-        let mut holds = BTreeSet::from_iter(new.hold);
-        claims.retain(|it| it.order != new.order && it.hold.is_none_or(|hold| holds.insert(hold)));
+        let (mut orders, mut holds) = (BTreeSet::from([new.order]), BTreeSet::from_iter(new.hold));
+        claims
+            .retain(|it| orders.insert(it.order) && it.hold.is_none_or(|hold| holds.insert(hold)));
         claims
     }
 
@@ -183,13 +195,13 @@ impl Sale {
         &self,
         order: OrderId,
         hold: Option<HoldId>,
-        entry: &VaultEntry,
+        partner: PartnerId,
     ) -> Option<Claim<'_>> {
         let held = hold.and_then(|id| self.seating.hold(id));
         let Some(payment) = self.payment(order) else {
             // The payment is about to start, or is in another event, unless the hold has moved on to another attempt.
             let held = held.filter(|it| {
-                it.partner == entry.partner && self.orders.check_no_open_payment(it.id).is_ok()
+                it.partner == partner && self.orders.check_no_open_payment(it.id).is_ok()
             });
             return Some(self.hold_claim(order, held?));
         };

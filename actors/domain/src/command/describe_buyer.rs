@@ -43,6 +43,7 @@ impl Sale {
         if let Some(number) = stored {
             self.vault.count_under(number, CAPPED);
         }
+        self.extensions.erased_buyers.get_or_insert_default();
         for unpaid in displaced {
             self.displace(partner, unpaid, changes);
         }

@@ -13,6 +13,7 @@ impl Sale {
         check_len(numbers.len(), ENVELOPES_PER_COMMAND_MAX)?;
 
         self.changing = true;
+        self.keep_counting(numbers);
         // Also remove the waiting-room visitors who joined under these names, and staff notes about these orders.
         self.withdraw_entrants(numbers);
         self.erase_reversal_notes(numbers);

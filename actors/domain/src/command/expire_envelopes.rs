@@ -14,6 +14,9 @@ impl Sale {
         let overdue: Vec<u32> = overdue.take(ENVELOPES_PER_COMMAND_MAX).collect();
 
         self.changing = true;
+        if !overdue.is_empty() {
+            self.extensions.erased_buyers = None;
+        }
         let expired = self.vault.erase(&overdue);
         let header = self.vault.header_mut();
         header.expired = header.expired.saturating_add(expired);

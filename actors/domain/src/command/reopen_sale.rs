@@ -30,6 +30,7 @@ impl Sale {
         self.extensions.corrections = Default::default();
         self.extensions.checkout_terms = Default::default();
         self.extensions.exchange_requests = Default::default();
+        self.extensions.erased_buyers = None;
         self.forget_season_orders();
         self.reset_purchases();
         if self.has_after_sale {

@@ -143,6 +143,24 @@ fn owner_replaces_a_strangers_unpaid_order() {
 }
 
 #[test]
+fn erasure_resets_no_limit() {
+    for (limit, provider) in [(10, CARD), (0, TRANSFER)] {
+        let shop = &mut shop(limit, "");
+        let first = order(shop, 10, "ada", Unverified, provider).unwrap();
+        if provider == CARD {
+            shop.pay(first);
+        }
+        let numbers = Vec::from_iter(0..shop.sale.vault().total_stored());
+        shop.run(Service::EraseEnvelopes { numbers });
+        assert_eq!(
+            order(shop, 1, "ada", Unverified, provider),
+            Err(AddressUnverified)
+        );
+        order(shop, 1, "bob", Unverified, provider).unwrap();
+    }
+}
+
+#[test]
 fn late_money_cannot_exceed_the_limit() {
     let shop = &mut shop(2, "");
     let late = order(shop, 2, "ada", Unverified, CARD).unwrap();

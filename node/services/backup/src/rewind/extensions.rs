@@ -37,6 +37,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         // Undone. The rules for the settings that follow from these list them.
         series: _,
         directory_entry: _,
+        // Undone. At worst, a person who was erased later can buy up to a limit again.
+        erased_buyers: _,
     } = base;
     undone.list_and_pause("shared promo codes", shares.may_offer_more(&last.shares));
     match (organiser, &last.organiser) {
@@ -97,6 +99,7 @@ pub fn settings_of(last: Extensions) -> Extensions {
         // The organiser's series is undone, and would take later details back from this date.
         series: Arc::new(last.series.without_details()),
         directory_entry: last.directory_entry,
+        erased_buyers: None,
     }
 }
 
@@ -124,6 +127,7 @@ pub fn reinstate(
         options: _,
         series: _,
         directory_entry: _,
+        erased_buyers: _,
     } = recorded;
     merged.reinstate_corrections(corrections, changed);
     merged.reinstate_baskets(baskets);
