@@ -26,6 +26,8 @@ pub enum Intent {
     Season(OrderId, Vec<SaleId>),
     Import(OrderId, Vec<SaleId>),
     Basket(OrderId, Vec<SaleId>),
+    /// The buyer's order, under which the seller's refund is posted too, and the seller's.
+    Resale(OrderId, OrderId),
 }
 
 /// Describes work that is still under way.
@@ -87,6 +89,7 @@ pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<St
             Intent::Season(order, events) => (*order, check_season(actors, *order, events)),
             Intent::Import(order, events) => (*order, check_all_or_none(actors, *order, events)),
             Intent::Basket(order, events) => (*order, check_all_or_none(actors, *order, events)),
+            Intent::Resale(order, _) => (*order, None),
         };
         let difference = difference.filter(|_| !is_reported(order));
         violations.extend(difference.map(|it| format!("{it}: {intent:?}")));
@@ -242,12 +245,14 @@ fn check_loans(actors: &Actors, is_reported: &dyn Fn(OrderId) -> bool) -> Option
     })
 }
 
-/// Maps each order that came of an exchange, between events or within one, to the order that it replaced.
+/// Maps each order that came of an exchange or a resale to the order that it replaced.
 fn parents(actors: &Actors, intents: &[Intent]) -> BTreeMap<OrderId, OrderId> {
     let mut parents = BTreeMap::new();
     for intent in intents {
         if let Intent::Exchange(_, trade_in) = intent {
             parents.insert(trade_in.new_order, trade_in.order);
+        } else if let Intent::Resale(bought, sold) = intent {
+            parents.insert(*bought, *sold);
         }
     }
     for sale in actors.values() {

@@ -14,6 +14,7 @@ use domain::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefun
 
 use super::Generator;
 use crate::product::draw::{Draw, cart, charge, provider, reference, standing, word};
+use crate::product::oracle::Intent;
 
 #[rustfmt::skip] // A table.
 pub const GENERATORS: &[Generator] = &[
@@ -301,6 +302,9 @@ fn make_deal(d: &Draw<'_>, hold: HoldId, deal: Deal) -> Option<()> {
         deal,
         payer,
     };
+    if let Deal::Resale { ticket, .. } = ask.deal {
+        d.intend(Intent::Resale(ask.order, d.sale.nth_order(ticket.order)?));
+    }
     d.send(Service::MakeDeal { ask })
 }
 
