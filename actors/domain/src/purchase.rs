@@ -10,6 +10,7 @@
 
 mod loan;
 mod recovery;
+mod refunds_due;
 mod sell;
 mod share;
 
@@ -80,6 +81,8 @@ pub struct Share {
     /// The order that got it. Exchanges within this event pass it on.
     pub order: OrderId,
     pub kind: SourceKind,
+    /// The part of its refunds that has not been paid out yet.
+    pub refund_due: i64,
     pub amount: i64,
     pub left: i64,
     pub status: SourceStatus,
@@ -116,7 +119,7 @@ pub enum SourceStatus {
 stored!(Purchases: orders shares early_claims);
 stored!(Purchase: id parent credit method terms children loans parked);
 stored!(Loan: id borrower source amount left claim on_hold);
-stored!(Share: lender order kind amount left status);
+stored!(Share: lender order kind refund_due amount left status);
 stored!(Claim: status limit);
 stored!(SourceKind: 1 Provider, 2 Voucher, 3 Seller);
 stored!(SourceStatus: 1 Undisputed, 2 Disputed, 3 Won, 4 Refunded, 5 Lost);

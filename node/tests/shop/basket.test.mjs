@@ -150,3 +150,21 @@ check(
   },
   { cluster: { nodes: 3 }, ...english },
 );
+
+check(
+  37,
+  "a buyer whose basket fails after payment is told of the refund",
+  async (context) => {
+    const { cluster, tab } = context;
+    const [page, email] = [await tab(), "failed-basket@example.org"];
+    const ids = await fill(context, page, [{}, { name: "Rained off" }]);
+    await checkOut(page, { email });
+    await cluster.ctl("returns", "cancel-event", ids[1], "--name", "Rained off");
+    await page.click("button[value=pay]");
+    await cluster.email(email, /refunding your payment of 80\.00/);
+    await page.click("#part1-drop");
+    await checkOut(page, { email });
+    await pay(page);
+  },
+  english,
+);

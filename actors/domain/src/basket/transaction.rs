@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{Basket, BasketPart, BasketUpdate};
-use crate::after_sale::{EventStatus, SlowPaymentStage};
+use crate::after_sale::EventStatus;
 use crate::bounds::PINNED_MS;
 use crate::change::Change;
 use crate::ids::{HoldId, OrderId, PartnerId, SaleId};
@@ -256,6 +256,8 @@ impl BasketWork {
             sale.sell_for_share(held, (link, new), &reference, payer, own.total, cx.changes);
         }
         sale.put_basket(basket, own, shares_email);
+        // After a loss of data, the exchange of this order may have been recapped before its purchase.
+        sale.retry_lost_trade_ins(cx.changes);
         Ok(())
     }
 
@@ -285,7 +287,6 @@ impl BasketWork {
         }
         sale.refund_parked(order);
         if sale.payment(order).is_some_and(Payment::was_processing) {
-            sale.notify_payer(order, SlowPaymentStage::Lapsed);
             // An event that has refused still waits for the transfer.
             for part in basket.others() {
                 sale.send_basket_update(part.event, basket, BasketUpdate::Ended);

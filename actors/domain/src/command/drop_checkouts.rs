@@ -63,6 +63,7 @@ impl Sale {
             _ if self.season(order).is_some_and(Season::is_pinned) => false,
             _ if self.is_basket_settling(order) => false,
             _ if self.is_exchange_deciding(order) => false,
+            _ if self.is_charged_without_order(order) => age_ms >= LAST_MESSAGE_MS,
             // The hold has expired, but late money can still buy its seats.
             (Some(payment), _) if payment.lapsed.is_some() => age_ms >= LATE_PAYMENT_MS,
             (Some(payment), _) if payment.was_processing() => age_ms >= LAST_MESSAGE_MS,

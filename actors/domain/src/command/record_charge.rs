@@ -160,6 +160,12 @@ impl Sale {
             }
             Err(_) => {
                 self.post(Cause::Stray, order);
+                if disposition == ChargeDisposition::Owed
+                    && self.is_charged_without_order(order)
+                    && self.parked(order).is_none()
+                {
+                    self.notify_payer(order, crate::after_sale::SlowPaymentStage::Failed);
+                }
                 SeatRuns::default()
             }
         };

@@ -145,7 +145,7 @@ impl Sale {
 
     /// Gives the cart and any payment for it back, and removes the personal data that waited with it.
     pub(super) fn unpin_cart(&mut self, work: &ExchangeWork, changes: &mut Vec<Change>) {
-        self.take_exchange_people(&work.exchange);
+        self.drop_exchange_people(&work.exchange);
         if self.is_prepaid(&work.exchange) {
             self.refund_parked(work.exchange.trade_in.new_order);
         }
@@ -336,6 +336,18 @@ impl Sale {
             }
         }
         Ok(())
+    }
+
+    /// Removes the personal data of a failed exchange, except for a contact that must hear of a refund.
+    pub(super) fn drop_exchange_people(&mut self, exchange: &Exchange) {
+        let order = exchange.trade_in.new_order;
+        if self.is_charged_without_order(order) {
+            self.take_checkout(order, |_, entry| {
+                matches!(entry.origin, Origin::Checkout { place: Some(_), .. })
+            });
+        } else {
+            self.take_exchange_people(exchange);
+        }
     }
 
     /// Removes and returns the personal data that `StageExchange` has stored.

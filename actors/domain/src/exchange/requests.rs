@@ -262,7 +262,7 @@ impl Sale {
         {
             request.progress = Some(Progress::Refused { why });
             let exchange = Arc::clone(&request.exchange);
-            self.take_exchange_people(&exchange);
+            self.drop_exchange_people(&exchange);
             if self.payment(order).is_some_and(Payment::is_for_exchange) {
                 self.refund_parked(order);
             }

@@ -73,6 +73,10 @@ pub enum Message {
         offer: Serial,
         body: ToEvent,
     },
+    ShareRefundDue {
+        id: crate::purchase::ShareId,
+        due: i64,
+    },
     Basket {
         basket: std::sync::Arc<crate::basket::Basket>,
         update: crate::basket::BasketUpdate,
@@ -104,6 +108,7 @@ stored!(Message:
     71 ExchangeRefusal { order why },
     72 PayBy { order until_ms },
     65 Basket { basket update },
+    66 ShareRefundDue { id due },
 );
 
 impl Sale {
@@ -123,6 +128,7 @@ impl Sale {
             } => self.receive_series_update(from, details, edit, is_restated),
             Message::SeriesReport { id, report } => self.receive_series_report(from, id, report),
             Message::InheritedDetails { details } => self.receive_inherited_details(from, details),
+            Message::ShareRefundDue { id, due } => self.receive_refund_due(id, due),
             Message::Basket { basket, update } => {
                 self.receive_basket_update(to, &basket, update, changes);
             }

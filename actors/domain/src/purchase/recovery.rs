@@ -22,6 +22,7 @@ impl Sale {
     pub(crate) fn restate_purchases(&mut self) {
         let purchases = Arc::clone(&self.extensions.purchases);
         for loan in purchases.loans() {
+            self.send_refund_due(*loan);
             let has_fallen = loan.left.min(loan.claim.limit) < loan.amount;
             if has_fallen || loan.claim.status != SourceStatus::Undisputed {
                 self.send_claim(*loan);

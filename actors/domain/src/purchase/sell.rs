@@ -4,7 +4,7 @@
 //! meanwhile takes effect once its orders exist.
 
 use super::{Link, SourceKind, SourceStatus};
-use crate::after_sale::{Fund, FundSource};
+use crate::after_sale::{Fund, FundSource, SlowPaymentStage};
 use crate::change::Change;
 use crate::ids::{OrderId, PartnerId};
 use crate::ledger::{Account, Cause};
@@ -41,7 +41,17 @@ impl Sale {
         if let Some(fund) = self.unpark(order, 0) {
             self.repay(PartnerId(0), fund);
             self.post(Cause::Return, order);
+            if fund.amount > 0 {
+                self.notify_payer(order, SlowPaymentStage::Failed);
+            }
         }
+    }
+
+    /// Returns whether money has arrived for a basket or an exchange that has no order. Its buyer is told of a refund.
+    pub(crate) fn is_charged_without_order(&self, order: OrderId) -> bool {
+        let payment = self.payment(order).filter(|it| !it.charges.is_empty());
+        payment.is_some_and(|it| it.is_for_exchange() || self.basket(order).is_some())
+            && self.orders.get(order).is_none()
     }
 
     /// Divides a parked payment between this event's order and the `others`.

@@ -66,6 +66,7 @@ impl Sale {
                     kind,
                     amount,
                     left: amount,
+                    refund_due: 0,
                     status: SourceStatus::Undisputed,
                 };
                 self.purchases_mut().shares.insert(id, share);

@@ -218,6 +218,7 @@ impl Sale {
         self.draft_cash(order, -1);
         let result = change(&mut self.orders);
         self.draft_cash(order, 1);
+        self.announce_refunds_due(FundSource::Payment { order });
         result
     }
 

@@ -139,7 +139,12 @@ fn each_part_is_cancelled_alone_for_its_share() {
         sim.finish();
         for (event, total) in totals.into_iter().enumerate() {
             sim.apply_ok(event, Command::CancelOrder { order: ORDER });
+            sim.finish();
+            let due = |sim: &Simulation| sim.sales[event].refund_due_elsewhere(ORDER);
+            assert_eq!(due(&sim), if event == 0 { 0 } else { total });
             assert_eq!(sim.settle_refunds().iter().sum::<i64>(), total);
+            sim.finish();
+            assert_eq!(due(&sim), 0);
             assert!(sim.orders()[event + 1..].iter().all(|it| *it == Some(Paid)));
         }
     }

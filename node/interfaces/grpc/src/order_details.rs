@@ -195,6 +195,7 @@ impl EncryptedDetails {
                 })
                 .collect(),
             returned: case.returned,
+            refund_due_elsewhere: sale.refund_due_elsewhere(id),
             resale_profit: case.profit,
             is_disputed: sale.is_disputed(id),
             receipts: case.receipts.into_iter().collect(),

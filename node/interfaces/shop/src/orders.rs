@@ -14,6 +14,7 @@ mod ticket_card;
 
 pub use contact::{awaited_card, open_awaited};
 pub use qr::text_code;
+pub use recent::all as recent_orders;
 
 use crate::order_link::Order;
 use crate::prelude::*;

@@ -37,8 +37,8 @@ pub struct Selection {
 
 /// The result of holding a selection.
 enum Placed {
-    /// The buyer has to wait at this path.
-    Queued(String),
+    /// Nothing was held, and the buyer goes to this path, such as that of the queue.
+    Elsewhere(String),
     /// A part, and the query that tells the buyer what became of an earlier choice.
     Held(Box<Basket>, &'static str),
 }
@@ -57,7 +57,7 @@ pub async fn place(cx: &Context, mut selection: Selection) -> Result<String, Err
             ..Basket::default()
         };
         match create(cx, selection, basket).await? {
-            Placed::Queued(path) => Ok(path),
+            Placed::Elsewhere(path) => Ok(path),
             Placed::Held(basket, note) => Ok(finish(cx, *basket).await? + note),
         }
     };
@@ -106,11 +106,13 @@ pub async fn held_seats(cx: &Context, event_id: u64) -> Vec<api::SeatRun> {
 pub async fn renew(cx: &Context, basket: &mut Basket) -> Result<String, Error> {
     let (mut parts, mut note) = (basket.split(), "");
     for (at, part) in basket.split().into_iter().enumerate() {
-        if part.tickets.is_empty() || parts.len() > 1 && is_live(cx, &part).await? {
+        if part.tickets.is_empty()
+            || parts.len() > 1 && (is_cancelled(cx, &part).await || is_live(cx, &part).await?)
+        {
             continue;
         }
         match renew_part(cx, &part).await? {
-            Placed::Queued(path) => return Ok(path),
+            Placed::Elsewhere(path) => return Ok(path),
             Placed::Held(renewed, its_note) => (parts[at], note) = (*renewed, note.max(its_note)),
         }
         *basket = Basket::join(parts.clone()).unwrap_or_default();
@@ -118,7 +120,19 @@ pub async fn renew(cx: &Context, basket: &mut Basket) -> Result<String, Error> {
             cookie::write(cx, cookie::with(cx, basket));
         }
     }
-    Ok(finish(cx, basket.clone()).await? + note)
+    let mut live = Vec::new();
+    for part in parts {
+        if is_live(cx, &part).await? {
+            live.push(part);
+        }
+    }
+    Ok(finish(cx, Basket::join(live).unwrap_or_else(|| basket.clone())).await? + note)
+}
+
+pub async fn is_cancelled(cx: &Context, part: &Basket) -> bool {
+    cx.event(part.id.event_id)
+        .await
+        .is_ok_and(|it| it.cancelled)
 }
 
 /// Returns whether a part can still go to the checkout.
@@ -189,7 +203,7 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
         basket.reopened_ms = today_ms;
     }
     if let Some(queue) = apply_pass(cx, &mut request, &mut basket).await? {
-        return Ok(Placed::Queued(queue));
+        return Ok(Placed::Elsewhere(queue));
     }
     let tickets = check_size(cx, &basket, &request.lines).await?;
 
@@ -268,6 +282,14 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
         // This form was submitted before and changed the cookie's basket, so show that one.
         (Err(refusal), Some(id)) if refusal.is("KEY_REUSED") => {
             Ok(Placed::Held(Box::new(Basket { id, ..basket }), ""))
+        }
+        // That basket has been paid for or emptied since.
+        (Err(refusal), None) if refusal.is("KEY_REUSED") => {
+            let order = crate::orders::recent_orders(cx)
+                .into_iter()
+                .find(|it| it.event_id == event_id);
+            let path = order.map_or("/basket".into(), |it| it.path(cx) + "?done=paid");
+            Ok(Placed::Elsewhere(cx.url(path)))
         }
         (Err(refusal), _) if !is_hold_gone(&refusal) => Err(refusal.into()),
         // If the hold has already ended, the basket's page explains that.

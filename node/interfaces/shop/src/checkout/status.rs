@@ -89,7 +89,13 @@ pub async fn ended(cx: &Context, basket: &Basket, state: &State, problems: &Form
         .filter(|_| basket.others.is_empty());
     let (mut live, mut ended, mut rows) = (Vec::new(), Vec::new(), Vec::new());
     for part in basket.split() {
-        if basket.others.is_empty() {
+        if holding::is_cancelled(cx, &part).await {
+            rows.push((
+                summary::title_of(cx, &part).await,
+                Tone::Danger,
+                cx.t("basket.cancelled"),
+            ));
+        } else if basket.others.is_empty() {
             ended.push(part);
         } else if holding::is_live(cx, &part).await? {
             rows.push((

@@ -351,7 +351,7 @@ impl View<'_> {
         let is_tax_added =
             price.total > tickets + price.fees.iter().map(|fee| fee.amount).sum::<i64>();
         let refund_due = details.payment.as_ref().map_or(0, |it| it.refund_due);
-        let pending_refund = refund_due.min(details.returned);
+        let pending_refund = (refund_due + details.refund_due_elsewhere).min(details.returned);
         let has_changed = details.returned > 0 || !order.order.successor_order_ids.is_empty();
         html! {
             section.card {

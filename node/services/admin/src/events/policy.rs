@@ -188,7 +188,7 @@ impl Admin {
                 "answer_until": answer_until,
                 "orders": sale.orders_placed(),
                 "orders_to_go": sale.orders_to_sweep(),
-                "refunds_under_way": sale.payment_counts().owing,
+                "refunds_under_way": sale.payment_counts().owing + sale.refunds_due_elsewhere(),
                 "unpaid_refunds": debts.count(DebtKind::Refund),
                 "unpaid_vouchers": debts.count(DebtKind::Voucher),
                 "unpaid_resale_profits": debts.count(DebtKind::ResaleProfit),

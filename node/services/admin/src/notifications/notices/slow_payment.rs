@@ -21,6 +21,8 @@ pub struct SlowPayment {
     pub transfer: Option<(BankAccount, String)>,
     /// Set if the message announces a new date or venue.
     pub refund_until_ms: Option<u64>,
+    /// Set if the money for a basket or an exchange has arrived and is refunded. It is the occasion's name.
+    pub refunded: Option<&'static str>,
 }
 
 impl SlowPayment {
@@ -45,14 +47,23 @@ impl SlowPayment {
                 until_ms: None,
                 transfer: None,
                 refund_until_ms: moved_since(0),
+                refunded: None,
             };
         };
         let (mut due, transfer) = (payment.money, payment.transfer());
-        due.amount -= transfer.map_or(0, |_| payment.received());
+        let refunded = if stage != SlowPaymentStage::Failed || !payment.is_for_season() {
+            due.amount -= transfer.map_or(0, |_| payment.received());
+            None
+        } else if payment.is_for_exchange() {
+            Some("exchange_failed")
+        } else {
+            Some("basket_failed")
+        };
         SlowPayment {
             stage,
             order,
             refund_until_ms: moved_since(payment.asked_at_ms),
+            refunded,
             due,
             // Use the hold's expiry if the payment's own deadline no longer applies: the payment has failed, or an
             // instalment arrived in the grace period after the deadline.
@@ -125,7 +136,7 @@ impl Writer<'_> {
             .collect();
         let until = payment.until_ms.map(|at_ms| self.time(at_ms));
         NoticeKind::SlowPayment {
-            occasion,
+            occasion: payment.refunded.unwrap_or(occasion),
             amount,
             until: until.unwrap_or_default(),
             bank_details,

@@ -324,6 +324,7 @@ fn slow_payment_notices_have_bank_details_only_while_money_is_expected() {
             stage,
             order: ORDER,
             due: domain::Money::new("EUR", 9_400),
+            refunded: None,
             refund_until_ms: week_ms.filter(|_| name.ends_with("moved")),
             until_ms,
             transfer: is_transfer.then(|| (account.clone(), "RF18539007547034".into())),

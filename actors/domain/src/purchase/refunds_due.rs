@@ -1,0 +1,67 @@
+//! Tells borrowers whether the refunds that they asked for have been paid, which only the payment's event sees.
+//!
+//! A payment does not record which order each refund is for. So all that a share has given back counts as due, up to what
+//! the payment still owes.
+
+use super::{Loan, ShareId};
+use crate::after_sale::FundSource;
+use crate::ids::OrderId;
+use crate::orders::Charge;
+use crate::price::sum;
+use crate::protocol::Message;
+use crate::sale::Sale;
+
+impl Sale {
+    /// Returns what another event has yet to pay out for an order's refunds.
+    #[doc(hidden)]
+    pub fn refund_due_elsewhere(&self, order: OrderId) -> i64 {
+        let returned = self.case(order).map_or(0, |it| it.returned);
+        if returned == 0 || self.purchase_id(order).is_none() {
+            return 0;
+        }
+        let (first, shares) = (
+            self.first_order(order),
+            self.extensions.purchases.shares.values(),
+        );
+        sum(shares
+            .filter(|it| it.order == first)
+            .map(|it| it.refund_due))
+        .min(returned)
+    }
+
+    /// Counts the shares with a refund that another event has yet to pay out.
+    #[doc(hidden)]
+    pub fn refunds_due_elsewhere(&self) -> u32 {
+        let shares = self.extensions.purchases.shares.values();
+        shares.filter(|it| it.refund_due > 0).count() as u32
+    }
+
+    pub(crate) fn announce_refunds_due(&mut self, source: FundSource) {
+        if !self.extensions.purchases.orders.is_empty() {
+            for (_, loan) in self.loans_from(source) {
+                self.send_refund_due(loan);
+            }
+        }
+    }
+
+    pub(super) fn send_refund_due(&mut self, loan: Loan) {
+        let owed = match loan.source {
+            FundSource::Payment { order } => self
+                .payment(order)
+                .map(|it| sum(it.charges.iter().map(Charge::owed))),
+            source => self.borrowed(source).map(|it| it.refund_due),
+        };
+        if let Some(owed) = owed.filter(|_| loan.left < loan.amount) {
+            let (id, due) = (loan.id, owed.min(loan.amount.saturating_sub(loan.left)));
+            self.send(loan.borrower.0, Message::ShareRefundDue { id, due });
+        }
+    }
+
+    pub(crate) fn receive_refund_due(&mut self, id: ShareId, due: i64) {
+        if let Some(share) = self.purchases_mut().shares.get_mut(&id)
+            && core::mem::replace(&mut share.refund_due, due) != due
+        {
+            self.announce_refunds_due(FundSource::Season { order: id });
+        }
+    }
+}
