@@ -20,18 +20,27 @@ const WARN_EVERY: Duration = Duration::from_secs(120);
 /// After this many attempts, a purge asks for a higher index, because openraft forgets one that it has postponed (see
 /// `replica/purges.rs`).
 const PURGES_TO_WIDEN: u32 = 20;
+/// One erasure has several commands, in its events and then in their organisers. A scrub waits this long after the
+/// first, or the others would have to wait for the next scrub.
+const GATHER_FOR: Duration = Duration::from_secs(3);
 
 impl Node {
     pub(super) async fn scrub_loop(self: Arc<Self>) {
         let mut not_before = Instant::now();
+        let gather_for = GATHER_FOR.min(Duration::from_millis(self.config.scrub_pause_ms));
+        let mut first_seen = None;
         loop {
             sleep(self.gossip_period()).await;
             self.collect_erasures();
             let mut pending = self.erasures.prepare_scrub();
             pending.retain(|group, index| self.is_past(*group, *index));
-            if pending.is_empty() || Instant::now() < not_before {
+            if pending.is_empty()
+                || first_seen.get_or_insert_with(Instant::now).elapsed() < gather_for
+                || Instant::now() < not_before
+            {
                 continue;
             }
+            first_seen = None;
             let pause = match self.log.rotate().await {
                 Ok(segment) => {
                     self.scrub(segment, &pending).await;
