@@ -28,6 +28,8 @@ export async function openContactDialog(page, eventId, orderId) {
     linkedEventIds.length === 1
       ? ((await get(contactPath(linkedEventIds[0])).catch(ignoreIfGone))?.season_event_ids ?? [])
       : linkedEventIds;
+  // The field is missing until the cluster's upgrade is finished.
+  const canReplaceCodes = "keep_codes" in details;
   const languages = {
     [details.language ?? ""]: details.language ?? "",
     "": t("buyer.language.default"),
@@ -45,9 +47,9 @@ export async function openContactDialog(page, eventId, orderId) {
         t("column.mail"),
         "email",
         { value: details.email, inputmode: "email", autocapitalize: "off", autofocus: true },
-        details.email ? t("buyer.email.hint") : "",
+        details.email && canReplaceCodes ? t("buyer.email.hint") : "",
       ),
-      details.email && check(t("buyer.keep_codes"), "keep_codes", false),
+      details.email && canReplaceCodes && check(t("buyer.keep_codes"), "keep_codes", false),
       h(
         "div",
         { class: "pair" },
@@ -85,7 +87,7 @@ export async function openContactDialog(page, eventId, orderId) {
             postal_address,
             billing_address,
             vat_number,
-            keep_codes: keep_codes ? true : undefined,
+            keep_codes: canReplaceCodes ? Boolean(keep_codes) : undefined,
           },
           key,
         );

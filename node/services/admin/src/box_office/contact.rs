@@ -33,7 +33,8 @@ pub struct ContactDetails {
     /// A new address issues an invoice, and cancels an earlier one.
     billing_address: Option<String>,
     vat_number: Option<String>,
-    /// A new email address gives the tickets new codes. Set this to keep them, if the old address is the buyer's too.
+    /// Whether the ticket codes stay valid if the email address changes. It defaults to false for the shop's orders, and
+    /// to true for others, whose codes may be on paper or with a partner. A response has that default.
     #[serde(skip_serializing_if = "Option::is_none")]
     keep_codes: Option<bool>,
 }
@@ -72,6 +73,9 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderC
         let events = season.flat_map(|it| std::iter::once(&it.terms.first).chain(&it.others));
         Vec::from_iter(events.map(|event| event.0))
     });
+    let keep_codes = admin
+        .has_feature(Feature::ContactCorrections)
+        .then(|| !is_from_shop(&person));
     let contact = OrderContact {
         season_event_ids: season_event_ids.await?,
         is_sending: admin.message_channels(event_id).await?.has_email(),
@@ -83,7 +87,7 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderC
             postal_address: Some(person.paper_to),
             billing_address: Some(person.invoice_to),
             vat_number: Some(person.vat_number),
-            keep_codes: None,
+            keep_codes,
         },
     };
     if encrypted.is_some() {
@@ -104,7 +108,9 @@ pub async fn correct(
     let (encrypted, has_tickets) = stored_contact(admin, event_id, order).await?;
     let current =
         (admin.decryptor(event_id).decrypt(encrypted.as_ref())).map_err(Problem::rejected)?;
-    let keeps_codes = details.keep_codes.unwrap_or(false);
+    let keeps_codes = details
+        .keep_codes
+        .unwrap_or_else(|| !is_from_shop(&current));
     let person = details.apply_to(current.clone())?;
     let is_moved = !has_same_mail(&current, &person);
     if encrypted.is_some()
@@ -134,7 +140,7 @@ pub(crate) async fn address_change(
     admin: &Admin,
     (event_id, order): (u64, OrderId),
     mail: &str,
-    keeps_codes: bool,
+    keeps_codes: impl Into<Option<bool>>,
 ) -> Answer<Vec<(u64, Service)>> {
     let purchase = admin.purchase_contacts(event_id, order).await?;
     let details = ContactDetails {
@@ -142,6 +148,9 @@ pub(crate) async fn address_change(
         ..ContactDetails::default()
     };
     let person = details.apply_to(purchase.buyer.clone())?;
+    let keeps_codes = keeps_codes
+        .into()
+        .unwrap_or_else(|| !is_from_shop(&purchase.buyer));
     Ok(purchase
         .corrections(&person, true, keeps_codes)
         .map_err(Problem::rejected)?)
@@ -283,15 +292,20 @@ pub(crate) fn check_addresses(person: &Person) -> Result<(), Problem> {
     }
 }
 
+/// The shop's orders link to their own page or to the list of orders, and their subject ID is empty or 32 hex digits.
+fn is_from_shop(person: &Person) -> bool {
+    (person.order_url.contains("/o/") || person.order_url.ends_with("/orders"))
+        && matches!(person.subject.len(), 0 | 32)
+        && person.subject.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
 /// Revokes the old email address's access to an order from Onsale's own shop.
 ///
 /// The shop's subject ID is a hash of the address, and would let the old address export the new details. The order's
 /// link stops working too. Only the shop can create another, so emails link to its sign-in page instead.
 fn detach_from_old_email(person: &mut Person) {
-    // The shop's orders have a link with `/o/`, and a subject ID that is empty or 32 hex digits.
     if let Some((shop, _)) = person.order_url.rsplit_once("/o/")
-        && matches!(person.subject.len(), 0 | 32)
-        && person.subject.bytes().all(|byte| byte.is_ascii_hexdigit())
+        && is_from_shop(person)
     {
         person.order_url = format!("{shop}/orders");
         person.subject.clear();

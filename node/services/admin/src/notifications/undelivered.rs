@@ -236,7 +236,8 @@ impl Admin {
                     }
             );
             let mut commands =
-                contact::address_change(self, (event_id, order), to, is_first).await?;
+                contact::address_change(self, (event_id, order), to, is_first.then_some(true))
+                    .await?;
             if is_first {
                 commands.pop();
             }
