@@ -160,14 +160,13 @@ function row(page, tariff, { order_id, hold_id, reference, state, amount, receiv
       { class: "reference" },
       state === "paid" && may("orders:read") ? link(reference, `${href}/orders/${order_id}`) : reference,
     ),
-    buyer ? buyerCell(buyer) : "",
+    buyer ? h("div", {}, buyerCell(buyer), editButton(page, buyer)) : "",
     badge(t(`payments.transfer.${shown}`), { paid: "good", overdue: "warn" }[shown]),
     time(deadline, zone, "day"),
     money(amount, tariff),
     money(received, tariff),
     bar(
       may("money:refund") && button(t("payments.received.record"), openReceiptDialog, "small"),
-      buyer && editButton(page, buyer),
       isAwaited && may("orders:manage") && button(t("payments.release"), confirmRelease, "small ghost danger"),
     ),
   ];

@@ -20,6 +20,8 @@ use crate::Admin;
 use crate::order_scope::OrderScope;
 
 const ROWS_MAX: usize = 1_000;
+/// A shorter text, such as an order number, is part of too many references.
+const PART_MIN: usize = 4;
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -79,7 +81,8 @@ pub async fn list(admin: &Admin, caller: &Operator, search: OpenOrderSearch) -> 
         let has_any = replica
             .read_or_cached(has_any, |_: &ArchiveSummary| Some(false))
             .await;
-        if !has_any.map_err(|failure| admin.read_failed(failure))? {
+        // A frozen event must not hide the orders of the others.
+        if !has_any.unwrap_or(false) {
             continue;
         }
         let master = if is_masked {
@@ -136,7 +139,7 @@ fn find(
         let transfer = sale.payment(*order).and_then(|it| it.transfer());
         folded.is_empty()
             || id == Some(*order)
-            || transfer.is_some_and(|it| it.reference.contains(&folded))
+            || transfer.is_some_and(|it| folded.len() >= PART_MIN && it.reference.contains(&folded))
             || person.is_some_and(|person| sale.payers(*order).any(|it| person.matches(it)))
     }));
     found.sort_by_cached_key(|order| {
