@@ -124,6 +124,9 @@ messages! {
     77 GetWaitlistPlaceRequest => query::<pb::GetWaitlistPlaceRequest>;
     78 ChangeWaitlistPlaceRequest => query::<pb::ChangeWaitlistPlaceRequest>;
     79 SetAnswersRequest => query::<pb::SetAnswersRequest>;
+    80 GetContactRequest => query::<pb::GetContactRequest>;
+    81 CorrectContactRequest => query::<pb::CorrectContactRequest>;
+    82 DisownOrderRequest => query::<pb::DisownOrderRequest>;
     85 StartBasketPaymentRequest => query::<pb::StartBasketPaymentRequest>;
     86 GetBasketRequest => query::<pb::GetBasketRequest>;
 }

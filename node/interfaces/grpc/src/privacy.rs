@@ -222,7 +222,7 @@ pub(crate) async fn export(
     call.send(findings.audit_commands()).await?;
     // Staff's notes may name other people, so only staff export them.
     let is_note = |it: &VaultEntry| {
-        it.by_staff && matches!(it.origin, Origin::Note { .. })
+        it.by_staff && matches!(it.origin, Origin::Note { .. }) && !it.envelope.has_answers()
     };
     let entries = findings.entries().filter(|entry| !is_note(&entry.kept));
     let entries = entries.map(|entry| {
