@@ -114,6 +114,10 @@ impl Draft {
             (PayloadKind::Orders, _) if topic.is_for_guest() => return None,
             (PayloadKind::Orders, _) => Subject::Order(read_order()?),
             (PayloadKind::Mail | PayloadKind::Sms, _) => {
+                // From log level 4 on, only a corrected address has this topic, and its confirmation has the new codes.
+                if topic == OutboxTopic::Reissued && sale.has_stable_message_id(number) {
+                    return None;
+                }
                 // Skip the notice of a cancellation without a refund if the event was cancelled, which has its own
                 // message, or if the order is a season ticket, which another event may refund.
                 if let Some(reversal) = &reversal
