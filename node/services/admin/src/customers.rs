@@ -185,9 +185,13 @@ fn address_of(person: &Person) -> String {
 
 /// Takes each detail from the newest contact that has it, preferring the customer's own address to a duplicate's.
 fn summary(organiser: &str, customer: &Customer, contacts: &[Found]) -> Option<CustomerSummary> {
+    // A list reads only the last contacts of the newest event, and must show the same name as the customer's page.
+    let mut contacts = Vec::from_iter(contacts);
+    contacts.sort_by_key(|it| std::cmp::Reverse((it.event, it.contact.number)));
     let people = |key| {
         contacts
             .iter()
+            .copied()
             .filter(move |it| it.key == key)
             .map(|it| &it.person)
     };

@@ -263,6 +263,8 @@ impl Sale {
                         self.seating.tickets_in(&hold.seats),
                         self.price_of_hold(hold.id),
                     );
+                    // A correction stores a new envelope, but the purchase keeps its date.
+                    contact.at_ms = hold.placed_at_ms;
                     if self.reservation_contact(hold.id).is_some() {
                         contact.kind = ContactKind::Reservation;
                     } else if payment.is_some() || self.basket(order).is_some() {
