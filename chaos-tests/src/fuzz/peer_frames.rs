@@ -37,6 +37,7 @@ pub const MESSAGES: &[&str] = &[
     "StoreFileRequest",
     "FetchFileRequest",
     "CountFilesRequest",
+    "RenderSectionRequest",
 ];
 
 pub fn run(data: &[u8]) {
@@ -70,7 +71,8 @@ pub fn run(data: &[u8]) {
         16 => round_trip::<pb::CallActorRequest>(bytes),
         17 => round_trip::<pb::StoreFileRequest>(bytes),
         18 => round_trip::<pb::FetchFileRequest>(bytes),
-        _ => round_trip::<pb::CountFilesRequest>(bytes),
+        19 => round_trip::<pb::CountFilesRequest>(bytes),
+        _ => round_trip::<pb::RenderSectionRequest>(bytes),
     }
 }
 
