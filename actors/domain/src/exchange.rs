@@ -148,6 +148,11 @@ impl Part for ExchangeWork {
     }
 
     fn check_commit(&self, sale: &Sale, _cx: &Context<'_>) -> Result<(), Rejection> {
+        // The contact that waits in the new event must not be an address that was corrected meanwhile.
+        let case = sale.case(self.exchange.trade_in.order);
+        if case.is_some_and(|it| it.email_changes != self.inheritance.email_changes) {
+            return Err(Rejection::AlreadyNamed);
+        }
         sale.check_unchanged(self).map(drop)
     }
 

@@ -198,7 +198,7 @@ impl Sale {
     pub(crate) fn return_policy(&self, order: OrderId) -> &Arc<Policy> {
         let purchase = self.purchase(self.first_order(order));
         let inherited = purchase.and_then(|it| it.terms.as_ref());
-        inherited.unwrap_or_else(|| self.after_sale.policy_at(self.terms_number(order)))
+        inherited.unwrap_or_else(|| self.accepted_policy(self.terms_number(order)))
     }
 
     pub(crate) fn purchases_mut(&mut self) -> &mut Purchases {

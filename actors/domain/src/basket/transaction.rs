@@ -202,7 +202,8 @@ impl Part for BasketWork {
 
     fn undo(&self, sale: &mut Sale, cx: &mut Context<'_>) -> bool {
         let order = self.basket.order;
-        if !self.is_applied(sale, cx) {
+        let is_recalled = sale.is_recalled((cx.actor, order), (self.basket.first(), order));
+        if !self.is_applied(sale, cx) || is_recalled {
             return true;
         }
         if cx.is_coordinator() {

@@ -71,7 +71,7 @@ impl Sale {
         Ok(old)
     }
 
-    /// Plans the removal of the tickets, if their credit still has the sources that the new event was told.
+    /// Plans the removal of the tickets, if their credit still has the sources that the new event expects.
     pub(super) fn check_unchanged(&self, work: &ExchangeWork) -> Result<Removal, Rejection> {
         let cmd = &work.exchange.trade_in;
         let old = self.check_quoted_trade_in(cmd, work.at_ms)?;
@@ -218,6 +218,7 @@ impl Sale {
         });
         self.mark_order_changed(order);
         self.notify(order, OutboxTopic::PaymentChanged);
+        self.refund_exchange_fee(order, new);
         cmd.credit > 0 || due > 0
     }
 

@@ -50,10 +50,9 @@ pub enum Message {
     SeasonShares {
         shares: Vec<(crate::ids::OrderId, i64)>,
     },
-    /// From a borrower to its lender: what is left of a share.
-    ShareBalance {
-        id: crate::purchase::ShareId,
-        share: crate::purchase::Share,
+    /// From a borrower to its lender: what is left of its shares.
+    ShareBalances {
+        shares: Vec<(crate::purchase::ShareId, crate::purchase::Share)>,
     },
     /// From a lender to its borrower: what has happened to the source of a share.
     ShareClaim {
@@ -99,7 +98,7 @@ stored!(Message:
     23 DirectoryEntry { entry test_mode },
     10 SeasonShares { shares },
     11 SeasonDispute { order status },
-    60 ShareBalance { id share },
+    60 ShareBalances { shares },
     61 ShareClaim { id claim },
     62 RefundExchangeFee { order child },
     30 Offer { offer body },
@@ -143,8 +142,10 @@ impl Sale {
             Message::PayBy { order, until_ms } => self.receive_pay_by(order, until_ms, changes),
             Message::SeasonShares { shares } => self.receive_season_shares(from, &shares),
             Message::SeasonDispute { order, status } => self.note_dispute(order, from, status),
-            Message::ShareBalance { id, share } => {
-                self.receive_share_balance(from, id, share, changes);
+            Message::ShareBalances { shares } => {
+                for (id, share) in shares {
+                    self.receive_share_balance(from, id, share, changes);
+                }
             }
             Message::ShareClaim { id, claim } => self.receive_claim(id, claim, changes),
             Message::RefundExchangeFee { order, child } => {

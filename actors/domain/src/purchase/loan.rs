@@ -88,7 +88,7 @@ impl Sale {
         let Share { left, status, .. } = share;
         let (own @ (_, order), borrower) = (share.lender, (peer, share.order));
         let Some(mut loan) = self.loans(order).iter().find(|it| it.id == id).copied() else {
-            if !status.has_ended() && !self.rules().test_mode {
+            if left < share.amount && !status.has_ended() && !self.rules().test_mode {
                 let why = Rejection::UnknownPayment;
                 self.report_discrepancy(SUBJECT, vec![own, borrower], Finding::Lost { why });
             }
@@ -144,6 +144,9 @@ impl Sale {
         for mut loan in Vec::from_iter(loans.filter(|it| it.borrower == borrower && it.left > 0)) {
             let amount = loan.left;
             loan.claim.status = loan.claim.status.max(SourceStatus::Refunded);
+            loan.claim.limit = 0;
+            // This ends any tickets that the money still pays for, also after further exchanges.
+            self.send_claim(loan);
             self.repay_loan(order, &mut loan, amount, &mut record);
         }
         record

@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 
-use super::{Loan, Purchase, Purchases, ShareId, SourceStatus};
+use super::{Loan, Purchase, Purchases, Share, ShareId, SourceStatus};
 use crate::after_sale::{EventStatus, FundSource};
 use crate::extensions::Extensions;
 use crate::ids::OrderId;
 use crate::price::sum;
-use crate::protocol::Message;
 use crate::sale::{OrderEnding, Sale};
 use crate::violation::InvariantReporter;
 
@@ -18,21 +17,16 @@ impl Purchases {
 }
 
 impl Sale {
-    /// Sends the loans and shares that have changed since they were made again.
+    /// Sends all claims and the balances of all shares again.
     pub(crate) fn restate_purchases(&mut self) {
         let purchases = Arc::clone(&self.extensions.purchases);
         for loan in purchases.loans() {
             self.send_refund_due(*loan);
-            let has_fallen = loan.left.min(loan.claim.limit) < loan.amount;
-            if has_fallen || loan.claim.status != SourceStatus::Undisputed {
+            if loan.claim.limit < loan.amount || loan.claim.status != SourceStatus::Undisputed {
                 self.send_claim(*loan);
             }
         }
-        for (id, share) in &purchases.shares {
-            if share.left < share.amount {
-                self.send_share_balance(*id);
-            }
-        }
+        self.send_share_balances(purchases.shares.clone());
         if self.after_sale_header().fate == EventStatus::Cancelled {
             for order in purchases.orders.keys() {
                 if self.order_history(*order).and_then(|it| it.ending)
@@ -58,11 +52,18 @@ impl Sale {
             (loan.claim.status, loan.claim.limit) = (SourceStatus::Refunded, 0);
             self.send_claim(loan);
         }
-        for (&id, share) in purchases.shares.iter().filter(|(_, it)| it.left > 0) {
-            let mut share = *share;
-            (share.left, share.status) = (0, SourceStatus::Refunded);
-            self.send(share.lender.0, Message::ShareBalance { id, share });
-        }
+        let (left, status) = (0, SourceStatus::Refunded);
+        let open = purchases.shares.iter().filter(|(_, it)| it.left > 0);
+        self.send_share_balances(open.map(|(id, it)| {
+            (
+                *id,
+                Share {
+                    left,
+                    status,
+                    ..*it
+                },
+            )
+        }));
     }
 
     /// Brings back the records of reinstated orders.

@@ -1,5 +1,7 @@
 //! The borrower's side: it reports refunds to the lender, and applies what has happened to the source.
 
+use std::collections::BTreeMap;
+
 use super::{Claim, Link, Share, ShareId, SourceKind, SourceStatus, share_id};
 use crate::after_sale::{Fund, FundSource, OutboxTopic, ReversalReason};
 use crate::change::Change;
@@ -8,6 +10,9 @@ use crate::ledger::{Account, Cause};
 use crate::price::sum;
 use crate::protocol::Message;
 use crate::sale::{Repricing, Sale};
+
+/// The most shares in one message.
+const SHARES_MAX: usize = 256;
 
 impl Sale {
     /// Returns the share behind a fund, if its money is in another event. A season ticket keeps its own record.
@@ -33,6 +38,12 @@ impl Sale {
 
     pub(crate) fn has_share_status(&self, source: FundSource, status: SourceStatus) -> bool {
         self.borrowed(source).is_some_and(|it| it.status == status)
+    }
+
+    /// Returns whether the payer of a basket has refunded this part's share, which ends its tickets.
+    pub(crate) fn is_recalled(&self, own: Link, payer: Link) -> bool {
+        let order = share_id(payer, own, 0);
+        self.has_share_status(FundSource::Season { order }, SourceStatus::Refunded)
     }
 
     /// Returns the order that got a share, and those that it was exchanged for in this event.
@@ -93,7 +104,25 @@ impl Sale {
 
     pub(crate) fn send_share_balance(&mut self, id: ShareId) {
         if let Some(&share) = self.extensions.purchases.shares.get(&id) {
-            self.send(share.lender.0, Message::ShareBalance { id, share });
+            self.send_share_balances([(id, share)]);
+        }
+    }
+
+    pub(super) fn send_share_balances(
+        &mut self,
+        shares: impl IntoIterator<Item = (ShareId, Share)>,
+    ) {
+        let mut by_lender = BTreeMap::<_, Vec<_>>::new();
+        for (id, share) in shares {
+            by_lender
+                .entry(share.lender.0)
+                .or_default()
+                .push((id, share));
+        }
+        for (lender, shares) in by_lender {
+            for shares in shares.chunks(SHARES_MAX).map(Vec::from) {
+                self.send(lender, Message::ShareBalances { shares });
+            }
         }
     }
 

@@ -380,7 +380,7 @@ fn credit_and_difference_are_refunded_if_the_lost_new_seat_is_taken() {
         (dates.money(), dates.debt(OLD, order)),
         ([10_200, 0], 10_200)
     );
-    assert_eq!(dates.shops[OLD].owed(order), 10_100);
+    assert_eq!(dates.shops[OLD].owed(order), 10_300);
 }
 
 #[test]
