@@ -100,6 +100,12 @@ impl Sale {
                 .any(|it| self.ticket(it).is_ok())
     }
 
+    /// Returns whether a holder has the name and the document of someone whom this visitor registered.
+    pub(super) fn is_registered(&self, visitor: u32, holder: &Envelope) -> bool {
+        let entry = self.registration_of(holder.tags.document);
+        entry.is_some_and(|it| (it.visitor, it.name) == (visitor, holder.tags.name))
+    }
+
     fn registration_of(&self, document: Tag) -> Option<Registration> {
         self.vault.tagged(document, 0).find_map(|envelope| {
             let entry = self.vault.get(envelope)?;

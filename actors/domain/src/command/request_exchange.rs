@@ -8,7 +8,7 @@ use super::service::{SeatsResult, no_seats};
 use crate::buyer_limits::{BuyerCheck, Inbox};
 use crate::change::Change;
 use crate::exchange::Exchange;
-use crate::ids::PartnerId;
+use crate::ids::{PartnerId, VisitorId};
 use crate::orders::{Deal, Money};
 use crate::price::ShortString;
 use crate::rejection::Rejection;
@@ -78,6 +78,17 @@ impl Sale {
         named.iter().try_for_each(|(_, it)| self.check_holder(it))?;
         if named.is_empty() && self.vault.terms().real_names {
             return Err(Rejection::DocumentNeeded);
+        }
+        // The holders come from the old tickets, so the shop cannot fill in those who were named in the queue.
+        if let Some(room) = self.room().filter(|_| self.is_high_demand())
+            && let Some(visitor) = room.status(VisitorId(held.hold().buyer.0), partner)
+        {
+            let registered = named
+                .iter()
+                .filter(|(_, it)| self.is_registered(visitor.number, it));
+            if registered.count() < exchange.ticket_types.len() {
+                return Err(Rejection::NamesDiffer);
+            }
         }
         self.check_documents(order, Some(hold), &named)?;
         let displaced = contact.zip(check).map(|(contact, check)| {

@@ -193,6 +193,12 @@ pub async fn confirm_date(cx: Context) -> Reply {
             Ok(()) => purchase.submit(&cx, &sale, deal, contact, Vec::new()).await,
             Err(error) => Err(error),
         };
+        let result = result.map_err(|error| match error {
+            Error::Refused(refusal) if refusal.is("NAMES_DIFFER") => {
+                Error::Invalid(cx.t("after.exchange.other_names").into())
+            }
+            other => other,
+        });
         if let Some(response) = change.ok_or_show_error(result)? {
             return Ok(response);
         }
