@@ -6,14 +6,18 @@
 
 mod audit;
 mod changes;
+mod dates;
+mod people;
 mod purchases;
 mod site;
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use bytes::Bytes;
 use rand::rngs::StdRng;
+use rand::seq::SliceRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
 
 use self::site::Site;
@@ -38,6 +42,7 @@ rule = [
 const POLICY: &str = r#"
 transfer = "free"
 slow_payments = { keep_seats = "14 days" }
+bank_transfer = { account_holder = "Hall", iban = "GB82WEST12345698765432", pay_within = "7 days" }
 platform_pays = ["family"]
 referrals = [{ code = "RADIO", partner = 2, percent = 7 }]
 suppliers = [{ partner = 2, sections = ["Section 1"], percent = 33 }]
@@ -52,7 +57,7 @@ exchange = { before = "1 d", fee = "2.50" }
 type Step = fn(&mut Walk<'_>) -> anyhow::Result<()>;
 
 /// Each step's name, weight and function. An error is a refusal, after which all balances must be unchanged.
-const STEPS: [(&str, usize, Step); 18] = [
+const STEPS: [(&str, usize, Step); 24] = [
     ("buy", 4, purchases::buy),
     ("voucher", 1, purchases::with_voucher),
     ("season", 1, purchases::season),
@@ -75,6 +80,12 @@ const STEPS: [(&str, usize, Step); 18] = [
     ("failed debit", 1, |walk| purchases::debit(walk, false)),
     ("rate limit", 1, purchases::rate_limited_refund),
     ("cancel season", 1, changes::cancel_season),
+    ("basket", 2, dates::basket),
+    ("order by transfer", 2, dates::order_by_transfer),
+    ("transfer arrives", 2, dates::transfer_arrives),
+    ("date exchange", 4, dates::exchange),
+    ("gift", 2, people::gift),
+    ("erasure", 2, people::erasure),
 ];
 
 #[derive(Clone)]
@@ -98,6 +109,11 @@ struct Walk<'a> {
     paid: Vec<i64>,
     /// The part of all payments that the shop collected.
     cash: i64,
+    /// The bank transfers received, less those sent back.
+    bank: Cell<i64>,
+    awaited: Vec<dates::Checkout>,
+    /// The buyers who gave a contact, and have not been erased.
+    named: BTreeSet<usize>,
     vouchers_sold: i64,
     vouchers_paid_out: i64,
     /// The order IDs of season tickets.
@@ -123,6 +139,9 @@ impl<'a> Walk<'a> {
             orders: Vec::new(),
             paid: Vec::new(),
             cash: 0,
+            bank: Cell::new(0),
+            awaited: Vec::new(),
+            named: BTreeSet::new(),
             vouchers_sold: 0,
             vouchers_paid_out: 0,
             seasons: Vec::new(),
@@ -174,8 +193,10 @@ fn run(seeds: Range<u64>, steps: usize) {
     for seed in seeds {
         println!("seed {seed}");
         let mut walk = Walk::new(&site, seed);
-        for number in 1..=steps {
-            let (name, _, step) = walk.pick(&weighted).unwrap();
+        // Shuffling, unlike drawing, tries every step even in a short walk.
+        let mut sequence = Vec::from_iter(weighted.iter().copied().cycle().take(steps));
+        sequence.shuffle(&mut walk.random);
+        for (number, (name, _, step)) in (1..).zip(sequence) {
             print!("{number} {name}: ");
             let outcome = step(&mut walk).map_err(|error| error.to_string());
             println!("{outcome:?}");

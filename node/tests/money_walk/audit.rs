@@ -50,6 +50,9 @@ impl Walk<'_> {
         let prefixes = self.events.map(|event| format!("{event}-"));
         eventually(|| {
             let (ledger, mut rows) = (self.ledger(), self.site.provider.statement()?);
+            if balance(&ledger, "refunds_due:bank_transfer") != 0 {
+                self.pay_bank_refunds();
+            }
             rows.retain(|row| prefixes.iter().any(|it| row.payment.starts_with(it)));
             let stated = rows.iter().map(|row| row.amount).sum::<i64>() - self.dispute_fees();
             let accounts = [
@@ -57,10 +60,12 @@ impl Walk<'_> {
                 "disputed:sandbox",
                 "refunds_due:sandbox",
                 "seasons",
+                "refunds_due:bank_transfer",
+                "provider:bank_transfer",
             ];
             let posted = accounts.map(|account| balance(&ledger, account));
             ensure!(
-                posted == [stated, disputed, 0, 0],
+                posted == [stated, disputed, 0, 0, 0, self.bank.get()],
                 "the provider has {stated}, the ledger {ledger:?}"
             );
             Ok(ledger)
@@ -129,10 +134,10 @@ impl Walk<'_> {
             let total: i64 = totals.iter().sum();
             ensure!(total + premiums == order_totals.iter().sum::<i64>() + withheld);
         }
-        // The buyers' net payments must equal the money at the provider, the voucher value spent and the shop's cash.
+        // Net payments must equal the money at the provider and the bank, the voucher value spent and the shop's cash.
         let by_card = balance(&ledger, "provider:sandbox") + self.dispute_fees();
         let by_voucher = self.vouchers_sold - self.vouchers_paid_out + balance(&ledger, "vouchers");
-        ensure!(by_card + by_voucher + cash == net.iter().sum::<i64>());
+        ensure!(by_card + self.bank.get() + by_voucher + cash == net.iter().sum::<i64>());
         ensure!(balance(&ledger, "partner:1") == cash);
         ensure!(balance(&ledger, "resale_profit") == -profit);
         ensure!(ledger.values().sum::<i64>() == 0);

@@ -13,7 +13,7 @@ use super::{Order, Walk};
 use crate::support::partner::rpc;
 
 /// These lie on both sides of the discounts' thresholds.
-const PARTIES: [[u32; 3]; 8] = [
+pub const PARTIES: [[u32; 3]; 8] = [
     [1, 0, 0],
     [2, 0, 1],
     [1, 1, 0],
@@ -69,7 +69,7 @@ impl Walk<'_> {
     }
 
     /// Returns a hold and its total, which must be the quoted one.
-    fn hold(&mut self, event_id: u64, party: [u32; 3]) -> (Bytes, i64) {
+    pub fn hold(&mut self, event_id: u64, party: [u32; 3]) -> (Bytes, i64) {
         let basket = self.basket(event_id, party);
         let line = |tickets| pb::QuoteLine {
             tickets: Some(tickets),
@@ -88,7 +88,7 @@ impl Walk<'_> {
         (held.hold_id, quoted)
     }
 
-    fn checkout(&self, event_id: u64, hold_id: Bytes) -> pb::StartPaymentRequest {
+    pub fn checkout(&self, event_id: u64, hold_id: Bytes) -> pb::StartPaymentRequest {
         let key = self.site.shop.next_key();
         pb::StartPaymentRequest {
             event_id,
@@ -121,7 +121,7 @@ impl Walk<'_> {
     }
 
     /// Records an order, for a new buyer unless one is given. Returns the buyer.
-    fn record(
+    pub fn record(
         &mut self,
         event: u64,
         id: Bytes,
@@ -151,9 +151,11 @@ impl Walk<'_> {
 pub fn buy(walk: &mut Walk<'_>) -> Result<()> {
     let (site, event_id, party) = (walk.site, walk.events[0], walk.pick(&PARTIES)?);
     let (hold_id, total) = walk.hold(event_id, party);
-    let checkout = walk.checkout(event_id, hold_id.clone());
+    let mut checkout = walk.checkout(event_id, hold_id.clone());
     let id = checkout.order_id.clone();
     if walk.random.random_bool(0.7) {
+        checkout.contact = Some(Box::new(walk.contact("buyer", walk.paid.len())));
+        walk.named.insert(walk.paid.len());
         let payment = rpc!(site, Payments.start_payment, checkout)
             .unwrap()
             .payment;

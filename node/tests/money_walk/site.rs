@@ -20,6 +20,7 @@ use crate::support::partner::rpc;
 use crate::support::program::ONSALE;
 
 pub const EVENT_NAME: &str = "Walk";
+pub const BANK: &str = "bank_transfer";
 
 pub struct Site {
     pub local: LocalCluster,

@@ -13,6 +13,7 @@ use tools::load::keys::IdGenerator;
 
 pub use pb::admission_service_client::AdmissionServiceClient as Admission;
 pub use pb::after_sale_service_client::AfterSaleServiceClient as AfterSale;
+pub use pb::basket_service_client::BasketServiceClient as Baskets;
 pub use pb::catalogue_service_client::CatalogueServiceClient as Catalogue;
 pub use pb::payments_service_client::PaymentsServiceClient as Payments;
 pub use pb::prices_service_client::PricesServiceClient as Prices;
