@@ -275,6 +275,14 @@ impl Writer<'_> {
         }
         let purchase = facts.purchase.as_ref();
         let has_codes = facts.occasion.has_codes();
+        if let Some(until_ms) = facts.gift_refund_until_ms.filter(|_| has_codes) {
+            let key = if purchase.is_some() {
+                "remark.giver_refund"
+            } else {
+                "remark.recipient_refund"
+            };
+            remarks.push(language.fill(key, &[("time", &self.time(until_ms))]));
+        }
         let is_waiting = facts.group == Some(GroupStage::Waiting);
         // `LetGo` means that a group booking was not completed.
         let has_failed = facts.group == Some(GroupStage::LetGo);

@@ -37,6 +37,8 @@ pub struct Facts {
     pub group: Option<GroupStage>,
     pub is_rotating_only: bool,
     pub is_bank_transfer: bool,
+    /// The deadline of a full refund, if the message concerns a ticket that was given away.
+    pub gift_refund_until_ms: Option<u64>,
 }
 
 /// The reason for a message.
@@ -307,6 +309,11 @@ let order = OrderId(u128::from_be_bytes(order));
             .iter()
             .any(|(section, _)| has_slot(*section));
         let all_count = tickets.len();
+        let mut gifts = tickets.iter().filter_map(|it| sale.gift(it.ticket.number));
+        if let EventStatus::Postponed { answer_until_ms, .. } = sale.after_sale_header().fate
+            && sale.has_full_refund(order.id, entry.at_ms) && gifts.any(|gift| !gift.is_pending) {
+            self.gift_refund_until_ms = Some(answer_until_ms);
+        }
         if self.occasion.has_codes() {
             // Withhold the codes of tickets that are offered for resale, and do not show a buyer those they gave away.
             tickets.retain(|item| {
