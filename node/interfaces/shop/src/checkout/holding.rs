@@ -70,6 +70,10 @@ pub async fn place(cx: &Context, mut selection: Selection) -> Result<String, Err
 /// Puts an existing hold into the browser's basket. Returns the full path of the checkout.
 pub async fn adopt(cx: &Context, event_id: u64, hold_id: &[u8]) -> Result<String, Error> {
     let id = BasketId::new(event_id, hold_id);
+    // An order that awaits its money belongs to its own contact, who may be somebody else.
+    if id.read(cx, event_id).await.is_ok_and(|it| is_ordered(&it)) {
+        return Err(Error::Invalid(cx.t("waitlist.ordered").into()));
+    }
     finish(cx, state::rebuild(cx, id, cx.buyer()).await?).await
 }
 
