@@ -1,4 +1,4 @@
-//! Prices an exchange between dates as part of the old purchase, whoever holds the cart.
+//! Prices an exchange between dates as part of the old purchase, regardless of who holds the cart.
 //!
 //! The old event describes its tickets in a [`Basis`]. The new event applies the booking fees of that purchase's
 //! channel, and deducts what the buyer was let off: goodwill refunds, and the discounts of shared codes. A code's use
