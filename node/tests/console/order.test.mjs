@@ -81,6 +81,8 @@ test("a clerk corrects an address and resends, and the timeline says what went o
   await fillIn(page, { email: " ada@buyer.example " }, "Save");
   await confirmations(page, "Sent").waitFor();
   await page.getByText("<b>Ada</b>").waitFor();
+  const code = await page.locator(".ticket").first().getAttribute("data-code");
+  assert.notEqual(code, order.tickets[0].code, "the wrong address keeps no valid code");
 
   await page.route("**/resend", (route) => route.fetch().then(() => route.abort()), { times: 1 });
   await press(page, "Resend tickets");
@@ -91,7 +93,7 @@ test("a clerk corrects an address and resends, and the timeline says what went o
     messages.map((message) => /\w+(?=@buyer\.example)/.exec(message)[0]),
     ["ada", "ada"],
   );
-  assert.equal(await page.locator(".ticket").first().getAttribute("data-code"), order.tickets[0].code);
+  assert.equal(await page.locator(".ticket").first().getAttribute("data-code"), code);
 
   await press(page.locator(".ticket").first(), "Link wristband");
   await fillIn(page, { medium: "04A224" }, "Link wristband");

@@ -93,6 +93,7 @@ async function signIn(page, { cluster, url }, email) {
 async function afterSale(page, { url }, id, order) {
   await open(page, order);
   await follow(page, "a[href*='/t/']");
+  await open(page, `${order}/not-mine`);
   for (const path of ["contact", "return", "give?place=1", "invoice"]) await open(page, `${order}/${path}`);
   await page.fill("[name=invoice_to]", "1 High Street");
   await submit(page);
