@@ -22,7 +22,9 @@ impl Sale {
         let purchases = Arc::clone(&self.extensions.purchases);
         for loan in purchases.loans() {
             self.send_refund_due(*loan);
-            if loan.claim.limit < loan.amount || loan.claim.status != SourceStatus::Undisputed {
+            // A borrower that gets its order only now answers with its balance, which reveals a lost return.
+            let left = loan.left.min(loan.claim.limit);
+            if left < loan.amount || loan.claim.status != SourceStatus::Undisputed {
                 self.send_claim(*loan);
             }
         }

@@ -142,6 +142,12 @@ impl Part for Round {
         // Only a restore can have removed the pin.
         if let Err(why) = self.carry_out(sale, cx) {
             sale.report_discrepancy(SUBJECT, self.orders(cx.plan), Finding::Lost { why });
+        } else if self.is_purchase()
+            && !cx.is_coordinator()
+            && cx.id.serial.issued_at_ms() < sale.protocol().serial.epoch
+        {
+            // The resolver has started since, and may have missed a return that was lost with the decision.
+            sale.send_share(self.order);
         }
     }
 
