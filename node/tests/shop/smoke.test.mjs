@@ -112,6 +112,17 @@ async function afterSale(page, { url }, id, order) {
   await follow(page, "button[value=give-up]");
 }
 
+async function exchangeDate(page, { cluster, url }) {
+  const id = await cluster.event({ name: "Two evenings" });
+  await cluster.ctl("series", "create", id, "--every", "day", "--count", 2);
+  await cluster.ctl("series", "set", id, "--publish", "--state", "open");
+  const { events } = await cluster.call("GET", "/v1/events");
+  const other = events.find(({ event_id, name }) => name === "Two evenings" && event_id !== Number(id));
+  const order = await buy(page, url(`/e/${id}/tickets`), { quantity: 1 });
+  await open(page, `${order.split("?")[0]}/exchange?ticket=1&date=${other.event_id}`);
+  await follow(page, "#continue");
+}
+
 async function openEveryPage(shop) {
   const { cluster, url, tab } = shop;
   const page = await tab();
@@ -124,6 +135,7 @@ async function openEveryPage(shop) {
   await browse(page, shop, id);
   await queue(page, shop);
   await waitAndGive(page, shop);
+  await exchangeDate(page, shop);
   const order = await buy(page, url(`/e/${id}/tickets`), { quantity: 1, email });
   await signIn(page, shop, email);
   await afterSale(page, shop, id, order.split("?")[0]);

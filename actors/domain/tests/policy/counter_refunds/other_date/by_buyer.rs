@@ -143,7 +143,8 @@ fn difference_is_refunded_whichever_step_fails() {
         dates.settle();
         assert_eq!((dates.sold(), dates.money()), (vec![1, 0], [0, 0]));
         assert_eq!(dates.shops[NEW].owed(NEW_ORDER), 10_200);
-        assert_eq!(dates.shops[NEW].sale.payers(NEW_ORDER).count(), 0);
+        // The contact stays for the email about the refund.
+        assert_eq!(dates.shops[NEW].sale.payers(NEW_ORDER).count(), 1);
     }
 }
 
