@@ -303,14 +303,25 @@ impl Row for Rpc {
             }
             "get_order_details" => for_event!(GetOrderDetailsRequest, order_id: order()),
             "get_contact" => for_event!(GetContactRequest, order_id: order()),
-            "correct_contact" => {
+            "correct_contact" | "disown_order" => {
                 let contact = pb::Contact {
                     mail: "ada@example.org".into(),
                     ..Default::default()
                 };
-                for_event!(CorrectContactRequest, order_id: order(), contact: Some(contact))
+                let order_id = order();
+                let describe = pb::DescribeOrderRequest {
+                    event_id,
+                    idempotency_key: id(),
+                    order_id: order_id.clone(),
+                    contact: Some(contact.clone()),
+                    ..Default::default()
+                };
+                node.shop_send("describe_order", describe).unwrap();
+                if label == "disown_order" {
+                    return for_event!(DisownOrderRequest, order_id: order_id, mail: contact.mail);
+                }
+                for_event!(CorrectContactRequest, order_id: order_id, contact: Some(contact))
             }
-            "disown_order" => for_event!(DisownOrderRequest, order_id: order()),
             "announce_shop" => {
                 let request = pb::AnnounceShopRequest {
                     url: "https://shop.example".into(),
