@@ -123,7 +123,7 @@ impl Recording {
              cluster's"
         );
         let versions = Versions::new(&self.base, &self.recorded, current);
-        let mut plan = plan::make(&versions, choices, &self.reversed_orders(current));
+        let mut plan = self.plan(&versions, current, choices);
         let mut state = assemble::merged_state(&versions, &mut plan);
         let is_resumed =
             plan.report.unfit.is_empty() && crate::rewind::resume_reinstated(&mut state);
@@ -150,6 +150,30 @@ impl Recording {
         }
         self.check(&sale, current)?;
         Ok((sale, plan.report))
+    }
+
+    /// Also refuses the new order of an exchange whose old order is skipped, because it would have no money. The old
+    /// event reports that itself, unless it has refused its whole recording.
+    fn plan(&self, versions: &Versions<'_>, current: &ActorState, choices: &Choices) -> plan::Plan {
+        let reversed = self.reversed_orders(current);
+        let first = plan::make(versions, choices, &reversed);
+        let orphans = BTreeMap::from_iter(first.records.keys().filter_map(|id| {
+            let (event, old) = self.recorded.extensions.purchases.orders.get(id)?.parent?;
+            let [_, _, now] = versions.get(*id);
+            (now.order.is_none() && choices.skipped.contains(&old.0)).then(|| {
+                let (old, event) = (onsale_api::text::id_text(old.0), event.0);
+                let reason = format!("it depends on order {old} of event {event}");
+                (*id, reason + ", which is not reinstated")
+            })
+        }));
+        if orphans.is_empty() {
+            return first;
+        }
+        let mut choices = choices.clone();
+        choices.skipped.extend(orphans.keys().map(|id| id.0));
+        let mut plan = plan::make(versions, &choices, &reversed);
+        plan.report.unfit.extend(orphans);
+        plan
     }
 
     /// Returns this event's orders in the transactions that the resolver has reversed since the recording was made.

@@ -285,6 +285,22 @@ fn interrupted_reinstatement_is_completed_after_a_delay() {
     }
 }
 
+#[test]
+fn new_order_is_not_reinstated_without_its_old_one() {
+    let history = history();
+    let [base, last] = [&history[0], history.last().unwrap()]
+        .map(|it| unpack(&it[&3].sales[0]).unwrap().actor_state());
+    let choices = Choices {
+        skipped: [2].into(),
+        ..Choices::default()
+    };
+    let recording = Recording::of_actor(base.clone(), last).unwrap();
+    let (merged, report) = recording.merge_actor(&base, &choices, NOW_MS).unwrap();
+    assert!(report.unfit[&OrderId(3)].contains("of event 2"));
+    assert_eq!(Vec::from_iter(report.changed), [OrderId(13)]);
+    assert!(merged.order(OrderId(3)).is_none());
+}
+
 /// Loses event 3's part of the chain, and lets another cart take its seat before the resolver runs.
 fn reverse_last_exchange(history: &[Groups]) -> Sale {
     let last = history.last().unwrap();
