@@ -67,6 +67,14 @@ stored!(BasketPart: event hold total);
 stored!(Baskets: records waiting swept);
 stored!(Record: basket own shares_email);
 
+impl Baskets {
+    /// Returns the future order of each hold that waits for a bank transfer to another event. A hold may have ended.
+    #[doc(hidden)]
+    pub fn waiting(&self) -> &BTreeMap<HoldId, OrderId> {
+        &self.waiting
+    }
+}
+
 impl Basket {
     /// Returns the event that takes the payment.
     pub fn first(&self) -> SaleId {
@@ -130,10 +138,25 @@ impl Sale {
 
     /// Brings back the records of the orders, payments and holds that a reinstatement has brought back.
     #[doc(hidden)]
-    pub fn reinstate_baskets(&mut self, recorded: &Baskets) {
-        for (order, record) in &recorded.records {
-            if self.basket(*order).is_none() && self.is_current_record(record) {
-                self.baskets_mut().records.insert(*order, record.clone());
+    pub fn reinstate_baskets(
+        &mut self,
+        recorded: &Baskets,
+        is_reinstated: impl Fn(OrderId) -> bool,
+    ) {
+        for (&order, record) in &recorded.records {
+            let hold = record.own.hold;
+            let starts_waiting = is_reinstated(order)
+                && recorded.waiting.get(&hold) == Some(&order)
+                && self.seating.hold(hold).is_some()
+                && self.awaited_basket(hold).is_none();
+            let is_sold = is_reinstated(order) && self.has_basket_order(&record.basket, record.own);
+            let is_missing = self.basket(order).is_none() && self.is_current_record(record);
+            if starts_waiting || is_sold || is_missing {
+                self.remove_basket(order);
+                self.baskets_mut().records.insert(order, record.clone());
+            }
+            if starts_waiting {
+                self.baskets_mut().waiting.insert(hold, order);
             }
         }
     }

@@ -14,6 +14,7 @@ mod seats;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Read as _, Write as _};
+use std::sync::Arc;
 
 use actors::codec::snapshot::chapters;
 use anyhow::{Context as _, bail, ensure};
@@ -97,7 +98,8 @@ impl Recording {
 
     /// Returns whether any order, payment or ticket has changed.
     pub fn has_changes(&self) -> bool {
-        record::records_by_order(&self.base) != record::records_by_order(&self.recorded)
+        record::records_by_order(&self.base, &self.recorded)
+            != record::records_by_order(&self.recorded, &self.recorded)
     }
 
     /// Returns the event with the recorded results in it. Merging again changes nothing.
@@ -131,9 +133,23 @@ impl Recording {
             // Resuming the sale is a change too. Report one, or the caller would not install the result.
             plan.report.changed.insert(record::TRANSFERS);
         }
+        // The payment of a basket or an exchange is valid only with a purchase record. `reinstate` fills it in below.
+        let mut extensions = current.extensions.clone();
+        for order in &plan.report.changed {
+            if self
+                .recorded
+                .extensions
+                .purchases
+                .orders
+                .contains_key(order)
+            {
+                let purchases = Arc::make_mut(&mut extensions.purchases);
+                purchases.orders.entry(*order).or_default();
+            }
+        }
         let state = ActorState {
             sale: state,
-            extensions: current.extensions.clone(),
+            extensions,
         };
         let mut sale = Sale::from_state(state).context(
             "the recorded orders conflict with the event. If its inventory changed after \
@@ -214,7 +230,7 @@ impl Recording {
 
     /// Returns the IDs of all orders, payments and holds that a merge could change.
     pub(crate) fn ids(&self) -> BTreeSet<u128> {
-        let records = record::records_by_order(&self.recorded);
+        let records = record::records_by_order(&self.recorded, &self.recorded);
         let orders = records.into_keys().map(|id| id.0);
         let holds = self.base.holds.iter().map(|hold| hold.id.0);
         orders.chain(holds).collect()

@@ -11,8 +11,8 @@ use domain::ledger::{Account, Posting};
 use domain::order::{Order, OrderState};
 use domain::outcome::{SeatRun, SeatRuns};
 use domain::price::{Price, ShortString};
-use domain::season::{PURCHASE_ROUND, Season};
-use domain::state::SaleState;
+use domain::season::{PINNED_MS, PURCHASE_ROUND, Season};
+use domain::state::{ActorState, SaleState};
 use domain::{Charge, ChargeDisposition, Payment, Stage};
 use sha2::{Digest as _, Sha256};
 
@@ -64,8 +64,8 @@ pub struct Versions<'a> {
 }
 
 impl<'a> Versions<'a> {
-    pub fn new(base: &'a SaleState, recorded: &'a SaleState, current: &'a SaleState) -> Self {
-        let providers_of = |state: &'a SaleState| state.office.iter().flat_map(|it| &it.providers);
+    pub fn new(base: &'a ActorState, recorded: &'a ActorState, current: &'a ActorState) -> Self {
+        let providers_of = |state: &'a ActorState| state.office.iter().flat_map(|it| &it.providers);
         let mut providers: Vec<ShortString> = providers_of(current).copied().collect();
         let provider_numbers =
             providers_of(recorded).map(|name| index_or_push(&mut providers, name));
@@ -77,8 +77,8 @@ impl<'a> Versions<'a> {
         let base_envelopes = base.vault.as_ref().map_or(0, |vault| vault.kept.len());
 
         let [base, mut recorded, current] = [base, recorded, current].map(|state| Version {
-            state,
-            records: records_by_order(state),
+            state: &state.sale,
+            records: records_by_order(state, recorded),
             empty: Record::default(),
         });
         // Mark the price lists (numbered from 1) and envelopes that the current state lacks, and renumber the
@@ -157,7 +157,7 @@ pub fn holds(state: &SaleState) -> BTreeMap<HoldId, PricedHold> {
     state.holds.iter().map(priced).collect()
 }
 
-pub fn records_by_order(state: &SaleState) -> Records {
+pub fn records_by_order(state: &ActorState, recorded: &ActorState) -> Records {
     let (mut records, holds) = (Records::new(), holds(state));
     let orders = (0..).zip(&state.orders);
     for (number, order) in orders.filter(|(_, it)| !is_placeholder(it)) {
@@ -171,6 +171,15 @@ pub fn records_by_order(state: &SaleState) -> Records {
         record.payment = Some(payment.clone());
         if payment.stage == Stage::Awaiting {
             record.hold = holds.get(&payment.hold).cloned();
+        }
+    }
+    // A basket's part has no payment of its own. If its wait ended within the backup, it is merged like any other hold.
+    for (hold, order) in recorded.extensions.baskets.waiting() {
+        if state.extensions.baskets.waiting().get(hold) == Some(order)
+            && let Some(held) = holds.get(hold)
+            && held.0.deadline_ms != PINNED_MS
+        {
+            records.entry(*order).or_default().hold = Some(held.clone());
         }
     }
     for (id, season) in &state.seasons {

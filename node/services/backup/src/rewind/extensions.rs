@@ -130,7 +130,7 @@ pub fn reinstate(
         erased_buyers: _,
     } = recorded;
     merged.reinstate_corrections(corrections, changed);
-    merged.reinstate_baskets(baskets);
+    merged.reinstate_baskets(baskets, |order| changed.contains(&order));
     merged.reinstate_checkout_terms(checkout_terms, changed);
     merged.reinstate_exchange_requests(exchange_requests);
     // Before log level 4 both are empty, and must stay so.

@@ -1,6 +1,8 @@
 //! Tests the resolver after each kind of loss, on a chain of exchanges: order 1 of event 1 becomes order 2 of event 2,
 //! and then order 3 of event 3. While an exchange is open, another buyer takes the new event's next order number.
 
+mod baskets;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -125,19 +127,23 @@ fn deliver_all(sales: &mut Sales) -> Vec<Groups> {
     states
 }
 
-/// Returns the state after each step of the chain.
-fn history() -> Vec<Groups> {
+fn open_sales() -> Sales {
     let log::part::Body::CreateSale(created) = creation() else {
         unreachable!()
     };
     let venue = actors::codec::venue::from_proto(&created.venue.unwrap()).unwrap();
-    let mut sales = Sales::from([1, 2, 3].map(|id| {
+    Sales::from([1, 2, 3].map(|id| {
         let mut sale = Sale::new(&venue, Default::default(), id).unwrap();
         sale.raise_level(HIGHEST);
         advance_clock(&mut sale, START_MS);
         run(&mut sale, Command::OpenSale);
         (SaleId(id), sale)
-    }));
+    }))
+}
+
+/// Returns the state after each step of the chain.
+fn history() -> Vec<Groups> {
+    let mut sales = open_sales();
     sell(sales.get_mut(&SaleId(1)).unwrap(), 1, 0);
     let mut states = vec![pack(&sales)];
     for (old, new) in [(1_u64, 2_u64), (2, 3)] {

@@ -1,0 +1,117 @@
+//! Tests that baskets are reinstated in all of their events. Event 1 takes the payment.
+
+use std::sync::Arc;
+
+use domain::basket::{Basket, BasketPart};
+use domain::command::{Command, PaymentReference, Service};
+use domain::ids::{HoldId, OrderId, PartnerId, SaleId};
+use domain::policy::{BankAccount, BankTransferPolicy, Policy};
+use domain::price::{List, ShortString};
+use domain::{ChargeName, Money, Payment, PriceList};
+
+use super::{
+    NOW_MS, Sales, deliver_all, discrepancies, hold, open_sales, pack, paid, reinstate,
+    resolve_online, run, unpack_all,
+};
+
+const ORDER: OrderId = OrderId(1);
+const PRICE: i64 = 1_000;
+
+fn priced_sales() -> Sales {
+    let account = BankAccount {
+        holder: "Opera".into(),
+        iban: "DE89370400440532013000".into(),
+        ..Default::default()
+    };
+    let terms = BankTransferPolicy {
+        account: Arc::new(account),
+        within_ms: 7 * 86_400_000,
+        ..Default::default()
+    };
+    let policy = Arc::new(Policy {
+        bank_transfer: Some(terms),
+        ..Policy::default()
+    });
+    let mut sales = open_sales();
+    for sale in sales.values_mut() {
+        let (list, source) = (List::plain(&[PRICE]), String::new());
+        run(
+            sale,
+            Command::SetPrices(Arc::new(PriceList { list, source })),
+        );
+        let policy = Arc::clone(&policy);
+        run(sale, Service::SetPolicy { policy });
+    }
+    sales
+}
+
+fn start_payment(sales: &mut Sales, provider: &str) {
+    for sale in sales.values_mut() {
+        run(sale, hold(1, 0));
+    }
+    let parts = sales.keys().map(|&event| BasketPart {
+        event,
+        hold: HoldId(1),
+        total: PRICE,
+    });
+    let basket = Basket {
+        order: ORDER,
+        partner: PartnerId(0),
+        currency: *b"EUR",
+        is_test: false,
+        parts: parts.collect(),
+    };
+    let command = Service::PayBasket {
+        event: SaleId(1),
+        basket: Arc::new(basket),
+        provider: ShortString::new(provider).unwrap(),
+    };
+    run(sales.get_mut(&SaleId(1)).unwrap(), command);
+    deliver_all(sales);
+}
+
+fn receive_money(sales: &mut Sales, provider: &str) {
+    let charge = Box::new(ChargeName {
+        provider: ShortString::new(provider).unwrap(),
+        reference: PaymentReference::new(b"charge").unwrap(),
+    });
+    let command = Command::RecordCharge {
+        order: ORDER,
+        charge,
+        money: Money::new("EUR", 3 * PRICE),
+        is_open: false,
+    };
+    run(sales.get_mut(&SaleId(1)).unwrap(), command);
+    deliver_all(sales);
+}
+
+#[test]
+fn paid_basket_is_reinstated_from_before_and_during_its_payment() {
+    for provider in ["card", Payment::BANK_TRANSFER] {
+        let mut last = priced_sales();
+        let before = pack(&last);
+        start_payment(&mut last, provider);
+        let during = pack(&last);
+        receive_money(&mut last, provider);
+        for base in [before, during] {
+            let mut sales = unpack_all(base.values());
+            reinstate(&mut sales, &base, &pack(&last), &[1, 2, 3, 1, 2, 3]);
+            resolve_online(&mut sales, 0, NOW_MS + 600_000);
+            assert_eq!((paid(&sales), discrepancies(&sales)), (vec![1; 3], 0));
+            assert!(sales.values().all(|it| it.basket(ORDER).is_some()));
+        }
+    }
+}
+
+#[test]
+fn awaited_basket_is_reinstated_and_can_still_be_paid() {
+    let mut last = priced_sales();
+    let base = pack(&last);
+    start_payment(&mut last, Payment::BANK_TRANSFER);
+    let mut sales = unpack_all(base.values());
+    reinstate(&mut sales, &base, &pack(&last), &[1, 2, 3, 1, 2, 3]);
+    assert_eq!(sales[&SaleId(2)].awaited_basket_parts().count(), 1);
+    resolve_online(&mut sales, 0, NOW_MS + 600_000);
+    receive_money(&mut sales, Payment::BANK_TRANSFER);
+    assert_eq!((paid(&sales), discrepancies(&sales)), (vec![1; 3], 0));
+}
