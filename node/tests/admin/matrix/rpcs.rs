@@ -384,8 +384,10 @@ fn basket_sample<'a>(node: &'a TestNode, label: &'static str, event_id: u64) -> 
     let (other, order_id) = (node.add_event(OPERA), id());
     node.put_on_sale(other);
     let part = |event_id| {
-        let held = node.shop_rpc("place_hold", best_hold(event_id, 1));
-        let held: pb::PlaceHoldResponse = held.unwrap();
+        let held = node.hold(pb::PlaceHoldRequest {
+            tell_price: true,
+            ..best_hold(event_id, 1)
+        });
         pb::BasketPart {
             total: held.price.unwrap().total,
             payment: Some(pb::StartPaymentRequest {
