@@ -36,6 +36,8 @@ pub struct Waitlist {
 pub struct Party {
     /// The visitor number of its contact.
     pub visitor: u32,
+    /// Identifies the place, and is the first ID of its hold.
+    pub id: HoldId,
     pub hold: HoldId,
     pub buyer: BuyerId,
     pub partner: PartnerId,
@@ -55,7 +57,7 @@ pub struct Wanted {
 }
 
 stored!(Waitlist: waiting reserved due_ms);
-stored!(Party: visitor hold buyer partner channel wanted reserve_ms);
+stored!(Party: visitor id hold buyer partner channel wanted reserve_ms);
 stored!(Wanted: tickets section trip);
 
 impl Waitlist {
@@ -120,7 +122,7 @@ impl Sale {
     pub(crate) fn check_waitlist(&self, claim: &mut InvariantReporter<'_>) {
         let list = &self.extensions.waitlist;
         let mut holds = std::collections::BTreeSet::new();
-        let repeated = list.parties().find(|party| !holds.insert(party.hold));
+        let repeated = list.parties().find(|party| !holds.insert(party.id));
         claim(
             "a party is on the waiting list once",
             repeated.is_none(),

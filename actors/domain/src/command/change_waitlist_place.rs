@@ -1,14 +1,61 @@
 //! `ChangeWaitlistPlace`: changes the size of a waiting party, which keeps its position. With 0 tickets, the party leaves
 //! the list, and any tickets that are reserved for it pass on.
+//!
+//! With `new_hold`, the reservation moves to that ID instead. A shop does this for each browser that opens the party's
+//! link, so that none of them can follow the hold to an order that another has paid for.
 
 use std::sync::Arc;
 
 use super::service::{SeatsResult, no_seats};
+use crate::bounds::PINNED_MS;
+use crate::change::Change;
+use crate::hold::Hold;
 use crate::ids::{HoldId, PartnerId};
+use crate::price::Price;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
+    pub(super) fn move_reservation(
+        &mut self,
+        partner: PartnerId,
+        (id, new): (HoldId, HoldId),
+        changes: &mut Vec<Change>,
+    ) -> SeatsResult {
+        let list = &self.extensions.waitlist;
+        let party = list
+            .reserved
+            .iter()
+            .find(|it| (it.id, it.partner) == (id, partner));
+        let held = self
+            .seating
+            .check_hold(party.ok_or(Rejection::UnknownVisitor)?.hold, partner)?;
+        let old = held.hold().clone();
+        if old.id == new {
+            return no_seats();
+        }
+        if self.seating.hold(new).is_some() || list.parties().any(|it| it.id == new) {
+            return Err(Rejection::HoldIdInUse);
+        }
+        self.orders.check_no_open_payment(old.id)?;
+        if old.deadline_ms == PINNED_MS || self.awaited_basket(old.id).is_some() {
+            return Err(Rejection::PaymentOpen);
+        }
+
+        let price = self
+            .orders
+            .prices()
+            .and_then(|it| Some(Price::clone(it.hold_price(old.id)?)));
+        let seats = self.release_held(held, changes).seats;
+        // This cannot fail, because the seats have just been released.
+        let _moved = self.hold_exact_seats(Hold { id: new, ..old }, &seats, price, changes);
+        let reserved = Arc::make_mut(&mut self.extensions.waitlist.reserved);
+        if let Some(party) = reserved.iter_mut().find(|it| it.id == id) {
+            party.hold = new;
+        }
+        no_seats()
+    }
+
     pub(super) fn change_waitlist_place(
         &mut self,
         partner: PartnerId,
@@ -17,7 +64,7 @@ impl Sale {
     ) -> SeatsResult {
         let place = self
             .waitlist_places()
-            .find(|it| (it.party.hold, it.party.partner) == (hold, partner));
+            .find(|it| (it.party.id, it.party.partner) == (hold, partner));
         let Some(mut party) = place.map(|it| it.party.clone()) else {
             return if tickets == 0 {
                 no_seats()
@@ -27,7 +74,7 @@ impl Sale {
         };
         party.wanted.tickets = tickets;
         if tickets == 0 {
-            self.orders.check_no_open_payment(hold)?;
+            self.orders.check_no_open_payment(party.hold)?;
         } else {
             self.check_may_wait(&party)?;
         }

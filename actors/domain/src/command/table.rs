@@ -381,8 +381,12 @@ commands! {
         }
         seasons: Ok(()), apply: sale.wait_for_tickets(request, (*hold, *buyer), (contact, *is_verified), wanted);
     156 ChangeWaitlistPlace "change_waitlist_place" Partner Frees Repeated Other 4 =>
-        { hold: HoldId, tickets: u8 }
-        seasons: Ok(()), apply: sale.change_waitlist_place(partner, *hold, *tickets);
+        { hold: HoldId, tickets: u8, new_hold: Option<HoldId> }
+        seasons: Ok(()),
+        apply: match new_hold {
+            Some(new) => sale.move_reservation(partner, (*hold, *new), changes),
+            None => sale.change_waitlist_place(partner, *hold, *tickets),
+        };
     160 RefundAtCounter "refund_at_counter" Operator Frees Remembered Other 3 =>
         { ask: Box<CounterRefund> }
         // The command runs the season checks itself, because its quote needs them too.

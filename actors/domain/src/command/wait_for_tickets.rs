@@ -33,7 +33,10 @@ impl Sale {
             return Err(Rejection::EmptyHold);
         }
         let is_same_inbox = |other: &Envelope| inbox(other) == inbox(contact);
-        if let Some(place) = self.waitlist_places().find(|it| it.party.hold == hold) {
+        if let Some(place) = self
+            .waitlist_places()
+            .find(|it| [it.party.id, it.party.hold].contains(&hold))
+        {
             let is_retry =
                 place.party.partner == request.partner && is_same_inbox(&place.contact.envelope);
             return if is_retry {
@@ -45,6 +48,7 @@ impl Sale {
         let (visitor, partner, channel) =
             (self.vault.total_stored(), request.partner, request.channel);
         let mut party = Party {
+            id: hold,
             visitor,
             hold,
             buyer,

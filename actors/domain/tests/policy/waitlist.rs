@@ -106,12 +106,14 @@ fn reservation_passes_on_when_it_expires_or_is_declined_or_erased() {
     event.run(Service::ChangeWaitlistPlace {
         hold: bob,
         tickets: 0,
+        new_hold: None,
     });
     assert_eq!(holds(&event), [cy]);
     // The party that was too large has kept its position.
     event.run(Service::ChangeWaitlistPlace {
         hold: large,
         tickets: 2,
+        new_hold: None,
     });
     event.run(Service::EraseEnvelopes { numbers: vec![3] });
     assert_eq!(holds(&event), [large]);
@@ -150,14 +152,22 @@ fn joining_gives_no_long_hold_on_available_tickets() {
     let hold = join(&mut event, "Ada", 3).unwrap();
     assert_eq!(
         event
-            .apply(Service::ChangeWaitlistPlace { hold, tickets: 2 })
+            .apply(Service::ChangeWaitlistPlace {
+                hold,
+                tickets: 2,
+                new_hold: None
+            })
             .err(),
         refusal
     );
     assert_eq!(event.sale.available_admissions(), 2);
     // Nothing is available during a pause.
     event.run(Command::PauseSale);
-    event.run(Service::ChangeWaitlistPlace { hold, tickets: 2 });
+    event.run(Service::ChangeWaitlistPlace {
+        hold,
+        tickets: 2,
+        new_hold: None,
+    });
     assert_eq!(holds(&event), []);
     event.run(Command::ResumeSale);
     assert_eq!(holds(&event), [hold]);
@@ -181,4 +191,27 @@ fn party_gets_only_the_trip_that_it_wants() {
         .waitlist_places()
         .filter_map(|it| Some(it.reservation?.id));
     assert_eq!(Vec::from_iter(reserved), [party]);
+}
+
+#[test]
+fn moved_reservation_keeps_its_terms_and_ends_the_earlier_hold() {
+    let mut event = two_seats();
+    let taken = event.hold(&[BasketItem::Split(2)]).unwrap();
+    let [hold, _] = ["Ada", "Bob"].map(|inbox| join(&mut event, inbox, 2).unwrap());
+    event.run(Command::ReleaseHold { hold: taken });
+    let deadline_ms = event.sale.next_deadline_ms();
+    let (phone, laptop) = (HoldId(event.next_id()), HoldId(event.next_id()));
+    for new in [phone, laptop, laptop] {
+        event.now_ms += 1_000;
+        event.run(Service::ChangeWaitlistPlace {
+            hold,
+            tickets: 0,
+            new_hold: Some(new),
+        });
+        assert_eq!(holds(&event), [new]);
+    }
+    assert_eq!(event.sale.next_deadline_ms(), deadline_ms);
+    let order = event.confirm(laptop).unwrap();
+    assert!(event.total(order) > 0);
+    assert_eq!(event.confirm(phone), Err(Rejection::HoldReleased));
 }

@@ -123,11 +123,11 @@ pub(super) fn all() -> Vec<Service> {
         RewrapEnvelopes { keys: vec![((0, 5), vec![7])] },
         RecordAttempts { attempts: domain::command::Attempts { destination: text("shop"), from: 2, next: 3, retrying: vec![message], ..Default::default() } },
         ResendOrder { order: OrderId(31) },
-        SetAnswers { order: OrderId(31), answers: vec![(1, Arc::default())] },
         CorrectContact { correction: domain::command::Correction {
             order: OrderId(31), replaces: 5, contact: Arc::default(), email_changes: 1, keeps_codes: false, by_staff: true, is_dry_run: false,
         } },
         DisownOrder { order: OrderId(31), contact: 5, is_disowned: true },
+        SetAnswers { order: OrderId(31), answers: vec![(1, Arc::default())] },
         ListOfferEvents { map_version: 1, events: [(domain::ids::SaleId(2), 2)].into() },
         ShareOffer { offer: None, terms: domain::shared_codes::Terms {
             target: domain::promo_codes::Target::new(domain::promo_codes::TargetKind::Rule, "r"), series: Some(2), uses: Some(3), uses_per_code: None,
@@ -216,7 +216,7 @@ pub(super) fn waiting() -> [Service; 9] {
             hold: domain::ids::HoldId(5), buyer: BuyerId(6), contact: person(), is_verified: true,
             wanted: domain::waitlist::Wanted { tickets: 2, section: Some(1), trip: None },
         },
-        Service::ChangeWaitlistPlace { hold: domain::ids::HoldId(5), tickets: 1 },
+        Service::ChangeWaitlistPlace { hold: domain::ids::HoldId(5), tickets: 1, new_hold: None },
     ]
 }
 

@@ -99,9 +99,9 @@ fn wait(d: &Draw<'_>) -> Option<()> {
     d.send(Service::WaitForTickets { hold, buyer: BuyerId(hold.0), contact, is_verified: d.one_in(2), wanted })?;
     d.send(Command::ResumeSale)?;
     match d.below(3) {
-        0 => d.send(Service::ChangeWaitlistPlace { hold, tickets: d.below(2) as u8 }),
+        0 => d.send(Service::ChangeWaitlistPlace { hold, tickets: d.below(2) as u8, new_hold: None }),
         1 => d.confirm(hold).map(drop),
-        _ => Some(()),
+        _ => d.send(Service::ChangeWaitlistPlace { hold, tickets: 0, new_hold: Some(HoldId(d.id())) }),
     }
 }
 

@@ -21,10 +21,11 @@ pub(super) fn place(
     let hold = HoldId(parse_id("hold_id", &message.hold_id)?);
     let mut parties_ahead = 0;
     for place in sale.waitlist_places() {
-        if (place.party.hold, place.party.partner) == (hold, reader.partner) {
+        if (place.party.id, place.party.partner) == (hold, reader.partner) {
             return Ok(pb::GetWaitlistPlaceResponse {
                 party_size: place.party.wanted.tickets.into(),
                 parties_ahead,
+                hold_id: crate::output::id(place.party.hold.0),
                 reserved_until_ms: place.reservation.map_or(0, |hold| hold.deadline_ms),
             });
         }
@@ -37,16 +38,24 @@ pub(super) fn change(message: &pb::ChangeWaitlistPlaceRequest) -> Result<Encrypt
     let mut violations = Violations::default();
     let hold = HoldId(violations.uuid("hold_id", &message.hold_id));
     let tickets = violations.byte("party_size", message.party_size);
-    if message.leave != (message.party_size == 0) {
+    let new_hold = (!message.new_hold_id.is_empty())
+        .then(|| HoldId(violations.uuid("new_hold_id", &message.new_hold_id)));
+    if u8::from(message.party_size > 0) + u8::from(message.leave) + u8::from(new_hold.is_some())
+        != 1
+    {
         violations.add(
             "party_size",
-            "must be 0 with leave, and otherwise at least 1",
+            "set exactly one of party_size, leave and new_hold_id",
         );
     }
     let command = EncryptedCommand {
         event_id: message.event_id,
         key: None,
-        service: Service::ChangeWaitlistPlace { hold, tickets },
+        service: Service::ChangeWaitlistPlace {
+            hold,
+            tickets,
+            new_hold,
+        },
     };
     violations.finish(command).map_err(status::bad_request)
 }

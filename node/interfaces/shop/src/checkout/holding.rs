@@ -67,14 +67,39 @@ pub async fn place(cx: &Context, mut selection: Selection) -> Result<String, Err
     placed
 }
 
-/// Puts an existing hold into the browser's basket. Returns the full path of the checkout.
-pub async fn adopt(cx: &Context, event_id: u64, hold_id: &[u8]) -> Result<String, Error> {
-    let id = BasketId::new(event_id, hold_id);
-    // An order that awaits its money belongs to its own contact, who may be somebody else.
-    if id.read(cx, event_id).await.is_ok_and(|it| is_ordered(&it)) {
-        return Err(Error::Invalid(cx.t("waitlist.ordered").into()));
+/// Moves a reservation of the waiting list into this browser's basket, and returns the checkout's full path.
+///
+/// The hold gets a new ID, because an ID leads to its order, and also dates the idempotency keys of its payments.
+pub async fn adopt(
+    cx: &Context,
+    event_id: u64,
+    place_id: Bytes,
+    hold_id: &[u8],
+) -> Result<String, Error> {
+    let (old, new) = (
+        BasketId::new(event_id, hold_id),
+        BasketId::new(event_id, &cx.idempotency_key("adopt")),
+    );
+    if old != new
+        && let Ok(hold) = old.read(cx, event_id).await
+    {
+        if is_ordered(&hold) {
+            return Err(Error::Invalid(cx.t("waitlist.ordered").into()));
+        }
+        if let Some(open) = hold.open_payment {
+            let order_id = open.order_id;
+            cx.call(api::AbandonPaymentRequest { event_id, order_id })
+                .await?;
+        }
     }
-    finish(cx, state::rebuild(cx, id, cx.buyer()).await?).await
+    let request = api::ChangeWaitlistPlaceRequest {
+        event_id,
+        hold_id: place_id,
+        new_hold_id: new.hold_id(),
+        ..Default::default()
+    };
+    cx.call(request).await?;
+    finish(cx, state::rebuild(cx, new, cx.buyer()).await?).await
 }
 
 /// Places a hold that is not a basket, under the same limits.

@@ -30,8 +30,8 @@ pub async fn page(cx: Context) -> Reply {
         place => Some(place?),
     };
     let mut error = None;
-    if let Some(place) = place.filter(|_| cx.is_post()) {
-        match submit(&cx, &sale, hold_id.clone(), place.reserved_until_ms > 0).await {
+    if let Some(place) = place.as_ref().filter(|_| cx.is_post()) {
+        match submit(&cx, &sale, hold_id, place).await {
             Ok(url) => return Ok(Response::redirect(&url)),
             Err(failure) => error = Some(cx.form_error_message(failure)?),
         }
@@ -41,7 +41,7 @@ pub async fn page(cx: Context) -> Reply {
         Some(place) if place.reserved_until_ms > 0 && !event.cancelled => {
             let request = api::GetHoldRequest {
                 event_id,
-                hold_id,
+                hold_id: place.hold_id,
                 name_seats: true,
             };
             let hold = cx.call(request).await?;
@@ -49,7 +49,7 @@ pub async fn page(cx: Context) -> Reply {
             (cx.t("waitlist.reserved"), reserved(&cx, &sale, &hold))
         }
         Some(place) if !Status::from_event(&event).is_over() => {
-            (cx.t("queue.sold_out.title"), waiting(&cx, &sale, place))
+            (cx.t("queue.sold_out.title"), waiting(&cx, &sale, &place))
         }
         _ => {
             let body = html! { p { (cx.t("waitlist.ended_hint")) } a.button href=(cx.url("/orders")) { (cx.t("orders.find")) } };
@@ -75,11 +75,13 @@ async fn submit(
     cx: &Context,
     sale: &Sale,
     hold_id: Bytes,
-    is_reserved: bool,
+    place: &api::GetWaitlistPlaceResponse,
 ) -> Result<String, Error> {
-    let event_id = sale.event.event_id;
+    let (event_id, is_reserved) = (sale.event.event_id, place.reserved_until_ms > 0);
     let party_size = match cx.value("step") {
-        "buy" if is_reserved => return checkout::adopt(cx, event_id, &hold_id).await,
+        "buy" if is_reserved => {
+            return checkout::adopt(cx, event_id, hold_id, &place.hold_id).await;
+        }
         "change" if !is_reserved => join::read_party_size(cx, party_max(sale))?,
         "leave" => 0,
         _ => return Ok(cx.path().to_owned()),
@@ -89,12 +91,13 @@ async fn submit(
         hold_id,
         party_size,
         leave: party_size == 0,
+        new_hold_id: Bytes::new(),
     };
     cx.call(request).await.map_err(|it| explain(cx, it))?;
     Ok(format!("{}?done=1", cx.path()))
 }
 
-fn waiting(cx: &Context, sale: &Sale, place: api::GetWaitlistPlaceResponse) -> Markup {
+fn waiting(cx: &Context, sale: &Sale, place: &api::GetWaitlistPlaceResponse) -> Markup {
     html! {
         @if cx.has("done") { (ui::notice(Tone::Info, cx.t("waitlist.changed"))) }
         p.muted { (cx.tf("waitlist.position", &[("n", &(place.parties_ahead + 1))])) }

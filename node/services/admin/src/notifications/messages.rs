@@ -337,10 +337,12 @@ fn recipient(
 fn link_target(sale: &Sale, entry: OutboxEntry, order: Option<OrderId>) -> LinkTarget {
     let (order, gift) = match entry.what {
         OutboxTopic::SlowPayment { order, .. } => (Some(OrderId(u128::from_be_bytes(order))), None),
-        // The link to a reservation of the waiting list names its hold.
+        // The link to a place on the waiting list names its ID.
         OutboxTopic::AvailableAgain { .. } => {
-            let hold = sale.waitlist_reservation(entry.subject);
-            (hold.map(|hold| OrderId(hold.id.0)), None)
+            let place = sale
+                .waitlist_places()
+                .find(|it| it.party.visitor == entry.subject);
+            (place.map(|it| OrderId(it.party.id.0)), None)
         }
         OutboxTopic::GiftPassedOn {
             contact: domain::sale::Gift::GIVER,
