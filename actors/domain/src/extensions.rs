@@ -17,8 +17,8 @@ pub struct Extensions {
     pub purchases: Arc<crate::purchase::Purchases>,
     /// The event's parts in its organiser's shared promo codes.
     pub shares: Shares,
-    pub waitlist: crate::waitlist::Waitlist,
     pub corrections: Arc<crate::corrections::Corrections>,
+    pub waitlist: crate::waitlist::Waitlist,
     pub checkout_terms: Arc<crate::sale::checkout_terms::CheckoutTerms>,
     /// Set if this actor is an organiser, not an event.
     pub organiser: Option<Arc<Organiser>>,
@@ -35,8 +35,8 @@ stored!(Extensions:
     exchange_requests
     purchases
     shares
-    waitlist
     corrections
+    waitlist
     checkout_terms
     organiser
     series

@@ -65,11 +65,11 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
         state: match payment.stage {
             Stage::Awaiting if payment.is_processing() => PaymentState::Processing,
             Stage::Awaiting => PaymentState::Awaiting,
-            Stage::Paid if sale.basket(id).is_some() => basket_state(sale, id),
             Stage::Paid if sale.is_exchange_deciding(id) => PaymentState::Closing,
             Stage::Paid if payment.is_for_exchange() => sale
                 .tickets(id)
                 .map_or(PaymentState::Over, |_| PaymentState::Paid),
+            Stage::Paid if sale.basket(id).is_some() => basket_state(sale, id),
             Stage::Paid if payment.is_for_season() => season_state(sale.season(id)),
             Stage::Paid if is_cancelled() => PaymentState::Over,
             Stage::Paid => PaymentState::Paid,

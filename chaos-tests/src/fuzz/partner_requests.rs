@@ -115,8 +115,6 @@ messages! {
     70 AbandonPaymentRequest => query::<pb::AbandonPaymentRequest>;
     71 ProbeSalesRequest => query::<pb::ProbeSalesRequest>;
     72 AnnounceShopRequest => query::<pb::AnnounceShopRequest>;
-    83 QuoteDateExchangeRequest => query::<pb::QuoteDateExchangeRequest>;
-    84 ExchangeDateRequest => query::<pb::ExchangeDateRequest>;
     73 OfferGiftRequest => query::<pb::OfferGiftRequest>;
     74 AcceptGiftRequest => query::<pb::AcceptGiftRequest>;
     75 RecallGiftRequest => command::<pb::RecallGiftRequest>;
@@ -127,6 +125,8 @@ messages! {
     80 GetContactRequest => query::<pb::GetContactRequest>;
     81 CorrectContactRequest => query::<pb::CorrectContactRequest>;
     82 DisownOrderRequest => query::<pb::DisownOrderRequest>;
+    83 QuoteDateExchangeRequest => query::<pb::QuoteDateExchangeRequest>;
+    84 ExchangeDateRequest => query::<pb::ExchangeDateRequest>;
     85 StartBasketPaymentRequest => query::<pb::StartBasketPaymentRequest>;
     86 GetBasketRequest => query::<pb::GetBasketRequest>;
 }

@@ -26,8 +26,8 @@ impl Sale {
             self.orders.start_feed_epoch();
         }
         self.ticket_codes.clear();
-        self.clear_waitlist();
         self.extensions.corrections = Default::default();
+        self.clear_waitlist();
         self.extensions.checkout_terms = Default::default();
         self.extensions.exchange_requests = Default::default();
         self.extensions.erased_buyers = None;

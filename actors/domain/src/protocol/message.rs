@@ -168,8 +168,8 @@ impl Sale {
         self.send_directory_entry();
         self.restate_transactions(since_ms, changes);
         self.restate_seasons();
-        self.restate_baskets();
         self.restate_purchases();
+        self.restate_baskets();
         self.restate_shares();
         self.restate_offers();
         self.restate_exchange_requests();

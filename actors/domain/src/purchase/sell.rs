@@ -47,7 +47,7 @@ impl Sale {
         }
     }
 
-    /// Returns whether money has arrived for a basket or an exchange that has no order. Its buyer is told of a refund.
+    /// Returns whether money has arrived for a basket or an exchange that has no order. Its refund sends an email.
     pub(crate) fn is_charged_without_order(&self, order: OrderId) -> bool {
         let payment = self.payment(order).filter(|it| !it.charges.is_empty());
         payment.is_some_and(|it| it.is_for_exchange() || self.basket(order).is_some())

@@ -4,8 +4,8 @@
 //! for resale, and a *place* is a ticket's position in its order. The `Describe` calls attach personal data, which
 //! `privacy::seal` encrypts first.
 
-mod other_date;
 mod gifts;
+mod other_date;
 mod quotes;
 mod terms;
 mod waitlist;

@@ -272,8 +272,8 @@ pub(crate) fn contact(person: Person) -> pb::Contact {
         invoice_to: person.invoice_to,
         subject: person.subject,
         order_url: person.order_url,
-        answers: Vec::new(),
         buyer_check: pb::BuyerCheck::Unspecified.into(),
+        answers: Vec::new(),
         vat_number: person.vat_number,
     }
 }

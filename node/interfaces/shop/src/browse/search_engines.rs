@@ -163,7 +163,9 @@ async fn listed_ids(cx: &Context) -> Result<(Vec<u64>, usize), Error> {
 
 pub async fn robots(cx: Context) -> Reply {
     // Carts, orders, tickets and queues are personal. Searches and an event's subpages are not worth indexing.
-    let disallowed = ["c/", "o/", "t/", "q/", "w/", "basket", "orders", "search?", "e/*/"];
+    let disallowed = [
+        "c/", "o/", "t/", "q/", "w/", "basket", "orders", "search?", "e/*/",
+    ];
     let rules = disallowed
         .map(|path| format!("Disallow: /*/{path}\n"))
         .concat();

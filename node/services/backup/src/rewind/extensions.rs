@@ -17,12 +17,12 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
     let Extensions {
         // Open transactions are ended by `converge`, and later ones are reinstated.
         protocol: _,
-        // Undone, with the contacts that they describe.
-        corrections: _,
-        // Undone, and reinstated with their orders and payments.
-        baskets: _,
         // Undone with their orders, and reinstated with them.
         purchases: _,
+        // Undone, and reinstated with their orders and payments.
+        baskets: _,
+        // Undone, with the contacts that they describe.
+        corrections: _,
         organiser,
         // Undone.
         shares,
@@ -87,9 +87,9 @@ pub fn remove_opening_time(extensions: &mut Extensions) {
 pub fn settings_of(last: Extensions) -> Extensions {
     Extensions {
         protocol: Arc::default(),
-        corrections: Arc::default(),
-        baskets: Arc::default(),
         purchases: Arc::default(),
+        baskets: Arc::default(),
+        corrections: Arc::default(),
         organiser: None,
         waitlist: Default::default(),
         shares: last.shares,
@@ -114,10 +114,10 @@ pub fn reinstate(
         protocol,
         // `reinstate_purchases` takes those of the changed orders.
         purchases: _,
-        baskets,
-        corrections,
         checkout_terms,
         exchange_requests,
+        corrections,
+        baskets,
         // The current list is kept. It drops the parties whose holds became orders.
         waitlist: _,
         // Only events are reinstated.
@@ -129,8 +129,8 @@ pub fn reinstate(
         directory_entry: _,
         erased_buyers: _,
     } = recorded;
-    merged.reinstate_corrections(corrections, changed);
     merged.reinstate_baskets(baskets, |order| changed.contains(&order));
+    merged.reinstate_corrections(corrections, changed);
     merged.reinstate_checkout_terms(checkout_terms, changed);
     merged.reinstate_exchange_requests(exchange_requests);
     // Before log level 4 both are empty, and must stay so.

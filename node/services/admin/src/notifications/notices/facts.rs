@@ -209,7 +209,7 @@ impl Facts {
                 (Occasion::Cancelled, None)
             }
             OutboxTopic::SlowPayment { order, stage } => {
-let order = OrderId(u128::from_be_bytes(order));
+                let order = OrderId(u128::from_be_bytes(order));
                 let held_until_ms = hold.as_ref().map(|hold| hold.deadline_ms);
                 let payment = SlowPayment::new(sale, order, stage, entry.at_ms, held_until_ms);
                 (Occasion::SlowPayment(Box::new(payment)), None)
@@ -258,11 +258,11 @@ let order = OrderId(u128::from_be_bytes(order));
         };
         if let Some(hold) = &hold {
             facts.own_starts_ms = own_starts_of(sale, &hold.seats);
- facts.has_slots = !sale.inventory().slots.is_empty() && !facts.own_starts_ms.is_empty();
+            facts.has_slots = !sale.inventory().slots.is_empty() && !facts.own_starts_ms.is_empty();
         }
         // Slow payments, reminders and messages to waiting visitors have no order.
         let is_unpaid = matches!(entry.what, OutboxTopic::SlowPayment { .. });
- if !is_unpaid && entry.what != OutboxTopic::Reminder && !entry.what.is_for_visitor() {
+        if !is_unpaid && entry.what != OutboxTopic::Reminder && !entry.what.is_for_visitor() {
             facts.add_order(sale, entry, &order()?, place)?;
         }
         Some(facts)
@@ -310,8 +310,12 @@ let order = OrderId(u128::from_be_bytes(order));
             .any(|(section, _)| has_slot(*section));
         let all_count = tickets.len();
         let mut gifts = tickets.iter().filter_map(|it| sale.gift(it.ticket.number));
-        if let EventStatus::Postponed { answer_until_ms, .. } = sale.after_sale_header().fate
-            && sale.has_full_refund(order.id, entry.at_ms) && gifts.any(|gift| !gift.is_pending) {
+        if let EventStatus::Postponed {
+            answer_until_ms, ..
+        } = sale.after_sale_header().fate
+            && sale.has_full_refund(order.id, entry.at_ms)
+            && gifts.any(|gift| !gift.is_pending)
+        {
             self.gift_refund_until_ms = Some(answer_until_ms);
         }
         if self.occasion.has_codes() {
