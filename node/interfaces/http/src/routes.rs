@@ -50,7 +50,7 @@ pub(crate) fn table() -> RouteTable {
     table.add("Counter", crate::refunds::routes);
     table.add("Orders", search::routes);
     table.add("Orders", crate::orders::routes);
-    table.add("Questions", crate::answers::routes);
+    table.add("Orders", crate::answers::routes);
     table.add("Orders", crate::reinstate::routes);
     table.add("After the purchase", after_sale::routes);
     table.add("After the purchase", crate::undelivered::routes);
