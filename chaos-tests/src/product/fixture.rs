@@ -98,6 +98,8 @@ pub fn layout() -> Bytes {
 pub fn rules(event: SaleId) -> SaleRules {
     SaleRules {
         hold_ttl_ms: HOLD_TTL_MS,
+        // A failed basket keeps its holds for another attempt, for minutes unless this ends them sooner.
+        hold_life_max_ms: 10 * HOLD_TTL_MS,
         test_mode: event == REHEARSAL,
         ..SaleRules::default()
     }

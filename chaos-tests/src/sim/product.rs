@@ -31,6 +31,8 @@ const ATTEMPTS_MAX: usize = 3;
 const CALL_TIMEOUT: Duration = Duration::from_secs(15);
 /// Longer than the timeouts of a transaction and of an abandoned import together.
 const FINISH_TIMEOUT: Duration = Duration::from_secs(90);
+/// The other holds of a basket that awaits a transfer outlast its first one by this time.
+const BASKET_MARGIN: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 pub struct ProductClients {
@@ -152,7 +154,13 @@ impl ProductClients {
                 return Err("a script does not end".into());
             }
             sim.run_for(pause)?;
-            match oracle::unfinished(&self.read_all(sim)?) {
+            let actors = self.read_all(sim)?;
+            let has_margin = actors.values().flat_map(Sale::holds).any(|hold| {
+                Duration::from_millis(hold.deadline_ms.saturating_sub(hold.placed_at_ms))
+                    >= BASKET_MARGIN
+            });
+            match oracle::unfinished(&actors) {
+                None if has_margin => return sim.run_for(BASKET_MARGIN),
                 None => return Ok(()),
                 Some(work) if sim.elapsed() > deadline => return Err(work),
                 Some(_) => self.start(sim, generators::run_admin_tasks),
