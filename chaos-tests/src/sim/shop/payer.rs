@@ -122,7 +122,7 @@ pub async fn buy_two_tickets(shop: &Shop, sale: u64) -> Result<(usize, Duration)
     let (hold, order, started) = (shop.key(), shop.key(), Instant::now());
     let place = Intent::Place {
         lines: vec![Line::Standing(2)],
-        ttl_s: 60,
+        ttl_s: 20,
         admitted: None,
         basket: None,
     };
