@@ -40,7 +40,12 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         prost::Message::encode_to_vec(&descriptors),
     )?;
     std::fs::write(out.join("methods.rs"), partner_methods(&descriptors))?;
-    tonic_prost_build::configure()
+    let hashable = HASHABLE
+        .iter()
+        .fold(tonic_prost_build::configure(), |builder, name| {
+            builder.message_attribute(format!("onsale.channel.v1.{name}"), "#[derive(Eq, Hash)]")
+        });
+    hashable
         .bytes(".")
         // An enum, such as a session's call, is as large as its largest variant, so box the large fields.
         .boxed(".onsale.channel.v1.JoinRequest.contact")
@@ -57,6 +62,18 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .compile_fds(descriptors)?;
     Ok(())
 }
+
+/// Prost derives `Eq` and `Hash` only for a message that contains no list of messages. These were released with both
+/// traits, or are part of one that was, and have since gained such a list.
+const HASHABLE: &[&str] = &[
+    "AskReminderRequest",
+    "Contact",
+    "DescribeOrderRequest",
+    "Gift",
+    "GiveTicketRequest",
+    "JoinWaitlistRequest",
+    "TicketActions",
+];
 
 /// The length of `PARTNER_METHODS` is part of its released type, so these rpcs are only in `ALL_PARTNER_METHODS`.
 const ADDED_AFTER_0_3: &[&str] = &[
