@@ -75,7 +75,10 @@ impl NameNormaliser {
                 change.wishes = Some(&options);
             }
             Command::Service(service) => match &mut **service {
-                Service::HoldAtCounter { cart, .. } => {
+                Service::HoldAddOns { options, .. } => {
+                    **options = self.normalise_options(sale, options)?
+                }
+                Service::HoldAtCounter { cart, .. } | Service::HoldForOrder { cart, .. } => {
                     cart.options = self.normalise_options(sale, &cart.options)?
                 }
                 other => respell_service(sale, request.partner, other, record)?,
@@ -195,6 +198,7 @@ fn may_have_names(record: &[u8]) -> bool {
     record::split(record).is_some_and(|(header, _)| match header.kind {
         // `says_from` is the log level that the body needs. It is 0 for the basic form, which has nothing to respell.
         PlaceHold | PlaceHoldWithPass | PlaceHoldWithToken | MakeDeal => header.says_from > 0,
+        HoldAddOns | HoldForOrder => true,
         kind => matches!(kind, ChangeHold | HoldAtCounter | DescribeOrder | JoinGroup),
     })
 }

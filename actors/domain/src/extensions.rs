@@ -24,6 +24,8 @@ pub struct Extensions {
     pub organiser: Option<Arc<Organiser>>,
     pub series: Arc<SeriesInbox>,
     pub baskets: Arc<crate::basket::Baskets>,
+    /// `None` unless add-ons were bought after their tickets.
+    pub add_ons: Option<Arc<crate::add_ons::AddOnLinks>>,
     pub options: Arc<crate::options::EventOptions>,
     pub directory_entry: Option<DirectoryEntry>,
     /// `None` until a partner asks for limits by inbox.
@@ -41,6 +43,7 @@ stored!(Extensions:
     organiser
     series
     baskets
+    add_ons
     options
     directory_entry
     erased_buyers

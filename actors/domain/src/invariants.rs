@@ -31,6 +31,7 @@ pub fn check(sale: &Sale) -> Vec<Violation> {
     check_orders(sale, &mut claim);
     sale.orders.check(&sale.seating, &mut claim);
     check_payments(sale, &mut claim);
+    sale.check_add_ons(&mut claim);
     if sale.has_after_sale {
         sale.check_after_sale(&mut claim);
         sale.check_reversals(&mut claim);

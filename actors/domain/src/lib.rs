@@ -46,6 +46,8 @@
 #[macro_use]
 pub mod stored;
 
+#[doc(hidden)]
+pub mod add_ons;
 pub mod after_sale;
 #[doc(hidden)]
 pub mod answers;

@@ -265,7 +265,7 @@ rejections! {
     97 NotWhole { section: u16 => section }
         Unusable WithOtherSeats "a table, pass or trip must be held or released with all its places";
     98 AdditionAlone { section: u16 => section }
-        Unusable Never "each add-on needs a matching ticket in the same hold or order";
+        Unusable Never "each add-on needs a matching ticket, in its own order or in the one that it was bought for";
     99 TripInvalid
         Unusable Never "a trip needs two stops of the event's line, in the direction of travel, and seats \
              in its coaches";

@@ -5,6 +5,7 @@
 // Unlike the domain, its tests may print, panic and measure time.
 #![allow(clippy::disallowed_macros, clippy::disallowed_types)]
 
+mod add_ons;
 mod baskets;
 mod buyer_limits;
 mod caches;

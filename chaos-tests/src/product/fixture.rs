@@ -34,6 +34,9 @@ pub const RULES: [&str; 4] = ["counted", "budgeted", "single", "local"];
 pub const SHARED_RULES: usize = 3;
 pub const DISCOUNT_EUROS: i64 = 5;
 const STANDING: u32 = 120;
+/// A standing section that is an add-on in the last date. The others have no inventory rules.
+pub const ADD_ON: u16 = 2;
+const ADD_ONS: u32 = 20;
 const ADULT_EUROS: [i64; 3] = [20, 30, 45];
 
 pub fn organiser() -> SaleId {
@@ -72,6 +75,10 @@ pub fn venue() -> Venue {
                 capacity: STANDING,
                 category: 0,
             },
+            SectionPlan::General {
+                capacity: ADD_ONS,
+                category: 0,
+            },
         ],
     }
 }
@@ -84,7 +91,7 @@ pub fn layout() -> Bytes {
     };
     let mut map = pb::SeatMap {
         categories: vec![pb::Category::default()],
-        sections: vec![pb::Section::default(); 2],
+        sections: vec![pb::Section::default(); 3],
         ..pb::SeatMap::default()
     };
     map.sections[0].rows.push(pb::Row {
@@ -92,6 +99,7 @@ pub fn layout() -> Bytes {
         seats: (1..=SEATS).map(seat).collect(),
     });
     map.sections[1].capacity = STANDING;
+    map.sections[2].capacity = ADD_ONS;
     plan::layout_bytes(&map).expect("it compresses in memory").1
 }
 
@@ -158,6 +166,16 @@ pub fn policy(refund_percent: u32) -> Arc<Policy> {
         }),
         ..Policy::default()
     })
+}
+
+/// Returns `policy` with the event's inventory rules.
+pub fn policy_of(event: SaleId, refund_percent: u32) -> Arc<Policy> {
+    let mut policy = Arc::unwrap_or_clone(policy(refund_percent));
+    if event == DATES[2] {
+        let (section, with) = (ADD_ON, Vec::new());
+        policy.inventory.additions = vec![domain::inventory::AddOn { section, with }];
+    }
+    Arc::new(policy)
 }
 
 /// Returns the limits of a rule across all dates.

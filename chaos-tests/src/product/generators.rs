@@ -3,6 +3,7 @@
 //! To cover a new command, send it from a generator here, or from `memory::relays` if the engine's leader sends it.
 //! The test `every_command_is_generated_or_exempt` fails until it succeeds in some run, or is listed in `EXEMPT`.
 
+mod add_ons;
 mod baskets;
 mod dates;
 mod events;
@@ -30,6 +31,7 @@ type Generator = (u32, fn(&Draw<'_>) -> Option<()>);
 pub(crate) fn any(d: &Draw<'_>) -> Option<()> {
     let tables = [
         selling::GENERATORS,
+        add_ons::GENERATORS,
         baskets::GENERATORS,
         transactions::GENERATORS,
         dates::GENERATORS,
@@ -51,7 +53,7 @@ pub(crate) fn any(d: &Draw<'_>) -> Option<()> {
 /// Gives the new events their terms, and opens the dates.
 pub(crate) fn open_events(d: &Draw<'_>) -> Option<()> {
     for event in fixture::events() {
-        let (d, policy) = (d.at(event)?, fixture::policy(100));
+        let (d, policy) = (d.at(event)?, fixture::policy_of(event, 100));
         d.send(Command::SetPrices(fixture::prices(d.below(3))))?;
         d.send(Service::SetPolicy { policy })?;
         if event != REHEARSAL {

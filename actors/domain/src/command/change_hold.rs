@@ -216,7 +216,8 @@ impl Sale {
                 .check_composed_terms(cmd, old.channel, now_ms)?;
             let channel = Some(old.channel);
             let context = SaleContext { channel, now_ms };
-            return self.seating.compose(cmd, &self.exclusions(cmd), context);
+            let (closed, spare) = (self.exclusions(cmd), self.spare_for_hold(old.id));
+            return self.seating.compose(cmd, &closed, context, &spare);
         }
         if cmd.wishes.is_some_and(|options| options.trip.is_some()) {
             return Err(Rejection::TripInvalid);

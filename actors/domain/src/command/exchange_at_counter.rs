@@ -11,6 +11,7 @@ use super::PaymentReference;
 use super::service::SeatsResult;
 use crate::change::Change;
 use crate::ids::OrderId;
+use crate::inventory::Trip;
 use crate::outcome::SeatRun;
 use crate::rejection::Rejection;
 use crate::sale::{CounterQuote, Sale};
@@ -37,6 +38,12 @@ pub struct CounterExchange {
 stored!(CounterExchange: order places new_order seats takes_house_seats is_overridden difference payment note tender);
 
 impl Sale {
+    /// Returns `CounterExchange::seats` for the tickets whose first places are `heads`.
+    #[doc(hidden)]
+    pub fn complete_places(&self, heads: &[SeatRun], trip: Option<Trip>) -> Vec<SeatRun> {
+        self.seating.complete_places(heads, trip)
+    }
+
     pub fn quote_counter_exchange(
         &self,
         cmd: &CounterExchange,

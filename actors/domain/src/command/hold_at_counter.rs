@@ -28,9 +28,11 @@ pub struct CounterCart {
     pub is_complimentary: bool,
     /// The seller is the venue, which needs no waiting-room pass while the queue is empty.
     pub is_in_house: bool,
+    /// The sections of the best-available lines. Needs `Feature::CounterSections`.
+    pub sections: Vec<u16>,
 }
 
-stored!(CounterCart: replaces lines seats options takes_house_seats is_complimentary is_in_house);
+stored!(CounterCart: replaces [139: 1 sections] lines seats options takes_house_seats is_complimentary is_in_house);
 stored!(SeatRef: section seat);
 stored!(HoldLine: 1 Seats { count }, 2 BestAvailable { quantity category section_count accessible split },
     3 General { section quantity });
@@ -80,7 +82,7 @@ impl Sale {
             ttl_ms: 0,
             lines: &cart.lines,
             seats: &cart.seats,
-            sections: &[],
+            sections: &cart.sections,
             token: None,
             wishes: Some(&cart.options),
         };
@@ -185,7 +187,9 @@ impl Sale {
             checked => checked?,
         };
         // A counter must not jump the queue: only the venue itself may sell, and only while nobody is waiting.
-        let room = self.room();
+        let room = self
+            .room()
+            .filter(|_| terms.seats > 0 || !self.is_linked_hold(cmd.hold));
         if !is_exempt
             && room.is_some_and(|room| !cart.is_in_house || room.visitor_counts().waiting > 0)
         {
@@ -245,8 +249,9 @@ impl Sale {
             channel: (!is_exempt).then_some(channel),
             now_ms: self.now_ms,
         };
+        let spare = self.spare_for_hold(cmd.hold);
         loop {
-            match self.seating.compose(cmd, &closed, context) {
+            match self.seating.compose(cmd, &closed, context, &spare) {
                 // An exempt cart may take places that go on sale later, so retry as of that time.
                 Err(Rejection::SectionNotOnSale { from_ms, .. })
                     if is_exempt && from_ms > context.now_ms =>

@@ -200,6 +200,7 @@ impl Sale {
                 let tickets = old.tickets.len() as u32;
                 let (_, funds) = self.apply_removal(old, credit, changes);
                 self.record_exchange(id, order);
+                self.inherit_party(id, order);
                 (exchanged, moved_premium) = (Some((id, goodwill)), self.take_premium(id));
                 let tally = &mut self.after_sale.header.tally;
                 tally.exchanged = tally.exchanged.saturating_add(tickets);

@@ -133,7 +133,7 @@ impl Sale {
         self.seating
             .check_valid_combination(&self.places_of_tickets(&[*ticket]))?;
         self.check_removal(ticket.order, &[ticket.number.place], Repricing::Keep)
-            .map(drop)
+            .and_then(|removal| self.check_party_after(&removal, None))
     }
 
     /// Returns what a ticket cost its buyer before goodwill refunds, up to its original price.

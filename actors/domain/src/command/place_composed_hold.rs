@@ -50,7 +50,9 @@ impl Sale {
         self.check_on_sale(SaleAction::Purchase, [], now_ms)?;
         let (partner, channel) = (request.partner, request.channel);
         let terms = self.seating.check_composed_terms(cmd, channel, now_ms)?;
-        self.check_pass(cmd, partner, terms.seats)?;
+        if terms.seats > 0 || !self.is_linked_hold(cmd.hold) {
+            self.check_pass(cmd, partner, terms.seats)?;
+        }
         let tickets = terms.seats;
         (self.seating).check_limits(
             partner,
@@ -59,8 +61,9 @@ impl Sale {
             LimitUsage { tickets, places: 0 },
         )?;
         let channel = Some(channel);
-        let composed =
-            (self.seating).compose(cmd, &self.exclusions(cmd), SaleContext { channel, now_ms })?;
+        let (closed, spare) = (self.exclusions(cmd), self.spare_for_hold(cmd.hold));
+        let context = SaleContext { channel, now_ms };
+        let composed = self.seating.compose(cmd, &closed, context, &spare)?;
         Ok((terms, composed))
     }
 }

@@ -28,6 +28,7 @@ impl Sale {
         self.ticket_codes.clear();
         self.extensions.corrections = Default::default();
         self.clear_waitlist();
+        self.recheck_add_ons();
         self.extensions.checkout_terms = Default::default();
         self.extensions.exchange_requests = Default::default();
         self.extensions.erased_buyers = None;

@@ -9,8 +9,11 @@ use std::sync::Arc;
 
 use super::service::SeatsResult;
 use super::{MakeDeal, Payer, PaymentReference, Request};
+use crate::after_sale::GroupStage;
 use crate::change::Change;
-use crate::ids::{HoldId, OrderId};
+use crate::features::Feature;
+use crate::hold::Hold;
+use crate::ids::{BuyerId, HoldId, OrderId};
 use crate::orders::Deal;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -24,6 +27,40 @@ impl Sale {
         found.map_or(0, |(left, (_, prices))| {
             prices.list.round_down_to_step(left)
         })
+    }
+
+    /// Returns the number of group-buying tickets in a counter's cart, and how many it needs, if it has any. Its buyer
+    /// is anonymous and cannot join a group later, so the group must buy together. Free tickets need no group.
+    #[doc(hidden)]
+    pub fn group_in_cart(&self, hold: &Hold) -> Option<(usize, usize)> {
+        let groups = self
+            .policy()
+            .groups
+            .as_ref()
+            .filter(|_| hold.buyer == BuyerId(0))?;
+        let priced = self.price_of_hold(hold.id)?;
+        let tickets = self.primary_places(&hold.seats);
+        let group_tickets =
+            self.places_of(&tickets)
+                .zip(&priced.price.tickets)
+                .filter(|(_, ticket)| {
+                    let kind = priced.by.list.types.get(usize::from(ticket.kind));
+                    kind.is_some_and(|kind| {
+                        groups
+                            .types
+                            .iter()
+                            .any(|id| id.eq_ignore_ascii_case(&kind.id))
+                    })
+                });
+        let people = group_tickets
+            .filter(|(place, _)| !self.seating.is_add_on(place.section))
+            .count();
+        let needed = if priced.price.total == 0 {
+            0
+        } else {
+            groups.buyers.into()
+        };
+        self.needs_group(&priced.price).then_some((people, needed))
     }
 
     /// `voucher` is a voucher's key, and the most that the buyer has agreed to pay on top of it.
@@ -42,6 +79,12 @@ impl Sale {
             sale.orders.check_no_open_payment(hold)?;
             let new = sale.orders.check_new(order)?;
             sale.vault.check_all(contact.into_iter())?;
+            let group = sale
+                .group_in_cart(held.hold())
+                .filter(|_| sale.has(Feature::CounterGroups));
+            if group.is_some_and(|(people, needed)| people < needed) {
+                return Err(Rejection::GroupOpen);
+            }
 
             let partner = voucher.map_or(request.partner, |_| held.hold().partner);
             let seats = if let Some((key, most)) = voucher {
@@ -65,6 +108,9 @@ impl Sale {
                 sale.sell(held.sold_by(partner), (order, new), payment, changes)
                     .seats
             };
+            if group.is_some() {
+                sale.end_group_wait(order, GroupStage::Complete);
+            }
             let reserved = sale.take_reservation_contact(hold);
             let contact = contact.or(reserved.as_ref());
             // Only a full vault can refuse a reservation's contact. The order is valid without it.

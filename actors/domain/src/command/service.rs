@@ -33,6 +33,9 @@ impl Service {
             Service::MakeDeal { ask } if matches!(ask.payer, Payer::Quoted { .. }) => {
                 level.max(Feature::QuotedDeals.level())
             }
+            Service::HoldAtCounter { cart, .. } if !cart.sections.is_empty() => {
+                level.max(Feature::CounterSections.level())
+            }
             _ => level,
         }
     }

@@ -329,6 +329,13 @@ commands! {
         seasons: sale.guard_exchange_request(exchange, partner),
         apply: sale.request_exchange(request, (exchange, *provider, *email_changes), (contact.as_ref(), *check),
             holders, changes);
+    139 HoldAddOns "hold_add_ons" Partner Neither Remembered Other 4 =>
+        { order: OrderId, hold: HoldId, buyer: crate::ids::BuyerId, lines: Vec<super::HoldLine>,
+          options: Box<crate::price::PurchaseOptions> }
+        seasons: Ok(()), apply: sale.hold_add_ons(request, (*order, *hold, *buyer), lines, options, changes);
+    140 HoldForOrder "hold_for_order" Operator Frees Remembered Other 4 =>
+        { order: OrderId, hold: HoldId, cart: Box<CounterCart> }
+        seasons: Ok(()), apply: sale.hold_for_order(request, (*order, *hold), cart, changes);
     141 DescribeBuyer "describe_buyer" Partner Frees Remembered Other 4 =>
         {
             order: OrderId,

@@ -7,7 +7,7 @@ use crate::ids::OrderId;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn void_tickets(
+    pub(crate) fn void_tickets(
         &mut self,
         order: OrderId,
         places: &[u16],

@@ -34,6 +34,9 @@ impl Sale {
         }
         let first_change = changes.len();
         let outcome = self.decide_once(request, changes);
+        if self.extensions.add_ons.is_some() {
+            self.settle_add_ons(first_change, changes);
+        }
         // House seats that the command released must be blocked again before the public can buy them.
         if self.seating.has_lent_seats() {
             self.recall_house_seats(first_change, changes);
@@ -59,6 +62,9 @@ impl Sale {
         let first_change = changes.len();
         if !planted(Bug::OnlySweepsExpire) || request.command == Command::ExpireHolds {
             self.expire_due(changes);
+        }
+        if self.extensions.add_ons.is_some() {
+            self.settle_add_ons(first_change, changes);
         }
         if self.seating.has_lent_seats() {
             self.recall_house_seats(first_change, changes);

@@ -159,8 +159,7 @@ impl Sale {
         }
         if self.seating.has_inventory() && !remaining.is_empty() {
             // The remainder must not be a partial table, or an add-on without its ticket.
-            self.seating
-                .check_valid_combination(&self.places_of_tickets(&remaining))?;
+            self.check_places_of_order(id, &self.places_of_tickets(&remaining))?;
         }
         // Price the remaining tickets. Whatever they do not need of the order's funds is refundable.
         let priced = priced.filter(|_| !remaining.is_empty());

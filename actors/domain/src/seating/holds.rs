@@ -155,7 +155,11 @@ impl Seating {
         let remaining = SeatRuns::from_slice(&remaining);
         if self.has_inventory() && !remaining.as_slice().is_empty() {
             self.check_complete(&freed)?;
-            self.check_valid_combination(&remaining)?;
+            // Add-ons whose tickets are in an order are checked again at checkout.
+            if self.check_valid_combination(&held.hold.seats).is_ok() {
+                self.check_valid_combination(&remaining)?;
+            }
+            self.check_whole(&remaining)?;
             // Both halves of a split trip would pass as whole tickets, so compare the counts too.
             let both = self
                 .tickets_in(&freed)

@@ -54,11 +54,11 @@ impl Seating {
         Some(Violation { invariant, detail })
     }
 
-    /// Checks that passes and trips have all their places, no table is shared, and every add-on has a ticket.
+    /// Checks that passes and trips have all their places, and that no table is shared.
     fn check_tickets(&self, claim: &mut InvariantReporter<'_>) {
         let held = self.holds.iter().map(|entry| &entry.hold.seats);
         let mut all = held.chain(self.sold.iter().map(|sold| &sold.seats));
-        let broken = all.find(|places| self.check_valid_combination(places).is_err());
+        let broken = all.find(|places| self.check_whole(places).is_err());
         let detail = format!("{broken:?}");
         claim(
             "holds and orders are whole tickets",

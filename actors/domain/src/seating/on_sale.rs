@@ -183,10 +183,20 @@ impl Seating {
         replaced: &[SeatRun],
         context: SaleContext,
     ) -> Result<(), Rejection> {
+        self.check_valid_combination(places)?;
+        self.check_sections_sell(places, replaced, context)
+    }
+
+    /// Works like `check_sellable`, for places whose combination the caller has checked.
+    pub(crate) fn check_sections_sell(
+        &self,
+        places: &SeatRuns,
+        replaced: &[SeatRun],
+        context: SaleContext,
+    ) -> Result<(), Rejection> {
         let Some(roles) = &self.roles else {
             return Ok(());
         };
-        self.check_valid_combination(places)?;
         let mut on_sale = self.batch_availability(roles, context);
         on_sale.count(replaced, -1);
         on_sale.count(places.as_slice(), 1);

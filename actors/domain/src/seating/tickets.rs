@@ -118,8 +118,13 @@ impl SectionRoles {
         }
     }
 
-    /// Checks that tables are complete and that each add-on has a matching ticket.
-    fn check_heads(&self, heads: &[SeatRun]) -> Result<(), Rejection> {
+    /// Returns whether a ticket allows an add-on. `with` lists the qualifying sections, and is empty for all.
+    fn qualifies(&self, section: u16, with: &[u16]) -> bool {
+        !self.is_add_on(section) && (with.is_empty() || with.contains(&section))
+    }
+
+    /// Checks that tables are complete, and that each add-on beyond the `spare` ones has a matching ticket.
+    fn check_heads(&self, heads: &[SeatRun], spare: impl Fn(u16) -> u32) -> Result<(), Rejection> {
         for run in heads {
             let section = run.section;
             match self.role(section) {
@@ -132,12 +137,8 @@ impl SectionRoles {
                     }
                 }
                 Role::AddOn { with } => {
-                    // `with` lists the sections whose tickets allow the add-on. Empty means all.
-                    let qualifies = |other: &&SeatRun| {
-                        !self.is_add_on(other.section)
-                            && (with.is_empty() || with.contains(&other.section))
-                    };
-                    if u32::from(run.count) > count(heads.iter().filter(qualifies)) {
+                    let tickets = count(heads.iter().filter(|it| self.qualifies(it.section, with)));
+                    if u32::from(run.count) > tickets.saturating_add(spare(section)) {
                         return Err(Rejection::AdditionAlone { section });
                     }
                 }
@@ -211,11 +212,74 @@ impl Seating {
 
     /// Checks that the sorted places form a valid hold or order on their own.
     pub(crate) fn check_valid_combination(&self, places: &SeatRuns) -> Result<(), Rejection> {
+        self.check_combination(places, &[])
+    }
+
+    /// Also accepts the `spare` add-ons, by section, whose tickets are in other orders.
+    pub(crate) fn check_combination(
+        &self,
+        places: &SeatRuns,
+        spare: &[(u16, u32)],
+    ) -> Result<(), Rejection> {
+        self.check_with_spare(places, |section| {
+            spare.iter().find(|it| it.0 == section).map_or(0, |it| it.1)
+        })
+    }
+
+    /// Checks that the sorted places are whole tickets and tables, with any number of add-ons.
+    pub(crate) fn check_whole(&self, places: &SeatRuns) -> Result<(), Rejection> {
+        self.check_with_spare(places, |_| u32::MAX)
+    }
+
+    fn check_with_spare(
+        &self,
+        places: &SeatRuns,
+        spare: impl Fn(u16) -> u32,
+    ) -> Result<(), Rejection> {
         let Some(roles) = &self.roles else {
             return Ok(());
         };
         self.check_complete(places)?;
-        roles.check_heads(&roles.primary_places(places.as_slice()))
+        roles.check_heads(&roles.primary_places(places.as_slice()), spare)
+    }
+
+    pub(crate) fn is_add_on(&self, section: u16) -> bool {
+        self.roles
+            .as_ref()
+            .is_some_and(|roles| roles.is_add_on(section))
+    }
+
+    /// Returns each add-on's section, with its qualifying tickets less its own. `tickets` has each ticket's section.
+    pub(crate) fn add_on_balances(&self, tickets: &[u16]) -> Vec<(u16, i64)> {
+        let Some(roles) = &self.roles else {
+            return Vec::new();
+        };
+        let balances = roles.inventory.additions.iter().map(|add_on| {
+            let allowed = tickets
+                .iter()
+                .filter(|it| roles.qualifies(**it, &add_on.with));
+            let taken = tickets.iter().filter(|it| **it == add_on.section);
+            (
+                add_on.section,
+                (allowed.count() as i64).saturating_sub(taken.count() as i64),
+            )
+        });
+        balances.collect()
+    }
+
+    /// Returns the heads, followed by the other places of their tickets.
+    pub(crate) fn complete_places(&self, heads: &[SeatRun], trip: Option<Trip>) -> Vec<SeatRun> {
+        let (mut firsts, mut others) = (Vec::new(), Vec::new());
+        for head in heads {
+            let all = self
+                .roles
+                .as_ref()
+                .map_or(vec![*head], |roles| roles.expand(&[*head], trip));
+            let mut all = all.into_iter();
+            firsts.extend(all.next());
+            others.extend(all);
+        }
+        [firsts, others].concat()
     }
 
     /// Checks that every ticket among sorted places has all its places.

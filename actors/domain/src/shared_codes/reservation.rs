@@ -242,7 +242,9 @@ impl Sale {
             Command::ChangeHold(change) => Some(change.hold),
             Command::RecordCharge { order, .. } => Some(self.payment(*order)?.hold),
             Command::Service(service) => match &**service {
-                Service::HoldAtCounter { hold, cart, .. } => Some(
+                Service::HoldAddOns { hold, .. } => Some(*hold),
+                Service::HoldAtCounter { hold, cart, .. }
+                | Service::HoldForOrder { hold, cart, .. } => Some(
                     cart.replaces
                         .filter(|id| self.seating.hold(*id).is_some())
                         .unwrap_or(*hold),

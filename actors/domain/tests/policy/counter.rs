@@ -97,6 +97,20 @@ fn sell(event: &mut TestEvent, hold: HoldId) -> Result<OrderId, Rejection> {
 }
 
 #[test]
+fn group_tickets_sell_only_to_a_whole_group_and_admit_at_once() {
+    let mut event = crate::policy::festival::festival(SaleRules::default());
+    (event.buyer, event.kind) = (0, "crew");
+    let with_camping = [event.standing("Weekend", 3), event.standing("Camping", 1)];
+    let three = event.hold(&with_camping).unwrap();
+    assert_eq!(sell(&mut event, three), Err(Rejection::GroupOpen));
+    let four = event.hold(&[event.standing("Weekend", 4)]).unwrap();
+    let order = sell(&mut event, four).unwrap();
+    event.now_ms += 3 * DAY_MS;
+    event.run(Service::SweepOrders);
+    assert!(event.enters(order, 0, "main", "2083-07-09T13:00+02:00"));
+}
+
+#[test]
 fn only_complimentary_tickets_and_house_seats_sell_before_the_opening() {
     let mut event = theatre();
     let too_early = Err(Rejection::NotOnSale {

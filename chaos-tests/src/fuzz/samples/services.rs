@@ -193,6 +193,8 @@ pub(super) fn contacts() -> [Service; 6] {
             order, hold: Some(HoldId(2)), contact: person(), holders: vec![(1, person())], group: 7,
             check: domain::buyer_limits::BuyerCheck::ReplaceUnpaid, is_transfer: true,
         },
+        Service::HoldAddOns { order: OrderId(4), hold: HoldId(53), buyer: BuyerId(1), lines: vec![domain::command::HoldLine::General { section: 1, quantity: 1 }], options: Box::default() },
+        Service::HoldForOrder { order: OrderId(4), hold: HoldId(54), cart: Box::default() },
         Service::DropUsedDiscounts { hold: HoldId(2), inbox: domain::buyer_limits::Inbox { mailbox: 8, mail: 7 } },
         Service::DescribeCheckout { order, hold: Some(HoldId(2)), contact: None, holders: vec![(1, person())], group: 7 },
         Service::SendTicket { order, place: 1, holder: None, recipient: person() },

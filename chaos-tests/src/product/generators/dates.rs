@@ -76,7 +76,7 @@ fn change_during_transfer(d: &Draw<'_>) -> Option<()> {
     });
     set(Arc::new(Policy {
         bank_transfer,
-        ..Policy::clone(&fixture::policy(90))
+        ..Policy::clone(&fixture::policy_of(d.event, 90))
     }))?;
     d.hold_seats(hold, seats, &PurchaseOptions::default())?;
     let provider = word(Payment::BANK_TRANSFER);

@@ -34,7 +34,7 @@ fn change_settings(d: &Draw<'_>) -> Option<()> {
     match d.below(11) {
         0 => d.send(Command::SetRules(Box::new(fixture::rules(d.event)))),
         1 => d.send(Command::SetPrices(fixture::prices(d.below(3)))),
-        2 => d.send(Service::SetPolicy { policy: fixture::policy(d.pick([80, 100, 100])?) }),
+        2 => d.send(Service::SetPolicy { policy: fixture::policy_of(d.event, d.pick([80, 100, 100])?) }),
         3 => d.send(Command::SetNote { note: "Doors open at seven." }),
         4 => d.send(Command::SetTicketSecret { secret: [5; 32] }),
         5 => d.send(Service::AddCodes { target, codes: [("extra".into(), "EXTRA".into())].into() }),

@@ -109,6 +109,7 @@ impl Sale {
             Deal::Exchange { old, places } => {
                 let old = self.check_old_tickets(*old, places, owner.partner, at_ms)?;
                 let hold = held.as_ref().map_err(|error| *error)?.hold();
+                self.check_party_with_hold(&old, hold)?;
                 let places = &hold.seats;
                 // Refuse a group-purchase price: a failed group is refunded in full, which would bypass the refund
                 // tiers.
@@ -198,7 +199,9 @@ impl Sale {
         let places = self.check_exact_seats(&owner, seats)?;
         let vacated = self.places_of_tickets(&old.tickets);
         let channel = Some(owner.channel);
-        self.seating.check_sellable(
+        self.check_places_of_order(old.order.id, &places)?;
+        self.check_party_after(&old, Some(&places))?;
+        self.seating.check_sections_sell(
             &places,
             vacated.as_slice(),
             SaleContext { channel, now_ms },
@@ -297,6 +300,7 @@ impl Sale {
         self.check_relatives(ticket.order)?;
         let (mut price, profit) = self.price_resale(&ticket, asking)?;
         let mut old = self.check_removal(ticket.order, &[number.place], Repricing::Keep)?;
+        self.check_party_after(&old, None)?;
         // The seller's refund is capped at the resale price, and excludes fees.
         (old.ticket_refund, old.fee_refund) = (old.refund().min(price.total), 0);
         let places = self.places_of_tickets(&[ticket]);

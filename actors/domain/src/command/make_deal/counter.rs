@@ -90,6 +90,7 @@ impl Sale {
         if records.any(|record| record.is_given) {
             return Err(Rejection::TicketGivenAway);
         }
+        self.check_party_after(&old, None)?;
         let fees = old.fee_refund;
         self.limit_to_tiers(&mut old, fees, total, now_ms);
         Ok(old)

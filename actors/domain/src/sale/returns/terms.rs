@@ -76,6 +76,10 @@ impl Sale {
             Repricing::Recalculate,
             |returns| (&returns.ladder, returns.with_fees),
         )?;
+        // If the organiser caused the return, add-ons that were bought later are refunded with their tickets.
+        if !self.has_full_refund(order, now_ms) {
+            self.check_party_after(&removal, None)?;
+        }
         removal = self.with_premium(removal);
         // A *premium* is what a resale buyer paid above face value. Without a right to a full refund, only the premium
         // up to the ticket's original price is refundable, and the tiers reduce it as they do the price. Taking the

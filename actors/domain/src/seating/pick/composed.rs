@@ -35,6 +35,8 @@ struct PickContext<'a> {
     roles: &'a SectionRoles,
     trip: Option<Trip>,
     on_sale: BatchAvailability<'a>,
+    /// The add-ons, by section, whose tickets are in other orders.
+    spare: &'a [(u16, u32)],
 }
 
 impl PickContext<'_> {
@@ -94,6 +96,7 @@ impl Seating {
         params: &PlaceHold<'_>,
         closed: &ClosedCategories,
         at: SaleContext,
+        spare: &[(u16, u32)],
     ) -> Result<PickedTickets, Rejection> {
         let roles = Arc::clone(self.roles.as_ref().ok_or(Rejection::TripInvalid)?);
         let trip = trip_of(&roles, params)?;
@@ -103,6 +106,7 @@ impl Seating {
             roles,
             trip,
             on_sale,
+            spare,
         };
         let composed = self.compose_lines(params, closed, &mut context);
         if composed.is_err() {
@@ -161,7 +165,7 @@ impl Seating {
             context.on_sale.count(line_places, 1);
         }
         let places = self.normalize(&self.scratch.picked)?;
-        self.check_valid_combination(&places)?;
+        self.check_combination(&places, context.spare)?;
         // A line may have taken from several sections of one batch.
         context.on_sale.check_counted(places.as_slice())?;
         if places.as_slice().len() > RUNS_MAX {

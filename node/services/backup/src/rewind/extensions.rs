@@ -21,6 +21,7 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         purchases: _,
         // Undone, and reinstated with their orders and payments.
         baskets: _,
+        add_ons: _,
         // Undone, with the contacts that they describe.
         corrections: _,
         organiser,
@@ -89,6 +90,7 @@ pub fn settings_of(last: Extensions) -> Extensions {
         protocol: Arc::default(),
         purchases: Arc::default(),
         baskets: Arc::default(),
+        add_ons: None,
         corrections: Arc::default(),
         organiser: None,
         waitlist: Default::default(),
@@ -118,6 +120,7 @@ pub fn reinstate(
         exchange_requests,
         corrections,
         baskets,
+        add_ons,
         // The current list is kept. It drops the parties whose holds became orders.
         waitlist: _,
         // Only events are reinstated.
@@ -130,6 +133,7 @@ pub fn reinstate(
         erased_buyers: _,
     } = recorded;
     merged.reinstate_baskets(baskets, |order| changed.contains(&order));
+    merged.reinstate_add_ons(add_ons.as_deref());
     merged.reinstate_corrections(corrections, changed);
     merged.reinstate_checkout_terms(checkout_terms, changed);
     merged.reinstate_exchange_requests(exchange_requests);

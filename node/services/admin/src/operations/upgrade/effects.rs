@@ -41,6 +41,9 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         StableMessageIds => vec![],
         // It makes a difference only after the next change of date or policy.
         AwaitedBuyers => vec![],
+        // Only new requests use it.
+        CounterSections => vec![],
+        CounterGroups => when(|sale, _| sale.policy().groups.is_some()),
         // It applies to later corrections and requests, whatever the event.
         ContactCorrections => vec![],
         // Formats and operations, which no buyer or partner notices.
