@@ -87,6 +87,7 @@ const ADDED_AFTER_0_3: &[&str] = &[
     "GetContact",
     "GetWaitlistPlace",
     "GiveBackGift",
+    "HoldAddOns",
     "OfferGift",
     "ProbeSales",
     "QuoteDateExchange",

@@ -129,6 +129,7 @@ messages! {
     84 ExchangeDateRequest => query::<pb::ExchangeDateRequest>;
     85 StartBasketPaymentRequest => query::<pb::StartBasketPaymentRequest>;
     86 GetBasketRequest => query::<pb::GetBasketRequest>;
+    87 HoldAddOnsRequest => command::<pb::HoldAddOnsRequest>;
 }
 
 /// Decodes a message, and asserts that it survives a round trip.

@@ -1,5 +1,6 @@
 //! Permissions for reservations and complimentary tickets at the box office, and retries of a sale.
 
+use proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use crate::admin::client::ApiCall;
@@ -7,6 +8,37 @@ use crate::admin::matrix::fixture::{OPERA, ROOM, TestNode, id, id_text, now_ms, 
 
 pub fn reservation() -> Value {
     json!({ "name": "Ada Lovelace", "phone": "020 7946 0000", "until": rfc3339(now_ms() + 86_400_000) })
+}
+
+/// Sells a ticket for a new event, and returns the request for its add-on.
+pub fn later_parking(node: &TestNode) -> pb::HoldAddOnsRequest {
+    let plan = "section = [{ name = 'Front', places = 9 }, { name = 'Back', places = 9 }]";
+    let path = format!("/v1/events?name=Fair&test_mode=true&organiser={OPERA}");
+    let event_id = node.post(&path, plan)["event_id"].as_u64().unwrap();
+    let policy = "addition = { section = 'Back' }";
+    node.put(&format!("/v1/events/{event_id}/policy"), policy);
+    node.put_on_sale(event_id);
+    let one = |section| {
+        let quantity = 1;
+        let standing = pb::GeneralAdmission { section, quantity };
+        vec![pb::HoldLine {
+            line: Some(pb::hold_line::Line::GeneralAdmission(standing)),
+            ..Default::default()
+        }]
+    };
+    let order_id = node.order(pb::PlaceHoldRequest {
+        event_id,
+        idempotency_key: id(),
+        lines: one(0),
+        ..Default::default()
+    });
+    pb::HoldAddOnsRequest {
+        event_id,
+        idempotency_key: id(),
+        order_id,
+        lines: one(1),
+        ..Default::default()
+    }
 }
 
 /// Reserves two seats as the operator, and returns the hold's ID.

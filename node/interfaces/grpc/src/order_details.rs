@@ -197,6 +197,11 @@ impl EncryptedDetails {
             returned: case.returned,
             refund_due_elsewhere: sale.refund_due_elsewhere(id),
             resale_profit: case.profit,
+            add_ons_allowed: (sale.add_ons_allowed(id).into_iter())
+                .filter(|_| !is_read_only)
+                .map(|(section, count)| (section.into(), count))
+                .collect(),
+            has_linked_orders: !sale.party_orders(id).is_empty(),
             is_disputed: sale.is_disputed(id),
             receipts: case.receipts.into_iter().collect(),
             season_event_id: season.map_or(0, |season| season.terms.first.0),

@@ -62,6 +62,7 @@ const fn row(method: usize) -> Policy {
         rpc::GET_PRICE_LIST => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::QUOTE_TICKETS => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::PLACE_HOLD => (Right::Sell, Scope::Event, Some(Holds)),
+        rpc::HOLD_ADD_ONS => (Right::Sell, Scope::Event, Some(Holds)),
         rpc::EXTEND_HOLD => (Right::Sell, Scope::Event, CORE),
         rpc::RELEASE_HOLD => (Right::Sell, Scope::Event, CORE),
         rpc::RELEASE_SEATS => (Right::Sell, Scope::Event, CORE),

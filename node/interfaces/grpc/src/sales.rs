@@ -217,6 +217,19 @@ impl SalesService for Sales {
         }))
     }
 
+    async fn hold_add_ons(
+        &self,
+        request: Request<proto::channel::v1::HoldAddOnsRequest>,
+    ) -> Result<Response<proto::channel::v1::HoldAddOnsResponse>, Status> {
+        let result = self.execute(request).await?;
+        Ok(Response::new(proto::channel::v1::HoldAddOnsResponse {
+            hold_id: id_or_key(result.message.hold_id, result.message.idempotency_key),
+            seats: output::runs(&result.done.seats),
+            revision: result.done.revision.0,
+            log_index: result.log_index,
+        }))
+    }
+
     async fn extend_hold(
         &self,
         request: Request<ExtendHoldRequest>,

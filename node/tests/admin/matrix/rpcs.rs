@@ -143,6 +143,7 @@ impl Row for Rpc {
             "change_hold" => {
                 for_event!(ChangeHoldRequest, idempotency_key: id(), hold_id: hold(), lines: best_hold(event_id, 1).lines)
             }
+            "hold_add_ons" => rpc_sample(node, label, crate::admin::counter::later_parking(node)),
             "release_seats" => {
                 let held = node.hold(best_hold(event_id, 2));
                 let seat = pb::SeatRun {

@@ -95,6 +95,40 @@ impl ToRecord for ChangeHoldRequest {
     }
 }
 
+impl ToRecord for proto::channel::v1::HoldAddOnsRequest {
+    fn event_id(&self) -> u64 {
+        self.event_id
+    }
+
+    fn key(&self) -> Option<&[u8]> {
+        Some(&self.idempotency_key)
+    }
+
+    fn command<'a>(
+        &'a self,
+        key: u128,
+        violations: &mut Violations,
+        lists: &'a mut CommandBuffers,
+    ) -> Command<'a> {
+        let asked = PlaceHoldRequest {
+            lines: self.lines.clone(),
+            codes: self.codes.clone(),
+            member: self.member.clone(),
+            total_max: self.total_max,
+            ..PlaceHoldRequest::default()
+        };
+        lists.read(&asked.lines, violations);
+        lists.read_options(&asked, violations);
+        Command::Service(Box::new(domain::command::Service::HoldAddOns {
+            order: OrderId(violations.uuid("order_id", &self.order_id)),
+            hold: HoldId(violations.uuid_or("hold_id", &self.hold_id, key)),
+            buyer: BuyerId(violations.padded_key("buyer", &self.buyer)),
+            lines: lists.lines.to_vec(),
+            options: Box::new(lists.options.clone()),
+        }))
+    }
+}
+
 impl ToRecord for ExtendHoldRequest {
     fn event_id(&self) -> u64 {
         self.event_id
