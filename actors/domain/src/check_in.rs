@@ -204,6 +204,20 @@ impl CheckInPolicy {
         Err(nearest)
     }
 
+    /// Returns whether `evaluate` would accept a scan. `rules` must include all rules of the ticket's section.
+    pub(crate) fn accepts<'a>(
+        &self,
+        mut rules: impl Iterator<Item = &'a EntryRule>,
+        class: TicketClass<'_>,
+        before: &[Scan],
+        scan: &Scan,
+    ) -> bool {
+        if scan.is_exit || self.ways.is_empty() || class.section.is_none() {
+            return self.evaluate(class, before, scan).is_ok();
+        }
+        rules.any(|it| it.is_for(class) && self.worst_violation(0, it, before, scan).is_none())
+    }
+
     /// Returns the hardest condition of a rule that the scan fails, or `None` if the rule admits it.
     fn worst_violation(
         &self,

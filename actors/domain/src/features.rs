@@ -141,6 +141,8 @@ features! {
     4 CounterGroups "The counter sells group-buying tickets only to a whole group, and they admit at once.";
     4 AwaitedBuyers "A buyer whose payment is awaited keeps the terms of the checkout, and is notified of a new date.";
     4 Protocol "Work that spans events uses one protocol of messages and transactions.";
+    4 AddOnsFollowSlots "An add-on's refund and exchange deadlines count back from the time slot of its tickets.";
+    4 LongCalendars "An event can have more than 1,000 time slots.";
     4 Organisers "Each organiser has an actor, which owns its series, shared codes, halls and cash sessions.";
     4 Customers "An organiser has a record of each customer, across events.";
 }

@@ -12,7 +12,7 @@ use crate::price::{ID_MAX, ShortString};
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{AddOn as Addition, CorporateChannel as Corporate};
 
-/// The most time slots of an event.
+/// The most time slots of an event before `Feature::LongCalendars`. With it, every section can be one.
 pub const SLOTS_MAX: usize = 1_000;
 /// The most stops of a line.
 pub const STOPS_MAX: usize = 64;
@@ -117,7 +117,7 @@ impl Inventory {
             self.corporate.len(),
         ];
         rows.iter().all(|rows| *rows <= ROWS_MAX)
-            && self.slots.len() <= SLOTS_MAX
+            && self.slots.len() <= usize::from(u16::MAX)
             && (self.passes.iter())
                 .all(|pass| is_set(&pass.includes) && pass.includes.len() <= ROWS_MAX)
             && self.batches.iter().all(|batch| is_set(&batch.sections))

@@ -28,6 +28,7 @@ mod prices;
 mod returns;
 mod revenue;
 mod schedule;
+mod slots;
 mod slow_payments;
 mod supply;
 mod tickets;

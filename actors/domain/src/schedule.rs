@@ -3,9 +3,10 @@
 //! `entry.ways` lists the policy's entry rules. A `TicketClass` is a ticket's type and section, which entry rules match on.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use crate::check_in::{EntryRule, TicketClass};
-use crate::inventory::Slot;
+use crate::inventory::{SLOTS_MAX, Slot};
 use crate::policy::Policy;
 
 /// How long an event lasts if nothing sets its end.
@@ -52,6 +53,12 @@ impl Schedule {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Timetable {
     slots: BTreeMap<u16, Slot>,
+    /// The slots, by start and then by section.
+    pub(crate) by_start: Vec<Slot>,
+    /// The longest time for which a slot is sold after its start.
+    pub(crate) sold_for_ms: u64,
+    /// The sections without a slot that come before the last one with a slot.
+    untimed: Vec<u16>,
     /// Positions of entry rules. The key `None` has those for all sections.
     rules: BTreeMap<Option<u16>, Vec<usize>>,
     /// The earliest and the latest end of an entry rule.
@@ -63,6 +70,15 @@ pub(crate) struct Timetable {
     pub(crate) is_selective: bool,
     /// Whether a ticket of the current price list may have no entry. `Sale::index_entry` sets it.
     pub(crate) has_gaps: bool,
+}
+
+/// Shrinks a policy that was replaced. Its orders keep its terms, but entry and sales follow the current policy, and
+/// each copy of a year of slots takes megabytes.
+pub(crate) fn drop_long_calendar(replaced: &mut Arc<Policy>) {
+    if replaced.inventory.slots.len() > SLOTS_MAX {
+        let policy = Arc::make_mut(replaced);
+        (policy.inventory.slots, policy.entry.ways) = (Vec::new(), Vec::new());
+    }
 }
 
 fn end_of(rule: &EntryRule) -> Option<u64> {
@@ -80,8 +96,19 @@ impl Timetable {
             }
         }
         let open = all.iter().filter(|rule| end_of(rule).is_none());
+        let slots: BTreeMap<u16, Slot> = slots.map(|slot| (slot.section, *slot)).collect();
+        let mut by_start: Vec<Slot> = slots.values().copied().collect();
+        by_start.sort_by_key(|slot| slot.starts_ms);
+        let last = slots.keys().next_back().copied().unwrap_or(0);
         Timetable {
-            slots: slots.map(|slot| (slot.section, *slot)).collect(),
+            untimed: (0..last).filter(|it| !slots.contains_key(it)).collect(),
+            sold_for_ms: by_start
+                .iter()
+                .map(|it| it.sold_until_ms.saturating_sub(it.starts_ms))
+                .max()
+                .unwrap_or(0),
+            by_start,
+            slots,
             rules,
             is_selective: all
                 .iter()
@@ -95,6 +122,16 @@ impl Timetable {
 
     pub(crate) fn slot(&self, section: u16) -> Option<&Slot> {
         self.slots.get(&section)
+    }
+
+    /// Returns those of the first `count` sections that have no slot, in order.
+    pub(crate) fn untimed(&self, count: u16) -> impl Iterator<Item = u16> {
+        let next = self
+            .slots
+            .keys()
+            .next_back()
+            .map_or(0, |last| last.saturating_add(1));
+        self.untimed.iter().copied().chain(next..count)
     }
 
     /// Returns the time from which the gates admit nobody.

@@ -66,7 +66,8 @@ impl Sale {
         let entry_rules = &self.policy().entry;
         let is_allowed = ticket.is_ok_and(|ticket| {
             let class = self.ticket_class(&ticket);
-            entry_rules.evaluate(class, before, &scan).is_ok()
+            let rules = self.entry_rules(class.section.unwrap_or(0));
+            entry_rules.accepts(rules, class, before, &scan)
         });
         if !is_allowed && !scan.is_offline {
             return Err(Rejection::EntryRefused);

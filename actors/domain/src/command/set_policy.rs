@@ -15,7 +15,7 @@ pub(super) const VERSIONS_MAX: usize = 256;
 
 impl Sale {
     pub(super) fn set_policy(&mut self, policy: &Arc<Policy>) -> SeatsResult {
-        if !policy.is_sound() {
+        if !policy.is_sound() || !self.allows_slots_of(policy) {
             return Err(Rejection::RulesInvalid);
         }
         if self.policy() == policy {
@@ -50,6 +50,9 @@ impl Sale {
         let header = &mut self.after_sale.header;
         // Drop a previous policy under which no order was placed.
         header.policies.retain(|(first, _)| *first < from);
+        if let Some((_, replaced)) = header.policies.last_mut() {
+            crate::schedule::drop_long_calendar(replaced);
+        }
         header.policies.push((from, policy));
         // The policy decides which shared codes the event accepts.
         if let Some(prices) = self.orders.prices_mut() {

@@ -39,10 +39,30 @@ impl Sale {
         now_ms: u64,
     ) -> Vec<Availability> {
         let (channel, now_ms) = (Some(channel), now_ms.max(self.now_ms));
-        let mut sections = self
+        let sections = self
             .seating
             .availability(trip, SaleContext { channel, now_ms });
-        // Take a section off sale once the entry rules would no longer admit any ticket for it.
+        self.limit_to_entry(sections, now_ms)
+    }
+
+    /// Works like `availability` for some sections. A `channel` of `None` stands for any.
+    #[doc(hidden)]
+    pub fn availability_of(
+        &self,
+        sections: &[u16],
+        channel: impl Into<Option<ChannelId>>,
+        now_ms: u64,
+    ) -> Vec<Availability> {
+        let (channel, now_ms) = (channel.into(), now_ms.max(self.now_ms));
+        let context = SaleContext { channel, now_ms };
+        let sections = self
+            .seating
+            .availability_of(sections.iter().copied(), None, context);
+        self.limit_to_entry(sections, now_ms)
+    }
+
+    /// Takes a section off sale once the entry rules would no longer admit any ticket for it.
+    fn limit_to_entry(&self, mut sections: Vec<Availability>, now_ms: u64) -> Vec<Availability> {
         if self.may_lack_entry(now_ms) {
             for it in sections
                 .iter_mut()

@@ -240,10 +240,15 @@ impl Sale {
             spots,
         } = *enquiry;
         let prices = self.orders.prices().ok_or(Rejection::NoPrices)?;
-        let (categories, sections) = (self.venue.categories(), self.venue.sections.len());
+        // Counting the categories visits every section, which a quote for standing places can avoid.
+        let categories = core::cell::LazyCell::new(|| self.venue.categories());
         let exists = |spot: &PriceLocation| {
             let section = spot.section.map_or(0, usize::from);
-            usize::from(spot.category) < categories && section < sections
+            match self.venue.sections.get(section) {
+                Some(SectionPlan::General { category, .. }) if *category == spot.category => true,
+                Some(_) => usize::from(spot.category) < *categories,
+                None => false,
+            }
         };
         if !spots.iter().all(exists) {
             return Err(Rejection::NoSuchSeats);

@@ -27,8 +27,8 @@ impl Sale {
     pub fn bank_transfer_offer(&self, now_ms: u64) -> Option<&BankTransferPolicy> {
         let terms = self.policy().bank_transfer.as_ref()?;
         // The offer stands as long as the money could arrive in time for the last time slot.
-        let slots = self.inventory().slots.iter().map(|slot| slot.starts_ms);
-        let starts_ms = slots.max().unwrap_or_else(|| self.section_starts_ms(0));
+        let last_ms = self.slots().last().map(|slot| slot.starts_ms);
+        let starts_ms = last_ms.unwrap_or_else(|| self.section_starts_ms(0));
         let until_ms = now_ms.saturating_add(terms.keep_ms());
         (until_ms <= self.latest_wait_ms(starts_ms, now_ms)).then_some(terms)
     }

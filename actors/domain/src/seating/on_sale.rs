@@ -129,7 +129,7 @@ impl BatchAvailability<'_> {
 
 impl Seating {
     /// Returns the free, the held and the sold places of a section.
-    fn tally(&self, roles: &SectionRoles, section: u16) -> [u32; 3] {
+    pub(super) fn tally(&self, roles: &SectionRoles, section: u16) -> [u32; 3] {
         if let Some(general) = self.seats.general(section) {
             return [general.free(), general.held, general.sold];
         }
@@ -210,6 +210,16 @@ impl Seating {
         trip: Option<Trip>,
         context: SaleContext,
     ) -> Vec<Availability> {
+        self.availability_of(0..self.seats.layout.sections.len() as u16, trip, context)
+    }
+
+    /// Works like `availability` for some sections.
+    pub(crate) fn availability_of(
+        &self,
+        sections: impl Iterator<Item = u16>,
+        trip: Option<Trip>,
+        context: SaleContext,
+    ) -> Vec<Availability> {
         let Some(roles) = &self.roles else {
             return Vec::new();
         };
@@ -246,7 +256,6 @@ impl Seating {
                 next_batch_ms,
             }
         };
-        let sections = 0..self.seats.layout.sections.len() as u16;
         sections.filter(is_head).map(for_section).collect()
     }
 

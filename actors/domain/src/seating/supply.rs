@@ -29,7 +29,41 @@ pub struct ChannelLimits {
 
 impl Seating {
     pub(crate) fn supply(&self, venue: &Venue) -> Vec<Supply> {
-        let pools = self.seats.layout.pools.iter().zip(&self.seats.tallies);
+        self.supply_in(
+            venue,
+            0..self.seats.layout.pools.len(),
+            0..venue.sections.len() as u16,
+        )
+    }
+
+    /// Works like `supply` for some sections of an event that has an inventory.
+    pub(crate) fn supply_of(&self, venue: &Venue, sections: &[u16]) -> Vec<Supply> {
+        let infos = sections
+            .iter()
+            .filter_map(|it| self.roles.as_ref()?.info(*it));
+        let pools = infos.flat_map(|info| info.pools.iter().copied());
+        self.supply_in(venue, pools, sections.iter().copied())
+    }
+
+    pub(crate) fn slot_tally(&self, section: u16) -> [u32; 3] {
+        self.roles
+            .as_ref()
+            .map_or([0; 3], |roles| self.tally(roles, section))
+    }
+
+    fn supply_in(
+        &self,
+        venue: &Venue,
+        pools: impl Iterator<Item = usize>,
+        sections: impl Iterator<Item = u16>,
+    ) -> Vec<Supply> {
+        let pools = pools.filter_map(|at| {
+            self.seats
+                .layout
+                .pools
+                .get(at)
+                .zip(self.seats.tallies.get(at))
+        });
         let seated = pools.map(|(pool, [free, ..])| Supply {
             section: pool.section,
             category: pool.category,
@@ -38,7 +72,7 @@ impl Seating {
             is_add_on: false,
             available: *free,
         });
-        let sections = (0..=u16::MAX).zip(&venue.sections);
+        let sections = sections.filter_map(|it| Some((it, venue.sections.get(usize::from(it))?)));
         let standing = sections.filter_map(|(section, plan)| match plan {
             SectionPlan::Seated { .. } => None,
             SectionPlan::General { category, .. } => Some(Supply {

@@ -76,7 +76,8 @@ impl Sale {
         let mut terms = self.terms_under(policy);
         for (place, class) in (0..=u16::MAX).zip(classes) {
             terms.add(policy, Some((place, class.kind)), now_ms, |tier| {
-                let section = class.section.unwrap_or(0);
+                let all = primary_places.as_slice().iter().map(|run| run.section);
+                let section = self.deadline_section(class.section.unwrap_or(0), all);
                 self.unsold_tier_ends_ms(tier, section, self.entry_ends_ms(class))
             });
         }
