@@ -101,6 +101,8 @@ mod payment_reference;
 pub mod policy;
 mod prefetch;
 pub mod price;
+#[doc(hidden)]
+pub mod product;
 pub mod promo_codes;
 #[doc(hidden)]
 pub mod protocol;

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use crate::ids::ChannelId;
 use crate::inventory::{CorporateChannel, Inventory, SEAT_LEGS_MAX, Slot};
 use crate::outcome::SeatRun;
+use crate::product::ProductKind;
 use crate::rejection::Rejection;
 use crate::seating::Seating;
 use crate::seating::seats::{Layout, Section};
@@ -173,6 +174,18 @@ impl Seating {
     #[inline]
     pub(crate) fn has_inventory(&self) -> bool {
         self.roles.is_some()
+    }
+
+    /// Returns a section's role with its related sections, or `None` for an ordinary section.
+    pub(crate) fn product_role(&self, section: u16) -> Option<(ProductKind, &[u16])> {
+        let roles = self.roles.as_ref()?;
+        match roles.role(section) {
+            Role::Plain => None,
+            Role::Pass { includes } => Some((ProductKind::Pass, includes)),
+            Role::AddOn { with } => Some((ProductKind::AddOn, with)),
+            Role::Tables(_) => Some((ProductKind::Tables, &[])),
+            Role::Leg { coach, .. } => Some((ProductKind::Trip, roles.coach(*coach))),
+        }
     }
 
     /// Checks that an inventory fits the venue and does not change the meaning of existing tickets.

@@ -89,6 +89,16 @@ impl Seating {
         all
     }
 
+    /// Counts a section's places that are not sold, held or blocked, whether they are on sale or not.
+    pub(crate) fn available_places(&self, section: u16) -> u32 {
+        if let Some(general) = self.seats.general(section) {
+            return general.free();
+        }
+        let pools = self.seats.layout.pools.iter().zip(&self.seats.tallies);
+        let own = pools.filter(|(pool, _)| pool.section == section);
+        own.map(|(_, [available, ..])| *available).sum()
+    }
+
     pub(crate) fn channel_limits(&self, channel: ChannelId) -> ChannelLimits {
         let corporate = self.corporate(channel);
         let (hold_ttl_ms, hold_life_max_ms) = self.hold_times(channel);

@@ -1,0 +1,118 @@
+//! Describes what a section sells. A product is a view of the plan and the policy, so it is not stored.
+//!
+//! Tickets, emails, the shop and the counter all read this description. Names belong to the layout, outside the domain.
+
+use std::collections::BTreeSet;
+
+use crate::inventory::Slot;
+use crate::sale::Sale;
+use crate::venue::SectionPlan;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ProductKind {
+    Seats,
+    /// Unnumbered places, such as a standing area or a day of a festival.
+    Admission,
+    TimedEntry,
+    Pass,
+    AddOn,
+    Tables,
+    /// One leg of a coach.
+    Trip,
+}
+
+/// Times are Unix milliseconds.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Product<'a> {
+    pub kind: ProductKind,
+    /// The sections that a pass includes, those of which an add-on requires one (empty for any), or a coach's legs.
+    pub related: &'a [u16],
+    /// Add-ons and tables can have a time slot too.
+    pub slot: Option<Slot>,
+    /// The periods in which the gates admit it. 0 is an open end.
+    pub periods: BTreeSet<(u64, u64)>,
+    /// The start of its slot, trip or day. `None` if that is the event's start.
+    pub starts_ms: Option<u64>,
+}
+
+impl Product<'_> {
+    /// Returns the first and the last time of entry. 0 is an open end.
+    pub fn validity(&self) -> (u64, u64) {
+        let ends = self.periods.iter().map(|(_, until_ms)| *until_ms);
+        (
+            self.periods.first().map_or(0, |(from_ms, _)| *from_ms),
+            ends.max_by_key(|at_ms| (*at_ms == 0, *at_ms)).unwrap_or(0),
+        )
+    }
+}
+
+impl Sale {
+    /// Describes a section, with the entry periods of all ticket types.
+    #[doc(hidden)]
+    pub fn product(&self, section: u16) -> Product<'_> {
+        self.describe_product(section, None)
+    }
+
+    #[doc(hidden)]
+    pub fn product_of_type(&self, section: u16, ticket_type: &str) -> Product<'_> {
+        self.describe_product(section, Some(ticket_type))
+    }
+
+    #[doc(hidden)]
+    pub fn product_kind(&self, section: u16) -> ProductKind {
+        self.product_role(section).0
+    }
+
+    /// Counts a section's places that are not sold, held or blocked.
+    #[doc(hidden)]
+    pub fn available_places(&self, section: u16) -> u32 {
+        self.seating.available_places(section)
+    }
+
+    fn describe_product(&self, section: u16, ticket_type: Option<&str>) -> Product<'_> {
+        let (kind, related) = self.product_role(section);
+        let timetable = &self.after_sale.timetable;
+        let periods: BTreeSet<_> = timetable
+            .rules_in(self.policy(), section)
+            .filter(|rule| ticket_type.is_none_or(|id| rule.is_for_type(id)))
+            .map(|rule| (rule.from_ms, rule.until_ms))
+            .collect();
+        let slot = timetable.slot(section).copied();
+        let starts_ms = slot
+            .map(|slot| slot.starts_ms)
+            .or_else(|| self.departs_ms(section))
+            .or_else(|| self.own_day_ms(*periods.first()?));
+        Product {
+            kind,
+            related,
+            slot,
+            periods,
+            starts_ms,
+        }
+    }
+
+    /// Returns the start of an entry period, unless it merely opens the doors for the event's start.
+    fn own_day_ms(&self, (from_ms, until_ms): (u64, u64)) -> Option<u64> {
+        let event_ms = self.event_starts_ms().unwrap_or(self.policy().starts_at_ms);
+        // A warm-up day is over when other tickets still enter. If none do, the event just has no late entry.
+        let gates_close_ms = self.after_sale.timetable.gates_close_ms();
+        let is_warm_up = from_ms > 0
+            && (1..=event_ms).contains(&until_ms)
+            && gates_close_ms.is_none_or(|at_ms| at_ms > event_ms);
+        (from_ms > event_ms || is_warm_up).then_some(from_ms)
+    }
+
+    fn product_role(&self, section: u16) -> (ProductKind, &[u16]) {
+        self.seating.product_role(section).unwrap_or_else(|| {
+            let plan = self.venue().sections.get(usize::from(section));
+            let kind = if self.after_sale.timetable.slot(section).is_some() {
+                ProductKind::TimedEntry
+            } else if matches!(plan, Some(SectionPlan::Seated { .. })) {
+                ProductKind::Seats
+            } else {
+                ProductKind::Admission
+            };
+            (kind, &[])
+        })
+    }
+}
