@@ -55,6 +55,10 @@ impl Parser<'_> {
                 self.reader.warn(span, units::message!("terms.empty"));
             } else if misses_its_weekdays(rule, &offsets) {
                 self.reader.warn(span, units::message!("terms.weekdays"));
+            } else if rules.iter().any(|earlier| uses_up(earlier, rule)) {
+                self.reader.warn(span, units::message!("products.repeat"));
+            } else if rules.iter().any(|later| runs_into(rule, later, &offsets)) {
+                self.reader.warn(span, units::message!("products.midnight"));
             }
         }
         CheckInPolicy {
@@ -147,15 +151,50 @@ impl Parser<'_> {
     }
 }
 
+/// Returns whether the entries that an earlier rule allows can leave a ticket none for a later rule.
+fn uses_up(earlier: &EntryRule, later: &EntryRule) -> bool {
+    let is_on_other_days =
+        (1..later.weekdays).contains(&earlier.weekdays) && earlier.weekdays & later.weekdays == 0;
+    (precedes(earlier, later) || is_on_other_days)
+        && share_tickets(earlier, later)
+        && later.entries_max > 0
+        && later.per_day_max == 0
+        && !(1..later.entries_max).contains(&earlier.entries_max)
+}
+
+/// Returns whether the end of a night counts towards the daily limit of the next day's rule.
+fn runs_into(night: &EntryRule, next: &EntryRule, offsets: &[(u64, i64)]) -> bool {
+    let day = |at_ms| local_day(at_ms, offsets);
+    precedes(night, next)
+        && share_tickets(night, next)
+        && next.per_day_max > 0
+        && day(night.from_ms) < day(next.from_ms)
+        && day(night.until_ms - 1) == day(next.from_ms)
+}
+
+fn precedes(earlier: &EntryRule, later: &EntryRule) -> bool {
+    (1..=later.from_ms).contains(&earlier.until_ms)
+}
+
+fn share_tickets(a: &EntryRule, b: &EntryRule) -> bool {
+    fn overlap<T: Ord>(a: &[T], b: &[T]) -> bool {
+        let set = std::collections::BTreeSet::from_iter(a);
+        a.is_empty() || b.is_empty() || b.iter().any(|it| set.contains(it))
+    }
+    overlap(&a.types, &b.types) && overlap(&a.sections, &b.sections)
+}
+
+fn local_day(at_ms: u64, offsets: &[(u64, i64)]) -> u64 {
+    let offset = offsets.iter().rfind(|(from_ms, _)| *from_ms <= at_ms);
+    at_ms.saturating_add_signed(offset.map_or(0, |(_, shift_ms)| *shift_ms)) / 86_400_000
+}
+
 /// Returns whether a rule's period contains none of its weekdays.
 pub(super) fn misses_its_weekdays(rule: &EntryRule, offsets: &[(u64, i64)]) -> bool {
     if rule.weekdays == 0 || rule.until_ms <= rule.from_ms {
         return false;
     }
-    let day = |at_ms: u64| {
-        let offset = offsets.iter().rfind(|(from_ms, _)| *from_ms <= at_ms);
-        at_ms.saturating_add_signed(offset.map_or(0, |(_, shift_ms)| *shift_ms)) / 86_400_000
-    };
+    let day = |at_ms| local_day(at_ms, offsets);
     // Day 0 was a Thursday.
     (day(rule.from_ms)..=day(rule.until_ms - 1))
         .all(|day| rule.weekdays >> ((day + 3) % 7) & 1 == 0)
