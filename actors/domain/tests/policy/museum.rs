@@ -3,7 +3,7 @@
 //! `TestEvent` is the fixture: `standing` makes a general-admission basket item, `left` counts a section's available
 //! tickets, and `enters` scans an order's nth ticket at a door.
 
-use domain::rejection::Rejection::SectionNotOnSale;
+use domain::rejection::Rejection::{RulesInvalid, SectionNotOnSale};
 use domain::rules::SaleRules;
 
 use crate::policy::test_event::{TestEvent, at, file};
@@ -63,33 +63,89 @@ fn annual_pass_admits_once_a_day_on_twelve_days() {
 }
 
 #[test]
-fn plan_may_have_1000_slots_but_not_1100() {
-    let plan_for_100_days = |slots_per_day: u32| {
-        let days =
-            (1..=10).flat_map(|month| (1..=10).map(move |day| format!("'2083/{month}/{day}'")));
-        let times = (0..slots_per_day).map(|hour| format!("'{}:30'", 8 + hour));
-        let days = days.collect::<Vec<_>>().join(",");
-        let times = times.collect::<Vec<_>>().join(",");
-        format!(
-            "[[section]]\nname = 'Yearly card'\nplaces = 1\n[[section]]\nname = 'Entry'\nplaces = 5\ndays = [{days}]\ntimes = [{times}]"
-        )
-    };
-    let (policy, now) = (file("policies", "museum"), "2082-12-01T00:00Z");
-    let event = TestEvent::new(
-        "museum",
-        &plan_for_100_days(10),
-        &policy,
-        SaleRules::default(),
-        now,
+fn deadlines_of_an_add_on_count_from_the_slot_of_its_ticket() {
+    let mut event = museum();
+    event
+        .set_policy("time_zone = 'UTC'\nslots.lasts = '1 h'\naddition.section = 'Yearly card'")
+        .unwrap();
+    let order = event
+        .buy(&[event.standing("Yearly card", 1), event.standing(SLOT, 1)])
+        .unwrap();
+    let tickets = event.sale.tickets(order).unwrap();
+    let starts = tickets.iter().map(|it| event.sale.ticket_starts_ms(it));
+    assert_eq!(Vec::from_iter(starts), [at("2083-03-02T11:00Z"); 2]);
+}
+
+/// Returns a museum with 1,100 slots, whose days are not in order.
+fn long_calendar(policy: &str) -> TestEvent {
+    let days = (1..=10).flat_map(|day| (1..=10).map(move |month| format!("2083/{month}/{day}")));
+    let (days, times) = (
+        Vec::from_iter(days),
+        Vec::from_iter((8..=18).map(|hour| format!("{hour}:00"))),
     );
-    assert_eq!(event.left("Entry 2083-10-09 08:30"), 5);
-    let event = TestEvent::new(
-        "museum",
-        &plan_for_100_days(11),
-        "",
-        SaleRules::default(),
-        now,
+    let sketch = format!(
+        "[[section]]\nname = 'Entry'\nplaces = 5\ndays = {days:?}\ntimes = {times:?}\n\
+         [[section]]\nname = 'Yearly card'\nplaces = 1"
     );
-    let error = event.parse_policy(&policy).unwrap_err();
-    assert!(error.contains("the plan has 1100"));
+    TestEvent::new(
+        "museum",
+        &sketch,
+        policy,
+        SaleRules::default(),
+        "2082-12-01T00:00Z",
+    )
+    .open()
+}
+
+#[test]
+fn long_calendar_needs_level_4() {
+    let mut event = long_calendar("");
+    event.sale = domain::Sale::new(event.sale.venue(), SaleRules::default(), 1).unwrap();
+    event.sale.raise_level(3);
+    assert_eq!(
+        event.set_policy(&file("policies", "museum")),
+        Err(RulesInvalid)
+    );
+}
+
+#[test]
+fn replaced_policy_drops_its_long_calendar_and_its_tickets_still_admit() {
+    let policy = file("policies", "museum");
+    let mut event = long_calendar(&policy);
+    let order = event.buy(&[event.standing(SLOT, 1)]).unwrap();
+    event
+        .set_policy(&format!("transfer = 'none'\n{policy}"))
+        .unwrap();
+    assert!(
+        event
+            .sale
+            .policy_of_order(order)
+            .unwrap()
+            .entry
+            .ways
+            .is_empty()
+    );
+    assert!(!event.enters(order, 0, "door", "2083-03-02T10:00+01:00"));
+    assert!(event.enters(order, 0, "door", "2083-03-02T11:00+01:00"));
+    for (now, next) in [("11:14", SLOT), ("11:15", "Entry 2083-03-02 12:00")] {
+        let upcoming = event
+            .sale
+            .upcoming_slots(at(&format!("2083-03-02T{now}+01:00")));
+        assert_eq!(upcoming[0].section, event.section(next));
+    }
+    assert_eq!(Vec::from_iter(event.sale.untimed_sections()), [1_100]);
+}
+
+#[test]
+fn name_of_a_timed_product_stands_for_its_slots_except_in_entry_rules() {
+    let error = museum()
+        .parse_policy("entry = { sections = 'Entry' }")
+        .unwrap_err();
+    assert!(error.contains("admits by time slot"), "{error}");
+    let policy =
+        museum().parse_policy("addition = { section = 'Yearly card', with = ['entry', 'Entry'] }");
+    assert_eq!(
+        policy.unwrap().inventory.additions[0].with,
+        Vec::from_iter(1..=48_u16)
+    );
 }

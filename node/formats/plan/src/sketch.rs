@@ -1,7 +1,7 @@
 //! Generates a plan from a *sketch*: a short TOML file that lists sections. See `docs/reference/seating-plans.md`.
 //!
 //! A section is repeated for each leg of a journey or for each time slot. The copies are named like `Bus (A – B)` or
-//! `Tour 2027-03-02 09:30`, which is how an event's policy finds them.
+//! `Tour 2027-03-02 09:30`, because a plan file has no fields for legs or slots.
 
 mod rows;
 
@@ -16,7 +16,7 @@ use super::parse::{TEXT_CHARS_MAX, check_format};
 use super::{Options, PlanError, encoding, seat_list};
 
 const BYTES_MAX: usize = 2 << 20;
-const SECTIONS_MAX: usize = 5_000;
+const SECTIONS_MAX: usize = 20_000;
 /// The number of sections side by side, unless the stops or times determine it.
 const COLUMNS: usize = 4;
 

@@ -43,7 +43,7 @@ impl MovedSlots {
     /// Moves the timed ones of `sections` by a difference of wall-clock times.
     pub fn new<'a>(sections: impl Iterator<Item = &'a str>, by_ms: i64) -> MovedSlots {
         let pairs = sections.filter_map(|name| {
-            let old = crate::slot::start_of_section(name)?;
+            let old = units::slot::SlotStart::from_name(name)?.start;
             let new = old.checked_add(SignedDuration::from_millis(by_ms)).ok()?;
             Some(
                 [old, new]

@@ -6,9 +6,9 @@
 
 use domain::price::{Audience, Kind, Limits, List, Rule};
 use units::message;
+use units::slot::SlotStart;
 
 use super::list::{Event, PriceList};
-use super::slot::start_of_section;
 
 impl PriceList {
     /// Returns the file's own warnings, followed by one for each rule that will hardly ever apply. Checks that depend
@@ -51,7 +51,7 @@ fn missed_slot(rule: &Rule, event: &Event<'_>) -> Option<&'static str> {
     // A rule that misses its slot may still discount add-ons, which follow the time slot of their main ticket.
     if !rule.misses_slot || rule.add_on_slots.is_some() {
         None
-    } else if sections.any(|name| start_of_section(name).is_some()) {
+    } else if sections.any(|name| SlotStart::from_name(name).is_some()) {
         Some("none of its time slots starts in the days and hours of `slot`")
     } else {
         event

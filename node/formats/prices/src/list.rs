@@ -2,9 +2,10 @@
 
 use domain::price::{AddOnSlots, List};
 use jiff::civil::DateTime;
+use units::slot::SlotStart;
 use units::text::{self, Names};
 
-use super::slot::{Slot, Zone, start_of_section, stem_of_section};
+use super::slot::{Slot, Zone};
 use super::{Currency, Section};
 
 /// The most sections that an error lists.
@@ -69,11 +70,17 @@ impl PriceList {
     /// Resolves the list into the form that the event's sale stores. Prices follow the plan's category order, rules use
     /// the plan's section indices, and each rule's `slot` is evaluated. Categories without a price are not sold.
     pub fn for_event(&self, event: &Event<'_>) -> (List, Unmatched) {
+        self.for_plan(event, &SlotStart::from_names(event.sections))
+    }
+
+    /// Works like `for_event`, given the time slot of each section.
+    #[doc(hidden)]
+    pub fn for_plan(&self, event: &Event<'_>, slots: &[Option<SlotStart>]) -> (List, Unmatched) {
         let mut unmatched = Unmatched::default();
         let mut list = self.list.clone();
         list.prices = self.resolve_prices(event, &mut unmatched);
-        let section_indices = self.resolve_sections(event, &mut unmatched);
-        let rules = self.resolve_rules(event, &section_indices);
+        let section_indices = self.resolve_sections(event, slots, &mut unmatched);
+        let rules = self.resolve_rules(event, slots, &section_indices);
         list.terms = list
             .terms
             .for_event(|at, _| (rules[at].sections.clone(), rules[at].misses_slot));
@@ -111,14 +118,22 @@ impl PriceList {
         prices
     }
 
-    /// Returns the plan's section indices for each of `self.sections`. A timed section's name ends in its own start, as
-    /// in `Tour 2027-03-02 10:00`. It matches both that full name and its stem, `Tour`.
-    fn resolve_sections(&self, event: &Event<'_>, unmatched: &mut Unmatched) -> Vec<Vec<u16>> {
+    /// Returns the plan's section indices for each of `self.sections`. A time slot matches both its own name and
+    /// that of its product.
+    fn resolve_sections(
+        &self,
+        event: &Event<'_>,
+        slots: &[Option<SlotStart>],
+        unmatched: &mut Unmatched,
+    ) -> Vec<Vec<u16>> {
         if self.sections.is_empty() {
             return Vec::new();
         }
         let in_plan = event.sections;
-        let stems = in_plan.iter().map(|it| stem_of_section(it).unwrap_or(it));
+        let stems = in_plan
+            .iter()
+            .zip(slots)
+            .map(|(name, slot)| slot.as_ref().map_or(*name, |slot| slot.product.as_str()));
         let (names, stems) = (Names::new(in_plan), Names::new(stems));
         let indices = self.sections.iter().map(|section| {
             let matches = [names.all(&section.name), stems.all(&section.name)].concat();
@@ -131,11 +146,19 @@ impl PriceList {
     }
 
     /// Works out where each rule applies. `indices` is the result of `resolve_sections`.
-    fn resolve_rules(&self, event: &Event<'_>, indices: &[Vec<u16>]) -> Vec<Coverage> {
+    fn resolve_rules(
+        &self,
+        event: &Event<'_>,
+        slots: &[Option<SlotStart>],
+        indices: &[Vec<u16>],
+    ) -> Vec<Coverage> {
         // Only the corrected calculation considers the start times of timed sections.
         let has_slots = self.list.terms.is_corrected() && self.slots.iter().any(Option::is_some);
-        let timed = if has_slots { event.sections } else { &[] };
-        let starts: Vec<_> = timed.iter().map(|name| start_of_section(name)).collect();
+        let timed = if has_slots { slots } else { &[] };
+        let starts: Vec<_> = timed
+            .iter()
+            .map(|slot| slot.as_ref().map(|it| it.start))
+            .collect();
         let rules = self.list.terms.rules().iter().enumerate();
         let rules = rules.map(|(at, rule)| {
             let named = rule.sections.iter();

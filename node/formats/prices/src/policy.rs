@@ -15,6 +15,7 @@ use domain::ids::PartnerId;
 use domain::options::EventOptions;
 use domain::policy::{AnomalyThresholds, PARTNERS_MAX, Policy, ROWS_MAX, TransferPolicy};
 use toml::de::DeTable;
+use units::slot::SlotStart;
 
 use self::names::Names;
 pub use self::reschedule::{missed_rules, named_zone, reschedule, shift, suits_start};
@@ -47,6 +48,9 @@ struct Parser<'t> {
     reader: Reader<'t>,
     cx: &'t PolicyContext,
     sections: Names<'t>,
+    /// The time slot of each section.
+    starts: &'t [Option<SlotStart>],
+    products: std::collections::BTreeMap<String, Vec<u16>>,
     /// Two entries for each partner: its ID, then its name.
     partners: units::text::Names,
 }
@@ -73,7 +77,18 @@ pub fn read_with_options(
     cx: &PolicyContext,
     parse_time: TimeParser,
 ) -> Result<(Policy, EventOptions, Vec<String>), ParseErrors> {
-    read_with(text, cx, |text| Reader::new(text, parse_time))
+    read_for_plan(text, cx, &SlotStart::from_names(&cx.sections), parse_time)
+}
+
+/// Works like `read_with_options`, given the time slot of each section.
+#[doc(hidden)]
+pub fn read_for_plan(
+    text: &str,
+    cx: &PolicyContext,
+    starts: &[Option<SlotStart>],
+    parse_time: TimeParser,
+) -> Result<(Policy, EventOptions, Vec<String>), ParseErrors> {
+    read_with(text, cx, starts, |text| Reader::new(text, parse_time))
 }
 
 /// Works like `read`, but also refuses likely mistakes. It is for forms.
@@ -83,12 +98,14 @@ pub fn read_strictly(
     cx: &PolicyContext,
     parse_time: TimeParser,
 ) -> Result<Policy, ParseErrors> {
-    read_with(text, cx, |text| Reader::strict(text, parse_time)).map(|(policy, ..)| policy)
+    let starts = SlotStart::from_names(&cx.sections);
+    read_with(text, cx, &starts, |text| Reader::strict(text, parse_time)).map(|(policy, ..)| policy)
 }
 
 fn read_with<'t>(
     text: &'t str,
     cx: &'t PolicyContext,
+    starts: &'t [Option<SlotStart>],
     reader: impl FnOnce(&'t str) -> Reader<'t>,
 ) -> Result<(Policy, EventOptions, Vec<String>), ParseErrors> {
     let text = text.trim_start_matches('\u{feff}');
@@ -98,6 +115,8 @@ fn read_with<'t>(
         reader: reader(text),
         cx,
         sections: Names::new(&cx.sections),
+        starts,
+        products: inventory::timed_products(starts),
         partners: units::text::Names::new(partners),
     };
     let (mut policy, mut options) = Default::default();

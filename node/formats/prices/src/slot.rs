@@ -10,7 +10,6 @@ use jiff::tz::{Offset, TimeZone, TimeZoneDatabase};
 use super::fields::{Reader, Value};
 
 const DAY_MINUTES: u16 = 24 * 60;
-const START_LEN: usize = "2027-03-02 10:00".len();
 const EVERY_DAY: u8 = 0b111_1111;
 
 /// The time zone in which slots are evaluated.
@@ -50,18 +49,6 @@ fn weekday_and_minute(local: DateTime) -> (u8, u16) {
     let weekday = local.weekday().to_monday_zero_offset();
     let minute = local.hour() as u16 * 60 + local.minute() as u16;
     (weekday as u8, minute)
-}
-
-/// Parses the local start time at the end of a timed section's name, such as `Tour 2027-03-02 10:00`.
-pub fn start_of_section(name: &str) -> Option<DateTime> {
-    let start = name.get(name.len().saturating_sub(START_LEN)..)?;
-    DateTime::strptime("%Y-%m-%d %H:%M", start).ok()
-}
-
-/// Returns a timed section's name without its start time.
-pub fn stem_of_section(name: &str) -> Option<&str> {
-    start_of_section(name)?;
-    Some(name.get(..name.len().saturating_sub(START_LEN))?.trim_end())
 }
 
 impl fmt::Display for Slot {

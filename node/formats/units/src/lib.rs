@@ -8,4 +8,6 @@ pub mod file;
 #[doc(hidden)]
 pub mod message;
 pub mod phone;
+#[doc(hidden)]
+pub mod slot;
 pub mod text;

@@ -120,6 +120,7 @@ impl Parser<'_> {
         let (from_ms, until_ms) = self.reader.period(fields);
         let types = self.restriction(fields.get("types"), "ticket type");
         let sections = self.restriction(fields.get("sections"), "section");
+        let sections = sections.filter(|value| !self.refuse_timed_products(value));
         let per_day_max = self.count(fields.get("times_a_day"));
         let needs_exit = self.flag(fields.get("in_and_out"));
         let pause_ms = self.duration(fields.get("pause"));

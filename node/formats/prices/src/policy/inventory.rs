@@ -5,11 +5,14 @@
 //! another ticket. A *batch* puts sections on sale for a period or up to a quantity. A *line* is a transport route,
 //! with a section for each *leg* of each coach. `CheckInPolicy::ways` is the list of entry rules.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use domain::check_in::{CheckInPolicy, EntryRule};
 use domain::ids::ChannelId;
-use domain::inventory::{AddOn, Batch, CorporateChannel, Inventory, Pass, SLOTS_MAX, Slot};
+use domain::inventory::{AddOn, Batch, CorporateChannel, Inventory, Pass, Slot};
 use domain::policy::{GROUP_MAX, GroupBuyingPolicy, ROWS_MAX};
 use jiff::tz::TimeZoneDatabase;
+use units::slot::SlotStart;
 
 use super::Parser;
 use crate::fields::{Fields, Value};
@@ -23,6 +26,20 @@ struct Window {
     early_ms: u64,
     lasts_ms: u64,
     sold_for_ms: u64,
+}
+
+/// Returns the sections of each timed product, by its lowercase name.
+pub(super) fn timed_products(starts: &[Option<SlotStart>]) -> BTreeMap<String, Vec<u16>> {
+    let mut products: BTreeMap<String, Vec<u16>> = BTreeMap::new();
+    for (slot, section) in starts.iter().zip(0..=u16::MAX) {
+        if let Some(slot) = slot {
+            products
+                .entry(slot.product.to_lowercase())
+                .or_default()
+                .push(section);
+        }
+    }
+    products
 }
 
 impl Parser<'_> {
@@ -51,13 +68,13 @@ impl Parser<'_> {
         let passes = inventory.passes.iter();
         let legs = inventory.line.iter().flat_map(|line| line.coaches.concat());
         let included = passes.clone().flat_map(|pass| pass.includes.clone());
-        let included = std::collections::BTreeSet::from_iter(included);
+        let included = BTreeSet::from_iter(included);
         let roles = (passes.map(|pass| (pass.section, "a pass")))
             .chain((inventory.additions.iter()).map(|it| (it.section, "an add-on")))
             .chain(inventory.tables.iter().map(|section| (*section, "tables")))
             .chain(legs.map(|section| (section, "a leg")))
             .chain(included.into_iter().map(|it| (it, "included in a pass")));
-        let mut assigned = std::collections::BTreeMap::new();
+        let mut assigned = BTreeMap::new();
         for (section, role) in roles {
             if let Some(before) = assigned.insert(section, role) {
                 let name = &self.cx.sections[usize::from(section)];
@@ -74,7 +91,22 @@ impl Parser<'_> {
 
     /// Reads a sorted set of sections. `must_be_standing` can require them to be standing (`true`) or seated (`false`).
     fn sections(&mut self, value: Option<&Value<'_>>, must_be_standing: Option<bool>) -> Vec<u16> {
-        let mut sections = self.section_indices(value);
+        let (mut sections, mut products) = (Vec::new(), BTreeSet::new());
+        for item in self.list(value) {
+            // The name of a timed product stands for all its slots, unless a section has that name.
+            let name = item
+                .get_ref()
+                .as_str()
+                .filter(|name| !self.sections.contains(name));
+            let name = name.map(|name| name.trim().to_lowercase());
+            match name.and_then(|name| self.products.get_key_value(&name)) {
+                Some((name, slots)) if products.insert(name.clone()) => {
+                    sections.extend_from_slice(slots)
+                }
+                Some(_) => {}
+                None => sections.extend(self.sections.find(item, &mut self.reader)),
+            }
+        }
         sections.sort_unstable();
         sections.dedup();
         for section in sections.iter().map(|section| usize::from(*section)) {
@@ -91,6 +123,21 @@ impl Parser<'_> {
             }
         }
         sections
+    }
+
+    /// Reports a timed product in an entry rule, which would admit its tickets outside their slots.
+    pub(super) fn refuse_timed_products(&mut self, value: &Value<'_>) -> bool {
+        let mut names = self
+            .list(Some(value))
+            .into_iter()
+            .filter_map(|it| it.get_ref().as_str());
+        let timed = names.find(|name| {
+            !self.sections.contains(name) && self.products.contains_key(&name.trim().to_lowercase())
+        });
+        if let Some(name) = timed {
+            self.error(value.span(), units::message!("slots.entry", name));
+        }
+        timed.is_some()
     }
 
     /// Reads a key that has to name at least one section.
@@ -219,7 +266,7 @@ impl Parser<'_> {
         })
     }
 
-    /// Creates a time slot for each section whose name ends in a start time, and an entry rule that admits its tickets
+    /// Creates a time slot for each section that has a start time, and an entry rule that admits its tickets
     /// once, around that time.
     fn slots(&mut self, fields: &mut Fields<'_, '_>, entry: &mut CheckInPolicy) -> Vec<Slot> {
         let (value, zone) = (fields.get("slots"), fields.get("time_zone"));
@@ -237,19 +284,17 @@ impl Parser<'_> {
             return Vec::new();
         };
         let (mut slots, mut untimed_sections) = (Vec::new(), Vec::new());
-        for (name, section) in self.cx.sections.iter().zip(0..=u16::MAX) {
-            let start = crate::slot::start_of_section(name);
-            match start.and_then(|start| zone.to_timestamp(start).ok()) {
+        for (slot, section) in self.starts.iter().zip(0..=u16::MAX) {
+            match slot
+                .as_ref()
+                .and_then(|slot| zone.to_timestamp(slot.start).ok())
+            {
                 Some(start) => slots.push((section, start.as_millisecond().max(0) as u64)),
                 None => untimed_sections.push(section),
             }
         }
-        if !(1..=SLOTS_MAX).contains(&slots.len()) {
-            let message = format!(
-                "time slots need 1 to {SLOTS_MAX} sections whose names end in a start time \
-                 like \"2027-03-02 10:00\", but the plan has {}",
-                slots.len()
-            );
+        if slots.is_empty() {
+            let message = "time slots need sections with a start time, but the plan has none: add opening hours";
             self.error(value.span(), message);
         }
         // Without rules, every ticket is admitted once. Spell that default out, so that the untimed sections keep it.

@@ -40,6 +40,10 @@ impl<'a> Names<'a> {
         index
     }
 
+    pub fn contains(&self, name: &str) -> bool {
+        self.folded.contains_key(&fold(name.trim()))
+    }
+
     /// Returns the position of a name. The exact spelling wins over a similar one.
     pub fn find(&self, value: &Value<'_>, reader: &mut Reader<'_>) -> Option<u16> {
         let text = reader.text(value)?;
