@@ -346,6 +346,7 @@ impl ChangeCount {
             Fact::SeatsChanged { to, .. } => self.runs += u64::from(*to == SeatState::Held),
             Fact::PhaseChanged { .. }
             | Fact::RulesSet
+            | Fact::PlanRevised { .. }
             | Fact::OrderShrunk { .. }
             | Fact::HoldChanged { .. }
             | Fact::SaleReopened { .. } => {}

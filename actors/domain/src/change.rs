@@ -64,7 +64,7 @@ pub enum Fact {
         partner: PartnerId,
         seats: u32,
     },
-    /// Some of the order's tickets were returned, and `seats` remain.
+    /// Some of the order's tickets were returned, or a plan revision changed its places. It now has `seats`.
     OrderShrunk {
         order: OrderId,
         seats: u32,
@@ -75,5 +75,9 @@ pub enum Fact {
     /// Test mode only: all orders were deleted, and their seats are available again.
     SaleReopened {
         seats: u32,
+    },
+    /// The plan has this version now. Capacities and seat states may have changed without `SeatsChanged`.
+    PlanRevised {
+        version: u32,
     },
 }

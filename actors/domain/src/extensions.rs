@@ -22,6 +22,7 @@ pub struct Extensions {
     pub checkout_terms: Arc<crate::sale::checkout_terms::CheckoutTerms>,
     /// Set if this actor is an organiser, not an event.
     pub organiser: Option<Arc<Organiser>>,
+    pub plan: Arc<crate::plan::PlanState>,
     pub series: Arc<SeriesInbox>,
     pub baskets: Arc<crate::basket::Baskets>,
     /// `None` unless add-ons were bought after their tickets.
@@ -41,6 +42,7 @@ stored!(Extensions:
     waitlist
     checkout_terms
     organiser
+    plan
     series
     baskets
     add_ons

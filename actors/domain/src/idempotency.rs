@@ -410,6 +410,11 @@ impl Idempotency {
         self.find(key, self.hash(key)).is_some()
     }
 
+    /// Makes room for the successes of a larger venue.
+    pub(crate) fn grow(&mut self, seats: u32) {
+        self.successes_max = self.successes_max.max((seats as usize).saturating_mul(4));
+    }
+
     /// Returns the most successes that the table can hold.
     pub(crate) fn success_capacity(&self) -> usize {
         self.successes_max.saturating_add(EVICTION_BATCH)

@@ -37,6 +37,7 @@ pub fn check(sale: &Sale) -> Vec<Violation> {
         sale.check_reversals(&mut claim);
         sale.check_purchases(&mut claim);
     }
+    sale.check_cancelled_sections(&mut claim);
     check_idempotency(sale, &mut claim);
     check_room(sale, &mut claim);
     sale.check_waitlist(&mut claim);

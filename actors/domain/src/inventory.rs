@@ -2,7 +2,7 @@
 //! sections are on sale. They are plain data in the policy, and `seating/roles.rs` enforces them.
 //!
 //! Which places form one ticket is not stored, but derived from a hold's or an order's places and these rules. Passes,
-//! add-ons, tables and coaches therefore cannot change once anything is held or sold.
+//! add-ons, tables and coaches therefore change only in ways that keep the existing tickets.
 
 use crate::bounds::ROWS_MAX;
 use crate::check_in::normalize_name;

@@ -20,6 +20,7 @@
 //!   audit_log:  which person asked for which command
 //!   price:      evaluates a price list, for orders
 //!   inventory:  passes, trips, tables and batches, which the policy defines and seating enforces
+//!   plan:       revisions of the venue, and closed or cancelled sections
 //!   image:      a point-in-time copy ──► state: restore, full hash
 //!   features:   which behaviour begins at which log level
 //!   legacy:     logic that only the logs of earlier releases need
@@ -98,6 +99,8 @@ mod orders;
 pub mod organiser;
 pub mod outcome;
 mod payment_reference;
+#[doc(hidden)]
+pub mod plan;
 pub mod policy;
 mod prefetch;
 pub mod price;

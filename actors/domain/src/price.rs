@@ -9,6 +9,7 @@
 
 mod carry;
 mod discount;
+mod encoding;
 mod fee;
 mod groups;
 mod list;

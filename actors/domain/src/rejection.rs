@@ -273,8 +273,7 @@ rejections! {
     100 NoSeatThroughout { stop: u16 => a }
         Conflict WithOtherSeats "every leg has seats, but none is available for the whole trip: book it in parts";
     101 InventoryInUse
-        Conflict Never "passes, add-ons, tables and coaches cannot change while tickets are held or after \
-             any were sold";
+        Conflict Never "the change would take away held or sold places, or change what their tickets include";
     102 NotForGroups
         Unusable Never "joining a group needs a group name and an order with a buyer and a group ticket";
     103 InGroupAlready
@@ -345,6 +344,8 @@ rejections! {
     /// `max` is the limit per buyer, or 0 if the event's limit is reached.
     131 TransferLimit { max: u32 => a }
         Conflict Later "too many tickets would await a bank transfer. Choose another payment method";
+    132 PlanChanged
+        Conflict Never "the event's plan, prices or policy changed in the meantime. Review the change again";
 }
 
 impl Rejection {

@@ -108,6 +108,8 @@ pub struct Sale {
     /// Set once prices, money or a service command have activated `after_sale`. Until then, commands ignore that state
     /// and snapshots omit it.
     pub(crate) has_after_sale: bool,
+    /// Derived from the plan's state, so that other events do not read it for each command.
+    pub(crate) has_cancelled_sections: bool,
     pub(crate) room: Option<Box<WaitingRoom>>,
     /// `None` until the sale has a part in a season ticket.
     pub(crate) seasons: Option<Box<Seasons>>,
@@ -143,6 +145,7 @@ impl Sale {
             ticket_codes: TicketCodes::default(),
             after_sale: Box::new(AfterSale::new(hash_seed, AfterSaleState::default())),
             has_after_sale: false,
+            has_cancelled_sections: false,
             room: None,
             seasons: None,
             vault: Box::default(),

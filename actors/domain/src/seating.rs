@@ -19,6 +19,7 @@ mod on_sale;
 mod pick;
 mod purposes;
 mod restore;
+mod revision;
 mod roles;
 mod runs;
 mod seats;
@@ -34,6 +35,7 @@ pub use on_sale::Availability;
 pub(crate) use on_sale::SaleContext;
 pub(crate) use pick::{ClosedCategories, Picked, PickedTickets, Terms};
 pub use purposes::Purpose;
+pub(crate) use revision::{Owner, RevisedSeating, without};
 pub use seats::SectionPlanes;
 pub(crate) use sold::{SoldNumber, SoldSeats};
 pub use supply::{ChannelLimits, Supply};
@@ -85,6 +87,8 @@ pub(crate) struct Seating {
     purposes: Purposes,
     /// House seats that are currently held or sold. Derived.
     lent: BTreeSet<SeatRef>,
+    /// Derived from the plan's state.
+    withdrawn: Box<revision::Withdrawn>,
     /// Reusable buffers for `pick`, which are empty between commands.
     scratch: Scratch,
 }
@@ -111,6 +115,7 @@ impl Seating {
             ended: EndedHolds::default(),
             purposes: Purposes::default(),
             lent: BTreeSet::new(),
+            withdrawn: Box::default(),
             scratch: Scratch::default(),
         };
         match seating.check_rules(&seating.rules) {
@@ -233,7 +238,7 @@ impl Seating {
             && rules.channels.iter().all(|channel| {
                 channel.floor <= channel.cap && channel.hold_ttl_ms <= rules.hold_life_max_ms
             })
-            && reserved <= u64::from(self.seats_total());
+            && reserved <= u64::from(self.seats_total().saturating_sub(self.retired_count()));
         if valid {
             Ok(())
         } else {

@@ -25,6 +25,7 @@ mod month;
 mod museum;
 mod on_sale;
 mod parsing;
+mod plan;
 mod postings;
 mod pricing;
 mod promo_codes;

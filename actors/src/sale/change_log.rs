@@ -104,6 +104,12 @@ impl ChangeLog {
             self.from = evicted.revision;
         }
         self.ring.extend(retained.iter().map(WatchedChange::from));
+        // A watcher cannot follow a new plan by deltas, so it must take a snapshot.
+        let is_revision = |change: &&Change| matches!(change.fact, Fact::PlanRevised { .. });
+        if let Some(revised) = retained.iter().rfind(is_revision) {
+            self.from = revised.revision;
+            self.ring.retain(|it| it.revision > revised.revision);
+        }
         self.to = last.revision;
     }
 
@@ -202,6 +208,16 @@ mod tests {
     fn revisions(log: &mut ChangeLog, after: u64) -> Result<Vec<u64>, WatchFailure> {
         let changes = log.after(Revision(after))?;
         Ok(changes.iter().map(|change| change.revision.0).collect())
+    }
+
+    #[test]
+    fn watcher_must_resynchronise_after_a_plan_revision() {
+        let (mut log, _latest) = ChangeLog::new(Revision(10), 5);
+        let mut batch = changes(11..=13);
+        batch[1].fact = Fact::PlanRevised { version: 1 };
+        log.push(&batch);
+        assert_eq!(revisions(&mut log, 11), Err(WatchFailure::Compacted));
+        assert_eq!(revisions(&mut log, 12), Ok(vec![13]));
     }
 
     #[test]

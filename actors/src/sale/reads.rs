@@ -129,9 +129,9 @@ impl SaleHandle {
         self.inspect(|owner| owner.stats()).await
     }
 
-    /// The layout, as it was given when the sale was created.
+    /// The layout, as it was given when the sale was created or its plan was last revised.
     pub async fn layout(&self) -> Result<Bytes, ReadFailure> {
-        self.query(|owner| owner.creation.layout.clone()).await
+        self.query(|owner| owner.layout()).await
     }
 
     /// Returns all holds and orders, for rebuilding derived data.
@@ -242,6 +242,15 @@ impl SaleHandle {
     }
 }
 
+/// Lends a revised layout to readers without a copy.
+struct SharedLayout(Arc<Vec<u8>>);
+
+impl AsRef<[u8]> for SharedLayout {
+    fn as_ref(&self) -> &[u8] {
+        &self.0
+    }
+}
+
 impl Owner {
     pub(super) fn live(&self) -> Result<&Sale, ReadFailure> {
         match &self.state {
@@ -251,6 +260,18 @@ impl Owner {
             State::Frozen(_) => Err(ReadFailure::Frozen),
             // Only `inspect` can see this state.
             State::Archived(_) => Err(ReadFailure::Stopped),
+        }
+    }
+
+    fn layout(&self) -> Bytes {
+        let plan = match &self.state {
+            State::Live { sale, .. } => Some(&sale.extensions().plan),
+            State::Frozen(frozen) => Some(&frozen.checkpoint.extensions().plan),
+            State::Archived(_) => None,
+        };
+        match plan.filter(|it| !it.revisions.is_empty()) {
+            Some(plan) => Bytes::from_owner(SharedLayout(Arc::clone(&plan.layout))),
+            None => self.creation.layout.clone(),
         }
     }
 

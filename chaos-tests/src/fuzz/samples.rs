@@ -351,6 +351,7 @@ fn samples_of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
                     .chain(services::attendance())
                     .chain([domain::command::Service::LeaveTestMode { secret: [8; 32] }])
                     .chain(services::counter_sales())
+                    .chain(services::plan())
                     .chain(services::payments()),
             );
             all.filter(|(_, service)| service.kind() == kind)

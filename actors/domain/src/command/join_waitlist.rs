@@ -124,7 +124,7 @@ impl Sale {
         let tickets = admission.map(|it| it.tickets).reduce(u32::saturating_add);
         // An event without inventory rules lists no sections, so use its total.
         tickets
-            .unwrap_or(self.available_admissions())
+            .unwrap_or_else(|| self.tickets_left(now_ms).0)
             .min(self.seating.quota_left(channel))
     }
 

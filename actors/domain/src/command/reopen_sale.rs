@@ -34,6 +34,7 @@ impl Sale {
         self.extensions.erased_buyers = None;
         self.forget_season_orders();
         self.reset_purchases();
+        self.reset_plan();
         if self.has_after_sale {
             self.reopen_after_sale();
         }

@@ -1,9 +1,11 @@
 //! `SetPolicy`: sets the policy for future orders. A new notification destination starts at the end of the outbox.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::service::{SeatsResult, check_len, no_seats};
 use crate::after_sale::OutboxCursor;
+use crate::features::Feature;
 use crate::options::EventOptions;
 use crate::policy::Policy;
 use crate::rejection::Rejection;
@@ -14,20 +16,42 @@ use crate::schedule::Timetable;
 pub(super) const VERSIONS_MAX: usize = 256;
 
 impl Sale {
-    pub(super) fn set_policy(&mut self, policy: &Arc<Policy>) -> SeatsResult {
+    /// Checks everything but whether the inventory fits the venue and its tickets.
+    pub(super) fn check_policy(&self, policy: &Arc<Policy>) -> Result<(), Rejection> {
         if !policy.is_sound() || !self.allows_slots_of(policy) {
             return Err(Rejection::RulesInvalid);
         }
         if self.policy() == policy {
+            return Ok(());
+        }
+        check_len(self.after_sale_header().policies.len(), VERSIONS_MAX)
+    }
+
+    pub(super) fn set_policy(&mut self, policy: &Arc<Policy>) -> SeatsResult {
+        self.check_policy(policy)?;
+        if self.policy() == policy {
             return no_seats();
         }
-        check_len(self.after_sale_header().policies.len(), VERSIONS_MAX)?;
-        let roles = self
-            .seating
-            .check_inventory(&policy.inventory, &self.venue)?;
-
-        self.changing = true;
-        self.seating.set_roles(roles);
+        match self.seating.check_inventory(&policy.inventory, &self.venue) {
+            Ok(roles) => {
+                self.changing = true;
+                self.seating.set_roles(roles);
+            }
+            Err(Rejection::InventoryInUse) if self.has(Feature::PlanRevisions) => {
+                let plan = (&*self.venue, &policy.inventory);
+                let revised = self
+                    .seating
+                    .refit(plan, Vec::new(), &[], &BTreeMap::new())?;
+                // Only `RevisePlan` can give sold passes another day, because watchers must resynchronise.
+                if !revised.sections.is_empty() || !self.seating.changed_owners(&revised).is_empty()
+                {
+                    return Err(Rejection::InventoryInUse);
+                }
+                self.changing = true;
+                self.seating.install(revised);
+            }
+            Err(rejection) => return Err(rejection),
+        }
         self.put_policy(Arc::clone(policy));
         no_seats()
     }

@@ -9,10 +9,16 @@ use crate::orders::PriceList;
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::venue::Venue;
 
 impl Sale {
-    pub(crate) fn set_prices(&mut self, list: &Arc<PriceList>) -> Result<Done, Rejection> {
-        let (categories, sections) = (self.venue.categories(), self.venue.sections.len());
+    /// Checks that a list can be set for a venue. Returns whether it fits without dropping or abridging old versions.
+    pub(super) fn check_price_list(
+        &self,
+        list: &PriceList,
+        venue: &Venue,
+    ) -> Result<bool, Rejection> {
+        let (categories, sections) = (venue.categories(), venue.sections.len());
         if !list.list.is_sound()
             || list.list.prices.len() < categories
             || !list.list.fits_sections(sections)
@@ -20,7 +26,7 @@ impl Sale {
             return Err(Rejection::PricesInvalid);
         }
         if self.orders.is_current_list(list) {
-            return Ok(self.done(0, SeatRuns::default()));
+            return Ok(true);
         }
         let prices = self.orders.prices().filter(|prices| {
             prices.are_used()
@@ -43,11 +49,22 @@ impl Sale {
         if !has_room && !self.orders.can_make_room_for(list, abridges) {
             return Err(Rejection::TooManyPriceLists);
         }
+        Ok(has_room)
+    }
+
+    pub(crate) fn set_prices(&mut self, list: &Arc<PriceList>) -> Result<Done, Rejection> {
+        let has_room = self.check_price_list(list, &self.venue)?;
+        if self.orders.is_current_list(list) {
+            return Ok(self.done(0, SeatRuns::default()));
+        }
+
         self.changing = true;
         self.has_after_sale = true;
         if !has_room {
             self.orders.drop_unused_lists(&self.seating);
-            if abridges && let Some(prices) = self.orders.prices_mut() {
+            if self.has(Feature::AbridgedPriceLists)
+                && let Some(prices) = self.orders.prices_mut()
+            {
                 prices.abridge_for(list);
             }
         }

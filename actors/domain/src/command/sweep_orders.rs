@@ -1,6 +1,6 @@
-//! `SweepOrders`: runs the next batch of background work: refunds for a cancelled event, notifications for a postponed
-//! one, reminders, slow payments, the waiting list, and expired buying groups. Progress is stored in the sale, so a new
-//! leader continues it.
+//! `SweepOrders`: runs the next batch of background work: refunds for a cancelled event or section, notifications for a
+//! postponed event, reminders, slow payments, the waiting list, and expired buying groups. Progress is stored in the
+//! sale, so a new leader continues it.
 //!
 //! `fate` is the event's status: as planned, postponed or cancelled. A *premium* is the amount paid above face value
 //! for a resold ticket. `swept` and `reminded` count the orders and reminders that have been processed. `planted(..)`
@@ -37,6 +37,7 @@ impl Sale {
             }
         }
         self.after_sale.header.swept = end;
+        self.sweep_sections(BATCH_MAX, changes);
         for _ in 0..BATCH_MAX {
             if self.has_reminders_at(self.now_ms) {
                 let number = self.after_sale_header().reminded;
@@ -74,16 +75,20 @@ impl Sale {
         }
         self.notify_recipients(order, |place| OutboxTopic::GiftCancelled { place });
         self.notify(order, OutboxTopic::EventCancelled);
-        // End an offline box office's open lease, which would block the refund.
+        self.force_lease_end(order, changes);
+        if let Ok(plan) = self.check_take_back(order, &[]) {
+            self.refund(plan, changes);
+        }
+    }
+
+    /// Ends an offline box office's open lease, which would block a refund.
+    pub(crate) fn force_lease_end(&mut self, order: OrderId, changes: &mut Vec<Change>) {
         if self.check_unleased(order).is_err() {
             self.change_lease(order, |lease| lease.stage = LeaseStage::Forced);
             if self.has(Feature::UnsoldLeaseTickets) {
                 // Unsold tickets are removed first, because nobody is owed a refund for them.
                 let _freed = self.close_lease(order, LeaseStage::Forced, changes);
             }
-        }
-        if let Ok(plan) = self.check_take_back(order, &[]) {
-            self.refund(plan, changes);
         }
     }
 }

@@ -311,6 +311,13 @@ commands! {
     124 ResendOrder "resend_order" Operator Neither Remembered Other 3 =>
         { order: OrderId }
         seasons: Ok(()), apply: sale.resend_order(partner, *order);
+    125 RevisePlan "revise_plan" Operator Frees Remembered Other 4 =>
+        { revision: Arc<crate::plan::PlanRevision> }
+        // The command itself refuses to change the places of a pinned hold.
+        seasons: Ok(()), apply: sale.revise_plan(revision, changes);
+    126 SetSectionStatus "set_section_status" Operator Frees Remembered Other 4 =>
+        { sections: Vec<u16>, status: crate::plan::SectionStatus, keeps_passes: bool }
+        seasons: Ok(()), apply: sale.set_section_status(sections, *status, *keeps_passes, changes);
     129 SkipGap "skip_gap" Leader Frees Repeated Other 4 =>
         { since_ms: u64, to_ms: u64 }
         seasons: Ok(()), apply: sale.skip_gap(*since_ms, *to_ms, changes);

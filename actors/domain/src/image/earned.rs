@@ -96,8 +96,9 @@ impl SaleImage {
                 })
             });
             for (place, ticket) in places.zip(&price.tickets) {
+                let former = self.extensions.plan.former_category(place, price.at_ms);
                 earned.push(EarningsLine {
-                    category: category(place),
+                    category: former.unwrap_or_else(|| category(place)),
                     channel: order.channel,
                     kind: ticket.kind,
                     list_version: price.version,

@@ -154,11 +154,13 @@ impl Sale {
 
     /// Returns whether `SweepOrders` should be proposed now.
     pub fn is_sweep_due(&self, now_ms: u64) -> bool {
-        // Only the last two jobs make bulk refunds, so only they wait for the providers' backlog to shrink.
+        // Only the last three jobs make bulk refunds, so only they wait for the providers' backlog to shrink.
         self.has_reminders_at(now_ms)
             || self.slow_payment_due(now_ms).is_some()
             || !self.waitlist_round(now_ms).is_empty()
-            || (self.orders_to_sweep() > 0 || self.due_group_order(now_ms).is_some())
+            || (self.orders_to_sweep() > 0
+                || self.due_section_refunds().next().is_some()
+                || self.due_group_order(now_ms).is_some())
                 && self.pending_refunds() < PENDING_REFUNDS_MAX
     }
 
@@ -168,6 +170,7 @@ impl Sale {
         // Asking what is due at `u64::MAX` finds work that is scheduled for any time.
         self.has_after_sale
             && (self.orders_to_sweep() > 0
+                || !self.extensions.plan.to_refund.is_empty()
                 || self.has_reminders_at(u64::MAX)
                 || self.slow_payment_due(u64::MAX).is_some()
                 || self.has_waitlist()

@@ -44,6 +44,9 @@ impl Sale {
         if !self.extensions.waitlist.is_empty() {
             self.serve_waitlist_after(request.command.kind(), first_change, changes);
         }
+        if self.has_cancelled_sections {
+            self.queue_late_orders(first_change, changes);
+        }
         if !self.after_sale.to_invoice.is_empty() {
             self.issue_invoices();
         }

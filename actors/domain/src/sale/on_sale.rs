@@ -12,6 +12,7 @@ use crate::check_in::TicketClass;
 use crate::features::Feature;
 use crate::hold::Hold;
 use crate::outcome::SeatRuns;
+use crate::plan::SectionStatus;
 use crate::price::Price;
 use crate::rejection::{Phase, Rejection};
 use crate::sale::Sale;
@@ -79,6 +80,13 @@ impl Sale {
     ) -> Result<(), Rejection> {
         if !self.has(Feature::SalesGuard) {
             return Ok(());
+        }
+        if let Some(section) = ticket.section.filter(|it| self.seating.is_withdrawn(*it))
+            && (action != SaleAction::Checkout
+                || self.section_status(section) != SectionStatus::Closed)
+        {
+            let from_ms = 0;
+            return Err(Rejection::SectionNotOnSale { section, from_ms });
         }
         // A time slot's sales deadline spares existing holds. A `from_ms` of 0 says that sales will not resume.
         if let Some(section) = ticket.section

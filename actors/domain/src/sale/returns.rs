@@ -195,6 +195,10 @@ impl Sale {
     pub(crate) fn check_unused(&self, order: OrderId, tickets: &[Ticket]) -> Result<(), Rejection> {
         self.check_unleased(order)?;
         self.check_credited(order)?;
+        // These are about to be refunded in full.
+        if tickets.iter().any(|it| self.is_section_cancelled(it)) {
+            return Err(Rejection::EventCancelled);
+        }
         if self.is_disputed(order) {
             return Err(Rejection::OrderDisputed);
         }

@@ -90,7 +90,8 @@ impl Sale {
     /// Returns whether messages about a cancellation may still need the contacts of ended holds.
     pub(crate) fn is_announcing_cancellation(&self) -> bool {
         self.has(Feature::AwaitedBuyers)
-            && self.after_sale_header().fate == EventStatus::Cancelled
+            && (self.after_sale_header().fate == EventStatus::Cancelled
+                || self.has_cancelled_sections)
             && self.pending_destinations().next().is_some()
     }
 
@@ -265,7 +266,7 @@ impl Sale {
     }
 
     /// Ends a running wait. Instalments that did not reach the price are owed back.
-    fn end_wait(&mut self, order: OrderId, notice: Option<SlowPaymentStage>) {
+    pub(crate) fn end_wait(&mut self, order: OrderId, notice: Option<SlowPaymentStage>) {
         let payment = self.payment(order);
         let Some(payment) = payment.filter(|it| matches!(it.wait(), WaitStage::Running { .. }))
         else {

@@ -181,7 +181,9 @@ impl Sale {
             .ticket_record(ticket.number)
             .is_some_and(|record| record.offer.is_some());
         let is_disputed = self.is_disputed(ticket.order) && !planted(Bug::DisputedEnters);
-        if self.after_sale_header().fate == EventStatus::Cancelled {
+        if self.after_sale_header().fate == EventStatus::Cancelled
+            || self.is_section_cancelled(ticket)
+        {
             return Some(Reason::Canceled);
         }
         let is_waiting = self.check_not_awaiting_group(ticket.order).is_err();

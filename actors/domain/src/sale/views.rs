@@ -61,11 +61,12 @@ impl Sale {
     }
 
     pub fn counts(&self) -> Counts {
+        let blocked = self.seating.seats_in(SeatState::Blocked);
         Counts {
             free: self.seating.seats_in(SeatState::Free),
             held: self.seating.seats_in(SeatState::Held),
             sold: self.seating.seats_in(SeatState::Sold),
-            blocked: self.seating.seats_in(SeatState::Blocked),
+            blocked: blocked.saturating_sub(self.seating.retired_count()),
             holds: self.seating.holds_len(),
             orders: self.orders.len(),
             orders_cancelled: self.orders.cancelled(),

@@ -78,6 +78,9 @@ impl Seating {
         }
         for seat in seats {
             self.seats.check_seat(*seat)?;
+            if self.is_retired(*seat) {
+                return Err(Rejection::UnknownSeat { seat: *seat });
+            }
         }
         let mut sorted = seats.to_vec();
         sorted.sort_unstable();

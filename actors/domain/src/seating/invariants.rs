@@ -26,6 +26,7 @@ impl Seating {
         self.check_deadlines(now_ms, claim);
         self.check_usage(claim);
         self.check_purposes(claim);
+        self.check_retired(claim);
         self.check_tickets(claim);
         let oversold = self.oversold_seats();
         claim("nothing is oversold", oversold == 0, format!("{oversold}"));
@@ -57,7 +58,8 @@ impl Seating {
     /// Checks that passes and trips have all their places, and that no table is shared.
     fn check_tickets(&self, claim: &mut InvariantReporter<'_>) {
         let held = self.holds.iter().map(|entry| &entry.hold.seats);
-        let mut all = held.chain(self.sold.iter().map(|sold| &sold.seats));
+        let paid = self.sold.iter().filter(|sold| !sold.is_returned);
+        let mut all = held.chain(paid.map(|sold| &sold.seats));
         let broken = all.find(|places| self.check_whole(places).is_err());
         let detail = format!("{broken:?}");
         claim(

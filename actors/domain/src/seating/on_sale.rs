@@ -3,6 +3,8 @@
 //! A section is restricted by its time slot and its *batches*, which release a number of places to some channels for a
 //! period. No timer starts or ends a batch: each request is checked against the log time.
 
+use std::sync::Arc;
+
 use crate::ids::ChannelId;
 use crate::inventory::Trip;
 use crate::outcome::{SeatRun, SeatRuns};
@@ -35,6 +37,8 @@ pub(super) struct BatchAvailability<'a> {
     /// Says which sections are multi-day passes, add-ons, tables or legs of a trip.
     roles: &'a SectionRoles,
     context: SaleContext,
+    /// The sections that are not open, sorted.
+    withdrawn: Arc<[u16]>,
     /// One for each batch.
     stocks: Vec<BatchStock>,
     next_deadline_ms: u64,
@@ -57,6 +61,9 @@ impl BatchAvailability<'_> {
     /// Returns the largest stock among a section's running batches, and when its next batch starts (0 for never).
     fn status(&self, section: u16) -> (Option<BatchStock>, u64) {
         let SaleContext { channel, now_ms } = self.context;
+        if self.withdrawn.binary_search(&section).is_ok() {
+            return (None, 0);
+        }
         let info = self.roles.info(section);
         let Some(info) =
             info.filter(|info| info.slot.is_none_or(|slot| now_ms < slot.sold_until_ms))
@@ -171,6 +178,7 @@ impl Seating {
         BatchAvailability {
             roles,
             context,
+            withdrawn: self.withdrawn_sections(),
             stocks: stocks.collect(),
             next_deadline_ms: self.next_deadline_ms().unwrap_or(0),
         }
@@ -264,7 +272,7 @@ impl Seating {
     pub(crate) fn tickets_left(&self, now_ms: u64) -> (u32, u32) {
         let [free, ..] = self.seats.totals;
         let Some(roles) = &self.roles else {
-            return (free, 0);
+            return (free.saturating_sub(self.withdrawn_places()), 0);
         };
         let channel = None;
         let all = self.availability(None, SaleContext { channel, now_ms });

@@ -85,6 +85,9 @@ impl Seating {
             }),
         });
         let mut all: Vec<Supply> = seated.chain(standing).collect();
+        for supply in all.iter_mut().filter(|it| self.is_withdrawn(it.section)) {
+            supply.available = 0;
+        }
         all.sort_by_key(|supply| (supply.category, supply.section));
         all
     }

@@ -130,6 +130,7 @@ impl Sale {
         } = state.sale;
         let mut sale = Sale::new(&venue, rules, hash_seed).map_err(StateError::Venue)?;
         *sale.extensions = state.extensions;
+        sale.index_plan();
         sale.phase = phase;
         sale.now_ms = now_ms;
         sale.revision = revision;

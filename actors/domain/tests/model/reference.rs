@@ -5,6 +5,8 @@
 //! A *run* is a range of consecutive seats. `revision` counts the changes that the real sale emits: one for each run
 //! whose state changes, and one for the hold, order, phase or rules.
 
+mod revision;
+
 use std::collections::BTreeMap;
 
 use domain::command::HoldLine;
@@ -43,6 +45,8 @@ type Outcomes = BTreeMap<(u32, u128), (u64, u64, Outcome)>;
 
 pub struct Reference {
     pub sections: Vec<Section>,
+    pub plan_version: u32,
+    retired: Vec<SeatRef>,
     rules: SaleRules,
     phase: Phase,
     pub now_ms: u64,
@@ -65,6 +69,8 @@ impl Reference {
         Reference {
             sections: seating::sections(venue),
             rules,
+            plan_version: 0,
+            retired: Vec::new(),
             phase: Phase::Announced,
             now_ms: 0,
             revision: 0,
@@ -154,6 +160,7 @@ impl Reference {
                 Phase::Closed,
             ),
             Action::Reopen => self.reopen(),
+            Action::Revise(revision) => self.revise(revision),
             Action::SetRules(rules) => self.set_rules(rules),
             Action::Block(seats) => self.block_or_unblock(seats, State::Free, State::Blocked),
             Action::Unblock(seats) => self.block_or_unblock(seats, State::Blocked, State::Free),
@@ -269,7 +276,7 @@ impl Reference {
             Section::Seats(seats) => seats.len() as u64,
             Section::General { capacity, .. } => u64::from(*capacity),
         });
-        let total: u64 = capacities.sum();
+        let total = capacities.sum::<u64>() - self.retired.len() as u64;
         let bad_channel = |channel: &ChannelRules| {
             channel.floor > channel.cap || channel.hold_ttl_ms > rules.hold_life_max_ms
         };
@@ -321,6 +328,12 @@ impl Reference {
     ) -> Result<Outcome, Rejection> {
         if seats.is_empty() {
             return Err(Rejection::EmptyHold);
+        }
+        for seat in seats {
+            self.seat_state(seat)?;
+            if self.retired.contains(seat) {
+                return Err(Rejection::UnknownSeat { seat: *seat });
+            }
         }
         let sorted = self.check_seats(seats)?;
         for seat in seats {

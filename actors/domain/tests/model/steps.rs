@@ -1,11 +1,16 @@
 //! Requests that own their data, so that a test can store them, retry them and apply them to several sales.
 
+use std::sync::Arc;
+
 use domain::Sale;
 use domain::change::Change;
-use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
+use domain::command::{
+    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request, Service,
+};
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use domain::invariants;
 use domain::outcome::Outcome;
+use domain::plan::PlanRevision;
 use domain::rules::SaleRules;
 use domain::venue::{SectionPlan, Venue};
 
@@ -42,6 +47,7 @@ pub enum Action {
         order: u128,
     },
     Expire,
+    Revise(Arc<PlanRevision>),
 }
 
 #[derive(Clone, Debug)]
@@ -124,6 +130,10 @@ impl Action {
                 order: OrderId(*order),
             },
             Action::Expire => Command::ExpireHolds,
+            Action::Revise(revision) => Service::RevisePlan {
+                revision: Arc::clone(revision),
+            }
+            .into(),
         }
     }
 }

@@ -1,6 +1,8 @@
 //! Applies random commands to a sale and to the reference model, and compares them after every step. A second replica,
 //! which is occasionally exported and restored, must agree too.
 
+use std::sync::Arc;
+
 use domain::Sale;
 use domain::SectionPlanes;
 use domain::change::{Change, Fact};
@@ -8,6 +10,7 @@ use domain::command::{CategoryChoice, HoldLine};
 use domain::ids::SeatRef;
 use domain::invariants;
 use domain::outcome::Outcome;
+use domain::plan::PlanRevision;
 use domain::venue::{SectionPlan, Venue};
 use proptest::prelude::*;
 
@@ -124,6 +127,39 @@ fn random_hold(rng: &mut Rng, venue: &Venue, hold: u128) -> Action {
     }
 }
 
+/// Returns a revision that resizes, extends, recategorises and retires parts of the venue. It is occasionally stale.
+fn random_revision(rng: &mut Rng, venue: &Venue, version: u32) -> Action {
+    let (mut venue, mut retired_seats) = (venue.clone(), Vec::new());
+    for (section, plan) in (0..).zip(&mut venue.sections) {
+        match plan {
+            _ if rng.one_in(2) => {}
+            SectionPlan::General { capacity, .. } => {
+                *capacity = (*capacity + rng.below(12) as u32).saturating_sub(7)
+            }
+            SectionPlan::Seated { rows, .. } => {
+                rows.extend(rows.last().cloned().filter(|_| rng.one_in(2)));
+                for (seat, plan) in (0..).zip(rows.iter_mut().flat_map(|row| &mut row.seats)) {
+                    match rng.below(40) {
+                        0 => retired_seats.push(SeatRef { section, seat }),
+                        1 | 2 => plan.category = rng.below(3) as u16,
+                        _ => {}
+                    }
+                }
+            }
+        }
+    }
+    if rng.one_in(4) {
+        venue.sections.extend(random::venue(rng).sections.pop());
+    }
+    let replaces = version.saturating_sub(rng.one_in(10).into());
+    Action::Revise(Arc::new(PlanRevision {
+        replaces,
+        venue,
+        retired_seats,
+        ..PlanRevision::default()
+    }))
+}
+
 /// Returns a random action. The hold or order that it refers to usually exists.
 fn action(rng: &mut Rng, venue: &Venue, reference: &Reference, number: u64) -> Action {
     let (holds, orders) = (&reference.holds, &reference.orders);
@@ -166,6 +202,7 @@ fn action(rng: &mut Rng, venue: &Venue, reference: &Reference, number: u64) -> A
         94 => Action::Open,
         95 => Action::Reopen,
         96 => Action::SetRules(random::rules(rng, venue)),
+        97 | 98 => random_revision(rng, venue, reference.plan_version),
         _ => Action::Expire,
     }
 }
@@ -265,7 +302,7 @@ fn walk(seed: u64, steps: usize) {
             action: if number == 0 {
                 Action::Open
             } else {
-                action(&mut rng, &venue, &reference, number)
+                action(&mut rng, sale.venue(), &reference, number)
             },
         };
         // Occasionally retry an earlier request, or use an idempotency key that is reused, zero or from the future.
@@ -312,7 +349,7 @@ fn walk(seed: u64, steps: usize) {
             assert!(image.state() == state, "an image changed: {context}");
         }
         if rng.one_in(12) {
-            replica = Sale::restore(replica.export())
+            replica = Sale::from_state(replica.actor_state())
                 .unwrap_or_else(|error| panic!("{error:?} {context}"));
         }
         let mut replica_changes = Vec::new();

@@ -383,14 +383,16 @@ fn only_the_corporate_channel_holds_many_tickets_for_weeks() {
 }
 
 #[test]
-fn inventory_is_fixed_after_the_first_sale_except_for_batches() {
+fn pass_is_fixed_while_it_has_tickets() {
     let mut event = default_festival();
     let policy = file("policies", "festival");
     event.set_policy("").unwrap();
     event.set_policy(&policy).unwrap();
     let order = event.buy(&[event.standing("Weekend", 1)]).unwrap();
-    event.refund(order, &[]).unwrap();
     assert_eq!(event.set_policy(""), Err(InventoryInUse));
+    event.refund(order, &[]).unwrap();
+    event.set_policy("").unwrap();
+    assert_eq!(event.sale.issued_ticket_count(order), 1);
     event
         .set_policy(&policy.replace("2083-03-01", "2083-04-01"))
         .unwrap();

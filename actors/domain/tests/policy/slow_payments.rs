@@ -59,6 +59,18 @@ fn checkout(policy: &str, provider: &str) -> (Shop, HoldId, OrderId) {
     (shop, hold, order)
 }
 
+#[test]
+fn cancelled_section_ends_the_wait_for_a_transfer() {
+    let (mut shop, hold, order) = checkout(POLICY, TRANSFER);
+    shop.run(crate::policy::plan::cancel(0));
+    assert!(shop.sale.hold(hold).is_none());
+    let last = shop.sale.outbox_entry(shop.sale.outbox_len() - 1).unwrap();
+    let stage = domain::after_sale::SlowPaymentStage::Cancelled;
+    let order = order.0.to_be_bytes();
+    let topic = domain::after_sale::OutboxTopic::SlowPayment { order, stage };
+    assert_eq!(last.what, topic);
+}
+
 fn payment(shop: &Shop, order: OrderId) -> &Payment {
     shop.sale.payment(order).unwrap()
 }

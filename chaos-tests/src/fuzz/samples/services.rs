@@ -51,6 +51,19 @@ pub fn policy(text: &str) -> Result<Policy, prices::ParseErrors> {
     prices::policy::read(text, &context, onsale_api::timestamp::parse)
 }
 
+#[rustfmt::skip] // One command a line.
+pub(super) fn plan() -> [Service; 2] {
+    let revision = domain::plan::PlanRevision {
+        venue: super::venue(), layout: Arc::new(vec![1, 2]), retired_seats: vec![super::seat(9)],
+        prices: Some(domain::plan::NewPrices { replaces: 1, list: super::prices::list(1, 2) }),
+        ..Default::default()
+    };
+    [
+        Service::RevisePlan { revision: Arc::new(revision) },
+        Service::SetSectionStatus { sections: vec![1], status: domain::plan::SectionStatus::Cancelled, keeps_passes: true },
+    ]
+}
+
 pub(super) fn charge() -> ChargeName {
     ChargeName {
         provider: ShortString::new("sandbox").unwrap_or_default(),

@@ -149,6 +149,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
                 let lines = gap::between(event, Some(&sale), last, &cut.facts);
                 let last = last.actor_state();
                 rewind::compare_event(&mut state, &last, undone);
+                rewind::extensions::keep_closed_sections(&mut state, &last.extensions);
                 report.notes.extend(rewind::extensions::rewind(
                     &mut state.extensions,
                     &last.extensions,

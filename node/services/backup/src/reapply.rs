@@ -4,12 +4,13 @@
 //! (`base`), at the end of the backup (`recorded`), and now (`current`). The current settings are kept.
 //!
 //! `record` splits a state into orders, `family` groups the orders that depend on each other, `plan` and `seats` decide
-//! which can be reinstated, and `assemble` builds the new state.
+//! which can be reinstated, and `assemble` builds the new state. `revision` brings back a later seating plan.
 
 mod assemble;
 mod family;
 mod plan;
 mod record;
+mod revision;
 mod seats;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -124,9 +125,16 @@ impl Recording {
             "the recording belongs to another event, or to a later restore point than this \
              cluster's"
         );
-        let versions = Versions::new(&self.base, &self.recorded, current);
+        let widened = revision::widen(&self.recorded, current)?;
+        let fitted = widened.as_ref().unwrap_or(current);
+        let versions = Versions::new(&self.base, &self.recorded, fitted);
         let mut plan = self.plan(&versions, current, choices);
-        let mut state = assemble::merged_state(&versions, &mut plan);
+        let adopts_plan = widened.is_some() && !plan.report.changes_nothing();
+        let mut state = if plan.report.changes_nothing() {
+            current.sale.clone()
+        } else {
+            assemble::merged_state(&versions, &mut plan)
+        };
         let is_resumed =
             plan.report.unfit.is_empty() && crate::rewind::resume_reinstated(&mut state);
         if is_resumed && plan.report.changes_nothing() {
@@ -147,10 +155,13 @@ impl Recording {
                 purchases.orders.entry(*order).or_default();
             }
         }
-        let state = ActorState {
+        let mut state = ActorState {
             sale: state,
             extensions,
         };
+        if adopts_plan {
+            revision::adopt(&mut state, [&self.base, &self.recorded, current])?;
+        }
         let mut sale = Sale::from_state(state).context(
             "the recorded orders conflict with the event. If its inventory changed after \
              the restore point, set that policy again",
@@ -285,7 +296,8 @@ fn without_extensions(sale: SaleState) -> ActorState {
 /// Returns whether `later` is the same event and still has every order of `base` under its number.
 fn continues(base: &SaleState, later: &SaleState) -> bool {
     let mut pairs = base.orders.iter().zip(&later.orders);
-    (base.hash_seed, &base.venue) == (later.hash_seed, &later.venue)
+    base.hash_seed == later.hash_seed
+        && revision::covers(base, later)
         && base.orders.len() <= later.orders.len()
         && pairs.all(|(base, now)| base.id == now.id || record::is_placeholder(base))
 }

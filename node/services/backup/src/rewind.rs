@@ -37,8 +37,9 @@ const AWAITING: &str = "[Paused by a restore until `onsale ctl orders reinstate`
 pub fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mut UndoneChanges) {
     let opens_by_itself = opens_by_itself(state);
     let SaleState {
-        // These never change.
+        // Undone, and listed by `extensions::rewind`.
         venue: _,
+        // It never changes.
         hash_seed: _,
         // These describe the log, which starts again.
         now_ms: _,
@@ -373,13 +374,14 @@ fn compare_blocked_seats(planes: &[SectionPlanes], last: &SaleState, undone: &mu
         let (before, seats, held, sold, blocked) = match (base, later) {
             (
                 SectionPlanes::Seated {
-                    seats: _,
+                    seats,
                     held: _,
                     sold: _,
                     blocked: before,
                 },
                 SectionPlanes::Seated {
-                    seats,
+                    // A revision may have added some.
+                    seats: _,
                     held,
                     sold,
                     blocked,

@@ -34,6 +34,7 @@ fn learn_facts(risk: &dyn RiskScorer, facts: impl IntoIterator<Item = Fact>) {
             | Fact::OrderCancelled { .. }
             | Fact::SaleReopened { .. }
             | Fact::SeatsChanged { .. }
+            | Fact::PlanRevised { .. }
             | Fact::PhaseChanged { .. }
             | Fact::RulesSet => continue,
         };

@@ -75,7 +75,7 @@ impl Offer {
         // Count the tickets without add-ons. If no section reports its own availability, use the sale's total.
         sections.retain(|it| add_ons.iter().all(|spot| spot.section != Some(it.section)));
         let tickets: u32 = if sections.is_empty() {
-            sale.available_admissions()
+            sale.tickets_left(now_ms).0
         } else {
             sections.iter().map(|it| it.tickets).sum()
         };

@@ -176,9 +176,10 @@ impl<'l> Drain<'l> {
                 self.reopen(sale, watermark);
                 Outcome::Applied
             }
-            Fact::SeatsChanged { .. } | Fact::PhaseChanged { .. } | Fact::RulesSet => {
-                Outcome::Applied
-            }
+            Fact::SeatsChanged { .. }
+            | Fact::PhaseChanged { .. }
+            | Fact::PlanRevised { .. }
+            | Fact::RulesSet => Outcome::Applied,
         }
     }
 

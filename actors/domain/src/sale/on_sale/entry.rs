@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use crate::check_in::{EntryRule, TicketClass};
 use crate::features::Feature;
 use crate::hold::Hold;
+use crate::plan::SectionStatus;
 use crate::sale::Sale;
 use crate::schedule::DEFAULT_DURATION_MS;
 use crate::venue::SectionPlan;
@@ -113,6 +114,9 @@ impl Sale {
         // it needs no rule.
         let price = |category: u16, at: usize| *list?.prices.get(usize::from(category))?.get(at)?;
         for (section, plan) in (0..=u16::MAX).zip(&self.venue.sections) {
+            if self.section_status(section) >= SectionStatus::Cancelled {
+                continue;
+            }
             let mut categories = None;
             for (at, (kind, sections)) in types.iter_mut().enumerate() {
                 let ticket = TicketClass {
@@ -141,7 +145,10 @@ impl Sale {
             admits_until_its_end(rule) && self.policy().entry.admits_from(rule, 0)
         };
         let has_gaps = !self.tickets_without_rule(is_usable).is_empty();
-        self.after_sale.timetable.has_gaps = has_gaps;
+        // A retired section needs no check, because it has no places.
+        let mut statuses = self.extensions.plan.statuses.values();
+        let has_closed = statuses.any(|it| *it != SectionStatus::Retired);
+        self.after_sale.timetable.has_gaps = has_gaps || has_closed;
     }
 
     /// Returns whether a hold may have tickets that `index_entry` has not seen, because the prices have changed since.

@@ -47,8 +47,8 @@ impl Sale {
         let check = |kind: &str, section: u16| {
             let section = Some(section);
             match self.check_on_sale(action, [TicketClass { kind, section }], now_ms) {
-                // The section's time slot has passed. Seat selection handles that case itself.
-                Err(Rejection::SectionNotOnSale { .. }) => Ok(()),
+                // With an inventory, seat selection itself skips past time slots and closed sections.
+                Err(Rejection::SectionNotOnSale { .. }) if self.seating.has_inventory() => Ok(()),
                 checked => checked,
             }
         };

@@ -13,6 +13,7 @@ impl Sale {
         let is_inside = |ticket: &&Ticket| {
             self.ticket_record(ticket.number)
                 .is_some_and(|record| record.is_inside())
+                && !self.is_section_cancelled(ticket)
         };
         let inside: Vec<Ticket> = tickets.iter().filter(is_inside).copied().collect();
         if inside.is_empty() || self.after_sale_header().fate == EventStatus::Cancelled {

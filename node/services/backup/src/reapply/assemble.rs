@@ -24,9 +24,6 @@ use super::seats;
 
 pub fn merged_state(versions: &Versions<'_>, plan: &mut Plan) -> SaleState {
     let mut state = versions.current.state.clone();
-    if plan.report.changes_nothing() {
-        return state;
-    }
     state.now_ms = state.now_ms.max(versions.recorded.state.now_ms);
     // No change leads to this revision, so watchers and the index take a new snapshot.
     state.revision.0 += 1;

@@ -278,6 +278,15 @@ fn merge_record(sides: [&Record; 3], uses_recorded_payment: bool, is_backup_ahea
         merged.price.clone_from(&recorded.price);
         merged.case = recorded.case.clone().or(merged.case);
     } else if !current.is_ahead_of(recorded) {
+        // A plan revision can give an order other places without selling or returning anything.
+        let [before, later, now] = sides.map(|it| Some(&it.order.as_ref()?.1.seats));
+        if let Some(((_, order), later)) = merged.order.as_mut().zip(later)
+            && now == before
+            && order.seats != *later
+        {
+            order.seats = later.clone();
+            merged.price.clone_from(&recorded.price);
+        }
         // `merge_value` takes the recorded value, unless the current one has changed since the restore.
         merged
             .case

@@ -202,7 +202,7 @@ fn occupy(planes: &mut [SectionPlanes], run: &SeatRun, is_sold: bool) {
 }
 
 /// Returns the word and the bit of each seat.
-fn bits(run: &SeatRun) -> impl Iterator<Item = (usize, u64)> + use<> {
+pub fn bits(run: &SeatRun) -> impl Iterator<Item = (usize, u64)> + use<> {
     (run.first..run.first + u32::from(run.count)).map(bit_of)
 }
 

@@ -9,6 +9,8 @@ use domain::Sale;
 use domain::extensions::Extensions;
 use domain::ids::OrderId;
 use domain::organiser::Organiser;
+use domain::plan::{PlanState, SectionStatus};
+use domain::state::ActorState;
 use prost::Message as _;
 use proto::log::v1::ScheduleSale;
 
@@ -29,6 +31,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         shares,
         // Undone with the policy.
         checkout_terms: _,
+        // Revisions are undone, and reinstated with the orders. Closed and cancelled sections stay off sale.
+        plan,
         // Undone with their payments.
         exchange_requests: _,
         // Undone with the policy, whose rule lists the change.
@@ -41,10 +45,24 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         // Undone. At worst, a person who was erased later can buy up to a limit again.
         erased_buyers: _,
     } = base;
+    undone.list_and_pause("seating plan", plan.revisions != last.plan.revisions);
+    let cancelled = |plan: &PlanState| plan.sections(SectionStatus::Cancelled).count();
+    let has_more = cancelled(&last.plan) > cancelled(plan);
+    undone.record_if_changed("cancellation of sections, which are closed", has_more);
     undone.list_and_pause("shared promo codes", shares.may_offer_more(&last.shares));
     match (organiser, &last.organiser) {
         (Some(base), Some(last)) => rewind_organiser(Arc::make_mut(base), last),
         _ => Vec::new(),
+    }
+}
+
+/// Closes the sections that were closed or cancelled after the restore point.
+pub fn keep_closed_sections(base: &mut ActorState, last: &Extensions) {
+    for (section, status) in &last.plan.statuses {
+        if *status != SectionStatus::Retired && usize::from(*section) < base.planes.len() {
+            let statuses = &mut Arc::make_mut(&mut base.extensions.plan).statuses;
+            statuses.entry(*section).or_insert(SectionStatus::Closed);
+        }
     }
 }
 
@@ -98,6 +116,10 @@ pub fn settings_of(last: Extensions) -> Extensions {
         checkout_terms: Arc::default(),
         exchange_requests: Arc::default(),
         options: last.options,
+        plan: Arc::new(PlanState {
+            to_refund: BTreeSet::new(),
+            ..Arc::unwrap_or_clone(last.plan)
+        }),
         // The organiser's series is undone, and would take later details back from this date.
         series: Arc::new(last.series.without_details()),
         directory_entry: last.directory_entry,
@@ -123,6 +145,8 @@ pub fn reinstate(
         add_ons,
         // The current list is kept. It drops the parties whose holds became orders.
         waitlist: _,
+        // `reapply::revision` has merged it.
+        plan: _,
         // Only events are reinstated.
         organiser: _,
         // The current settings are kept, and the resolver counts the uses of shared codes again.
@@ -137,6 +161,7 @@ pub fn reinstate(
     merged.reinstate_corrections(corrections, changed);
     merged.reinstate_checkout_terms(checkout_terms, changed);
     merged.reinstate_exchange_requests(exchange_requests);
+    merged.queue_cancelled_orders();
     // Before log level 4 both are empty, and must stay so.
     if [recorded, merged.extensions()] != [&Extensions::default(); 2] {
         merged.reinstate_purchases(recorded, |order| changed.contains(&order));

@@ -47,7 +47,7 @@ impl Scenario {
             let stored = &mut groups.get_mut(&1).unwrap().sales[0];
             let mut sale = unpack(stored).unwrap();
             edit(&mut sale);
-            stored.chapters = actors::codec::snapshot::chapters::write(&sale.export());
+            stored.chapters = actors::codec::snapshot::chapters::encode(&sale.actor_state());
         }
     }
 
@@ -126,6 +126,62 @@ async fn unfinished_season_ticket_keeps_its_recorded_part_and_later_order_number
     let recording = crate::reapply::Recording::decode(&report.recordings[0].recording).unwrap();
     let (merged, _) = recording.merge(&restored, &Default::default()).unwrap();
     assert_eq!(merged.export().orders, last.orders);
+}
+
+#[tokio::test]
+async fn later_plan_is_undone_and_comes_back_with_its_orders() {
+    use domain::plan::{PlanRevision, SectionStatus};
+    let revise = |sale: &mut Sale, layout: u8| {
+        let mut revision = PlanRevision {
+            venue: sale.venue().clone(),
+            layout: Arc::new(vec![layout]),
+            ..PlanRevision::default()
+        };
+        // The unsold seats are retired, so the next order gets a new one.
+        revision.venue.sections.extend_from_within(..);
+        let seats = [2, 3].map(|seat| SeatRef { section: 0, seat });
+        revision.retired_seats = seats.into();
+        let revision = Arc::new(revision);
+        let outcome = apply(sale, PartnerId(0), Service::RevisePlan { revision }.into());
+        assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
+    };
+    let mut case = Scenario::new().await;
+    case.edit(LATER, |sale| {
+        revise(sale, 1);
+        for (_, body) in purchase(COMPLETE_MS, 9) {
+            let log::part::Body::Commands(batch) = body else {
+                unreachable!("a purchase consists of commands");
+            };
+            let mut scratch = Default::default();
+            let request = actors::codec::record::decode(&batch.records, &mut scratch).unwrap();
+            apply(sale, PartnerId(1), request.command);
+        }
+    });
+    let close = Service::SetSectionStatus {
+        sections: vec![0],
+        status: SectionStatus::Closed,
+        keeps_passes: false,
+    };
+    case.send(LATER, close.into());
+    let Scenario(mut state) = case;
+    let report = prepare(&mut state).unwrap();
+    let [mut restored, last] =
+        [&state.groups, &state.later_groups].map(|it| unpack(&it[&1].sales[0]).unwrap());
+    assert_eq!(restored.plan_version(), 0);
+    assert_eq!(restored.phase(), Phase::Paused);
+    assert_eq!(restored.section_status(0), SectionStatus::Closed);
+
+    let recording = crate::reapply::Recording::decode(&report.recordings[0].recording).unwrap();
+    let merge = |sale: &Sale| recording.merge_actor(&sale.actor_state(), &Default::default(), 0);
+    let (merged, _) = merge(&restored).unwrap();
+    let seats = merged.order(OrderId(9)).unwrap().seats;
+    assert_eq!(seats.as_slice()[0].section, 1);
+    assert_eq!(merged.export().planes, last.export().planes);
+    assert_eq!(merged.extensions().plan, last.extensions().plan);
+    assert!(merge(&merged).unwrap().1.changes_nothing());
+    // The same index would be another seat in another revision.
+    revise(&mut restored, 2);
+    assert!(merge(&restored).is_err());
 }
 
 fn draft() -> Change {

@@ -227,7 +227,10 @@ impl ModelSale {
                 row.unwrap().seats = seats;
             }
             Fact::SaleReopened { .. } => rows.retain(|row| row.order.is_none()),
-            Fact::SeatsChanged { .. } | Fact::PhaseChanged { .. } | Fact::RulesSet => {}
+            Fact::SeatsChanged { .. }
+            | Fact::PhaseChanged { .. }
+            | Fact::PlanRevised { .. }
+            | Fact::RulesSet => {}
         }
     }
 

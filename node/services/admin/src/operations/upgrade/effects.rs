@@ -49,6 +49,8 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         // Formats and operations, which no buyer or partner notices.
         SnapshotChapters | Documents | RecordMarks | AuditLog | Moves | Sites | Invitations | Roles | FeatureFlags
         | LoadShedding | Team | AbridgedPriceLists | LedgerDigest | Protocol | Organisers => vec![],
+        // It only accepts changes that were refused before.
+        PlanRevisions => vec![],
         // Stored orders get their customers in the background, and do not change.
         Customers => vec![],
         // It makes a difference only after a jump of the clock.
