@@ -84,7 +84,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         write(file, serde_json::to_string_pretty(&study)? + "\n")?;
     }
     if let Some(file) = &args.html {
-        write(file, page::write(&study, source.log.start.venue()))?;
+        write(file, page::write(&study, &source.log.last_plan().0))?;
     }
     Ok(())
 }

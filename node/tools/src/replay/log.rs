@@ -12,8 +12,9 @@ use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
 use cluster::level::{self, Level};
 use domain::Sale;
-use domain::command::Request;
+use domain::command::{Command, Request, Service};
 use domain::rejection::Phase;
+use domain::venue::Venue;
 use prost::Message as _;
 use proto::log::v1 as pb;
 
@@ -23,6 +24,25 @@ pub struct SaleLog {
     /// The packed seat map, which has the names of categories and sections.
     pub layout: Bytes,
     pub lines: Vec<Line>,
+}
+
+impl SaleLog {
+    /// Returns the venue and the packed seat map of the last revision, which have every seat that was ever sold.
+    pub fn last_plan(&self) -> (Venue, Bytes) {
+        let mut scratch = Scratch::default();
+        for line in self.lines.iter().rev() {
+            if let Some(Command::Service(service)) = line.request(&mut scratch).map(|it| it.command)
+                && let Service::RevisePlan { revision } = &*service
+            {
+                return (revision.venue.clone(), revision.layout.to_vec().into());
+            }
+        }
+        let layout = match self.start.plan_version() {
+            0 => self.layout.clone(),
+            _ => self.start.extensions().plan.layout.to_vec().into(),
+        };
+        (self.start.venue().clone(), layout)
+    }
 }
 
 /// One command or level change in the sale's log.

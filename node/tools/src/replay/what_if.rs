@@ -15,7 +15,7 @@ use actors::codec::command::Scratch;
 use anyhow::{bail, ensure};
 use domain::Sale;
 use domain::change::Change;
-use domain::command::{Command, Request};
+use domain::command::{Command, Request, Service};
 use domain::ids::IdempotencyKey;
 use domain::outcome::Outcome;
 use domain::rejection::{Phase, Rejection};
@@ -248,6 +248,21 @@ impl Simulation<'_> {
             (Command::SetPrices(list), Some(other)) => {
                 *list = other.clone();
                 true
+            }
+            (Command::Service(service), prices) => {
+                // The scenario may have refused an earlier revision, because it had sold other seats.
+                if let Service::RevisePlan { revision } = &mut **service {
+                    let revision = std::sync::Arc::make_mut(revision);
+                    revision.replaces = self.sale.plan_version();
+                    revision.prices.take_if(|_| prices.is_some());
+                    if let Some(new) = &mut revision.prices {
+                        new.replaces = self.sale.price_list().map_or(0, |it| it.0);
+                    }
+                    if let Some(new) = &mut revision.policy {
+                        new.replaces = self.sale.policy_fingerprint();
+                    }
+                }
+                false
             }
             _ => false,
         };

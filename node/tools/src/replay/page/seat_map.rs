@@ -108,7 +108,8 @@ fn paths(result: &SaleResult, venue: &Venue, dots: &[Dot], step_ms: u64) -> Stri
     for (run, at_ms) in &result.sold {
         let after_ms = at_ms.saturating_sub(result.opened_ms.unwrap_or(0));
         let range = run.first as usize..run.first as usize + usize::from(run.count);
-        if let Some(seats) = colours[usize::from(run.section)].get_mut(range) {
+        let section = colours.get_mut(usize::from(run.section));
+        if let Some(seats) = section.and_then(|it| it.get_mut(range)) {
             seats.fill(((after_ms / step_ms) as usize).min(STEPS));
         }
     }
