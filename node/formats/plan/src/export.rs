@@ -83,6 +83,7 @@ fn zone(section: &v1::Section, names: &mut CategoryNames<'_>) -> Zone {
         capacity,
         category,
         outline,
+        ..
     } = section;
     let spacings = (rows.iter()).flat_map(|row| adjacency::spacings(&points(row)));
     let pitch = adjacency::pitch(spacings);

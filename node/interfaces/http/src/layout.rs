@@ -13,6 +13,7 @@ pub fn view(event_id: u64, map: SeatMap, positions_only: bool) -> Layout {
         height,
         stage,
         shapes,
+        ..
     } = map;
     Layout {
         event_id,
@@ -52,6 +53,7 @@ fn section_view(section: ProtoSection, positions_only: bool) -> Section {
         capacity,
         category,
         outline,
+        ..
     } = section;
     let mut view = Section {
         name,
