@@ -6,7 +6,7 @@ use bytes::Bytes;
 /// See `catalogue.proto`.
 #[derive(Clone, PartialEq, Eq, Hash, prost::Message)]
 pub struct GetSeatMapResponse {
-    /// Identifies the layout. It stays the same for the event's lifetime.
+    /// Identifies the layout. It changes when the event's plan is revised.
     #[prost(string, tag = "1")]
     pub etag: String,
     /// An encoded `SeatMap`; absent when the caller has it already.

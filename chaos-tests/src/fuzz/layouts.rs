@@ -36,6 +36,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
         companion: n == 2,
         restricted_view: n == 3,
         aisle_after: n == 4,
+        retired: n == 5,
     };
     let layout = pb::SeatMap {
         name: "Hall".to_owned(),

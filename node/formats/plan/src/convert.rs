@@ -77,6 +77,7 @@ pub(super) fn convert(
             height: size.y,
             stage,
             shapes,
+            version: 0,
         },
         blocked,
         report,

@@ -8,7 +8,7 @@ use prost::Message as _;
 use crate::prelude::*;
 
 const PAGE_BYTES: u32 = 3_000_000;
-/// A plan never changes, but a restored cluster may reuse its event's ID.
+/// A version of a plan never changes, but a restored cluster may reuse its event's ID.
 const TTL: Duration = Duration::from_secs(600);
 
 pub struct Plan {
@@ -20,7 +20,17 @@ pub struct Plan {
 
 /// Returns an event's plan.
 pub async fn plan(cx: &Context, event_id: u64) -> Result<Arc<Plan>, Error> {
-    cx.get_or_load(format!("plan/{event_id}"), TTL, fetch(cx, event_id))
+    let sale = crate::offer::load(cx, event_id).await;
+    let version = sale.map_or(0, |sale| sale.offer.plan_version);
+    let load = async {
+        let (plan, size_bytes) = fetch(cx, event_id).await?;
+        if plan.map.version < version {
+            let reason = "the node that sent the seat map does not have its latest revision yet";
+            return Err(Error::Internal(reason.into()));
+        }
+        Ok((plan, size_bytes))
+    };
+    cx.get_or_load(format!("plan/{event_id}/{version}"), TTL, load)
         .await
 }
 

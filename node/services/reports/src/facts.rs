@@ -163,7 +163,7 @@ pub fn section_counts(sale: &Sale) -> Vec<[u32; 4]> {
     // A plane is a bitmap with one bit for each seat.
     let ones = |plane: Vec<u64>| plane.iter().map(|word| word.count_ones()).sum();
     let planes = (0..=u16::MAX).map_while(|section| sale.planes(section));
-    planes
+    let mut counts: Vec<[u32; 4]> = planes
         .map(|planes| match planes {
             SectionPlanes::Seated {
                 seats,
@@ -177,7 +177,13 @@ pub fn section_counts(sale: &Sale) -> Vec<[u32; 4]> {
                 sold,
             } => [capacity, held, 0, sold],
         })
-        .collect()
+        .collect();
+    for run in sale.retired_seats() {
+        let [total, _, blocked, _] = &mut counts[usize::from(run.section)];
+        *total -= u32::from(run.count);
+        *blocked -= u32::from(run.count);
+    }
+    counts
 }
 
 impl OrderFacts {

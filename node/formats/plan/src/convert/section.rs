@@ -235,6 +235,7 @@ impl SectionBuilder<'_, '_> {
                 capacity,
                 category,
                 outline: outline.flat_map(|point| [point.x, point.y]).collect(),
+                ..v1::Section::default()
             },
             SectionPlan::General {
                 capacity,
@@ -273,6 +274,7 @@ fn layout_seat(seat: PlacedSeat<'_>, aisle: bool) -> v1::Seat {
         companion: has(Attributes::COMPANION),
         restricted_view: has(Attributes::RESTRICTED_VIEW),
         aisle_after: aisle,
+        retired: false,
     }
 }
 

@@ -37,6 +37,11 @@ impl Availability {
             Some(seats) => seats,
             None => Availability::new(&*snapshot(shop, event_id).await?),
         };
+        for closed in &offer.closed_sections {
+            if let Some(bits) = seats.0.get_mut(*closed as usize) {
+                bits.fill(0);
+            }
+        }
         if offer.has_inventory {
             let max_age_s = 2;
             let inventory = shop.inventory(event_id, max_age_s).await?;

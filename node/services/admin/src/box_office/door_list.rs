@@ -100,6 +100,11 @@ impl DoorLists {
         let venue = admin.venue(&replica, key).await?;
         let shared = self.revisions(event_id, key.0);
         let mut revisions = shared.lock().await;
+        if revisions.plan_version != venue.map.version {
+            // Any seat may have a new label, so phones get every order again.
+            *revisions = Revisions::new(key.0);
+            revisions.plan_version = venue.map.version;
+        }
         let age_ms = revisions.refresh(admin, &replica).await?;
         let mut last_sent = revisions.parse_cursor(&query.cursor);
         let changed = revisions.since(last_sent);
@@ -177,6 +182,7 @@ impl DoorOrder {
 struct Revisions {
     /// Distinguishes these numbers from those of other nodes and earlier runs.
     epoch: u128,
+    plan_version: u32,
     newest: u64,
     /// The digest of each order, and the revision at which it last changed.
     orders: Vec<(u64, u64)>,

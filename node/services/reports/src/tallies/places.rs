@@ -46,6 +46,7 @@ impl Tally for Sections {
 
     fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
         let sections = event.map.sections.iter().zip(&self.0);
+        let sections = sections.filter(|(section, _)| !section.retired);
         let rows = sections.map(|(section, &([places, held, blocked, sold], sum))| {
             vec![
                 Cell::text(&section.name),
@@ -148,9 +149,11 @@ impl Tally for HeatMap {
         let mut rows = Vec::new();
         for (index, section) in event.map.sections.iter().enumerate() {
             let seated = section.rows.iter().enumerate();
-            let seated =
-                seated.map(|(i, row)| (Some(i), row.label.as_str(), row.seats.len() as u64));
-            let is_standing = section.rows.is_empty();
+            let seated = seated.filter_map(|(i, row)| {
+                let places = row.seats.iter().filter(|seat| !seat.retired).count() as u64;
+                (places > 0).then_some((Some(i), row.label.as_str(), places))
+            });
+            let is_standing = section.rows.is_empty() && !section.retired;
             let standing = is_standing.then_some((None, "", section.capacity.into()));
             for (row, label, places) in seated.chain(standing) {
                 // The times are already sorted, because orders are added oldest first.
