@@ -40,7 +40,7 @@ fn get_offer(node: &TestNode, event_id: u64, etag: &str) -> pb::GetOfferResponse
     let request = pb::GetOfferRequest {
         event_id,
         if_none_match: etag.to_owned(),
-        skip_archive: false,
+        ..Default::default()
     };
     node.shop_rpc("get_offer", request).unwrap()
 }

@@ -64,7 +64,8 @@ pub(super) fn convert(
     let (stage, shapes) = shapes::shapes(plan, &report.stage, &mut warnings);
     report.warnings = warnings.messages();
     report.warnings_left_out = warnings.left_out;
-    let (sections, plans) = built.into_iter().unzip();
+    let (mut sections, plans): (Vec<_>, _) = built.into_iter().unzip();
+    crate::slots::convert_names(&mut sections);
     let size = Point::new(plan.size.width, plan.size.height);
     let size = size.rounded();
     Ok(Imported {

@@ -46,7 +46,8 @@ pub fn unpack(packed: &[u8]) -> Result<Bytes, LayoutError> {
 /// Decodes a compressed layout, and returns its ETag and seat map.
 pub fn layout_from_bytes(packed: &[u8]) -> Result<(String, SeatMap), LayoutError> {
     let plain = unpack(packed)?;
-    let seat_map = SeatMap::decode(&plain[..]).map_err(LayoutError::Decode)?;
+    let mut seat_map = SeatMap::decode(&plain[..]).map_err(LayoutError::Decode)?;
+    crate::slots::convert_names(&mut seat_map.sections);
     Ok((etag(&plain), seat_map))
 }
 

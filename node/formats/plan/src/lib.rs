@@ -41,6 +41,8 @@ mod parse;
 mod report;
 pub mod seat_list;
 mod sketch;
+#[doc(hidden)]
+pub mod slots;
 mod stage;
 mod theatre;
 

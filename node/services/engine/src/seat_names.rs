@@ -8,6 +8,7 @@ use domain::ids::SeatRef;
 use domain::outcome::{SeatRun, SeatRuns};
 use plan::LayoutError;
 use plan::names::{Named, SeatRange, seat_names};
+use plan::slots::TimedProduct;
 use proto::channel::v1::{NamedSeats, SeatMap};
 use xxhash_rust::xxh3::xxh3_128;
 
@@ -17,8 +18,8 @@ pub use self::{ticket_seat_name as ticket_place, trip_section_name as through};
 /// The most seats in the cache. Each takes a few hundred bytes.
 const SEATS_MAX: usize = 400_000;
 
-/// A parsed layout with the hash of its packed bytes.
-type Cached = (u128, Arc<SeatMap>);
+/// A parsed layout with the hash of its packed bytes, and its timed products.
+type Cached = (u128, Arc<SeatMap>, Arc<[TimedProduct]>);
 
 #[derive(Clone, Default)]
 pub struct SeatNames {
@@ -41,12 +42,22 @@ impl SeatNames {
             .collect())
     }
 
+    /// Returns the timed products of a result of `map`, usually without visiting its sections.
+    #[doc(hidden)]
+    pub fn timed_products(&self, map: &Arc<SeatMap>) -> Arc<[TimedProduct]> {
+        let recent = self.recent.lock().unwrap_or_else(PoisonError::into_inner);
+        match recent.iter().rfind(|it| Arc::ptr_eq(&it.1, map)) {
+            Some((.., timed)) => Arc::clone(timed),
+            None => plan::slots::products(map).into(),
+        }
+    }
+
     pub fn map(&self, layout: &[u8]) -> Result<Arc<SeatMap>, LayoutError> {
         let hash = xxh3_128(layout);
         let lock = || self.recent.lock().unwrap_or_else(PoisonError::into_inner);
         {
             let mut recent = lock();
-            let at = recent.iter().position(|(key, _)| *key == hash);
+            let at = recent.iter().position(|(key, ..)| *key == hash);
             if let Some(entry) = at.and_then(|at| recent.remove(at)) {
                 let map = Arc::clone(&entry.1);
                 recent.push_back(entry);
@@ -62,12 +73,13 @@ impl SeatNames {
         for seat in rows.flat_map(|row| &mut row.seats) {
             seat.guid = String::new();
         }
+        let timed = plan::slots::products(&map).into();
         let map = Arc::new(map);
         let mut recent = lock();
-        recent.push_back((hash, Arc::clone(&map)));
+        recent.push_back((hash, Arc::clone(&map), timed));
         // Evict the least recently used layouts, but never the one just added.
         while recent.len() > 1
-            && recent.iter().map(|(_, map)| seat_count(map)).sum::<usize>() > SEATS_MAX
+            && recent.iter().map(|it| seat_count(&it.1)).sum::<usize>() > SEATS_MAX
         {
             recent.pop_front();
         }
@@ -77,7 +89,8 @@ impl SeatNames {
 
 fn seat_count(map: &SeatMap) -> usize {
     let rows = map.sections.iter().flat_map(|section| &section.rows);
-    rows.map(|row| row.seats.len()).sum()
+    // A section takes about as much memory as a seat, and a calendar has thousands.
+    map.sections.len() + rows.map(|row| row.seats.len()).sum::<usize>()
 }
 
 fn to_proto(named: Named<'_>) -> NamedSeats {

@@ -44,8 +44,11 @@ impl Blueprint {
         };
         let mut imported = plan::read(&event.plan, &options).map_err(invalid_plan)?;
         let (_, with_drawing) = plan::layout_bytes(&imported.seat_map).map_err(internal)?;
-        // The seed ignores the drawing, so that a creation begun by an earlier release can be retried.
+        // The seed ignores the drawing and the slots, so that a creation begun by an earlier release can be retried.
         (imported.seat_map.stage, imported.seat_map.shapes) = (None, Vec::new());
+        for section in &mut imported.seat_map.sections {
+            section.slot = None;
+        }
         let (etag, plain) = plan::layout_bytes(&imported.seat_map).map_err(internal)?;
         let layout = if Feature::PlanDrawings.is_active_at(level) {
             with_drawing
