@@ -39,6 +39,8 @@ pub mod names;
 mod normalise;
 mod parse;
 mod report;
+#[doc(hidden)]
+pub mod revision;
 pub mod seat_list;
 mod sketch;
 #[doc(hidden)]
@@ -114,7 +116,7 @@ pub fn read(bytes: &[u8], options: &Options) -> Result<Imported, PlanError> {
     convert::convert(&plan, warnings, options)
 }
 
-/// Returns the JSON of a plan that imports as this seat map.
+/// Returns the JSON of a plan that imports as this seat map, without its retired seats and sections.
 pub fn write(seat_map: &SeatMap) -> Vec<u8> {
-    export::export(seat_map).to_json()
+    export::export(&revision::compact(seat_map)).to_json()
 }

@@ -2,11 +2,13 @@
 //! Matching ignores case, whitespace, accents and character width.
 
 use std::cmp::Ordering;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::fmt;
 use std::ops::Range;
 
 use proto::channel::v1::{Row, Seat, SeatMap, Section};
+
+use crate::revision;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{
@@ -191,6 +193,30 @@ pub fn resolve(map: &SeatMap, name: &str) -> Result<SeatRange, NameFault> {
     }
 }
 
+/// Like [`resolve`], but also accepts a row that is stored in several parts, as it is after a revision has added seats.
+#[doc(hidden)]
+pub fn resolve_parts(map: &SeatMap, name: &str) -> Result<Vec<SeatRange>, NameFault> {
+    let error = match resolve(map, name) {
+        Ok(range) => return Ok(vec![range]),
+        Err(error) => error,
+    };
+    let (parts, mut numbers, mut rows) = (resolve_all(map, name), HashSet::new(), HashSet::new());
+    for part in &parts {
+        let seats = revision::seats(&map.sections[usize::from(part.section)]);
+        for (row, seat) in seats.skip(part.first as usize).take(part.count as usize) {
+            rows.insert((part.section, row));
+            if !seat.retired && !numbers.insert(&seat.number) {
+                return Err(error);
+            }
+        }
+    }
+    if parts.len() > 1 && rows.len() == 1 {
+        Ok(parts)
+    } else {
+        Err(error)
+    }
+}
+
 /// Returns every match of a name. This is for searches, where ambiguity is not an error.
 pub fn resolve_all(map: &SeatMap, name: &str) -> Vec<SeatRange> {
     let matches = find_closest(map, &fold(name)).into_iter();
@@ -200,8 +226,9 @@ pub fn resolve_all(map: &SeatMap, name: &str) -> Vec<SeatRange> {
 /// Returns the matches of the first spelling that has any: as typed, with the only section's name in front, or with the
 /// section respelled. Each is tried exactly, and then without accents and character width.
 fn find_closest(map: &SeatMap, query: &str) -> Vec<Match> {
-    let only_section =
-        (map.sections.len() == 1).then(|| format!("{}/{query}", map.sections[0].name));
+    let mut live = map.sections.iter().filter(|it| !it.retired);
+    let only_section = live.next().filter(|_| live.next().is_none());
+    let only_section = only_section.map(|section| format!("{}/{query}", section.name));
     let respelled = std::iter::once_with(|| respell_section(map, query));
     let names = [Some(query.to_owned()), only_section]
         .into_iter()
@@ -244,7 +271,8 @@ fn find(map: &SeatMap, query: &str, normalise: Normaliser) -> Vec<Match> {
         let Some(rest) = strip_segment(query, &normalise(&section.name)) else {
             continue;
         };
-        for (offset, row) in rows(section) {
+        let is_retired = |row: &Row| !row.seats.is_empty() && row.seats.iter().all(|it| it.retired);
+        for (offset, row) in rows(section).filter(|(_, row)| !is_retired(row)) {
             let label = normalise(&row.label);
             let ranges: Vec<Range<usize>> = if label == rest {
                 std::iter::once(0..row.seats.len()).collect()
@@ -269,7 +297,7 @@ fn find(map: &SeatMap, query: &str, normalise: Normaliser) -> Vec<Match> {
 /// Returns the index ranges in a row that match a seat number, or two numbers joined by a dash.
 fn find_in_row(row: &Row, query: &str, normalise: Normaliser) -> Vec<Range<usize>> {
     let mut positions: HashMap<String, Vec<usize>> = HashMap::new();
-    for (at, seat) in row.seats.iter().enumerate() {
+    for (at, seat) in row.seats.iter().enumerate().filter(|(_, it)| !it.retired) {
         positions
             .entry(normalise(&seat.number))
             .or_default()
@@ -321,17 +349,14 @@ fn fold(name: &str) -> String {
 
 /// Names the first part of `query` that the plan lacks (section, row or seat), and lists the alternatives.
 fn unknown_error(map: &SeatMap, name: &str, query: &str) -> NameFault {
-    let mut sections = map.sections.iter();
-    let section = sections.find_map(|section| {
+    let sections = map.sections.iter().filter(|it| !it.retired);
+    let section = sections.clone().find_map(|section| {
         let name = fold(&section.name);
         let rest = strip_segment(query, &name).or((query == name).then_some(""))?;
         Some((section, rest))
     });
     let (kind, names): (_, Vec<&str>) = match section {
-        None => (
-            "section",
-            map.sections.iter().map(|section| &*section.name).collect(),
-        ),
+        None => ("section", sections.map(|section| &*section.name).collect()),
         Some((section, rest)) => {
             let mut rows = section.rows.iter();
             match rows.find(|row| strip_segment(rest, &fold(&row.label)).is_some()) {

@@ -100,9 +100,12 @@ impl SeatList {
     pub fn into_domain(mut self, map: &SeatMap) -> Result<Vec<SeatRef>, Problem> {
         // Consecutive seat numbers need not be adjacent. `resolve` returns one adjacent run; these are the other seats.
         let mut non_adjacent = std::collections::BTreeSet::new();
+        let mut ranges = Vec::new();
         for name in &self.names {
-            let range = plan::names::resolve(map, name);
-            let range = range.map_err(|error| Problem::bad_request(format!("names: {error}")))?;
+            let parts = plan::names::resolve_parts(map, name);
+            ranges.extend(parts.map_err(|error| Problem::bad_request(format!("names: {error}")))?);
+        }
+        for range in ranges {
             self.seats.push(Span {
                 section: range.section,
                 seat: range.first,
@@ -122,6 +125,11 @@ impl SeatList {
             non_adjacent.remove(seat);
         }
         seats.extend(non_adjacent);
+        // A named row or range may span retired seats.
+        if !self.names.is_empty() {
+            let retired = std::collections::BTreeSet::from_iter(plan::revision::retired(map));
+            seats.retain(|seat| !retired.contains(seat));
+        }
         Ok(seats)
     }
 }
