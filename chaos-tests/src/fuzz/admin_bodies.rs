@@ -90,6 +90,7 @@ pub const BODIES: &[&str] = &[
     "VoucherCode",
     "ConfirmClock",
     "ShareCodes",
+    "RevisePlan",
 ];
 
 /// The first byte selects the request type. The unnamed entry in `BODIES` stands for plain text values.
@@ -310,6 +311,7 @@ pub fn run(data: &[u8]) {
         73 => check(read::<requests::VoucherCode>(&body), |_| Ok(())),
         74 => check(read::<requests::ConfirmClock>(&body), |_| Ok(())),
         75 => check(read(&body), check_shared_limits),
+        76 => check(read(&body), check_revision),
         _ => check_text(&body),
     }
 }
@@ -339,6 +341,12 @@ fn check<T>(body: Option<T>, convert: impl FnOnce(T) -> Result<(), Problem>) {
         assert!((400..500).contains(&problem.status), "{problem:?}");
         assert!(!problem.detail.is_empty());
     }
+}
+
+fn check_revision(request: onsale_api::revision::RevisePlan) -> Result<(), Problem> {
+    let mut map = SeatMap::default();
+    map.sections.push(Default::default());
+    onsale_api::revision::set_capacities(&mut map, &request.capacities)
 }
 
 fn assert_valid_name(name: &str) {

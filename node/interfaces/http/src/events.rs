@@ -41,7 +41,7 @@ pub fn routes(routes: &mut RouteTable) {
     routes.delete("/v1/events/{event_id}", needs(ManageEvents), delete)
         .summary("Deletes an event that has no orders.");
     routes.get("/v1/events/{event_id}/layout", needs(ReadEvents), layout)
-        .query::<LayoutQuery>().response::<responses::Layout>()
+        .query::<LayoutQuery>().response::<onsale_api::revision::EventLayout>()
         .summary("Returns the sections, rows and seats. Supports If-None-Match.");
     routes.get("/v1/events/{event_id}/plan", needs(ReadEvents), plan)
         .response::<responses::PlanFile>()
@@ -241,9 +241,8 @@ pub async fn layout(call: Call) -> Response {
             .insert_header(ETag(etag))
             .finish());
     }
-    Ok(HttpResponse::Ok()
-        .insert_header(ETag(etag))
-        .json(crate::layout::view(event_id, layout.map, positions_only)))
+    let view = crate::layout::event_view(event_id, layout.map, positions_only);
+    Ok(HttpResponse::Ok().insert_header(ETag(etag)).json(view))
 }
 
 async fn plan(call: Call) -> Response {

@@ -1,7 +1,21 @@
 //! Converts a seat map to its JSON form, either in full or with only what is needed to draw it.
 
 use onsale_api::responses::{Category, Layout, PlanShape, Row, Seat, Section};
+use onsale_api::revision::EventLayout;
 use proto::channel::v1::{SeatMap, Section as ProtoSection, Shape};
+
+/// Adds what revisions have changed to [`view`].
+pub fn event_view(event_id: u64, map: SeatMap, positions_only: bool) -> EventLayout {
+    let sections = (0..).zip(&map.sections).filter(|(_, it)| it.retired);
+    EventLayout {
+        plan_version: map.version,
+        retired_sections: sections.map(|(index, _)| index).collect(),
+        retired_seats: plan::revision::retired(&map)
+            .map(|it| [it.section.into(), it.seat])
+            .collect(),
+        layout: view(event_id, map, positions_only),
+    }
+}
 
 /// With `positions_only`, each seat is reduced to three numbers: x and y in tenths, and its category.
 pub fn view(event_id: u64, map: SeatMap, positions_only: bool) -> Layout {

@@ -57,6 +57,7 @@ mod proxy;
 mod refunds;
 mod reinstate;
 mod reports;
+mod revision;
 mod revocation;
 mod route_table;
 mod routes;

@@ -35,6 +35,7 @@ pub(crate) fn table() -> RouteTable {
     table.add("Events", crate::moves::routes);
     table.add("Events", live::routes);
     table.add("Halls", crate::halls::routes);
+    table.add("Halls", crate::revision::routes);
     table.add("Catalogue", catalogue::routes);
     table.add("Catalogue", crate::profile::routes);
     table.add("Catalogue", crate::mail_server::routes);

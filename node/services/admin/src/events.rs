@@ -17,6 +17,7 @@ mod promo_codes;
 mod reads;
 pub(crate) mod rehearsal;
 mod reschedule;
+pub(crate) mod revision;
 mod schedule;
 pub(crate) mod series;
 mod shared_codes;

@@ -37,6 +37,8 @@ pub mod rejection;
 pub mod reports;
 pub mod requests;
 pub mod responses;
+#[doc(hidden)]
+pub mod revision;
 pub mod series;
 pub mod setting;
 #[doc(hidden)]

@@ -44,9 +44,9 @@ pub fn for_event(source: &PriceList, map: &SeatMap, starts_at_ms: i64) -> Result
 /// Returns the categories that have seats or standing places.
 pub fn categories_in_use(map: &SeatMap) -> BTreeSet<&str> {
     let mut numbers = BTreeSet::new();
-    for section in &map.sections {
+    for section in map.sections.iter().filter(|it| !it.retired) {
         let seats = section.rows.iter().flat_map(|row| &row.seats);
-        numbers.extend(seats.map(|seat| seat.category));
+        numbers.extend(seats.filter(|it| !it.retired).map(|it| it.category));
         numbers.extend(section.rows.is_empty().then_some(section.category));
     }
     let categories = numbers

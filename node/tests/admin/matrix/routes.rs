@@ -408,6 +408,9 @@ impl Route {
             (_, "/terms" | "/terms/check" | "/terms/preview") => {
                 json!({ "policy": { "base": "", "values": { "transfer": "none" } }, "example": { "category": "Front", "tickets": ["adult"] } })
             }
+            (_, "/plan/revisions") => {
+                json!({ "plan": node.get(path.trim_end_matches("/revisions"))["plan"] })
+            }
             (_, "/codes/generate") => json!({ "rule": "guests", "count": 2 }),
             (_, "/imports" | "/imports/check") => return "Name\nAda Byron\n".into(),
             (_, "/v1/plans/seat-list") => return "Row,Seat\nA,1-4\n".into(),

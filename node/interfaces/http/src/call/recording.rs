@@ -72,7 +72,7 @@ const UNRECORDED_READS: [Right; 10] = [
 ];
 
 /// Routes whose bodies are hashed. Any other may hold a password or a buyer's name, which a hash would let people guess.
-const HASHED: [&str; 17] = [
+const HASHED: &[&str] = &[
     "PATCH /v1/events/{event_id}",
     "PATCH /v1/events/{event_id}/series",
     "PATCH /v1/events/{event_id}/series/details",
@@ -80,6 +80,7 @@ const HASHED: [&str; 17] = [
     "POST /v1/events",
     "POST /v1/events/{event_id}/books/close",
     "POST /v1/events/{event_id}/copy",
+    "POST /v1/events/{event_id}/plan/revisions",
     "POST /v1/events/{event_id}/postpone",
     "POST /v1/events/{event_id}/queue",
     "POST /v1/events/{event_id}/series",
@@ -286,7 +287,7 @@ mod tests {
             let mut posts = routes.iter().filter(|(method, ..)| method == "POST");
             assert!(posts.any(|(_, path, _)| *path == quiet), "{quiet}");
         }
-        for hashed in HASHED {
+        for &hashed in HASHED {
             let mut names = routes
                 .iter()
                 .map(|(method, path, _)| format!("{method} {path}"));

@@ -2,11 +2,13 @@
 
 use std::sync::Arc;
 
+use actors::SaleHandle;
 use cluster::map::SaleEntry;
 use domain::Feature;
 use domain::after_sale::EventStatus;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, PartnerId};
+use domain::options::EventOptions;
 use domain::policy::Policy;
 use domain::price::List;
 use onsale_api::ledger::DebtKind;
@@ -62,11 +64,37 @@ impl Admin {
         let replica = self.fresh_replica(event_id).await?;
         // Notifications contain barcodes, so the event needs its ticket secret.
         let venue = self.venue(&replica, key).await?;
-        let read = |sale: &domain::Sale, _| (sale.price_list(), Arc::clone(sale.policy()));
-        let (prices, before) = self.read(&replica, read).await?;
-        let event = self.event_entry(event_id)?;
+        let prices = self.read(&replica, |sale, _| sale.price_list()).await?;
         let list = prices.as_ref().map(|(_, prices)| &prices.list);
-        let names = self.policy_names(&event, &venue.map, list, &before);
+        let compiled = self.compile_policy(caller, &replica, &venue.map, list, source);
+        let (policy, options, warnings) = compiled.await?;
+        // Only the newer command leaves unpaid orders the terms of their checkout.
+        let command = if self.require_feature(Feature::AwaitedBuyers).is_ok() {
+            let options = Arc::new(options);
+            Service::SetPolicyWithOptions { policy, options }
+        } else {
+            Service::SetPolicy { policy }
+        };
+        let mut applied = self.run_service(event_id, key, command).await?;
+        applied.warnings.extend(warnings);
+        Ok(self.with_file_warnings(applied).await)
+    }
+
+    /// Compiles and checks a policy for a plan and a price list. Also returns its warnings.
+    pub(crate) async fn compile_policy(
+        &self,
+        caller: &Operator,
+        replica: &SaleHandle,
+        map: &SeatMap,
+        list: Option<&List>,
+        source: String,
+    ) -> Answer<(Arc<Policy>, EventOptions, Vec<String>)> {
+        let event_id = replica.id().0;
+        let event = self.event_entry(event_id)?;
+        let before = self
+            .read(replica, |sale, _| Arc::clone(sale.policy()))
+            .await?;
+        let names = self.policy_names(&event, map, list, &before);
         let parse = move || prices::policy::read_with_options(&source, &names, timestamp::parse);
         let parsed = self.parse(event_id, parse).await?;
         let (mut policy, options, warnings) = parsed
@@ -82,7 +110,7 @@ impl Admin {
         }
         // `is_silent` turns off the default email, which only events created from log level 3 on have.
         let has_default = self
-            .read(&replica, |sale, _| {
+            .read(replica, |sale, _| {
                 !sale.after_sale_header().default_email.is_empty()
             })
             .await?;
@@ -96,19 +124,9 @@ impl Admin {
         if let Some(funding) = self.funding(caller, event_id).await? {
             funding.check_policy(&policy)?;
         }
-        // Only the newer command leaves unpaid orders the terms of their checkout.
-        let command = if self.require_feature(Feature::AwaitedBuyers).is_ok() {
-            let options = Arc::new(options);
-            Service::SetPolicyWithOptions { policy, options }
-        } else {
-            Service::SetPolicy { policy }
-        };
-        let mut applied = self.run_service(event_id, key, command).await?;
-        applied
-            .warnings
-            .extend(warnings.iter().map(|warning| format!("policy, {warning}")));
-        applied.warnings.extend(no_email.filter(|_| has_default));
-        Ok(self.with_file_warnings(applied).await)
+        let warnings = warnings.iter().map(|warning| format!("policy, {warning}"));
+        let warnings = warnings.chain(no_email.filter(|_| has_default));
+        Ok((policy, options, warnings.collect()))
     }
 
     /// Returns the names that an event's next policy may use.
@@ -129,7 +147,7 @@ impl Admin {
             currency: list.and_then(|list| prices::Currency::from_code(&list.currency)),
             types: types.map(|kind| kind.id.clone()).collect(),
             rules: rules.map(|rule| rule.id.clone()).collect(),
-            sections: sections.iter().map(|it| it.name.clone()).collect(),
+            sections: plan::revision::section_names(map),
             seats: (sections.iter())
                 .map(|section| section.rows.iter().map(|row| row.seats.len() as u32).sum())
                 .map(|seats: u32| (seats > 0).then_some(seats))

@@ -46,17 +46,28 @@ impl Admin {
         let (text, start_ms) = (source.clone(), self.event_entry(event_id)?.starts_at_ms);
         let list = self.compile_prices(event_id, start_ms, text, price_list::read, is_corrected);
         let list = list.await?;
-        self.require_level(list.level())?;
-        self.check_codes_preserved(event_id, &list).await?;
+        self.check_list(caller, event_id, &list).await?;
         if list.code_targets().next().is_some() {
             Box::pin(self.join_offers(event_id)).await?;
-        }
-        if let Some(funding) = self.funding(caller, event_id).await? {
-            funding.check_prices(&list)?;
         }
         let put = Command::SetPrices(Arc::new(PriceList { list, source }));
         let applied = self.command(event_id, key, put).await?;
         Ok(self.with_file_warnings(applied).await)
+    }
+
+    /// Checks that the caller may give the event this list.
+    pub(super) async fn check_list(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        list: &List,
+    ) -> Answer<()> {
+        self.require_level(list.level())?;
+        self.check_codes_preserved(event_id, list).await?;
+        if let Some(funding) = self.funding(caller, event_id).await? {
+            funding.check_prices(list)?;
+        }
+        Ok(())
     }
 
     /// Returns whether new lists use the corrected price calculation, which requires all nodes to be upgraded.

@@ -132,7 +132,7 @@ impl Admin {
 }
 
 /// Removes the warnings that already applied before the change, ignoring their line numbers.
-fn new_warnings(mut warnings: Vec<String>, previous: &[String]) -> Vec<String> {
+pub(super) fn new_warnings(mut warnings: Vec<String>, previous: &[String]) -> Vec<String> {
     fn text(warning: &str) -> &str {
         let parts = warning
             .split_once(": ")

@@ -1,0 +1,302 @@
+//! Previews and applies revisions of an event's seating plan.
+//!
+//! The wanted plan is merged with the current one, and the price list and the policy are compiled for the result. One
+//! command carries all three. Edits of products and moves to another hall are revisions too.
+
+mod request;
+mod terms;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use actors::SaleHandle;
+use domain::command::Service;
+use domain::ids::IdempotencyKey;
+use domain::outcome::SeatRun;
+use domain::plan::PlanRevision;
+use domain::rejection::Rejection;
+use domain::{Feature, Sale};
+use onsale_api::operation::{Answer, Operator, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::revision::{CategoryPrice, PlanConflict, Revised};
+use onsale_api::text::id_text;
+use plan::revision::{Hints, Merged, Wanted, capacity};
+use proto::channel::v1::SeatMap;
+use units::message;
+
+use crate::Admin;
+use crate::refusals::internal;
+
+const CHANGES_MAX: usize = 200;
+const CONFLICTS_MAX: usize = 100;
+/// The most orders that the text of a refusal names.
+const NAMED_MAX: usize = 10;
+
+#[derive(Default)]
+pub(crate) struct Revision {
+    pub plan: Wanted,
+    pub hints: Hints,
+    /// The text of a new price list.
+    pub prices: Option<String>,
+    /// The text of a new policy.
+    pub policy: Option<String>,
+    /// Prices for the categories that the price list lacks.
+    pub new_prices: BTreeMap<String, CategoryPrice>,
+    /// The version that the caller has seen.
+    pub plan_version: Option<u32>,
+}
+
+/// A revision that is ready to be previewed or applied.
+pub(crate) struct Prepared {
+    pub before: Arc<SeatMap>,
+    pub merged: Merged,
+    pub command: PlanRevision,
+    report: Revised,
+}
+
+impl Admin {
+    /// Applies a revision, or previews it if there is no key. The caller holds the event's lock.
+    pub(crate) async fn revise(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        key: Option<IdempotencyKey>,
+        revision: Revision,
+    ) -> Answer<Revised> {
+        let prepared = Box::pin(self.prepare_revision(caller, event_id, revision)).await?;
+        Box::pin(self.finish_revision(event_id, key, prepared)).await
+    }
+
+    pub(crate) async fn prepare_revision(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        mut revision: Revision,
+    ) -> Answer<Prepared> {
+        self.require_feature(Feature::PlanRevisions)?;
+        self.require_created(event_id).await?;
+        let replica = self.fresh_replica(event_id).await?;
+        self.flush_schedule(event_id).await?;
+        // If the plan changes between these reads, the sale refuses the command for its outdated version.
+        let before = self.whole_map(&replica).await?;
+        let venue = self.read(&replica, |sale, _| sale.venue().clone()).await?;
+        let (current, wanted, hints) = (
+            Arc::clone(&before),
+            std::mem::take(&mut revision.plan),
+            revision.hints.clone(),
+        );
+        let merge = move || {
+            let merged = plan::revision::merge(&current, &venue, wanted, &hints);
+            let mut merged =
+                merged.map_err(|error| Problem::new(Reason::InvalidPlan, error.to_string()))?;
+            let changed = merged.seat_map != *current;
+            let report = Revised {
+                changed,
+                ..summarise(&current, &merged)
+            };
+            merged.seat_map.version += 1;
+            let map = &merged.seat_map;
+            let retired = (0..=u16::MAX)
+                .zip(&map.sections)
+                .filter(|(_, it)| it.retired);
+            let command = PlanRevision {
+                replaces: current.version,
+                venue: merged.venue.clone(),
+                layout: Arc::new(plan::layout_bytes(map).map_err(internal)?.1.into()),
+                retired_seats: plan::revision::retired(map)
+                    .filter(|it| !map.sections[usize::from(it.section)].retired)
+                    .collect(),
+                retired_sections: retired.map(|(index, _)| index).collect(),
+                blocked: merged.blocked.clone(),
+                ..PlanRevision::default()
+            };
+            Ok::<_, Problem>(Prepared {
+                before: current,
+                merged,
+                command,
+                report,
+            })
+        };
+        let mut prepared = self.parse(event_id, merge).await??;
+        if prepared.report.capacity == 0 {
+            return Err(Problem::new(Reason::InvalidPlan, message!("revision.empty")).into());
+        }
+        let is_outdated = revision
+            .plan_version
+            .is_some_and(|seen| seen != before.version);
+        self.revise_terms(caller, &replica, revision, &mut prepared)
+            .await?;
+        // A retry of a revision that was applied has an outdated version too, but changes nothing.
+        if is_outdated && prepared.report.changed {
+            return Err(Problem::rejected(Rejection::PlanChanged).into());
+        }
+        Ok(prepared)
+    }
+
+    pub(crate) async fn finish_revision(
+        &self,
+        event_id: u64,
+        key: Option<IdempotencyKey>,
+        prepared: Prepared,
+    ) -> Answer<Revised> {
+        let Prepared {
+            before,
+            command,
+            mut report,
+            ..
+        } = prepared;
+        let revision = Arc::new(command);
+        if !report.changed {
+            return Ok(report);
+        }
+        self.find_conflicts(event_id, &before, &revision, &mut report)
+            .await?;
+        let Some(key) = key else {
+            return Ok(report);
+        };
+        refuse_conflicts(&report)?;
+        if !report.unpriced.is_empty() {
+            return Err(Problem::bad_request(message!(
+                "revision.unpriced",
+                report.unpriced.join(", ")
+            ))
+            .into());
+        }
+        if revision.policy.is_some() {
+            // A policy may send notifications, whose barcodes need the event's ticket secret.
+            self.venue(&self.replica(event_id)?, key).await?;
+        }
+        let previous = self.file_warnings(event_id).await.unwrap_or_default();
+        let command = Service::RevisePlan {
+            revision: Arc::clone(&revision),
+        };
+        let result = self.run_service(event_id, key, command).await;
+        // Somebody may have taken a place since the check.
+        if matches!(&result, Err(Refusal::Problem(problem)) if problem.reason == "INVENTORY_IN_USE")
+        {
+            self.find_conflicts(event_id, &before, &revision, &mut report)
+                .await?;
+            refuse_conflicts(&report)?;
+        }
+        let warnings = self.with_file_warnings(result?).await.warnings;
+        report
+            .warnings
+            .extend(super::terms::new_warnings(warnings, &previous));
+        (report.applied, report.plan_version) = (true, before.version + 1);
+        Ok(report)
+    }
+
+    /// Returns the seat map with its seats' IDs, which the cached one lacks.
+    pub(super) async fn whole_map(&self, replica: &SaleHandle) -> Answer<Arc<SeatMap>> {
+        let packed = replica
+            .layout()
+            .await
+            .map_err(|failure| self.read_failed(failure))?;
+        let decoded = self.parse(replica.id().0, move || plan::layout_from_bytes(&packed));
+        Ok(Arc::new(decoded.await?.map_err(internal)?.1))
+    }
+
+    async fn find_conflicts(
+        &self,
+        event_id: u64,
+        map: &SeatMap,
+        revision: &Arc<PlanRevision>,
+        report: &mut Revised,
+    ) -> Answer<()> {
+        let revision = Arc::clone(revision);
+        let check = self.query(event_id, move |sale: &Sale, _| {
+            let found = sale.check_revision(&revision)?;
+            let orders = found.orders.iter().filter_map(|id| {
+                Some((Some(id.0), None, sale.order(*id)?.seats.as_slice().to_vec()))
+            });
+            let holds = found.holds.iter().filter_map(|id| {
+                Some((None, Some(id.0), sale.hold(*id)?.seats.as_slice().to_vec()))
+            });
+            let listed: Vec<(_, _, Vec<SeatRun>)> =
+                orders.chain(holds).take(CONFLICTS_MAX).collect();
+            Ok::<_, Rejection>((listed, found))
+        });
+        let (listed, found) = check.await?.map_err(|rejection| match rejection {
+            Rejection::RulesInvalid => Problem {
+                detail: message!("revision.rules").into(),
+                ..Problem::rejected(rejection)
+            },
+            _ => Problem::rejected(rejection),
+        })?;
+        let conflicts = listed.into_iter().map(|(order, hold, seats)| PlanConflict {
+            order_id: order.map(id_text),
+            hold_id: hold.map(id_text),
+            places: crate::seats::places(map, &seats)
+                .into_iter()
+                .take(NAMED_MAX)
+                .map(|it| it.name)
+                .collect(),
+        });
+        report.conflicts = conflicts.collect();
+        report.conflict_count = found.orders.len() + found.holds.len();
+        let overfull = found.overfull.iter().take(NAMED_MAX);
+        let overfull = overfull.filter_map(|(section, taken)| {
+            Some((
+                map.sections.get(usize::from(*section))?.name.clone(),
+                *taken,
+            ))
+        });
+        report.overfull = overfull.collect();
+        Ok(())
+    }
+}
+
+fn summarise(before: &SeatMap, merged: &Merged) -> Revised {
+    let total = |map: &SeatMap| {
+        map.sections
+            .iter()
+            .map(|it| u64::from(capacity(it)))
+            .sum::<u64>()
+    };
+    let mut warnings = Vec::new();
+    if merged.ignores_blocks {
+        warnings.push(message!("revision.blocks").into());
+    }
+    if merged.changes.iter().any(|it| it.relabelled > 0) {
+        warnings.push(message!("revision.labels").into());
+    }
+    Revised {
+        plan_version: before.version,
+        capacity_before: total(before),
+        capacity: total(&merged.seat_map),
+        changes: merged
+            .changes
+            .iter()
+            .take(CHANGES_MAX)
+            .map(Into::into)
+            .collect(),
+        changed_sections: merged.changes.len(),
+        warnings,
+        ..Revised::default()
+    }
+}
+
+fn refuse_conflicts(report: &Revised) -> Result<(), Problem> {
+    if report.conflict_count == 0 {
+        return Ok(());
+    }
+    let all = report.conflicts.iter();
+    let named = all.clone().take(NAMED_MAX).filter_map(|it| {
+        let id = it.order_id.as_ref().or(it.hold_id.as_ref())?;
+        Some(format!("{id} ({})", it.places.join(", ")))
+    });
+    let named = Vec::from_iter(named).join("; ");
+    let detail = match report.overfull.first_key_value() {
+        Some((section, taken)) => message!("revision.overfull", section, taken, named),
+        None => message!("revision.conflicts", report.conflict_count, named),
+    };
+    let orders = Vec::from_iter(all.clone().filter_map(|it| it.order_id.as_deref()));
+    let holds = Vec::from_iter(all.filter_map(|it| it.hold_id.as_deref()));
+    let problem = Problem {
+        detail,
+        ..Problem::rejected(Rejection::InventoryInUse)
+    };
+    Err(problem
+        .with("orders", orders.join(","))
+        .with("holds", holds.join(",")))
+}

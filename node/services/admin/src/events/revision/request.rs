@@ -1,0 +1,124 @@
+//! Makes a revision from a plan file, a saved hall or new capacities.
+
+use std::sync::Arc;
+
+use domain::ids::IdempotencyKey;
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests;
+use onsale_api::revision::{RevisePlan, Revised, set_capacities};
+use onsale_api::text::id_text;
+use plan::Imported;
+use plan::revision::{Hints, Wanted};
+use serde_json::value::RawValue;
+
+use super::Revision;
+use crate::Admin;
+use crate::refusals::internal;
+
+impl Admin {
+    #[doc(hidden)]
+    pub async fn revise_plan(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        request: RevisePlan,
+    ) -> Answer<Revised> {
+        self.leading_replica(event_id)?;
+        let sources = [
+            request.plan.is_some(),
+            request.hall_id.is_some(),
+            !request.capacities.is_empty(),
+        ];
+        if sources.iter().filter(|is_set| **is_set).count() != 1 {
+            return Err(
+                Problem::bad_request("set exactly one of plan, hall_id and capacities").into(),
+            );
+        }
+        let _guard = self.event_locks.lock(event_id).await;
+        let replica = self.fresh_replica(event_id).await?;
+        let map = self.whole_map(&replica).await?;
+        let mut hints = Hints {
+            keep: Vec::new(),
+            renames: request.renames.into_iter().collect(),
+            trusts_ids: request.match_ids,
+        };
+        if request.hall_id.is_some() {
+            let policy = self
+                .read(&replica, |sale, _| Arc::clone(sale.policy()))
+                .await?;
+            let inventory = &policy.inventory;
+            hints
+                .keep
+                .extend(inventory.passes.iter().flat_map(|it| &it.includes));
+            hints
+                .keep
+                .extend(inventory.passes.iter().map(|it| it.section));
+            hints
+                .keep
+                .extend(inventory.additions.iter().map(|it| it.section));
+            hints
+                .keep
+                .extend(inventory.slots.iter().map(|it| it.section));
+        }
+        let plan_version = request.plan_version.or(Some(map.version));
+        let plan = if request.capacities.is_empty() {
+            let plan = self.wanted_plan(caller, event_id, request.plan, request.hall_id);
+            Wanted::Plan(plan.await?.into())
+        } else {
+            let capacities = request.capacities;
+            let edit = move || {
+                let mut map = Arc::unwrap_or_clone(map);
+                set_capacities(&mut map, &capacities).map(|()| map)
+            };
+            Wanted::Edited(self.parse(event_id, edit).await??)
+        };
+        let revision = Revision {
+            plan,
+            hints,
+            new_prices: request.prices,
+            plan_version,
+            ..Revision::default()
+        };
+        self.revise(
+            caller,
+            event_id,
+            (!request.preview).then_some(key),
+            revision,
+        )
+        .await
+    }
+
+    /// Reads a plan from a request, or from a hall that the caller may see.
+    pub(crate) async fn wanted_plan(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        plan: Option<Box<RawValue>>,
+        hall_id: Option<String>,
+    ) -> Answer<Imported> {
+        match (plan, hall_id) {
+            (Some(plan), None) => Ok(self
+                .parse(event_id, move || import(plan.get().as_bytes()))
+                .await??),
+            (None, Some(id)) => {
+                let id = id_text(requests::id("hall_id", &id)?);
+                self.read_hall(&id, caller, |hall| {
+                    import(&plan::unpack(&hall.plan).map_err(internal)?)
+                })
+                .await
+            }
+            _ => Err(Problem::bad_request("set exactly one of plan and hall_id").into()),
+        }
+    }
+}
+
+fn import(json: &[u8]) -> Result<Imported, Problem> {
+    // The event may have been created from a file with duplicate IDs. Such seats are matched by their labels.
+    let options = plan::Options {
+        dedupe: true,
+        ..plan::Options::default()
+    };
+    plan::read(json, &options).map_err(|error| Problem::new(Reason::InvalidPlan, error.to_string()))
+}
