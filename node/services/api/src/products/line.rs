@@ -1,0 +1,213 @@
+//! Edits a transport line: its stops, timetable, fares and vehicles.
+//!
+//! A sale charges a multiple of the list price for each trip. The list price is therefore the greatest common divisor
+//! of the fares that the organiser enters.
+
+mod vehicles;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use domain::inventory::STOPS_MAX;
+use prices::Currency;
+use proto::channel::v1::Section;
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use units::message;
+
+use super::draft::Draft;
+use crate::problem::Problem;
+
+/// The whole line of a ferry, coach or train.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LineEdit {
+    /// In the order of travel. Once tickets are sold, stops can only be renamed.
+    pub stops: Vec<String>,
+    /// The time at each stop, such as `06:24`. The first one stands for the event's start.
+    #[serde(default)]
+    pub times: Vec<String>,
+    /// For each stop but the last, the fare to each later stop, for the first ticket type in the first vehicle's class.
+    /// An empty through fare is the sum of its legs.
+    pub fares: Vec<Vec<String>>,
+    /// The percentage of the fare that each ticket type pays. The others keep their share.
+    #[serde(default)]
+    pub percents: BTreeMap<String, u16>,
+    /// All vehicles, coaches or decks. Those that are left out are retired.
+    pub vehicles: Vec<VehicleEdit>,
+}
+
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct VehicleEdit {
+    /// The product ID of an existing vehicle.
+    pub id: Option<u16>,
+    pub name: String,
+    /// Seats are added and retired at the back.
+    pub capacity: u32,
+    /// The seats in each row of a new vehicle, or 0 for unnumbered places.
+    #[serde(default)]
+    pub row_seats: u8,
+    /// The price category. It defaults to the current one, or else to the vehicle's name.
+    pub class: Option<String>,
+    /// The percentage of the fare that its class costs. By default, the class keeps its share.
+    pub percent: Option<u16>,
+}
+
+pub(super) fn apply(draft: &mut Draft, line: &LineEdit) -> Result<(), Problem> {
+    let stops = Vec::from_iter(line.stops.iter().map(|it| it.trim().to_owned()));
+    if !(2..=STOPS_MAX).contains(&stops.len()) || !are_names(&stops) {
+        return Err(Problem::bad_request(message!("line.stops", STOPS_MAX)));
+    }
+    let currency = draft.prices["currency"]
+        .as_str()
+        .and_then(Currency::from_code);
+    let currency = currency
+        .ok_or_else(|| Problem::bad_request("currency: a line needs a currency, such as EUR"))?;
+    let fares = read_fares(&line.fares, &stops, &currency)?;
+    let unit = fares.iter().flatten().copied().fold(0, gcd);
+    let total: i128 = fares.iter().map(|row| row[0]).sum();
+    if fares
+        .iter()
+        .flatten()
+        .chain([&total])
+        .any(|fare| fare / unit > u16::MAX.into())
+    {
+        return Err(Problem::bad_request(message!("line.precise")));
+    }
+    let coaches = vehicles::apply(draft, &stops, &line.vehicles)?;
+    set_prices(draft, line, &coaches, unit, &currency)?;
+
+    let multiple = |fare: i128| (fare / unit).to_string();
+    let mut through = Vec::new();
+    for (from, row) in fares.iter().enumerate() {
+        for (to, fare) in (from + 1..).zip(row) {
+            if *fare != fares[from..to].iter().map(|row| row[0]).sum::<i128>() {
+                through
+                    .push(json!({ "from": stops[from], "to": stops[to], "fare": multiple(*fare) }));
+            }
+        }
+    }
+    let legs = Vec::from_iter(fares.iter().map(|row| multiple(row[0])));
+    let mut table = json!({ "stops": stops, "fares": legs });
+    if !line.times.is_empty() {
+        table["times"] = json!(line.times);
+    }
+    if !through.is_empty() {
+        table["through"] = through.into();
+    }
+    draft.policy["line"] = table;
+    Ok(())
+}
+
+/// Returns whether names are distinct, and neither empty nor too long.
+fn are_names<'a>(names: impl IntoIterator<Item = &'a String>) -> bool {
+    let mut seen = BTreeSet::from([String::new()]);
+    names.into_iter().all(|name| {
+        name.len() <= domain::price::ID_MAX && seen.insert(domain::check_in::normalize_name(name))
+    })
+}
+
+/// Returns the fares in minor units, indexed as `[from][to - from - 1]`.
+fn read_fares(
+    texts: &[Vec<String>],
+    stops: &[String],
+    currency: &Currency,
+) -> Result<Vec<Vec<i128>>, Problem> {
+    let text = |from: usize, to: usize| {
+        let cell = texts.get(from).and_then(|row| row.get(to - from - 1));
+        cell.map_or("", |it| it.trim())
+    };
+    let amount = |from: usize, to: usize| match prices::amount(text(from, to), currency) {
+        Ok(fare @ 1..) => Ok(i128::from(fare)),
+        _ => Err(Problem::bad_request(message!(
+            "line.fare",
+            stops[from],
+            stops[to]
+        ))),
+    };
+    let legs: Vec<i128> = (1..stops.len())
+        .map(|to| amount(to - 1, to))
+        .collect::<Result<_, _>>()?;
+    let fare = |from, to| {
+        if text(from, to).is_empty() {
+            Ok(legs[from..to].iter().sum())
+        } else {
+            amount(from, to)
+        }
+    };
+    (0..legs.len())
+        .map(|from| (from + 1..stops.len()).map(|to| fare(from, to)).collect())
+        .collect()
+}
+
+/// Sets the list prices of the vehicles' classes. `coaches` has each vehicle's first section.
+fn set_prices(
+    draft: &mut Draft,
+    line: &LineEdit,
+    coaches: &[usize],
+    unit: i128,
+    currency: &Currency,
+) -> Result<(), Problem> {
+    let before = draft.prices.clone();
+    let types = before["type"].as_array().into_iter().flatten();
+    let types = Vec::from_iter(types.filter_map(|it| it["id"].as_str()));
+    let mut classes = Vec::<(&str, Option<u16>)>::new();
+    for (vehicle, section) in line.vehicles.iter().zip(coaches) {
+        for category in categories(&draft.map.sections[*section]) {
+            let name = draft.map.categories[category as usize].name.as_str();
+            match classes.iter_mut().find(|(other, _)| *other == name) {
+                Some((_, percent)) => *percent = percent.or(vehicle.percent),
+                None => classes.push((name, vehicle.percent)),
+            }
+        }
+    }
+    let old = |class: &str, kind: &str| {
+        let amount = prices::amount(before["prices"][class][kind].as_str()?, currency);
+        amount.ok().map(i128::from)
+    };
+    let full = |class: &str| old(class, types.first()?).filter(|price| *price > 0);
+    // The class whose prices the fares stood for so far.
+    let base = classes
+        .iter()
+        .map(|(name, _)| *name)
+        .find(|name| full(name).is_some());
+    let share = |percent: u16| (i128::from(percent), 100);
+    for (at, &(class, percent)) in classes.iter().enumerate() {
+        let of_class = percent.map(share).or(full(class).zip(base.and_then(full)));
+        let of_class = of_class.filter(|_| at > 0).unwrap_or((1, 1));
+        let model = Some(class).filter(|it| full(it).is_some()).or(base);
+        let mut row = serde_json::Map::new();
+        for &kind in &types {
+            let kept = model.map_or(Some((1, 1)), |model| old(model, kind).zip(full(model)));
+            let Some(of_type) = line.percents.get(kind).copied().map(share).or(kept) else {
+                continue;
+            };
+            let (scaled, divisor) = (
+                (unit * of_class.0).checked_mul(of_type.0),
+                of_class.1 * of_type.1,
+            );
+            let price = scaled
+                .filter(|it| it % divisor == 0)
+                .and_then(|it| i64::try_from(it / divisor).ok());
+            let price = price
+                .ok_or_else(|| Problem::bad_request(message!("line.fraction", kind, class)))?;
+            row.insert(kind.into(), currency.format_amount(price).into());
+        }
+        draft.prices["prices"][class] = Value::Object(row);
+    }
+    Ok(())
+}
+
+fn categories(section: &Section) -> BTreeSet<u32> {
+    let seats = plan::revision::seats(section).filter(|(_, seat)| !seat.retired);
+    let standing = section.rows.is_empty().then_some(section.category);
+    seats
+        .map(|(_, seat)| seat.category)
+        .chain(standing)
+        .collect()
+}
+
+fn gcd(a: i128, b: i128) -> i128 {
+    if b == 0 { a } else { gcd(b, a % b) }
+}
