@@ -1,8 +1,9 @@
 //! PDF tickets, one on each A4 page. The caller supplies every text, already translated.
 //!
 //! `fonts` finds font files, `glyphs` selects and embeds their characters, and `subsets` caches what it embeds. `text`
-//! breaks lines, and `page` is the layout.
+//! breaks lines, and `page` and `badges` are the layouts.
 
+mod badges;
 mod fonts;
 mod glyphs;
 mod logo;
@@ -15,6 +16,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use pdf_writer::{Filter, Name, Pdf, Rect, Ref, TextStr};
 
+#[doc(hidden)]
+pub use self::badges::Badge;
 pub use self::fonts::{FontError, Fonts};
 use self::glyphs::Glyphs;
 pub use self::logo::Logo;
@@ -80,9 +83,43 @@ impl Printer {
     /// Returns the PDF. The same document and fonts always give the same bytes.
     pub fn print(&self, document: &Document<'_>) -> Vec<u8> {
         let logo = document.logo.and_then(|file| self.logo(file));
-        write(document, &self.fonts, logo.as_deref())
+        let logo = logo.as_deref();
+        let title = document
+            .tickets
+            .first()
+            .map(|it| format!("{}, {}", it.title, it.when));
+        let title = title.as_deref().map(|it| it.trim_end_matches(", "));
+        self.render(document, title, logo, &|at, glyphs| {
+            Some(page::draw(
+                document,
+                document.tickets.get(at)?,
+                logo,
+                glyphs,
+            ))
+        })
+    }
+
+    #[doc(hidden)]
+    pub fn print_badges(&self, title: &str, all: &[Badge]) -> Vec<u8> {
+        self.render(&Document::default(), Some(title), None, &|at, glyphs| {
+            Some(badges::draw(
+                title,
+                all.chunks(badges::PER_PAGE).nth(at)?,
+                glyphs,
+            ))
+        })
+    }
+
+    fn render(
+        &self,
+        document: &Document<'_>,
+        title: Option<&str>,
+        logo: Option<&Logo>,
+        draw: DrawPage<'_>,
+    ) -> Vec<u8> {
+        write(document, title, &self.fonts, logo, draw)
             // If a font is damaged, fall back to Helvetica so that the buyer still gets a ticket.
-            .or_else(|_| write(document, &Fonts::default(), logo.as_deref()))
+            .or_else(|_| write(document, title, &Fonts::default(), logo, draw))
             .expect("only embedding a font can fail")
     }
 
@@ -99,18 +136,22 @@ impl Printer {
     }
 }
 
+/// Returns the content stream of the page with an index, or `None` after the last.
+type DrawPage<'a> = &'a dyn Fn(usize, &mut Glyphs<'_>) -> Option<Vec<u8>>;
+
 fn write(
     document: &Document<'_>,
+    title: Option<&str>,
     fonts: &Fonts,
     logo: Option<&Logo>,
+    draw: DrawPage<'_>,
 ) -> Result<Vec<u8>, subsetter::Error> {
     let (mut pdf, mut next) = (Pdf::new(), Ref::new(1));
     let [catalog, tree, resources] = [(); 3].map(|()| next.bump());
     let mut glyphs = Glyphs::new(fonts);
     let mut pages = Vec::new();
-    for ticket in &document.tickets {
+    while let Some(stream) = draw(pages.len(), &mut glyphs) {
         let (id, content) = (next.bump(), next.bump());
-        let stream = page::draw(document, ticket, logo, &mut glyphs);
         pdf.stream(content, &zlib(&stream))
             .filter(Filter::FlateDecode);
         pdf.page(id)
@@ -124,10 +165,9 @@ fn write(
     pdf.catalog(catalog)
         .pages(tree)
         .lang(TextStr(document.language));
-    if let Some(first) = document.tickets.first() {
-        let parts = [first.title.as_str(), first.when.as_str()];
+    if let Some(title) = title {
         pdf.document_info(next.bump())
-            .title(TextStr(parts.join(", ").trim_end_matches(", ")))
+            .title(TextStr(title))
             .author(TextStr(document.organiser));
     }
     let fonts = glyphs.embed(&mut pdf, &mut next)?;

@@ -205,3 +205,16 @@ fn pictures_are_identified_by_content_and_bounded() {
     png.resize(300_000, 0);
     assert_eq!(Logo::decode(&png).err(), Some(PictureError::LogoTooLarge));
 }
+
+#[test]
+#[ignore = "external-tools: needs Poppler and ZBar"]
+fn ninth_badge_starts_a_page_and_its_code_scans_beside_long_texts() {
+    let badge = |number| tickets::pdf::Badge {
+        name: "Zoë Dvořák ".repeat(9),
+        subtitle: "Engines ".repeat(25),
+        code: code(number),
+        ..Default::default()
+    };
+    let pdf = Printer::default().print_badges("Congress", &Vec::from_iter((0..9).map(badge)));
+    assert_eq!(scan(&pipe("pdftoppm -png -r 200 -f 2 -", &pdf)), code(8));
+}

@@ -68,7 +68,7 @@ export function withQuery(path, parameters) {
  * @param {RequestInit} request
  * @returns {Promise<T>}
  */
-async function call(path, request) {
+async function call(path, request, isFile = false) {
   // Only writes set `method`. A write without a response may still have taken effect.
   const noResponse = request.method
     ? { reason: "UNKNOWN_OUTCOME", retry: "later" }
@@ -76,7 +76,7 @@ async function call(path, request) {
   let response, body;
   try {
     response = await fetch(url(path), { ...request, headers: { ...request.headers, ...MESSAGE_IDS } });
-    body = response.status === 204 ? null : await readJson(response);
+    body = response.status === 204 ? null : await (isFile && response.ok ? response.blob() : readJson(response));
   } catch (error) {
     if (response?.status === 413) throw new Problem({ reason: "TOO_LARGE_FOR_PROXY", status: 413 });
     // After a response that is not JSON, such as a proxy's error page, the outcome of a write is unknown too.
@@ -97,6 +97,12 @@ async function call(path, request) {
  * @returns {Promise<Http.Response<"GET", P>>}
  */
 export const get = (path, signal) => call(path, { signal });
+
+/**
+ * @param {string} path
+ * @returns {Promise<Blob>}
+ */
+export const getFile = (path) => call(path, {}, true);
 
 /**
  * Works like `get`, but returns null if the request fails with this reason.

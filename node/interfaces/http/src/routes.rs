@@ -52,6 +52,7 @@ pub(crate) fn table() -> RouteTable {
     table.add("Orders", search::routes);
     table.add("Orders", crate::orders::routes);
     table.add("Orders", crate::answers::routes);
+    table.add("Orders", crate::badges::routes);
     table.add("Orders", crate::reinstate::routes);
     table.add("After the purchase", after_sale::routes);
     table.add("After the purchase", crate::undelivered::routes);

@@ -4,6 +4,8 @@
 #[doc(hidden)]
 pub mod answers;
 pub mod attendance;
+#[doc(hidden)]
+pub mod badges;
 pub(crate) mod check_in;
 pub mod contact;
 pub mod counter;

@@ -51,6 +51,11 @@ fn answers_reach_the_door_until_a_gift_and_the_partner_until_erasure() {
     ));
     assert_eq!(values(), ["Looms", "1990-02-28"]);
 
+    let badges = |query: &str| sale.local.api().read(event_id, &format!("badges?{query}"));
+    let plain = badges("").unwrap();
+    assert!(plain.starts_with(b"%PDF") && badges("question=company").unwrap() != plain);
+    assert!(badges("question=diet").is_err() && badges("first_order=2").is_err());
+
     let door =
         || String::from_utf8(sale.local.api().read(event_id, "gate/updates").unwrap()).unwrap();
     assert!(door().contains("1990-02-28") && !door().contains("Looms"));

@@ -28,12 +28,12 @@ const CODE_SIDE: f32 = 196.0;
 const CODE_LEFT: f32 = WIDTH - MARGIN - 12.0 - CODE_SIDE;
 
 type Colour = [f32; 3];
-const INK: Colour = [0.08, 0.09, 0.13];
-const MUTED: Colour = [0.35, 0.37, 0.42];
-const ACCENT: Colour = [0.13, 0.23, 0.52];
+pub const INK: Colour = [0.08, 0.09, 0.13];
+pub const MUTED: Colour = [0.35, 0.37, 0.42];
+pub const ACCENT: Colour = [0.13, 0.23, 0.52];
 
 #[derive(Clone, Copy)]
-struct Style {
+pub struct Style {
     size: f32,
     bold: bool,
     colour: Colour,
@@ -41,7 +41,7 @@ struct Style {
     align: (f32, f32),
 }
 
-fn regular(size: f32, colour: Colour) -> Style {
+pub fn regular(size: f32, colour: Colour) -> Style {
     Style {
         size,
         bold: false,
@@ -50,7 +50,7 @@ fn regular(size: f32, colour: Colour) -> Style {
     }
 }
 
-fn bold(size: f32, colour: Colour) -> Style {
+pub fn bold(size: f32, colour: Colour) -> Style {
     Style {
         bold: true,
         ..regular(size, colour)
@@ -58,7 +58,7 @@ fn bold(size: f32, colour: Colour) -> Style {
 }
 
 impl Style {
-    fn aligned(self, across: f32, down: f32) -> Style {
+    pub fn aligned(self, across: f32, down: f32) -> Style {
         Style {
             align: (across, down),
             ..self
@@ -66,8 +66,8 @@ impl Style {
     }
 }
 
-struct Page<'a, 'f> {
-    content: Content,
+pub struct Page<'a, 'f> {
+    pub content: Content,
     glyphs: &'a mut Glyphs<'f>,
 }
 
@@ -78,11 +78,7 @@ pub fn draw(
     logo: Option<&Logo>,
     glyphs: &mut Glyphs<'_>,
 ) -> Vec<u8> {
-    let mut page = Page {
-        content: Content::new(),
-        glyphs,
-    };
-    page.content.set_line_join(LineJoinStyle::RoundJoin);
+    let mut page = Page::new(glyphs);
     page.header(document.organiser, logo, &ticket.caption);
     let perforation = page.event(ticket) + 18.0;
     let details_end = page.details(ticket, perforation + PADDING);
@@ -97,7 +93,13 @@ pub fn draw(
 }
 
 // The methods that return `f32` return the bottom edge of what they drew.
-impl Page<'_, '_> {
+impl<'a, 'f> Page<'a, 'f> {
+    pub fn new(glyphs: &'a mut Glyphs<'f>) -> Self {
+        let mut content = Content::new();
+        content.set_line_join(LineJoinStyle::RoundJoin);
+        Page { content, glyphs }
+    }
+
     fn header(&mut self, organiser: &str, logo: Option<&Logo>, caption: &str) {
         let mut left = MARGIN;
         if let Some(logo) = logo {
@@ -151,14 +153,14 @@ impl Page<'_, '_> {
         top
     }
 
-    /// Draws the QR code as one path, which stays sharp at any zoom, and the number below it.
-    fn code(&mut self, ticket: &Ticket, top: f32) -> f32 {
-        if let Some((width, modules)) = modules(&ticket.code).filter(|_| !ticket.code.is_empty()) {
-            let scale = CODE_SIDE / (width + 2 * QUIET_ZONE) as f32;
+    /// Draws the QR code as one path, which stays sharp at any zoom.
+    pub fn qr_code(&mut self, code: &str, left: f32, top: f32, side: f32) {
+        if let Some((width, modules)) = modules(code).filter(|_| !code.is_empty()) {
+            let scale = side / (width + 2 * QUIET_ZONE) as f32;
             self.content.save_state().set_fill_gray(0.0);
             // Make one unit one square of the code, and flip the y axis, which points up in PDF.
             self.content
-                .transform([scale, 0.0, 0.0, -scale, CODE_LEFT, HEIGHT - top]);
+                .transform([scale, 0.0, 0.0, -scale, left, HEIGHT - top]);
             for (y, row) in (QUIET_ZONE..).zip(modules.chunks(width)) {
                 let mut x = QUIET_ZONE;
                 for run in row.chunk_by(|a, b| a == b) {
@@ -170,6 +172,11 @@ impl Page<'_, '_> {
             }
             self.content.fill_nonzero().restore_state();
         }
+    }
+
+    /// Draws the ticket's code, and its number below.
+    fn code(&mut self, ticket: &Ticket, top: f32) -> f32 {
+        self.qr_code(&ticket.code, CODE_LEFT, top, CODE_SIDE);
         let style = bold(13.0, INK).aligned(0.5, 0.0);
         let column = CODE_LEFT..CODE_LEFT + CODE_SIDE;
         self.text(&ticket.number, style, column, top + CODE_SIDE, 18.0)
@@ -205,7 +212,14 @@ impl Page<'_, '_> {
     }
 
     /// Fits text into the box that spans `x` and extends `height` down from `top`, and draws it.
-    fn text(&mut self, text: &str, style: Style, x: Range<f32>, mut top: f32, height: f32) -> f32 {
+    pub fn text(
+        &mut self,
+        text: &str,
+        style: Style,
+        x: Range<f32>,
+        mut top: f32,
+        height: f32,
+    ) -> f32 {
         let (left, right) = (x.start, x.end);
         let area = (right - left, height);
         let text::Block { size, lines } =

@@ -2,10 +2,11 @@
 // scans.
 
 import { get, send } from "../api.js";
-import { formDialog, notify, submit } from "../ask.js";
+import { action, formDialog, notify, submit } from "../ask.js";
+import { printBadges } from "../badges.js";
 import { checkInForm } from "../check-in.js";
 import { empty, panel, stats } from "../components.js";
-import { button, card, fill, h, refill } from "../dom.js";
+import { bar, button, card, fill, h, refill } from "../dom.js";
 import { repeat } from "../live.js";
 import { phones } from "../pairing.js";
 import { exportLinks, reportTable, table } from "../table.js";
@@ -84,12 +85,13 @@ export async function open(page) {
     checkInForm(page, doors, () => poll().catch(() => {})),
     phones(page, doors),
   ]);
+  const badges = page.may("personal:read") && bar(action(t("badges"), () => printBadges(page)));
   return [
     counts,
     h(
       "div",
       { class: "split reversed" },
-      h("div", { class: "stack" }, form),
+      h("div", { class: "stack" }, form, badges),
       h("div", { class: "stack" }, paired, entries),
     ),
   ];

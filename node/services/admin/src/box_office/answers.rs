@@ -208,14 +208,17 @@ pub(super) struct EncryptedForDoor {
 }
 
 impl EncryptedForDoor {
-    /// A ticket that was given away has none, because the buyer's answers say nothing about its recipient.
     pub fn of(sale: &Sale, ticket: &Ticket) -> Self {
         let shown = sale
             .options()
             .questions
             .iter()
             .filter(|it| it.is_shown_at_door);
-        let question_ids = Vec::from_iter(shown.map(|it| it.id.clone()));
+        Self::select(sale, ticket, shown.map(|it| it.id.clone()).collect())
+    }
+
+    /// A ticket that was given away has none, because the buyer's answers say nothing about its recipient.
+    pub fn select(sale: &Sale, ticket: &Ticket, question_ids: Vec<String>) -> Self {
         if question_ids.is_empty()
             || sale
                 .ticket_record(ticket.number)
