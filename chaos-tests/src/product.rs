@@ -12,6 +12,7 @@
 mod customers;
 pub(crate) mod draw;
 pub(crate) mod fixture;
+mod members;
 pub mod generators;
 pub mod memory;
 pub(crate) mod messages;

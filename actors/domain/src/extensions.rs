@@ -23,6 +23,8 @@ pub struct Extensions {
     /// Set if this actor is an organiser, not an event.
     pub organiser: Option<Arc<Organiser>>,
     pub plan: Arc<crate::plan::PlanState>,
+    /// `None` unless the event is a membership plan, or a member has used it.
+    pub memberships: Option<Arc<crate::memberships::Memberships>>,
     pub series: Arc<SeriesInbox>,
     pub baskets: Arc<crate::basket::Baskets>,
     /// `None` unless add-ons were bought after their tickets.
@@ -42,6 +44,7 @@ stored!(Extensions:
     waitlist
     checkout_terms
     organiser
+    memberships
     plan
     series
     baskets

@@ -41,6 +41,7 @@ pub fn check(sale: &Sale) -> Vec<Violation> {
     check_idempotency(sale, &mut claim);
     check_room(sale, &mut claim);
     sale.check_waitlist(&mut claim);
+    sale.check_memberships(&mut claim);
     if let Some(organiser) = sale.organiser() {
         organiser.customers.check(&mut claim);
     }

@@ -92,6 +92,8 @@ pub mod inventory;
 pub mod ledger;
 mod legacy;
 #[doc(hidden)]
+pub mod memberships;
+#[doc(hidden)]
 pub mod options;
 pub mod order;
 mod orders;

@@ -48,6 +48,8 @@ pub struct Organiser {
     /// Whether it has taken over the cash sessions and halls that an earlier release kept in the cluster map.
     pub is_migrated: bool,
     pub customers: Arc<customers::Customers>,
+    /// The events whose tickets are membership cards.
+    pub membership_plans: std::collections::BTreeSet<SaleId>,
 }
 
 stored!(Organiser:
@@ -58,6 +60,7 @@ stored!(Organiser:
     series
     is_migrated
     customers
+    membership_plans
 );
 
 /// A read of an organiser. It is a value, so that a node without a replica can send it to another.
@@ -107,6 +110,7 @@ queries! {
     51 customers::GetCustomerIds,
     52 customers::GetMirrors,
     53 customers::GetChecksums,
+    125 crate::memberships::ListPlans,
 }
 
 pub struct IsMigrated;

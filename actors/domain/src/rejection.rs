@@ -346,6 +346,8 @@ rejections! {
         Conflict Later "too many tickets would await a bank transfer. Choose another payment method";
     132 PlanChanged
         Conflict Never "the event's plan, prices or policy changed in the meantime. Review the change again";
+    133 MemberLimit { left: u32 => a }
+        Conflict Never "the membership does not cover this many member tickets for the event. Choose fewer";
 }
 
 impl Rejection {

@@ -21,6 +21,7 @@ mod festival;
 mod gifts;
 mod groups;
 mod house_seats;
+mod memberships;
 mod month;
 mod museum;
 mod on_sale;

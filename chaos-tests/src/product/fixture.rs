@@ -129,6 +129,7 @@ fn read_prices(adult: i64) -> Arc<PriceList> {
             "[[rule]]\nid = '{id}'\nkind = 'amount'\noff = {DISCOUNT_EUROS}\ncodes = ['{id}']\n"
         );
     }
+    source += "[[rule]]\nid = 'members'\nkind = 'percent'\noff = 10\nmembers = ['club']\n";
     let list = prices::PriceList::read(&source, |_| None)
         .expect("a valid price list")
         .list;

@@ -64,6 +64,7 @@ pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<St
     for (id, sale) in actors {
         let lost = (0..sale.vault().total_stored()).filter(|it| escapes_erasure(sale, *it));
         violations.extend(lost.map(|it| format!("{id:?}: no person leads to envelope {it}")));
+        violations.extend(super::members::check(sale).filter(|_| !has_lost_data));
         let broken = domain::invariants::check(sale);
         violations.extend(broken.iter().map(|it| format!("{id:?}: {it:?}")));
     }

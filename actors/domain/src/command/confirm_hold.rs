@@ -70,6 +70,9 @@ impl Sale {
             sold,
         };
         self.orders.place(new, record);
+        if self.extensions.memberships.is_some() {
+            self.note_membership_order(id, order);
+        }
         let (runs, buyer, partner) = (hold.seats, hold.buyer, hold.partner);
         self.emit_seats(runs.as_slice(), SeatState::Held, SeatState::Sold, changes);
         self.emit(

@@ -88,7 +88,11 @@ impl Sale {
         };
         self.mark_for_invoicing(order);
         let old = tags(self);
+        let is_first = self.contact_number(order).is_none();
         self.change_case(order, |case| case.contact = Some(envelope));
+        if is_first {
+            self.renew_cards(order);
+        }
         let new = tags(self);
         // A new postal address asks for paper tickets. Before stored invoices, a new invoice address asked for an
         // invoice.

@@ -120,7 +120,7 @@ impl Sale {
             Some(channel) => kind.who.admits(channel, &Default::default()),
             None => kind.who.members.is_empty(),
         });
-        is_open
+        (is_open && !self.has_member_discount(ticket.order))
             .then_some(())
             .ok_or(Rejection::TicketTypeForOthers { ticket_type })
     }

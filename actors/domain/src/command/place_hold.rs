@@ -185,6 +185,10 @@ impl Sale {
         let fares = self.fares(&locations, trip);
         let default = PurchaseOptions::default();
         let options = cmd.wishes.unwrap_or(&default);
+        let has_members = self.extensions.memberships.is_some();
+        let for_member = has_members.then(|| self.member_options(cmd.hold, options));
+        let for_member = for_member.flatten();
+        let options = for_member.as_deref().unwrap_or(options);
         let may_be_shared = !options.codes.is_empty() && !self.extensions.shares.is_empty();
         let allowances = if may_be_shared {
             self.allowances(cmd.hold)
@@ -208,6 +212,9 @@ impl Sale {
             None => prices.check(&query)?,
             Some(old_price) => prices.check_change(&query, old_price)?,
         };
+        if has_members {
+            self.check_member_price(cmd.hold, price.get())?;
+        }
         if may_be_shared {
             self.reserve_shared(cmd.hold, price.get())?;
         }

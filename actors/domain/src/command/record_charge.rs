@@ -188,6 +188,7 @@ impl Sale {
         let (buyer, partner, channel) = (payment.buyer, payment.partner, payment.channel);
         let owner = self.seating.buyer(partner, buyer);
         let price = self.orders.prices()?.check_late(&expired.price, owner)?;
+        self.check_member_price(payment.hold, price.get()).ok()?;
         self.reserve_shared(payment.hold, price.get()).ok()?;
         self.check_sellable(&expired.seats, &[], channel).ok()?;
         // The inventory may have changed while nothing was held.

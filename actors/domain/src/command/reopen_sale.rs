@@ -26,6 +26,7 @@ impl Sale {
             self.orders.start_feed_epoch();
         }
         self.ticket_codes.clear();
+        self.extensions.memberships = self.memberships().and_then(|it| it.without_orders());
         self.extensions.corrections = Default::default();
         self.clear_waitlist();
         self.recheck_add_ons();

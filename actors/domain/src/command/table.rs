@@ -401,6 +401,15 @@ commands! {
             Some(new) => sale.move_reservation(partner, (*hold, *new), changes),
             None => sale.change_waitlist_place(partner, *hold, *tickets),
         };
+    157 ChangeMemberships "change_memberships" Operator Neither Repeated Other 4 =>
+        { change: crate::memberships::MembershipChange }
+        seasons: Ok(()), apply: sale.change_memberships(change);
+    158 AttachMember "attach_member" Partner Neither Repeated Other 4 =>
+        { hold: HoldId, member: Option<Box<crate::memberships::Member>> }
+        seasons: Ok(()), apply: sale.attach_member(partner, *hold, member.as_deref());
+    159 RecordVisit "record_visit" Operator Neither Repeated Other 4 =>
+        { card: u64, visit: crate::memberships::Visit }
+        seasons: Ok(()), apply: sale.record_visit(*card, *visit);
     160 RefundAtCounter "refund_at_counter" Operator Frees Remembered Other 3 =>
         { ask: Box<CounterRefund> }
         // The command runs the season checks itself, because its quote needs them too.
@@ -494,6 +503,9 @@ commands! {
     197 SeparateCustomer "separate_customer" Operator Neither Remembered Other 4 =>
         { customer: u64 }
         seasons: Ok(()), apply: sale.separate_customer(*customer);
+    204 ListMembershipPlan "list_membership_plan" Operator Neither Repeated Other 4 =>
+        { event: SaleId }
+        seasons: Ok(()), apply: sale.list_membership_plan(*event);
     210 ListOfferEvents "list_offer_events" Leader Neither Repeated Other 4 =>
         { map_version: u64, events: crate::organiser::offers::Events }
         seasons: Ok(()), apply: sale.list_offer_events(*map_version, events);

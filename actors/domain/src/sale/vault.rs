@@ -46,6 +46,7 @@ impl Sale {
             .flat_map(|rule| [rule.from_ms, rule.until_ms])
             .filter(|at_ms| *at_ms < TIME_MAX_MS)
             .chain(schedule.and_then(|it| it.explicit_end_ms()))
+            .chain(self.cards_end_ms())
             .chain([postponed_ms, self.policy().starts_at_ms])
             .fold(starts_at_ms, u64::max)
     }

@@ -275,6 +275,19 @@ pub(super) fn imports() -> [Service; 5] {
         .map(|step| Service::Import { id: 7, step })
 }
 
+#[rustfmt::skip] // One command a line.
+pub(super) fn memberships() -> [Service; 4] {
+    use domain::memberships::{Member, MembershipChange, Plan, Term, Visit};
+    let class = domain::price::ShortString::new("club").expect("a short word");
+    let plan = Plan { class, term: Term::FromPurchase { months: 12 }, tickets_per_event: 2, entry: None, offsets: vec![(0, 3_600_000)] };
+    [
+        Service::ChangeMemberships { change: MembershipChange::Plan { plan: Arc::new(plan) } },
+        Service::AttachMember { hold: HoldId(57), member: Some(Box::new(Member { class, cards: [7].into(), tickets_max: 2 })) },
+        Service::RecordVisit { card: 7, visit: Visit { day: 20_000, scan_id: 1, is_exit: false } },
+        Service::ListMembershipPlan { event: domain::ids::SaleId(1) },
+    ]
+}
+
 pub(super) fn attendance() -> [Service; 2] {
     let (ticket, scan) = (TicketNumber { order: 1, place: 2 }, Some((7, "a".into())));
     [

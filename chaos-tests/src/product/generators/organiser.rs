@@ -22,6 +22,7 @@ pub const GENERATORS: &[Generator] = &[
     (4, use_till),
     (1, change_hall),
     (4, crate::product::customers::generate),
+    (4, crate::product::members::generate),
     (5, run_admin_tasks),
 ];
 

@@ -24,6 +24,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         // Undone, and reinstated with their orders and payments.
         baskets: _,
         add_ons: _,
+        // Changes to cards and visits are kept. The plan and the claims of holds are undone.
+        memberships,
         // Undone, with the contacts that they describe.
         corrections: _,
         organiser,
@@ -50,6 +52,11 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
     let has_more = cancelled(&last.plan) > cancelled(plan);
     undone.record_if_changed("cancellation of sections, which are closed", has_more);
     undone.list_and_pause("shared promo codes", shares.may_offer_more(&last.shares));
+    if let Some(later) = &last.memberships {
+        let own = Arc::make_mut(memberships.get_or_insert_default());
+        own.keep_later(later);
+        undone.list_and_pause("membership terms", own.plan != later.plan);
+    }
     match (organiser, &last.organiser) {
         (Some(base), Some(last)) => rewind_organiser(Arc::make_mut(base), last),
         _ => Vec::new(),
@@ -81,8 +88,11 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
         // Kept, so that IDs stay, erased keys do not return, and a separated address does not regain access. The feed
         // then matches the contacts to the restored events.
         customers,
+        // Kept, because their events are.
+        membership_plans,
     } = base;
     *customers = Arc::clone(&last.customers);
+    membership_plans.clone_from(&last.membership_plans);
     notes.extend(offers.changes_until(&last.offers));
     if series.all != last.series.all {
         notes.push(format!(
@@ -111,6 +121,7 @@ pub fn settings_of(last: Extensions) -> Extensions {
         add_ons: None,
         corrections: Arc::default(),
         organiser: None,
+        memberships: last.memberships.and_then(|it| it.without_orders()),
         waitlist: Default::default(),
         shares: last.shares,
         checkout_terms: Arc::default(),
@@ -147,6 +158,7 @@ pub fn reinstate(
         waitlist: _,
         // `reapply::revision` has merged it.
         plan: _,
+        memberships,
         // Only events are reinstated.
         organiser: _,
         // The current settings are kept, and the resolver counts the uses of shared codes again.
@@ -158,6 +170,9 @@ pub fn reinstate(
     } = recorded;
     merged.reinstate_baskets(baskets, |order| changed.contains(&order));
     merged.reinstate_add_ons(add_ons.as_deref());
+    if let Some(memberships) = memberships {
+        merged.reinstate_memberships(memberships);
+    }
     merged.reinstate_corrections(corrections, changed);
     merged.reinstate_checkout_terms(checkout_terms, changed);
     merged.reinstate_exchange_requests(exchange_requests);

@@ -1,0 +1,23 @@
+//! `AttachMember`: makes a hold a member's, before it is placed or changed. The node has checked that the cards are valid.
+
+use super::service::{SeatsResult, no_seats};
+use crate::ids::{HoldId, PartnerId};
+use crate::memberships::Member;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+
+impl Sale {
+    pub(super) fn attach_member(
+        &mut self,
+        partner: PartnerId,
+        hold: HoldId,
+        member: Option<&Member>,
+    ) -> SeatsResult {
+        self.orders.prices().ok_or(Rejection::NoPrices)?;
+        if self.seating.hold(hold).is_some() {
+            let _own = self.seating.check_hold(hold, partner)?;
+        }
+        self.put_member_claim(hold, member)?;
+        no_seats()
+    }
+}

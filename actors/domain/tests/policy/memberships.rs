@@ -1,0 +1,155 @@
+//! Tests the periods of membership cards, and the allowance of member tickets.
+
+use std::sync::Arc;
+
+use domain::command::{Command, HoldLine, PlaceHold, Service};
+use domain::ids::{BuyerId, HoldId, OrderId};
+use domain::memberships::{Card, CardChange, CardStatus, Member, MembershipChange, Plan, Term};
+use domain::price::ShortString;
+use domain::rejection::Rejection;
+
+use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, Shop, charge};
+use crate::policy::vault::envelope;
+
+const PRICES: &str =
+    "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { A = 10, B = 10, C = 10 }
+rule = { id = 'members', kind = 'percent', off = 50, members = 'club' }";
+
+fn club() -> ShortString {
+    ShortString::new("club").unwrap()
+}
+
+fn set_months(shop: &mut Shop, months: u16) {
+    let plan = Arc::new(Plan {
+        class: club(),
+        term: Term::FromPurchase { months },
+        tickets_per_event: 2,
+        entry: None,
+        offsets: Vec::new(),
+    });
+    shop.run(Service::ChangeMemberships {
+        change: MembershipChange::Plan { plan },
+    });
+}
+
+fn join(shop: &mut Shop, name: &str) -> OrderId {
+    let (order, contact) = (
+        shop.buy(1, ""),
+        Some(envelope(name, |tags, tag| tags.mail = tag)),
+    );
+    shop.run(Service::DescribeOrder {
+        order,
+        contact,
+        referral: String::new(),
+    });
+    order
+}
+
+fn card(shop: &Shop, order: OrderId) -> Card {
+    shop.sale
+        .member_card(&shop.sale.tickets(order).unwrap()[0], shop.now_ms)
+        .unwrap()
+}
+
+/// Holds tickets with one card, and starts to pay for them.
+fn check_out(shop: &mut Shop, quantity: u16) -> Result<OrderId, Rejection> {
+    let hold = HoldId(shop.next_id());
+    let member = Some(Box::new(Member {
+        class: club(),
+        cards: [7].into(),
+        tickets_max: 2,
+    }));
+    shop.run(Service::AttachMember { hold, member });
+    shop.apply(Command::PlaceHold(PlaceHold {
+        hold,
+        buyer: BuyerId(hold.0),
+        ttl_ms: 0,
+        lines: &[HoldLine::General {
+            section: 0,
+            quantity,
+        }],
+        seats: &[],
+        sections: &[],
+        token: None,
+        wishes: None,
+    }))?;
+    let (order, provider) = (OrderId(hold.0), charge().provider);
+    shop.run(Command::StartPayment {
+        hold,
+        order,
+        provider,
+    });
+    Ok(order)
+}
+
+#[test]
+fn renewal_keeps_the_days_that_were_left_once() {
+    let shop = &mut Shop::at_level(NEWEST_LEVEL, PRICES, "");
+    set_months(shop, 1);
+    let first = join(shop, "ada");
+    let old = card(shop, first).period;
+    shop.now_ms += 25 * DAY_MS;
+    let [stranger, renewal, further] = ["bob", "ada", "ada"].map(|name| join(shop, name));
+    set_months(shop, 12);
+
+    let month = Term::FromPurchase { months: 1 };
+    assert_eq!(
+        card(shop, renewal).period.last,
+        month.period_from(old.last + 1).last
+    );
+    for order in [stranger, further] {
+        assert_eq!(card(shop, order).period, month.period_from(old.first + 25));
+    }
+    shop.now_ms += 7 * DAY_MS;
+    assert_eq!(
+        [first, renewal].map(|it| card(shop, it).status),
+        [CardStatus::Expired, CardStatus::Active]
+    );
+}
+
+#[test]
+fn contact_is_kept_while_its_card_is_valid() {
+    let shop = &mut Shop::at_level(NEWEST_LEVEL, PRICES, "");
+    set_months(shop, 60);
+    let order = join(shop, "ada");
+    shop.now_ms += 1_000 * DAY_MS;
+    shop.run(Service::ExpireEnvelopes { starts_at_ms: 0 });
+    assert!(card(shop, order).contact.is_some());
+}
+
+#[test]
+fn restore_does_not_resume_an_ended_membership() {
+    let shop = &mut Shop::at_level(NEWEST_LEVEL, PRICES, "");
+    set_months(shop, 12);
+    let order = join(shop, "ada");
+    let mut state = shop.sale.actor_state();
+    let cards = vec![CardChange {
+        order,
+        place: 0,
+        period: None,
+        is_ended: Some(true),
+    }];
+    shop.run(Service::ChangeMemberships {
+        change: MembershipChange::Cards { cards },
+    });
+    Arc::make_mut(state.extensions.memberships.as_mut().unwrap())
+        .keep_later(shop.sale.memberships().unwrap());
+    shop.sale = domain::Sale::from_state(state).unwrap();
+    assert_eq!(card(shop, order).status, CardStatus::Ended);
+}
+
+#[test]
+fn allowance_counts_orders_holds_and_late_payments() {
+    let shop = &mut Shop::at_level(NEWEST_LEVEL, PRICES, "");
+    let paid = check_out(shop, 1).unwrap();
+    shop.pay(paid);
+    assert_eq!(shop.sale.price_of_order(paid).unwrap().price.total, 500);
+    assert_eq!(check_out(shop, 2), Err(Rejection::MemberLimit { left: 1 }));
+    let late = check_out(shop, 1).unwrap();
+    assert_eq!(check_out(shop, 1), Err(Rejection::MemberLimit { left: 0 }));
+
+    shop.now_ms += DAY_MS;
+    check_out(shop, 1).unwrap();
+    shop.pay(late);
+    assert!(shop.sale.order(late).is_none());
+}
