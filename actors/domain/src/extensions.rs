@@ -19,6 +19,7 @@ pub struct Extensions {
     pub shares: Shares,
     pub corrections: Arc<crate::corrections::Corrections>,
     pub waitlist: crate::waitlist::Waitlist,
+    pub moved: crate::reseating::MovedOrders,
     pub checkout_terms: Arc<crate::sale::checkout_terms::CheckoutTerms>,
     /// Set if this actor is an organiser, not an event.
     pub organiser: Option<Arc<Organiser>>,
@@ -42,6 +43,7 @@ stored!(Extensions:
     shares
     corrections
     waitlist
+    moved
     checkout_terms
     organiser
     memberships

@@ -16,6 +16,7 @@
 //!   organiser:  the second state machine, which owns what spans an organiser's events
 //!   protocol:   messages and transactions between actors
 //!   import:     rows of a file that are staged, and then committed in all their events or in none
+//!   reseating:  proposes new places for everybody when the event moves to another hall
 //!   till:       which clerk took or paid out an order's money, and by which method
 //!   audit_log:  which person asked for which command
 //!   price:      evaluates a price list, for orders
@@ -117,6 +118,8 @@ pub mod purchase;
 pub mod questions;
 mod recent;
 pub mod rejection;
+#[doc(hidden)]
+pub mod reseating;
 pub mod rules;
 pub mod sale;
 pub mod schedule;

@@ -36,6 +36,7 @@ pub struct PlanRevision {
     pub blocked: Vec<SeatRef>,
     pub prices: Option<NewPrices>,
     pub policy: Option<NewPolicy>,
+    pub moves: Option<crate::reseating::TicketMoves>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -101,7 +102,7 @@ pub struct PlanState {
     pub refunded: BTreeSet<(OrderId, u64)>,
 }
 
-stored!(PlanRevision: replaces venue layout retired_seats retired_sections blocked prices policy);
+stored!(PlanRevision: replaces venue layout retired_seats retired_sections blocked prices policy moves);
 stored!(NewPrices: replaces list);
 stored!(NewPolicy: replaces policy options);
 stored!(SectionStatus: 1 Open, 2 Closed, 3 Cancelled, 4 Retired);

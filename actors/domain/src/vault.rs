@@ -366,11 +366,16 @@ impl Vault {
         &self.waitlist
     }
 
-    /// Gives an entry of the waiting list another party size, or makes it a visitor. Its purpose stays the same.
-    pub(crate) fn change_waitlisted(&mut self, number: u32, origin: Origin) {
+    /// Replaces an entry's origin, and updates no index.
+    pub(crate) fn set_origin(&mut self, number: u32, origin: Origin) {
         if let Some(Some(entry)) = self.entries.get_mut(number as usize) {
             entry.origin = origin;
         }
+    }
+
+    /// Gives an entry of the waiting list another party size, or makes it a visitor. Its purpose stays the same.
+    pub(crate) fn change_waitlisted(&mut self, number: u32, origin: Origin) {
+        self.set_origin(number, origin);
         if let Origin::Visitor {
             number: visitor, ..
         } = origin

@@ -20,6 +20,7 @@ mod exchanges;
 mod festival;
 mod gifts;
 mod groups;
+mod hall_move;
 mod house_seats;
 mod memberships;
 mod month;

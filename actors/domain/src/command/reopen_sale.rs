@@ -29,6 +29,7 @@ impl Sale {
         self.extensions.memberships = self.memberships().and_then(|it| it.without_orders());
         self.extensions.corrections = Default::default();
         self.clear_waitlist();
+        self.extensions.moved = Default::default();
         self.recheck_add_ons();
         self.extensions.checkout_terms = Default::default();
         self.extensions.exchange_requests = Default::default();

@@ -30,7 +30,8 @@ impl Sale {
         if sold.iter().any(|place| u32::from(*place) >= issued) {
             return Err(Rejection::UnknownTicket);
         }
-        let tickets = self.tickets(order).unwrap_or_default();
+        let mut tickets = self.tickets(order).unwrap_or_default();
+        tickets.sort_unstable_by_key(|ticket| ticket.number);
 
         self.changing = true;
         let mut newly_lost = Vec::new();

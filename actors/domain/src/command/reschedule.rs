@@ -18,12 +18,7 @@ impl Sale {
         if self.organiser().is_some() {
             return Err(Rejection::PhaseForbids { phase: self.phase });
         }
-        let version = self
-            .extensions
-            .directory_entry
-            .as_ref()
-            .map_or(0, |it| it.version);
-        if version != new.replaces {
+        if self.directory_version() != new.replaces {
             return no_seats();
         }
         self.check_protocol_capacity()?;
@@ -42,6 +37,20 @@ impl Sale {
         if let Some(policy) = &new.policy {
             self.put_policy(Arc::clone(policy));
         }
+        self.put_directory_entry(new, changes)
+    }
+
+    pub(crate) fn directory_version(&self) -> u64 {
+        let entry = self.extensions.directory_entry.as_ref();
+        entry.map_or(0, |it| it.version)
+    }
+
+    pub(crate) fn put_directory_entry(
+        &mut self,
+        new: &NewSchedule,
+        changes: &mut Vec<Change>,
+    ) -> SeatsResult {
+        let version = self.directory_version();
         self.extensions.directory_entry = Some(DirectoryEntry {
             version: version
                 .saturating_add(1)

@@ -13,6 +13,7 @@ use crate::change::{Change, Fact, SeatState};
 use crate::ids::SeatRef;
 use crate::plan::{Conflicts, PlanRevision, SectionStatus};
 use crate::rejection::Rejection;
+use crate::reseating::Party;
 use crate::sale::Sale;
 use crate::seating::{Owner, RevisedSeating};
 use crate::venue::{RowPlan, SectionPlan};
@@ -21,7 +22,7 @@ impl Sale {
     /// Returns the orders and holds because of which `RevisePlan` would be refused.
     #[doc(hidden)]
     pub fn check_revision(&self, revision: &PlanRevision) -> Result<Conflicts, Rejection> {
-        let seating = self.prepare_revision(revision)?;
+        let (seating, _) = self.prepare_revision(revision)?;
         let mut conflicts = Conflicts {
             sections: seating.sections.into_iter().collect(),
             overfull: seating.overfull.into_iter().collect(),
@@ -41,7 +42,7 @@ impl Sale {
         revision: &PlanRevision,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
-        let seating = self.prepare_revision(revision)?;
+        let (seating, parties) = self.prepare_revision(revision)?;
         if !seating.sections.is_empty() {
             return Err(Rejection::InventoryInUse);
         }
@@ -57,23 +58,30 @@ impl Sale {
             assert!(done.is_ok(), "the revision's price list was checked");
         }
         self.index_entry();
+        if let Some(moves) = &revision.moves {
+            self.finish_move(parties, moves, changes);
+        }
         no_seats()
     }
 
-    fn prepare_revision(&self, revision: &PlanRevision) -> Result<RevisedSeating, Rejection> {
+    fn prepare_revision(
+        &self,
+        revision: &PlanRevision,
+    ) -> Result<(RevisedSeating, Vec<Party>), Rejection> {
         self.check_revised_terms(revision)?;
         let retired = self.check_revised_venue(revision)?;
         let policy = revision
             .policy
             .as_ref()
             .map_or(self.policy(), |it| &it.policy);
-        let moved = BTreeMap::new();
-        self.seating.refit(
+        let parties = self.plan_move(revision)?;
+        let seating = self.seating.refit(
             (&revision.venue, &policy.inventory),
             retired,
             &revision.blocked,
-            &moved,
-        )
+            &self.places_after_move(&parties),
+        )?;
+        Ok((seating, parties))
     }
 
     /// Checks that the revision is based on the current state, and that the prices and the policy will be accepted.

@@ -90,7 +90,7 @@ impl Sale {
     pub(crate) fn remaining_tickets(&self, removal: &Removal) -> PriceWithSections {
         let mut all = self.shared_tickets(removal.order.id, false);
         if let Some(rest) = &removal.remaining_price {
-            let sections = removal.remaining.iter().map(|ticket| ticket.place.section);
+            let sections = (removal.remaining.iter()).map(|it| self.bought_place(it).section);
             all.join(rest, &Vec::from_iter(sections));
         }
         all

@@ -104,8 +104,11 @@ impl Sale {
         shares().unwrap_or_default()
     }
 
-    /// Returns the section of each ticket of an order.
+    /// Returns the section in which each ticket of an order was bought.
     pub(crate) fn sections_of(&self, order: OrderId) -> Vec<u16> {
+        if let Some(sections) = self.bought_sections(order) {
+            return sections;
+        }
         let record = self.orders.get(order);
         let sold = record.and_then(|record| self.seating.sold(record.sold));
         let primary = sold.map(|sold| self.seating.primary_places(&sold.seats));

@@ -129,10 +129,9 @@ impl Sale {
         }
         let mut places = places.to_vec();
         places.sort_unstable();
-        let is_missing = |place: &&u16| {
-            all.binary_search_by_key(*place, |ticket| ticket.number.place)
-                .is_err()
-        };
+        let mut numbers = Vec::from_iter(all.iter().map(|ticket| ticket.number.place));
+        numbers.sort_unstable();
+        let is_missing = |place: &&u16| numbers.binary_search(place).is_err();
         if let Some(place) = places.iter().find(is_missing) {
             // This fails with the specific reason: the ticket was returned, or never existed.
             self.ticket_of(id, *place)?;
@@ -143,7 +142,7 @@ impl Sale {
         };
         let remaining_sections: Vec<Option<u16>> = all
             .iter()
-            .map(|ticket| (!is_removed(ticket)).then_some(ticket.place.section))
+            .map(|ticket| (!is_removed(ticket)).then(|| self.bought_place(ticket).section))
             .collect();
         let priced = self.listed_price_of_order(id);
         let paid = priced.iter().flat_map(|priced| &priced.price.tickets);

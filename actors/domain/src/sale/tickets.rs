@@ -47,7 +47,7 @@ impl Sale {
         })
     }
 
-    /// Returns an order's tickets, in the order of its places.
+    /// Returns an order's tickets, in the order of its places. After a move to another hall, their numbers may not ascend.
     pub fn tickets(&self, id: OrderId) -> Result<Vec<Ticket>, Rejection> {
         self.filter_tickets(id, |_| true)
     }
@@ -68,7 +68,10 @@ impl Sale {
         let case = self.case(id).filter(|_| !planted(Bug::TicketsRenumbered));
         let removed = case.map_or(&[][..], |case| &case.gone);
         // Skip the indexes of returned tickets, so that the others keep their numbers.
-        let numbers = (0..=u16::MAX).filter(|place| removed.binary_search(place).is_err());
+        let moved = self.moved_ticket_numbers(id);
+        let numbers = (0..=u16::MAX)
+            .map_while(|at| moved.map_or(Some(at), |all| all.get(usize::from(at)).copied()))
+            .filter(|place| removed.binary_search(place).is_err());
         let heads = self.seating.primary_places(&sold.seats);
         let trip = self.seating.trip_of(&sold.seats);
         // `number` is a ticket's original index, `at` its index among the remaining tickets, and `place` its seat.

@@ -139,7 +139,8 @@ impl Tickets {
         // `places` selects tickets by their one-based position in the order.
         if !message.places.is_empty() {
             let place = |draft: &Draft| u32::from(draft.ticket.number.place) + 1;
-            let places: Vec<u32> = drafts.iter().map(place).collect();
+            let mut places: Vec<u32> = drafts.iter().map(place).collect();
+            places.sort_unstable();
             let exists = |place: &u32| places.binary_search(place).is_ok();
             if !message.places.iter().all(exists) {
                 return Err(status::rejected(Rejection::UnknownTicket, 0));

@@ -8,6 +8,7 @@
 
 mod assemble;
 mod family;
+mod hall_move;
 mod plan;
 mod record;
 mod revision;
@@ -159,7 +160,9 @@ impl Recording {
             sale: state,
             extensions,
         };
+        hall_move::adopt_numbering(&mut state, &self.recorded, &plan.report.changed);
         if adopts_plan {
+            hall_move::adopt_announcement(&mut state, [&self.base, &self.recorded, current]);
             revision::adopt(&mut state, [&self.base, &self.recorded, current])?;
         }
         let mut sale = Sale::from_state(state).context(

@@ -8,6 +8,7 @@ mod carry_over;
 mod cross_event;
 mod damage;
 mod day;
+mod hall_move;
 mod latest;
 mod merging;
 pub mod mock_store;

@@ -60,7 +60,7 @@ impl Sale {
         else {
             return None;
         };
-        let category = self.category(ticket.place);
+        let category = self.category(self.bought_place(ticket));
         let listed = priced.by.list.list_price(category, paid.kind)?;
         let trip = self.seating.trip_of(&old.order.seats);
         let fare = self.seating.fare(ticket.place.section, trip);
@@ -72,7 +72,7 @@ impl Sale {
         let all = self.tickets(old.order.id).unwrap_or_default().into_iter();
         all.map(|ticket| {
             let is_returned = old.prices.contains_key(&ticket.number.place);
-            is_returned.then_some(ticket.place.section)
+            is_returned.then(|| self.bought_place(&ticket).section)
         })
         .collect()
     }

@@ -9,6 +9,22 @@ use crate::rejection::Rejection;
 use crate::seating::Buyer;
 
 impl Prices {
+    /// Reorders the tickets of the order `sold`, or else of the hold. See `Price::reorder`.
+    pub(crate) fn reorder(
+        &mut self,
+        sold: Option<crate::seating::SoldNumber>,
+        hold: HoldId,
+        positions: &[u16],
+    ) {
+        let price = match sold {
+            Some(sold) => self.order_prices.get_mut(sold),
+            None => self.hold_prices.get_mut(hold.0),
+        };
+        if let Some(price) = price {
+            Arc::make_mut(price).reorder(positions);
+        }
+    }
+
     /// Prices a hold's new contents by the list and the time of its `earlier` price, unless they cost less now.
     ///
     /// The current list decides what can be bought, so a withdrawn code is refused. A type that has gone off sale can

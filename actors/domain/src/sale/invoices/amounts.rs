@@ -35,7 +35,7 @@ impl Sale {
             .itemise(order, Fund::total(&self.funds(order)))
             .unwrap_or_else(|| {
                 let tickets = self.tickets(order).unwrap_or_default();
-                let lines = tickets.iter().map(|ticket| line(item_of(ticket), (0, 0)));
+                let lines = tickets.iter().map(|it| line(item_of(self, it), (0, 0)));
                 InvoiceAmounts {
                     is_net: false,
                     lines: lines.collect(),
@@ -60,7 +60,7 @@ impl Sale {
         // Build one line for each ticket and each fee.
         let tickets = self.tickets(order).unwrap_or_default();
         let unitemised = core::iter::repeat(InvoiceItem::Unitemised);
-        let items = tickets.iter().map(item_of).chain(unitemised);
+        let items = tickets.iter().map(|it| item_of(self, it)).chain(unitemised);
         let priced_items = items.zip(list.prices_with_tax_rates(&price));
         let mut lines = Vec::from_iter(priced_items.map(|(item, taxed)| line(item, taxed)));
         if !list.waives_fees(&price, channel) {
@@ -154,13 +154,15 @@ impl OrderMoney {
     }
 }
 
-fn item_of(ticket: &Ticket) -> InvoiceItem {
+/// Describes a ticket as it was bought, so that a credit note matches its invoice after a move to another hall.
+fn item_of(sale: &Sale, ticket: &Ticket) -> InvoiceItem {
+    let bought = sale.bought_place(ticket);
     InvoiceItem::Ticket {
         place: ticket.number.place,
         kind: ticket.kind,
-        section: ticket.place.section,
-        seat: ticket.place.seat,
-        last_section: ticket.last_section,
+        section: bought.section,
+        seat: bought.seat,
+        last_section: ticket.trip.map_or(bought.section, |_| ticket.last_section),
     }
 }
 

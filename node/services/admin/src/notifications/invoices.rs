@@ -209,8 +209,8 @@ impl InvoiceDraft {
         // `place` is the ticket's index in the order. The ticket may have been returned since the document was issued,
         // and then has no current holder or scans.
         let tickets = &self.stored.tickets;
-        let found = tickets.binary_search_by_key(&place, |it| it.ticket.number.place);
-        let current = found.ok().map(|index| &tickets[index].listed);
+        let found = tickets.iter().find(|it| it.ticket.number.place == place);
+        let current = found.map(|it| &it.listed);
         Some(json!({
             "number": TicketId::short(TicketNumber { order: self.order_number, place }),
             "ticket_type": self.type_id(kind).unwrap_or_default(),

@@ -39,6 +39,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         exchange_requests: _,
         // Undone with the policy, whose rule lists the change.
         options: _,
+        // Undone with the plan, and reinstated with it.
+        moved: _,
         // Undone, with its holds and contacts.
         waitlist: _,
         // Undone. The rules for the settings that follow from these list them.
@@ -122,6 +124,7 @@ pub fn settings_of(last: Extensions) -> Extensions {
         corrections: Arc::default(),
         organiser: None,
         memberships: last.memberships.and_then(|it| it.without_orders()),
+        moved: Default::default(),
         waitlist: Default::default(),
         shares: last.shares,
         checkout_terms: Arc::default(),
@@ -154,6 +157,8 @@ pub fn reinstate(
         corrections,
         baskets,
         add_ons,
+        // `reapply::hall_move` has merged it.
+        moved: _,
         // The current list is kept. It drops the parties whose holds became orders.
         waitlist: _,
         // `reapply::revision` has merged it.

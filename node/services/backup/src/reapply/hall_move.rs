@@ -1,0 +1,100 @@
+//! Brings back what belongs to a move to another hall, apart from the plan and the orders' places.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use domain::after_sale::{AfterSaleState, EventStatus, OutboxTopic};
+use domain::ids::OrderId;
+use domain::state::ActorState;
+use domain::vault::Origin;
+
+/// Gives each order that has taken its recorded places the numbering of tickets that goes with them.
+pub fn adopt_numbering(
+    merged: &mut ActorState,
+    recorded: &ActorState,
+    changed: &BTreeSet<OrderId>,
+) {
+    let places = BTreeMap::from_iter(recorded.orders.iter().map(|it| (it.id, &it.seats)));
+    let own = Arc::make_mut(&mut merged.extensions.moved.orders);
+    for order in &merged.sale.orders {
+        if changed.contains(&order.id) && places.get(&order.id) == Some(&&order.seats) {
+            match recorded.extensions.moved.orders.get(&order.id) {
+                Some(moved) => own.insert(order.id, moved.clone()),
+                None => own.remove(&order.id),
+            };
+        }
+    }
+}
+
+/// Takes over the venue and the refund offer of a recorded move, unless staff have rescheduled since the restore.
+pub fn adopt_announcement(merged: &mut ActorState, [base, recorded, current]: [&ActorState; 3]) {
+    let request = recorded.extensions.moved.last_request;
+    if std::mem::replace(&mut merged.extensions.moved.last_request, request) == request {
+        return;
+    }
+    // The move may have changed the position of an unpaid ticket, by which its holder is stored.
+    if let Some((own, later)) = merged.sale.vault.as_mut().zip(recorded.vault.as_ref()) {
+        let shared = base.vault.as_ref().map_or(0, |it| it.kept.len());
+        for pair in own.kept.iter_mut().zip(&later.kept).take(shared) {
+            if let (Some(own), Some(later)) = pair
+                && matches!(later.origin, Origin::Checkout { .. })
+            {
+                own.origin = later.origin;
+            }
+        }
+    }
+    let moves = |state: &ActorState| {
+        state
+            .office
+            .as_ref()
+            .and_then(|it| it.desk.schedule)
+            .map_or(0, |it| it.moves)
+    };
+    let Some((own, later)) = merged
+        .sale
+        .office
+        .as_mut()
+        .zip(recorded.office.as_ref())
+        .filter(|_| moves(base) == moves(current))
+    else {
+        return;
+    };
+    merged
+        .extensions
+        .directory_entry
+        .clone_from(&recorded.extensions.directory_entry);
+    own.desk.schedule = later.desk.schedule;
+    if let EventStatus::Postponed {
+        starts_at_ms,
+        answer_until_ms,
+        orders,
+        at_ms,
+    } = later.desk.fate
+        && own.desk.fate != EventStatus::Cancelled
+    {
+        let orders = orders.min(merged.sale.orders.len() as u32);
+        own.desk.fate = EventStatus::Postponed {
+            starts_at_ms,
+            answer_until_ms,
+            orders,
+            at_ms,
+        };
+        own.desk.swept = notified_orders(later).min(orders);
+    }
+}
+
+/// Returns the number of the first order whose notice of the move had not been sent.
+fn notified_orders(state: &AfterSaleState) -> u32 {
+    let sent = state.desk.positions.iter().flat_map(|position| {
+        let retries = position
+            .retrying
+            .iter()
+            .map(|it| it.sequence.saturating_sub(1));
+        retries.chain([position.next])
+    });
+    let unsent = state.news.iter().skip(sent.min().unwrap_or(0) as usize);
+    let notices = unsent.filter(|it| it.what == OutboxTopic::EventMoved);
+    notices
+        .map(|it| it.subject)
+        .fold(state.desk.swept, u32::min)
+}

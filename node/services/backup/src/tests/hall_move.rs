@@ -1,0 +1,94 @@
+//! Reinstates a move to another hall that a restore has undone.
+
+use std::sync::Arc;
+
+use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, Service};
+use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
+use domain::outcome::Outcome;
+use domain::plan::PlanRevision;
+use domain::reseating::TicketMoves;
+use domain::rules::SaleRules;
+use domain::venue::{SectionPlan, Venue};
+use domain::{Feature, Sale};
+
+use crate::reapply::{Choices, Recording};
+
+fn run(sale: &mut Sale, at_ms: u64, command: Command<'_>) {
+    let key = IdempotencyKey((u128::from(at_ms) << 80) | (7 << 76));
+    let request = Request {
+        partner: PartnerId(1),
+        channel: ChannelId(1),
+        key,
+        hash: 0,
+        command,
+    };
+    let outcome = sale.apply(at_ms, &request, &mut Vec::new());
+    assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
+}
+
+#[test]
+fn reinstated_move_keeps_ticket_numbers_venue_and_refund_offer() {
+    let venue = |sections: &[(u32, u16)]| Venue {
+        sections: Vec::from_iter(
+            sections
+                .iter()
+                .map(|&(capacity, category)| SectionPlan::General { capacity, category }),
+        ),
+    };
+    let mut sale = Sale::new(&venue(&[(5, 0), (5, 1)]), SaleRules::default(), 1).unwrap();
+    sale.raise_level(Feature::HIGHEST_LEVEL);
+    let (hold, order, payment) = (
+        HoldId(1),
+        OrderId(2),
+        PaymentReference::new(b"cash").unwrap(),
+    );
+    let lines = &[0, 1].map(|section| HoldLine::General {
+        section,
+        quantity: 1,
+    });
+    let place = PlaceHold {
+        hold,
+        buyer: BuyerId(1),
+        ttl_ms: 0,
+        lines,
+        seats: &[],
+        sections: &[],
+        token: None,
+        wishes: None,
+    };
+    run(&mut sale, 1, Command::OpenSale);
+    run(&mut sale, 2, Command::PlaceHold(place));
+    run(
+        &mut sale,
+        3,
+        Command::ConfirmHold {
+            hold,
+            order,
+            payment,
+        },
+    );
+    let base = sale.actor_state();
+
+    let mut moves = TicketMoves::default();
+    moves.announcement.schedule.moves = 1;
+    moves.announcement.schedule.refund_until_ms = 100;
+    let revision = Arc::new(PlanRevision {
+        venue: venue(&[(0, 0), (0, 1), (5, 1), (5, 0)]),
+        retired_sections: vec![0, 1],
+        moves: Some(moves),
+        ..PlanRevision::default()
+    });
+    run(&mut sale, 4, Service::RevisePlan { revision }.into());
+    assert_eq!(sale.moved_ticket_numbers(order), Some(&[1, 0][..]));
+
+    let recording = Recording::of_actor(base.clone(), sale.actor_state()).unwrap();
+    let (merged, _) = recording
+        .merge_actor(&base, &Choices::default(), 5)
+        .unwrap();
+    assert_eq!(merged.tickets(order), sale.tickets(order));
+    assert_eq!(
+        merged.extensions().directory_entry,
+        sale.extensions().directory_entry
+    );
+    assert!(merged.has_full_refund(order, 5));
+}
