@@ -1,0 +1,119 @@
+//! Reads a product's usual opening hours from its last weeks of slots, so that a form can continue them.
+
+use std::collections::BTreeMap;
+
+use domain::Sale;
+use jiff::ToSpan as _;
+use jiff::civil::{Date, DateTime, Time};
+use plan::slots::{TimedProduct, most_frequent};
+use proto::channel::v1::SeatMap;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::{MINUTE_MS, WeekdayPrices, WeeklyHours, slots_of, weekday};
+
+/// Long enough for single closing days and late openings to be the exception.
+const RECENT_DAYS: usize = 56;
+
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct UsualHours {
+    /// The product's ID.
+    pub id: u16,
+    pub name: String,
+    pub last_day: String,
+    pub capacity: u32,
+    pub every_minutes: i64,
+    pub early_minutes: u64,
+    pub valid_minutes: u64,
+    pub weekly: Vec<WeeklyHours>,
+    pub weekday_prices: Vec<WeekdayPrices>,
+}
+
+/// Describes each timed product without numbered seats. This visits every section.
+pub fn usual_hours(sale: &Sale, map: &SeatMap) -> Vec<UsualHours> {
+    let products = plan::slots::products(map).into_iter();
+    products
+        .filter(|it| map.sections[usize::from(it.first)].rows.is_empty())
+        .filter_map(|it| describe(sale, map, it))
+        .collect()
+}
+
+fn describe(sale: &Sale, map: &SeatMap, product: TimedProduct) -> Option<UsualHours> {
+    let slots = slots_of(&map.sections, &product.name);
+    let (slot, rule) = (
+        sale.slot(product.first)?,
+        sale.entry_rules(product.first).last()?,
+    );
+    let (every_minutes, weekly) = weekly(slots.keys().copied())?;
+    let mut weekdays: BTreeMap<u32, Vec<i8>> = BTreeMap::new();
+    for day in 1..=7 {
+        if let Some((_, at)) = slots
+            .iter()
+            .rfind(|(start, _)| weekday(start.date()) == day)
+        {
+            weekdays
+                .entry(map.sections[*at].category)
+                .or_default()
+                .push(day);
+        }
+    }
+    weekdays.remove(&product.category);
+    let prices = weekdays.into_iter().filter_map(|(category, weekdays)| {
+        Some(WeekdayPrices {
+            name: map.categories.get(category as usize)?.name.clone(),
+            weekdays,
+            prices: crate::products::list_prices(sale, category)?,
+        })
+    });
+    Some(UsualHours {
+        id: product.first,
+        name: product.name,
+        last_day: slots.keys().next_back()?.date().to_string(),
+        capacity: product.capacity,
+        every_minutes,
+        early_minutes: slot.starts_ms.saturating_sub(rule.from_ms) / MINUTE_MS as u64,
+        valid_minutes: rule.until_ms.saturating_sub(slot.starts_ms) / MINUTE_MS as u64,
+        weekly,
+        weekday_prices: prices.collect(),
+    })
+}
+
+/// Returns the usual minutes between sorted starts, and the usual hours of each weekday.
+pub(super) fn weekly(starts: impl Iterator<Item = DateTime>) -> Option<(i64, Vec<WeeklyHours>)> {
+    let mut days: BTreeMap<Date, Vec<Time>> = BTreeMap::new();
+    for start in starts {
+        days.entry(start.date()).or_default().push(start.time());
+    }
+    let (first, last) = (*days.keys().next()?, *days.keys().next_back()?);
+    let recent = last
+        .series((-1).days())
+        .take(RECENT_DAYS)
+        .take_while(|day| *day >= first);
+    let recent = Vec::from_iter(
+        recent.map(|day| (weekday(day), days.get(&day).map_or(&[][..], Vec::as_slice))),
+    );
+    let gap = |earlier: Time, later: Time| later.duration_since(earlier).as_mins();
+    let pairs = recent.iter().flat_map(|(_, times)| times.windows(2));
+    let every_minutes = most_frequent(pairs.map(|pair| gap(pair[0], pair[1]))).unwrap_or(60);
+    let mut rows: BTreeMap<[Time; 2], Vec<i8>> = BTreeMap::new();
+    for day in 1..=7 {
+        let times = most_frequent(recent.iter().filter(|it| it.0 == day).map(|it| it.1));
+        for run in times
+            .unwrap_or_default()
+            .chunk_by(|a, b| gap(*a, *b) == every_minutes)
+        {
+            rows.entry([run[0], run[run.len() - 1]])
+                .or_default()
+                .push(day);
+        }
+    }
+    let rows = rows.into_iter().map(|(times, weekdays)| {
+        let [first, last] = times.map(|time| time.strftime("%H:%M").to_string());
+        WeeklyHours {
+            weekdays,
+            first,
+            last,
+        }
+    });
+    Some((every_minutes, rows.collect()))
+}
