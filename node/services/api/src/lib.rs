@@ -31,6 +31,8 @@ pub mod price_preview;
 pub mod prices;
 pub mod privacy;
 pub mod problem;
+#[doc(hidden)]
+pub mod products;
 pub mod profile;
 pub mod promo_codes;
 pub mod rejection;

@@ -6,10 +6,10 @@
 mod draft;
 mod example;
 mod merge;
-mod rewrite;
+pub(crate) mod rewrite;
 #[cfg(test)]
 mod tests;
-mod values;
+pub(crate) mod values;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -13,16 +13,16 @@ use toml_parser::lexer::TokenKind;
 use super::values::{Notation, identity, is_list, is_time};
 
 /// New keys are written in this order, before any others.
-const ORDER: [&str; 12] = [
-    "id", "name", "kind", "currency", "rate", "type", "prices", "off", "before", "percent", "from",
-    "until",
+const ORDER: [&str; 14] = [
+    "id", "name", "section", "sections", "kind", "currency", "rate", "type", "prices", "off",
+    "before", "percent", "from", "until",
 ];
 /// A longer list is replaced as a whole, because matching its old and new rows takes quadratic time.
 const PAIRED_MAX: usize = 200;
 const ORPHAN_HEADING: &str = "# Comments on settings that were removed or changed:";
 
 /// Edits `source` so that it parses to `values`. Invalid TOML is returned unchanged, for the parser to report.
-pub(super) fn rewrite(source: &str, values: &Value, notation: &mut Notation<'_>) -> String {
+pub(crate) fn rewrite(source: &str, values: &Value, notation: &mut Notation<'_>) -> String {
     let mut text = source.to_owned();
     // Two passes are needed. A lone price is shorthand for the same price for every ticket type, so after the first
     // pass has changed the types, it may read differently.
@@ -215,7 +215,20 @@ impl Notation<'_> {
         }
         match text.parse::<i64>() {
             Ok(number)
-                if number.to_string() == text && !matches!(path, [.., "id" | "name" | "codes"]) =>
+                if number.to_string() == text
+                    && !matches!(
+                        path,
+                        [
+                            ..,
+                            "id" | "name"
+                                | "codes"
+                                | "section"
+                                | "sections"
+                                | "includes"
+                                | "with"
+                                | "stops"
+                        ]
+                    ) =>
             {
                 number.into()
             }

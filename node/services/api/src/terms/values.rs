@@ -13,7 +13,7 @@ const PRICE_BYTES_MAX: usize = 100;
 
 /// The names and the time zone that are needed to canonicalise an event's files. In its methods, a `path` lists the
 /// keys that lead to a value, without array indices.
-pub(super) struct Notation<'a> {
+pub(crate) struct Notation<'a> {
     pub zone: &'a Zone,
     categories: Spellings,
     sections: Spellings,
@@ -121,7 +121,7 @@ impl<'a> Notation<'a> {
             ["rule" | "fee" | "entry", "types"] | ["returns", "never"] => self.types.resolve(&text),
             ["question", "types"] => self.types.resolve(&text),
             ["question", "kind" | "per"] => text.to_lowercase(),
-            ["rule" | "entry", "sections"] => self.sections.resolve(&text),
+            [_, "sections"] | ["pass" | "addition", _] | ["tables"] => self.sections.resolve(&text),
             ["rule", "kind"] | ["fee", "per"] | ["entry", "times"] | ["transfer"] => {
                 text.to_lowercase()
             }
@@ -187,7 +187,7 @@ pub(super) fn identity(row: &Value) -> Option<&str> {
 }
 
 /// Formats a local time such as `2027-02-01T19:30`. Zero seconds are omitted.
-pub(super) fn local_text(zone: &Zone, at_ms: i64) -> String {
+pub(crate) fn local_text(zone: &Zone, at_ms: i64) -> String {
     let text = zone.civil(at_ms).to_string();
     text.strip_suffix(":00").unwrap_or(&text).to_owned()
 }
