@@ -90,7 +90,7 @@ pub async fn create(call: Call) -> Response {
             body.into_event(call.key, &call.body, query.dedupe)?
         }
     };
-    let event = assign_organiser(event, &call)?;
+    let event = assign_organiser(event, &call.caller()?)?;
     let created = call.run(|admin| async move { admin.create(event).await });
     Ok(match created.await? {
         Handled::Local(summary) => HttpResponse::Created()
@@ -101,14 +101,13 @@ pub async fn create(call: Call) -> Response {
 }
 
 /// Assigns a new event to the caller's organiser by default, and rejects one that is outside the caller's scope.
-fn assign_organiser(event: NewEvent, call: &Call) -> Result<NewEvent, Problem> {
-    let operator = call.caller()?;
+pub(crate) fn assign_organiser(event: NewEvent, operator: &Operator) -> Result<NewEvent, Problem> {
     match &operator.organiser {
         Some(own) if event.organiser.is_empty() => Ok(NewEvent {
             organiser: own.to_string(),
             ..event
         }),
-        _ => check_organiser(&operator, &event.organiser).map(|()| event),
+        _ => check_organiser(operator, &event.organiser).map(|()| event),
     }
 }
 

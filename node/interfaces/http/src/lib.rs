@@ -52,6 +52,7 @@ mod policy;
 mod prices;
 mod privacy;
 mod problems;
+mod products;
 mod profile;
 mod promo_codes;
 mod proxy;

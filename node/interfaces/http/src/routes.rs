@@ -44,6 +44,7 @@ pub(crate) fn table() -> RouteTable {
     table.add("Waiting rooms", waiting_room::routes);
     table.add("Prices", prices::routes);
     table.add("Prices", crate::terms::routes);
+    table.add("Prices", crate::products::routes);
     table.add("Prices", crate::promo_codes::routes);
     table.add("Forecasts", forecast::routes);
     table.add("Counter", box_office::routes);

@@ -13,6 +13,7 @@ mod moves;
 mod policy;
 mod price_preview;
 mod prices;
+mod products;
 mod promo_codes;
 mod reads;
 pub(crate) mod rehearsal;

@@ -83,6 +83,7 @@ impl Row for Route {
         match (self.method, self.path) {
             _ if !is_foreign => None,
             ("POST", "/v1/events" | "/v1/keys") => Some("403 FORBIDDEN"),
+            (_, "/v1/events-from-products") => Some("403 FORBIDDEN"),
             ("POST", "/v1/gate/pairings") => Some("404 UNKNOWN_EVENT"),
             (_, "/v1/orders/{order_id}") => Some("404 UNKNOWN_ORDER"),
             (_, "/v1/holds/{hold_id}") => Some("404 UNKNOWN_HOLD"),
@@ -410,6 +411,12 @@ impl Route {
             }
             (_, "/plan/revisions") => {
                 json!({ "plan": node.get(path.trim_end_matches("/revisions"))["plan"] })
+            }
+            ("POST", "/products") => {
+                json!({ "products": [{ "name": "Parking", "kind": "add_on", "capacity": 5, "prices": { "adult": "5" } }], "preview": true })
+            }
+            (_, "/v1/events-from-products") => {
+                json!({ "event": { "name": "Fair", "organiser": "Opera" }, "edits": { "products": [{ "name": "Day", "capacity": 5 }] } })
             }
             (_, "/codes/generate") => json!({ "rule": "guests", "count": 2 }),
             (_, "/imports" | "/imports/check") => return "Name\nAda Byron\n".into(),

@@ -253,7 +253,7 @@ async fn choose_group(groups: &[GroupId], has_leader: impl Fn(GroupId) -> bool) 
     }
 }
 
-fn entry(sale_id: u64, group: GroupId, event: &NewEvent) -> SaleEntry {
+pub(super) fn entry(sale_id: u64, group: GroupId, event: &NewEvent) -> SaleEntry {
     SaleEntry {
         sale_id,
         group,

@@ -104,7 +104,7 @@ impl Admin {
         })
     }
 
-    async fn saved_terms(&self, event_id: u64) -> Answer<Saved> {
+    pub(super) async fn saved_terms(&self, event_id: u64) -> Answer<Saved> {
         let replica = self.fresh_replica(event_id).await?;
         let read = self.read(&replica, |sale, _| {
             let targets = Vec::from_iter(sale.added_codes().0.keys().cloned());

@@ -1,0 +1,143 @@
+//! Lists and edits an event's products, and creates an event from them.
+
+use std::sync::Arc;
+
+use domain::ids::IdempotencyKey;
+use domain::policy::Policy;
+use futures::FutureExt as _;
+use onsale_api::operation::{Answer, EventChange, NewEvent, Operator};
+use onsale_api::products::{self, Edited, EventFromProducts, ProductEdits, ProductList};
+use onsale_api::responses::EventSummary;
+use onsale_api::revision::Revised;
+use onsale_api::terms::{ChangeTerms, FileEdit, Saved};
+use onsale_api::timestamp;
+use plan::revision::Wanted;
+
+use crate::Admin;
+use crate::commands::step;
+use crate::events::create::{entry, sale_id};
+use crate::events::revision::Revision;
+
+impl Admin {
+    #[doc(hidden)]
+    pub async fn products(&self, event_id: u64) -> Answer<ProductList> {
+        let replica = self.fresh_replica(event_id).await?;
+        // Read the version first. If a revision follows, edits that are based on this list are refused.
+        let plan_version = self.read(&replica, |sale, _| sale.plan_version()).await?;
+        let (map, zone) = (self.seat_names(&replica).await?, self.zone(event_id));
+        let list = self.read(&replica, move |sale, _| products::list(sale, &map, &zone));
+        Ok(ProductList {
+            plan_version,
+            ..list.await?
+        })
+    }
+
+    #[doc(hidden)]
+    pub async fn edit_products(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        edits: ProductEdits,
+    ) -> Answer<Revised> {
+        self.leading_replica(event_id)?;
+        let _guard = self.event_locks.lock(event_id).await;
+        let before = self.products(event_id).await?;
+        let mut saved = self.saved_terms(event_id).await?;
+        // The cached map lacks the seats' IDs.
+        saved.map = self.read_layout(event_id).await?.map.into();
+        let key = (!edits.preview).then_some(key);
+        let plan_version = edits.plan_version.or(Some(before.plan_version));
+        let (now_ms, ends_ms) = (self.now_ms(), saved.details.ends_at_ms);
+        let (old_prices, old_policy) = (saved.prices.clone(), Arc::clone(&saved.policy));
+        let edit = move || edits.apply(&saved, &before.products, now_ms);
+        let edited = self.parse(event_id, edit).await??;
+        let revision = Revision {
+            plan: Wanted::Edited(edited.map),
+            prices: Some(edited.prices).filter(|text| *text != old_prices),
+            policy: Some(edited.policy).filter(|text| *text != old_policy.source),
+            plan_version,
+            ..Revision::default()
+        };
+        let mut revised = self.revise(caller, event_id, key, revision).boxed().await?;
+        revised.warnings.extend(edited.warnings);
+        // A further day prolongs the event. Its start stays, because a new one would offer all buyers a refund.
+        if let Some((key, (_, until_ms))) = key.zip(edited.span_ms)
+            && (1..until_ms).contains(&ends_ms)
+        {
+            let mut change = EventChange::default();
+            change.details.ends_at = Some(timestamp::format(until_ms));
+            self.change_locked(caller, event_id, step(key, 0x40), change)
+                .boxed()
+                .await?;
+        }
+        Ok(revised)
+    }
+
+    /// Builds a new event's plan and files, and validates them, so that a mistake leaves no event behind.
+    #[doc(hidden)]
+    pub async fn event_from_products(
+        &self,
+        caller: &Operator,
+        key: IdempotencyKey,
+        request: EventFromProducts,
+    ) -> Answer<(NewEvent, [String; 2])> {
+        let (event_id, owner) = (
+            sale_id(key),
+            caller.organiser.as_deref().unwrap_or_default(),
+        );
+        let (event, edited) = self.parse_for(owner, move || request.build(key)).await??;
+        let Edited {
+            map,
+            prices,
+            policy,
+            ..
+        } = edited;
+        if map.sections.iter().filter(|it| it.slot.is_some()).count() > domain::inventory::SLOTS_MAX
+        {
+            self.require_feature(domain::Feature::LongCalendars)?;
+        }
+        let saved = Saved {
+            known: self.policy_names(&entry(event_id, 0, &event), &map, None, &Policy::default()),
+            map: Arc::new(map),
+            starts_at_ms: event.starts_at_ms,
+            ..Saved::default()
+        };
+        let file = |text: &str| FileEdit {
+            text: Some(text.to_owned()),
+            ..FileEdit::default()
+        };
+        let files = ChangeTerms {
+            prices: Some(file(&prices)),
+            policy: Some(file(&policy)),
+            ..ChangeTerms::default()
+        };
+        self.parse_for(owner, move || saved.draft(&files)?.check())
+            .await??;
+        Ok((event, [prices, policy]))
+    }
+
+    /// Creates an event with its price list and policy. A retry with the same key completes it.
+    #[doc(hidden)]
+    pub async fn create_with_terms(
+        &self,
+        caller: &Operator,
+        event: NewEvent,
+        [prices, policy]: [String; 2],
+    ) -> Answer<EventSummary> {
+        let key = event.key;
+        let event_id = self.create(event).boxed().await?.entry.event_id;
+        let _guard = self.event_locks.lock(event_id).await;
+        if !prices.is_empty() {
+            self.put_prices(caller, event_id, step(key, 0x10), prices)
+                .boxed()
+                .await?;
+        }
+        if !policy.is_empty() {
+            self.put_policy(caller, event_id, step(key, 0x20), policy)
+                .boxed()
+                .await?;
+        }
+        self.summary(event_id).await
+    }
+}
