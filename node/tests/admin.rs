@@ -27,6 +27,7 @@ mod offer;
 mod payments;
 mod prices;
 mod problems;
+mod products;
 mod profile;
 mod promo_codes;
 mod refusals;

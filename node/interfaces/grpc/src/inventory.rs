@@ -5,8 +5,9 @@
 
 use domain::after_sale::GroupStage;
 use domain::ids::{ChannelId, PartnerId, SaleId};
-use domain::inventory::{Inventory, Trip};
+use domain::inventory::Trip;
 use domain::price::PurchaseOptions;
+use domain::product::{Product, ProductKind};
 use domain::rejection::Rejection;
 use domain::{Availability, Sale};
 use onsale_engine::input::{Violations, read_trip};
@@ -21,6 +22,7 @@ use crate::{CallCategory, Port, output, status};
 
 pub(crate) async fn get(
     port: &Port,
+    names: &onsale_engine::seat_names::SeatNames,
     request: Request<pb::GetInventoryRequest>,
 ) -> Result<Response<pb::GetInventoryResponse>, Status> {
     let (reader, deadline) = reads::admit(port, CallCategory::Selling, &request)?;
@@ -44,9 +46,19 @@ pub(crate) async fn get(
         offers(sale, reader.channel, &options, now_ms)
     });
     let result = reads::await_local(deadline, read).await?;
-    result
-        .map(Response::new)
-        .map_err(|reason| status::rejected(reason, 0))
+    let mut response = result.map_err(|reason| status::rejected(reason, 0))?;
+    let is_repeated = |it: &pb::SectionOffer| it.starts_ms > 0 || it.kind() == SectionKind::Leg;
+    if response.sections.iter().any(is_repeated) {
+        let layout = reads::await_local(deadline, replica.layout()).await?;
+        let unreadable = |_| status::internal("cannot read the event's seat map");
+        let map = names.map(&layout).map_err(unreadable)?;
+        for offer in response.sections.iter_mut().filter(|it| is_repeated(it)) {
+            let section = map.sections.get(offer.section as usize);
+            let name = section.map(|it| onsale_api::products::shared_name(it, &response.stops));
+            offer.product_name = name.unwrap_or_default().to_owned();
+        }
+    }
+    Ok(Response::new(response))
 }
 
 fn offers(
@@ -67,7 +79,7 @@ fn offers(
     };
     let available = sale.availability(channel, trip, now_ms);
     let mut sections: Vec<pb::SectionOffer> = available.into_iter().map(offer).collect();
-    describe(inventory, &mut sections);
+    describe(sale, &mut sections);
     // A coach is offered under the section of the trip's first leg, which lists the sections of all its legs.
     if let Some((line, trip)) = line.zip(trip) {
         for coach in &line.coaches {
@@ -94,28 +106,24 @@ fn offers(
     })
 }
 
-/// Adds each section's kind, related sections and time slot. `offers` must be sorted by section.
-fn describe(inventory: &Inventory, offers: &mut [pb::SectionOffer]) {
-    let find = |offers: &[pb::SectionOffer], section: u16| {
-        (offers.binary_search_by_key(&section.into(), |offer| offer.section)).ok()
-    };
-    let passes =
-        (inventory.passes.iter()).map(|it| (it.section, SectionKind::Pass, &it.includes[..]));
-    let additions =
-        (inventory.additions.iter()).map(|it| (it.section, SectionKind::Addition, &it.with[..]));
-    let tables = (inventory.tables.iter()).map(|it| (*it, SectionKind::Tables, &[][..]));
-    let legs = inventory.line.iter().flat_map(|line| line.coaches.concat());
-    let legs = legs.map(|it| (it, SectionKind::Leg, &[][..]));
-    for (section, kind, related) in passes.chain(additions).chain(tables).chain(legs) {
-        if let Some(at) = find(offers, section) {
-            offers[at].kind = kind.into();
-            offers[at].related = related.iter().map(|it| u32::from(*it)).collect();
+/// Adds the description of each section's product.
+fn describe(sale: &Sale, offers: &mut [pb::SectionOffer]) {
+    for offer in offers {
+        let product = sale.product(offer.section as u16);
+        offer.set_kind(match product.kind {
+            ProductKind::Pass => SectionKind::Pass,
+            ProductKind::AddOn => SectionKind::Addition,
+            ProductKind::Tables => SectionKind::Tables,
+            ProductKind::Trip => SectionKind::Leg,
+            _ => SectionKind::Single,
+        });
+        if product.kind != ProductKind::Trip {
+            offer.related = product.related.iter().copied().map(u32::from).collect();
         }
-    }
-    for slot in &inventory.slots {
-        if let Some(at) = find(offers, slot.section) {
-            (offers[at].starts_ms, offers[at].sold_until_ms) = (slot.starts_ms, slot.sold_until_ms);
+        if let Some(slot) = product.slot {
+            (offer.starts_ms, offer.sold_until_ms) = (slot.starts_ms, slot.sold_until_ms);
         }
+        (offer.valid_from_ms, offer.valid_until_ms) = product.validity();
     }
 }
 
@@ -146,23 +154,9 @@ pub(crate) fn group(
 }
 
 /// Returns the period in which some entry rule admits the ticket, or `None` for an add-on without time limits.
-pub(crate) fn entry_period(
-    sale: &Sale,
-    section: u16,
-    ticket_type: &str,
-) -> Option<pb::EntryPeriod> {
-    // An empty list of sections or types means that the rule applies to all.
-    let rules = sale.policy().entry.ways.iter().filter(|rule| {
-        let is_type = |name: &String| name.eq_ignore_ascii_case(ticket_type);
-        (rule.sections.is_empty() || rule.sections.contains(&section))
-            && (rule.types.is_empty() || rule.types.iter().any(is_type))
-    });
-    let from_ms = rules.clone().map(|rule| rule.from_ms).min().unwrap_or(0);
-    let ends = rules.map(|rule| rule.until_ms);
-    // 0 means no end, so it counts as the latest.
-    let until_ms = ends.max_by_key(|at_ms| (*at_ms == 0, *at_ms)).unwrap_or(0);
-    let add_ons = &sale.inventory().additions;
-    let is_add_on = add_ons.iter().any(|it| it.section == section);
+pub(crate) fn entry_period(product: &Product<'_>) -> Option<pb::EntryPeriod> {
+    let (from_ms, until_ms) = product.validity();
+    let is_add_on = product.kind == ProductKind::AddOn;
     (from_ms > 0 || until_ms > 0 || !is_add_on).then_some(pb::EntryPeriod { from_ms, until_ms })
 }
 

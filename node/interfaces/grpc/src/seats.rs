@@ -37,7 +37,13 @@ const CATCH_UP_PAUSE: Duration = Duration::from_millis(20);
 const PEER_BYTES_MAX: usize = 64 << 20;
 
 #[derive(Clone)]
-pub struct Seats(pub(crate) Port);
+pub struct Seats(Port, onsale_engine::seat_names::SeatNames);
+
+impl Seats {
+    pub(crate) fn new(port: Port) -> Seats {
+        Seats(port, Default::default())
+    }
+}
 
 #[tonic::async_trait]
 impl SeatsService for Seats {
@@ -47,7 +53,7 @@ impl SeatsService for Seats {
         &self,
         request: Request<GetInventoryRequest>,
     ) -> Result<Response<GetInventoryResponse>, Status> {
-        crate::inventory::get(&self.0, request).await
+        crate::inventory::get(&self.0, &self.1, request).await
     }
 
     async fn get_seats(

@@ -92,7 +92,7 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
     let admission = Admission::new(Rooms::new(port.clone(), partners.waits.clone()));
     let bytes_max = config.message_bytes_max;
     let catalogue = CatalogueServiceServer::new(Catalogue::new(port.clone()));
-    let seats = SeatsServiceServer::new(Seats(port.clone()));
+    let seats = SeatsServiceServer::new(Seats::new(port.clone()));
     let prices = PricesServiceServer::new(Prices(port.clone()));
     let tickets = TicketsServiceServer::new(Tickets::new(port.clone()));
     let after_sale = AfterSaleServiceServer::new(AfterSale::new(port.clone()));
@@ -222,7 +222,7 @@ pub fn for_peers(router: Arc<dyn Router>, waits: Arc<WaitTimes>) -> Routes {
     services
         .add_service(proto::cluster::v1::vault_service_server::VaultServiceServer::new(vaults))
         .add_service(CatalogueServiceServer::new(Catalogue::new(port.clone())))
-        .add_service(SeatsServiceServer::new(Seats(port.clone())))
+        .add_service(SeatsServiceServer::new(Seats::new(port.clone())))
         .add_service(PricesServiceServer::new(Prices(port.clone())))
         .add_service(TicketsServiceServer::new(Tickets::new(port.clone())))
         .add_service(AfterSaleServiceServer::new(AfterSale::new(port.clone())))

@@ -65,8 +65,7 @@ impl OrderTickets {
         let holder = |it: &domain::Ticket| Some((it.number, sale.holder(it.number)?.clone()));
         let draft = |ticket: domain::Ticket| {
             let section = ticket.place.section;
-            let slots = &sale.inventory().slots;
-            let slot = slots.iter().find(|slot| slot.section == section);
+            let product = sale.product_of_type(section, sale.ticket_class(&ticket).kind);
             Draft {
                 record: sale
                     .ticket_record(ticket.number)
@@ -75,9 +74,10 @@ impl OrderTickets {
                 seats: sale.places_of_ticket(&ticket),
                 message: Ticket {
                     trip: ticket.trip.and_then(|trip| trip_message(sale, trip)),
-                    slot_starts_ms: slot.map_or(0, |slot| slot.starts_ms),
+                    slot_starts_ms: product.slot.map_or(0, |slot| slot.starts_ms),
                     departs_ms: sale.departs_ms(section).unwrap_or(0),
-                    entry: entry_period(sale, section, sale.ticket_class(&ticket).kind),
+                    entry: entry_period(&product),
+                    starts_ms: Some(product.starts_ms.unwrap_or(0)),
                     ..Ticket::default()
                 },
                 ticket,
@@ -127,7 +127,7 @@ impl Tickets {
                     let request = peer_request(message.clone(), reader, Some(deadline));
                     let mut client = TicketsServiceClient::new(channel);
                     let response = reads::await_peer(deadline, client.get_tickets(request)).await;
-                    return response.map(Response::into_inner);
+                    return Ok(self.with_starts(sale, response?.into_inner()));
                 }
             };
         let (cluster, partner) = (self.port.router().cluster(), reader.partner);
@@ -169,6 +169,20 @@ impl Tickets {
         };
         let tickets = run_blocking(move || Ok(drafts.into_iter().map(complete).collect())).await?;
         Ok(GetTicketsResponse { tickets })
+    }
+
+    /// Fills in `starts_ms`, which a leader of release 0.3 leaves unset.
+    fn with_starts(&self, sale: SaleId, mut response: GetTicketsResponse) -> GetTicketsResponse {
+        let tickets = response.tickets.iter_mut();
+        for ticket in tickets.filter(|it| it.starts_ms.is_none()) {
+            let event = self.port.router().event(sale);
+            let event_ms = event.map_or(0, |it| it.starts_at_ms.max(0) as u64);
+            ticket.starts_ms = Some(match ticket.slot_starts_ms.max(ticket.departs_ms) {
+                0 => event_ms.max(ticket.entry.map_or(0, |entry| entry.from_ms)),
+                at_ms => at_ms,
+            });
+        }
+        response
     }
 
     async fn add_seat_names(

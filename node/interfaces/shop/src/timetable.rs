@@ -42,10 +42,17 @@ pub fn stop_ms(event: &api::Event, line: &api::GetInventoryResponse, stop: usize
 
 /// Returns the event with the times of a hold's days, slots or departure, if it has any.
 pub async fn at_held_time(cx: &Context, sale: &Sale, hold: &api::GetHoldResponse) -> api::Event {
-    let entries = hold.tickets.iter().filter_map(|ticket| ticket.entry);
-    let periods = entries.map(|entry| entry_times(&sale.event, entry));
+    let periods = hold
+        .tickets
+        .iter()
+        .filter_map(|ticket| match ticket.starts_ms {
+            Some(at_ms) if ticket.is_timed => Some((at_ms as i64, at_ms as i64 + 1)),
+            starts_ms => Some(entry_times(&sale.event, starts_ms, ticket.entry?)),
+        });
     let mut event = spanning(&sale.event, periods);
+    // A leader of release 0.3 does not report the tickets' starts.
     if sale.offer.has_inventory
+        && hold.tickets.iter().any(|it| it.starts_ms.is_none())
         && let Ok(inventory) = cx.inventory(event.event_id, INVENTORY_TTL_S).await
     {
         let departure = hold.trip.as_ref().and_then(|trip| {
@@ -75,14 +82,17 @@ pub fn at_ticket_time(event: &api::Event, tickets: &[api::Ticket]) -> api::Event
 pub fn ticket_times(event: &api::Event, ticket: &api::Ticket) -> Option<(i64, i64)> {
     match ticket.slot_starts_ms.max(ticket.departs_ms) as i64 {
         // The ticket has neither a time slot nor a departure.
-        0 => Some(entry_times(event, ticket.entry?)),
+        0 => Some(entry_times(event, ticket.starts_ms, ticket.entry?)),
         at_ms => Some((at_ms, at_ms + 1)),
     }
 }
 
 /// Narrows the event's times to the period in which a ticket allows entry. A time of 0 is unset.
-fn entry_times(event: &api::Event, entry: api::EntryPeriod) -> (i64, i64) {
-    let start = event.starts_at_ms.max(entry.from_ms as i64);
+fn entry_times(event: &api::Event, starts_ms: Option<u64>, entry: api::EntryPeriod) -> (i64, i64) {
+    let start = match starts_ms {
+        Some(at_ms @ 1..) => at_ms as i64,
+        _ => event.starts_at_ms.max(entry.from_ms as i64),
+    };
     let ends = [event.ends_at_ms, entry.until_ms as i64];
     // A single-day event keeps its own end time, rather than the time of last admission.
     if start == event.starts_at_ms && ends.iter().all(|end| end.saturating_sub(start) <= DAY_MS) {
@@ -126,7 +136,7 @@ mod tests {
                 from_ms: from * HOUR_MS as u64,
                 until_ms: until * HOUR_MS as u64,
             };
-            let (start, end) = entry_times(&event, entry);
+            let (start, end) = entry_times(&event, None, entry);
             assert_eq!((start / HOUR_MS, end / HOUR_MS), expected, "{case}");
         }
     }

@@ -99,12 +99,15 @@ impl Unlabelled {
 }
 
 fn ticket_message(sale: &Sale, ticket: &HeldTicket, ticket_type: &str) -> pb::HeldTicket {
+    let product = sale.product_of_type(ticket.place.section, ticket_type);
     pb::HeldTicket {
         section: ticket.place.section.into(),
         seat: (!ticket.is_standing).then_some(ticket.place.seat),
         category: ticket.category.into(),
         is_add_on: ticket.is_add_on,
         name: None,
-        entry: crate::inventory::entry_period(sale, ticket.place.section, ticket_type),
+        entry: crate::inventory::entry_period(&product),
+        starts_ms: Some(product.starts_ms.unwrap_or(0)),
+        is_timed: product.slot.is_some() || sale.departs_ms(ticket.place.section).is_some(),
     }
 }

@@ -153,6 +153,8 @@ impl Tickets {
 
 /// Builds the data that a pass displays. It refuses a ticket that is offered for resale, which has no rotating code.
 fn pass_content(event: EventEntry, ticket: Ticket) -> Result<PassContent, Status> {
+    let own_ms = ticket.starts_ms.filter(|at_ms| *at_ms > 0);
+    let starts_ms = own_ms.map_or(event.starts_at_ms, |at_ms| at_ms as i64);
     let rotating = ticket.rotating.ok_or_else(status::ticket_on_offer)?;
     let Performance {
         zone,
@@ -174,14 +176,12 @@ fn pass_content(event: EventEntry, ticket: Ticket) -> Result<PassContent, Status
         row: seat.row,
         number: seat.first,
     });
-    // A time slot or a departure gives the start. Otherwise it is the event's start, or the ticket's first entry if
-    // later.
-    let starts_ms = match ticket.slot_starts_ms.max(ticket.departs_ms) {
-        0 => event
-            .starts_at_ms
-            .max(ticket.entry.map_or(0, |entry| entry.from_ms as i64)),
-        slot_ms => slot_ms as i64,
-    };
+    // A day ticket ends with its day. An evening keeps its end, although entry closes earlier.
+    let entry_ends_ms = ticket.entry.map(|entry| entry.until_ms as i64);
+    let ends_at_ms = ends_at_ms.map(|at_ms| {
+        let own = entry_ends_ms.filter(|it| *it > starts_ms && at_ms - starts_ms > 86_400_000);
+        own.unwrap_or(at_ms)
+    });
     Ok(PassContent {
         event_id: event.sale.0,
         event: event.name,

@@ -25,6 +25,7 @@ pub struct Product {
     key: String,
     name: String,
     note: String,
+    validity: Option<String>,
     is_seated: bool,
     pub is_add_on: bool,
     is_on_sale: bool,
@@ -96,7 +97,7 @@ pub fn list(
                 matches!(stock.kind(), SectionKind::Single | SectionKind::Unspecified)
                     && stock.starts_ms == 0
                     && listed.prices.iter().all(|price| price.sections.is_empty());
-            let own_name = picker.name(plain_name(section_name, stock));
+            let own_name = picker.name(product_name(section_name, stock));
             // Sections with the same key merge into one product. Interchangeable seats merge by category, and any other
             // section stays separate.
             let (key, name) = if is_seated && (is_leg || is_ordinary) {
@@ -115,6 +116,7 @@ pub fn list(
                     key,
                     name,
                     note: note(picker, stock, is_seated),
+                    validity: validity(picker, stock, &stocks),
                     table_size: sizes.first().copied().filter(|_| sizes.len() == 1),
                     is_seated,
                     can_be_preset: !has_slots || stock.starts_ms > 0,
@@ -141,20 +143,32 @@ pub fn list(
     products
 }
 
-/// Leaves out the date of a slot and the stops of a leg, which plans append to a section's name.
-fn plain_name<'a>(name: &'a str, stock: &api::SectionOffer) -> &'a str {
-    let plain = if stock.kind() == SectionKind::Leg {
-        name.rsplit_once(" (").map(|(coach, _)| coach)
-    } else if stock.starts_ms > 0 {
-        let is_numeric = |word: &str| word.starts_with(char::is_numeric);
-        match name.rsplitn(3, ' ').collect::<Vec<_>>()[..] {
-            [time, date, plain] if is_numeric(time) && is_numeric(date) => Some(plain),
-            _ => None,
-        }
+fn product_name<'a>(section_name: &'a str, stock: &'a api::SectionOffer) -> &'a str {
+    if stock.product_name.is_empty() {
+        section_name
     } else {
-        None
-    };
-    plain.unwrap_or(name)
+        &stock.product_name
+    }
+}
+
+/// Says when a product admits, if the event's products differ in that.
+fn validity(
+    picker: &PickerRequest,
+    stock: &api::SectionOffer,
+    all: &[api::SectionOffer],
+) -> Option<String> {
+    let period = |it: &api::SectionOffer| (it.valid_from_ms, it.valid_until_ms);
+    let (from_ms, until_ms) = period(stock);
+    if stock.starts_ms > 0 || from_ms == 0 || all.iter().all(|it| period(it) == period(stock)) {
+        return None;
+    }
+    let (cx, zone) = (&picker.cx, picker.zone());
+    let start = cx.date_time(from_ms, zone);
+    Some(match until_ms.saturating_sub(from_ms) {
+        0 => start,
+        1..86_400_000 => format!("{start} – {}", cx.time(until_ms, zone)),
+        _ => format!("{start} – {}", cx.date_time(until_ms, zone)),
+    })
 }
 
 fn prices(picker: &PickerRequest, category: &api::CategoryOffer, section: u32) -> Vec<Price> {
@@ -217,6 +231,7 @@ pub fn cards(picker: &PickerRequest, products: &[Product]) -> Markup {
                 div {
                     @if product.is_add_on { p.eyebrow { (cx.t("kinds.add_on")) } }
                     div.row.between { h2 { (product.name) } (badge(picker, product)) }
+                    @if let Some(validity) = &product.validity { p.small { (validity) } }
                     @if !product.note.is_empty() { p.small.muted { (product.note) } }
                 }
                 ul.list {

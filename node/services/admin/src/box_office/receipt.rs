@@ -22,6 +22,8 @@ use tickets::TicketId;
 use crate::Admin;
 use crate::money::till::PaymentMethod;
 
+const DAY_MS: u64 = 86_400_000;
+
 /// Amounts are in minor units.
 #[derive(Default, Serialize, JsonSchema)]
 pub struct OrderReceipt {
@@ -60,8 +62,11 @@ struct ReceiptLine {
     /// The ticket's number, such as 1042-3.
     ticket: String,
     place: String,
-    /// The start of the ticket's time slot or trip, if it has one.
+    /// The start of the ticket's time slot, trip or day, if it has its own.
     starts_at: Option<String>,
+    /// The last time of entry, if the ticket is valid for more than a day.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    valid_until: Option<String>,
     amount: i64,
     tax_ppm: u32,
 }
@@ -205,14 +210,17 @@ fn receipt_line(
             seat,
             last_section,
         } => {
-            if let Some(kind) = list.and_then(|list| list.types.get(usize::from(kind?))) {
+            let ticket_type = list.and_then(|list| list.types.get(usize::from(kind?)));
+            if let Some(kind) = ticket_type {
                 row.names.insert(String::new(), kind.id.clone());
                 row.names.extend(kind.names.iter().cloned());
             }
-            let slots = &sale.policy().inventory.slots;
-            let slot = slots.iter().find(|slot| slot.section == section);
-            let starts_ms = slot.map(|slot| slot.starts_ms).or(sale.departs_ms(section));
-            row.starts_at = starts_ms.map(time_text);
+            let type_id = ticket_type.map_or("", |it| it.id.as_str());
+            let product = sale.product_of_type(section, type_id);
+            row.starts_at = product.starts_ms.map(time_text);
+            let (_, until_ms) = product.validity();
+            let starts_ms = product.starts_ms.unwrap_or(sale.section_starts_ms(section));
+            row.valid_until = (until_ms > starts_ms + DAY_MS).then(|| time_text(until_ms));
             row.ticket = TicketId::short(TicketNumber { order, place });
             row.place = ticket_seat_name(seats, SeatRef { section, seat }, last_section);
             "ticket"

@@ -8,6 +8,7 @@ use domain::ids::OrderId;
 use domain::order::Order;
 use domain::outcome::SeatRuns;
 use domain::policy::RefundTier;
+use domain::product::ProductKind;
 use domain::purchase::SourceKind;
 use domain::rejection::{Phase, Rejection};
 use domain::sale::HoldLookup;
@@ -302,8 +303,7 @@ impl Facts {
         if tickets.is_empty() {
             self.own_starts_ms = own_starts_of(sale, &order.seats);
         }
-        let slots = &sale.policy().inventory.slots;
-        let has_slot = |section: u16| slots.iter().any(|slot| slot.section == section);
+        let has_slot = |section: u16| sale.product(section).slot.is_some();
         self.has_slots = self
             .own_starts_ms
             .iter()
@@ -398,14 +398,12 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
                 let mut names = kind.map(|kind| kind.names.clone()).unwrap_or_default();
                 names.extend(kind.map(|kind| (String::new(), kind.id.clone())));
                 let type_id = sale.ticket_class(&ticket).kind;
-                let entry_ms = entry_periods(sale, ticket.place.section, Some(type_id));
-                let own_start_ms = own_start_ms(sale, ticket.place.section, &entry_ms);
-                let mut passes = sale.policy().inventory.passes.iter();
+                let product = sale.product_of_type(ticket.place.section, type_id);
                 Arc::new(Terms {
-                    is_pass: passes.any(|pass| pass.section == ticket.place.section),
+                    is_pass: product.kind == ProductKind::Pass,
                     names,
-                    own_start_ms,
-                    entry_ms,
+                    own_start_ms: product.starts_ms,
+                    entry_ms: product.periods,
                     refunds,
                     refunds_fees,
                 })
@@ -420,39 +418,15 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
     }))
 }
 
-/// Returns when the gates admit a section's tickets of one type, or of any.
-fn entry_periods(sale: &Sale, section: u16, kind: Option<&str>) -> BTreeSet<(u64, u64)> {
-    let matches = |id: &String| kind.is_none_or(|kind| id.eq_ignore_ascii_case(kind));
-    let rules = sale.policy().entry.ways.iter().filter(|rule| {
-        (rule.sections.is_empty() || rule.sections.contains(&section))
-            && (rule.types.is_empty() || rule.types.iter().any(matches))
-    });
-    rules.map(|rule| (rule.from_ms, rule.until_ms)).collect()
-}
-
 /// Returns the start times of seats that have no tickets.
 fn own_starts_of(sale: &Sale, seats: &SeatRuns) -> BTreeSet<(u16, u64)> {
     // Only the first leg of a trip has a start of its own.
     let transport_line = sale.inventory().line.as_ref();
     let first_legs = transport_line.map(|_| sale.primary_places(seats));
     let runs = first_legs.as_ref().unwrap_or(seats).as_slice();
-    let start = |section| {
-        let periods = entry_periods(sale, section, None);
-        Some((section, own_start_ms(sale, section, &periods)?))
-    };
+    let start = |section| Some((section, sale.product(section).starts_ms?));
     let sections = BTreeSet::from_iter(runs.iter().map(|run| run.section));
     sections.into_iter().filter_map(start).collect()
-}
-
-/// Returns the start of a section's time slot or trip, or else its first entry time if that is after its start.
-fn own_start_ms(sale: &Sale, section: u16, entry_ms: &BTreeSet<(u64, u64)>) -> Option<u64> {
-    let slots = &sale.policy().inventory.slots;
-    let slot = slots.iter().find(|slot| slot.section == section);
-    let first_ms = entry_ms.first().map(|(from_ms, _)| *from_ms);
-    let later_ms = first_ms.filter(|from_ms| *from_ms > sale.section_starts_ms(section));
-    slot.map(|slot| slot.starts_ms)
-        .or(sale.departs_ms(section))
-        .or(later_ms)
 }
 
 fn bill(sale: &Sale, order: &Order, tickets: &[TicketFacts]) -> Option<Bill> {
