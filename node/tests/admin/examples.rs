@@ -62,7 +62,11 @@ impl Example {
 
     fn inventory(&self, trip: Option<pb::Trip>) -> anyhow::Result<pb::GetInventoryResponse> {
         let event_id = self.event_id;
-        let request = pb::GetInventoryRequest { event_id, trip };
+        let request = pb::GetInventoryRequest {
+            event_id,
+            trip,
+            slot_day: None,
+        };
         rpc!(self, Seats.get_inventory, request)
     }
 

@@ -99,6 +99,7 @@ async fn questions(port: &Port, call: &Call, event_id: u64) -> Result<Vec<Questi
         Location::Remote(channel) => {
             let message = pb::GetOfferRequest {
                 event_id,
+                slot_day: Some(String::new()),
                 ..Default::default()
             };
             let request = peer_request(message, reader, Some(deadline));

@@ -154,6 +154,7 @@ impl Baskets {
     ) -> Result<(pb::Event, pb::SaleOffer), Status> {
         let request = call.new_request(pb::GetOfferRequest {
             event_id,
+            slot_day: Some(String::new()),
             ..Default::default()
         });
         let response = offer::get(&self.port, &self.seat_maps, request).await;

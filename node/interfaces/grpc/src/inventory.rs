@@ -10,8 +10,11 @@ use domain::price::PurchaseOptions;
 use domain::product::{Product, ProductKind};
 use domain::rejection::Rejection;
 use domain::{Availability, Sale};
+use onsale_api::time_zone::Zone;
 use onsale_engine::input::{Violations, read_trip};
+use onsale_engine::performance::Performance;
 use onsale_engine::routing::peer::peer_request;
+use onsale_engine::slots::{Date, sections_for_day};
 use proto::channel::v1 as pb;
 use proto::channel::v1::SectionKind;
 use proto::channel::v1::seats_service_client::SeatsServiceClient;
@@ -42,8 +45,10 @@ pub(crate) async fn get(
             return reads::await_peer(deadline, client.get_inventory(request)).await;
         }
     };
+    let day = SlotDay::read(port, sale, message.slot_day.as_deref())?;
     let read = replica.read_with_options(options, move |sale, now_ms, options| {
-        offers(sale, reader.channel, &options, now_ms)
+        let listed = day.and_then(|day| day.sections(sale, reader.channel, now_ms));
+        offers(sale, listed.as_deref(), reader.channel, &options, now_ms)
     });
     let result = reads::await_local(deadline, read).await?;
     let mut response = result.map_err(|reason| status::rejected(reason, 0))?;
@@ -61,8 +66,41 @@ pub(crate) async fn get(
     Ok(Response::new(response))
 }
 
+/// The `slot_day` of a request.
+pub(crate) struct SlotDay(Zone, Option<Date>);
+
+impl SlotDay {
+    pub(crate) fn read(
+        port: &Port,
+        sale: SaleId,
+        text: Option<&str>,
+    ) -> Result<Option<SlotDay>, Status> {
+        let Some(text) = text else {
+            return Ok(None);
+        };
+        let (day, mut violations) = (text.parse().ok(), Violations::default());
+        if day.is_none() && !text.is_empty() {
+            violations.add("slot_day", "must be a date, such as 2027-03-02");
+        }
+        violations.finish(()).map_err(status::bad_request)?;
+        let entry = port.router().event(sale);
+        Ok(entry.map(|entry| SlotDay(Performance::of(&entry).zone, day)))
+    }
+
+    /// Returns the sorted sections to list, or `None` for all.
+    pub(crate) fn sections(
+        &self,
+        sale: &Sale,
+        channel: ChannelId,
+        now_ms: u64,
+    ) -> Option<Vec<u16>> {
+        sections_for_day(sale, &self.0, self.1, channel, now_ms)
+    }
+}
+
 fn offers(
     sale: &Sale,
+    listed: Option<&[u16]>,
     channel: ChannelId,
     options: &PurchaseOptions,
     now_ms: u64,
@@ -77,9 +115,24 @@ fn offers(
         next_batch_ms: stock.next_batch_ms,
         ..Default::default()
     };
-    let available = sale.availability(channel, trip, now_ms);
+    let available = match listed.filter(|_| trip.is_none()) {
+        Some(listed) => sale.availability_of(listed, channel, now_ms),
+        None => sale.availability(channel, trip, now_ms),
+    };
     let mut sections: Vec<pb::SectionOffer> = available.into_iter().map(offer).collect();
     describe(sale, &mut sections);
+    // An add-on may go with thousands of slots. It keeps at least one, because an empty list means any section.
+    if let Some(listed) = listed {
+        for offer in sections
+            .iter_mut()
+            .filter(|it| it.kind() == SectionKind::Addition)
+        {
+            let first = offer.related.first().copied();
+            offer
+                .related
+                .retain(|it| Some(*it) == first || listed.binary_search(&(*it as u16)).is_ok());
+        }
+    }
     // A coach is offered under the section of the trip's first leg, which lists the sections of all its legs.
     if let Some((line, trip)) = line.zip(trip) {
         for coach in &line.coaches {

@@ -17,6 +17,7 @@ use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use tonic::{Request, Status};
 use xxhash_rust::xxh3::xxh3_128;
 
+use crate::inventory::SlotDay;
 use crate::reads::{self, Consistency, Location};
 use crate::seat_maps::SeatMaps;
 use crate::{CallCategory, Partners, Port, status};
@@ -56,22 +57,33 @@ pub(crate) async fn get(
         }
         Location::Local(replica) => {
             let (channel, skip_archive) = (reader.channel, message.skip_archive);
+            let day = SlotDay::read(port, id, message.slot_day.as_deref())?;
             // With `skip_archive`, an archived sale is not loaded. Its cached summary is used, without any tickets.
             let read = replica.read_or_cached(
                 move |sale, now_ms| {
-                    let tickets = Offer::of(sale, channel, now_ms);
+                    let listed = day.and_then(|day| day.sections(sale, channel, now_ms));
+                    let tickets = Offer::of_sections(sale, listed.as_deref(), channel, now_ms);
                     let offer = from_sale(sale, channel, now_ms);
                     let summary = SaleSummary::for_channel(sale, Some(channel), now_ms);
-                    (summary, Some((tickets, offer)))
+                    (summary, Some((tickets, offer, listed)))
                 },
                 move |note: &ArchiveSummary| skip_archive.then(|| (note.figures.clone(), None)),
             );
             let (summary, parts) = reads::await_local(deadline, read).await?;
-            let offer = if let Some((tickets, mut offer)) = parts {
+            let offer = if let Some((tickets, mut offer, listed)) = parts {
                 add_tickets(&mut offer, &tickets);
                 let layout = reads::await_local(deadline, replica.layout()).await?;
-                let plan = seat_maps.unpacked(xxh3_128(&layout), &layout).ok();
-                let names = plan.and_then(|plan| PlanNames::decode(plan).ok());
+                let names = if let Some(listed) = &listed {
+                    keep_sections(&mut offer, listed);
+                    seat_maps
+                        .decoded
+                        .map(&layout)
+                        .ok()
+                        .map(|map| names_of(&map, listed))
+                } else {
+                    let plan = seat_maps.unpacked(xxh3_128(&layout), &layout).ok();
+                    plan.and_then(|plan| PlanNames::decode(plan).ok())
+                };
                 let unreadable = || status::internal("cannot read the event's seat map");
                 add_names(&mut offer, names.ok_or_else(unreadable)?);
                 offer
@@ -177,6 +189,32 @@ fn type_offer(kind: &TicketType) -> pb::TypeOffer {
             .collect(),
         most: kind.most.into(),
         until_ms: kind.until_ms,
+    }
+}
+
+/// Removes the sections that are not in the sorted list.
+fn keep_sections(offer: &mut pb::SaleOffer, listed: &[u16]) {
+    offer.named_sections = listed.iter().copied().map(u32::from).collect();
+    let is_listed = |section: u32| listed.binary_search(&(section as u16)).is_ok();
+    for category in &mut offer.categories {
+        category.sections.retain(|it| is_listed(it.section));
+        for price in &mut category.prices {
+            price.sections.retain(|it| is_listed(it.section));
+        }
+    }
+}
+
+fn names_of(map: &pb::SeatMap, listed: &[u16]) -> PlanNames {
+    let sections = listed
+        .iter()
+        .filter_map(|it| map.sections.get(usize::from(*it)));
+    PlanNames {
+        categories: map.categories.clone(),
+        sections: sections
+            .map(|it| SectionName {
+                name: it.name.clone(),
+            })
+            .collect(),
     }
 }
 

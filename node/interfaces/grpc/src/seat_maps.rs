@@ -16,6 +16,8 @@ const CAPACITY_BYTES: usize = 16 << 20;
 pub struct SeatMaps {
     /// Keyed by the hash of the compressed bytes, with the most recently used last.
     recent: Mutex<VecDeque<(u128, Bytes)>>,
+    /// Decoded maps, for requests that need a few of many sections.
+    pub(crate) decoded: onsale_engine::seat_names::SeatNames,
 }
 
 impl SeatMaps {

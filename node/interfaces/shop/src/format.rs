@@ -63,7 +63,7 @@ impl Context {
 
     /// Returns an event's start, or its first and last day. It is empty if the event has no date.
     pub fn event_dates(&self, event: &api::Event) -> String {
-        let (start, end, zone) = (event.starts_at_ms, event.ends_at_ms, &event.time_zone);
+        let (start, end, zone) = (event.starts_at_ms, last_ms(event), &event.time_zone);
         if start == 0 {
             String::new()
         } else if end.saturating_sub(start) > 24 * 3_600_000 {
@@ -120,9 +120,9 @@ impl Context {
             Some(format!("{} ({} – {})", name(coach), name(from), name(to)))
         };
         let slot = || {
-            let (plain, start) = raw.split_at(raw.rmatch_indices(' ').nth(1)?.0);
-            start.trim().parse::<jiff::civil::DateTime>().ok()?;
-            Some(format!("{}{start}", name(plain)))
+            let mut slot = units::slot::SlotStart::from_name(raw)?;
+            slot.product = self.name(event, &slot.product).to_owned();
+            Some(slot.name())
         };
         // A translation of the whole name takes precedence.
         let by_parts = leg().or_else(slot).filter(|_| name(raw) == raw);
@@ -188,6 +188,18 @@ pub fn zone(name: &str) -> TimeZone {
     DateTimeParser::new()
         .parse_time_zone(name)
         .unwrap_or(TimeZone::UTC)
+}
+
+/// Returns an event's end. Unless it is known to last a day at most, it runs for as long as it sells, as it does in the
+/// search: until its last time slot or entry rule.
+pub fn last_ms(event: &api::Event) -> i64 {
+    let is_days_later = |at_ms: i64| at_ms.saturating_sub(event.starts_at_ms) > 24 * 3_600_000;
+    let (ends_ms, closes_ms) = (event.ends_at_ms, event.sale_closes_at_ms as i64);
+    if is_days_later(closes_ms) && (ends_ms == 0 || is_days_later(ends_ms)) {
+        ends_ms.max(closes_ms)
+    } else {
+        ends_ms
+    }
 }
 
 pub fn zoned(ms: i64, zone_name: &str) -> ZonedDateTime {

@@ -1,5 +1,7 @@
 //! Loads an event with its offer (the tickets and prices on sale), and renders its prices.
 
+use jiff::civil::Date;
+
 use crate::prelude::*;
 
 /// The number of remaining tickets is shown when it is at most this.
@@ -10,12 +12,28 @@ const CATEGORIES_MAX: usize = 30;
 pub struct Sale {
     pub event: api::Event,
     pub offer: api::SaleOffer,
+    /// The day whose time slots the offer lists. Empty for the first day with tickets.
+    pub day: String,
 }
 
 /// Returns the offer, cached for a second, or for longer while the engine is unavailable. An archived event's offer has
 /// only its currency.
 pub async fn load(cx: &Context, event_id: u64) -> Result<Arc<Sale>, Error> {
-    fetch(cx, event_id, true).await
+    fetch(cx, event_id, true, String::new()).await
+}
+
+/// Returns the offer with the time slots of the day in the request, or else of `default`.
+pub async fn on_day(
+    cx: &Context,
+    sale: Arc<Sale>,
+    default: Option<Date>,
+) -> Result<Arc<Sale>, Error> {
+    match cx.value("day").parse::<Date>().ok().or(default) {
+        Some(day) if sale.has_calendar() => {
+            fetch(cx, sale.event.event_id, true, day.to_string()).await
+        }
+        _ => Ok(sale),
+    }
 }
 
 /// Returns the offer of the event that the path names, unless it is hidden.
@@ -33,14 +51,20 @@ pub fn is_draft(event: &api::Event) -> bool {
 
 /// Also loads an archived event, so it is only for visitors who have an order.
 pub async fn load_complete(cx: &Context, event_id: u64) -> Result<Arc<Sale>, Error> {
-    fetch(cx, event_id, false).await
+    fetch(cx, event_id, false, String::new()).await
 }
 
-async fn fetch(cx: &Context, event_id: u64, skip_archive: bool) -> Result<Arc<Sale>, Error> {
+async fn fetch(
+    cx: &Context,
+    event_id: u64,
+    skip_archive: bool,
+    day: String,
+) -> Result<Arc<Sale>, Error> {
     let read = async {
         let request = api::GetOfferRequest {
             event_id,
             skip_archive,
+            slot_day: Some(day.clone()),
             ..Default::default()
         };
         let response = cx.call(request).await?;
@@ -49,6 +73,7 @@ async fn fetch(cx: &Context, event_id: u64, skip_archive: bool) -> Result<Arc<Sa
         let mut sale = Sale {
             event: response.event.unwrap_or_default(),
             offer: response.offer.unwrap_or_default(),
+            day: day.clone(),
         };
         sale.event.takes_reminders &= sale.offer.sends_email;
         // A sandbox that is left in the configuration would give real tickets away.
@@ -59,11 +84,25 @@ async fn fetch(cx: &Context, event_id: u64, skip_archive: bool) -> Result<Arc<Sa
         }
         Ok::<_, Error>((sale, bytes))
     };
-    let key = format!("offer/{event_id}/{skip_archive}");
+    let key = format!("offer/{event_id}/{skip_archive}/{day}");
     cx.get_or_load(key, Duration::from_secs(1), read).await
 }
 
 impl Sale {
+    /// Returns whether the offer lists only some of the event's time slots.
+    pub fn has_calendar(&self) -> bool {
+        !self.offer.named_sections.is_empty()
+    }
+
+    pub fn section_name(&self, section: u32) -> Option<&String> {
+        let at = if self.has_calendar() {
+            self.offer.named_sections.binary_search(&section).ok()?
+        } else {
+            section as usize
+        };
+        self.offer.section_names.get(at)
+    }
+
     /// A draft is hidden until it goes on sale or has a waiting room. Then anyone with its link can open it.
     pub fn is_hidden(&self) -> bool {
         let event = &self.event;

@@ -115,6 +115,7 @@ impl Shop {
             let request = api::GetOfferRequest {
                 event_id,
                 skip_archive: true,
+                slot_day: Some(String::new()),
                 ..Default::default()
             };
             let event = self.call(request).await?.event.ok_or(Error::NotFound)?;
@@ -125,7 +126,7 @@ impl Shop {
             .await
     }
 
-    /// Returns an event's sections, time slots and stops, through the cache.
+    /// Returns an event's sections, next time slots and stops, through the cache.
     pub async fn inventory(
         &self,
         event_id: u64,
@@ -134,6 +135,7 @@ impl Shop {
         let request = api::GetInventoryRequest {
             event_id,
             trip: None,
+            slot_day: Some(String::new()),
         };
         self.cached(request, ttl_s).await
     }

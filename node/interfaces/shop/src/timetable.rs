@@ -107,6 +107,8 @@ fn spanning(event: &api::Event, times: impl Iterator<Item = (i64, i64)>) -> api:
     let mut event = event.clone();
     if let Some(span) = times.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))) {
         (event.starts_at_ms, event.ends_at_ms) = span;
+        // The end of the sale says nothing about these tickets.
+        event.sale_closes_at_ms = 0;
     }
     event
 }

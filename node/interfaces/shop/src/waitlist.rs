@@ -88,6 +88,9 @@ fn explain(cx: &Context, refusal: Refusal) -> Error {
     }
 }
 
+/// A long calendar offers only its next slots.
+const CHOICES_MAX: usize = 1_000;
+
 /// Renders the choice of a trip, or of a day, time slot or pass, because another one would be of no use to the party.
 async fn choices(cx: &Context, sale: &Sale) -> Result<Markup, Error> {
     if !sale.offer.has_inventory {
@@ -97,6 +100,8 @@ async fn choices(cx: &Context, sale: &Sale) -> Result<Markup, Error> {
     let request = api::GetInventoryRequest {
         event_id: event.event_id,
         trip: None,
+        // A party may wait for any slot.
+        slot_day: None,
     };
     let max_age_s = 5;
     let inventory = cx.cached(request, max_age_s).await?;
@@ -112,16 +117,18 @@ async fn choices(cx: &Context, sale: &Sale) -> Result<Markup, Error> {
             (ui::select(cx, "to", cx.t("kinds.to"), &stops[1..], &last.0))
         } });
     }
-    let sections = Vec::from_iter(inventory.sections.iter().filter(|it| {
+    let mut sections = Vec::from_iter(inventory.sections.iter().filter(|it| {
         (it.is_on_sale || it.next_batch_ms > 0) && it.kind() != api::SectionKind::Addition
     }));
+    sections.sort_by_key(|it| it.starts_ms);
+    sections.truncate(CHOICES_MAX);
     if sections.len() < 2 {
         return Ok(Markup::default());
     }
     let mut options = vec![(String::new(), cx.t("waitlist.any").to_owned())];
     options.extend(sections.iter().filter_map(|it| {
         let name = match it.starts_ms {
-            0 => cx.section(event, sale.offer.section_names.get(it.section as usize)?),
+            0 => cx.section(event, sale.section_name(it.section)?),
             starts_ms => cx.date_time(starts_ms, &event.time_zone),
         };
         Some((it.section.to_string(), name))

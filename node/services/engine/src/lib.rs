@@ -56,6 +56,8 @@ pub mod shared_codes;
 pub mod shedding;
 #[doc(hidden)]
 pub mod shops;
+#[doc(hidden)]
+pub mod slots;
 pub mod summary;
 pub mod throttle;
 pub mod trace;

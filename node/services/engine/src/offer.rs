@@ -56,6 +56,17 @@ pub fn opens_at_ms(sale: &Sale) -> u64 {
 
 impl Offer {
     pub fn of(sale: &Sale, channel: ChannelId, now_ms: u64) -> Offer {
+        Offer::of_sections(sale, None, channel, now_ms)
+    }
+
+    /// Works like `of`. Of a long calendar, it covers only the `listed` sections and the next slots with tickets.
+    #[doc(hidden)]
+    pub fn of_sections(
+        sale: &Sale,
+        listed: Option<&[u16]>,
+        channel: ChannelId,
+        now_ms: u64,
+    ) -> Offer {
         let phase = sale.phase_at(now_ms);
         // An announced sale is described as it will open, with its first batches.
         let now_ms = if phase == Phase::Announced {
@@ -63,13 +74,20 @@ impl Offer {
         } else {
             now_ms
         };
-        let mut supply = sale.supply();
+        let covered =
+            listed.and_then(|listed| crate::slots::outlook(sale, listed, Some(channel), now_ms));
+        let (mut supply, mut sections) = match &covered {
+            Some(covered) => (
+                sale.supply_of(covered),
+                sale.availability_of(covered, channel, now_ms),
+            ),
+            None => (sale.supply(), sale.availability(channel, None, now_ms)),
+        };
         let add_ons = supply.iter().filter(|place| place.is_add_on);
         let add_ons: Vec<PriceLocation> = add_ons.map(price_location).collect();
-        let mut sections = sale.availability(channel, None, now_ms);
         for place in &mut supply {
-            if let Some(section) = sections.get(usize::from(place.section)) {
-                place.available = place.available.min(section.tickets);
+            if let Ok(at) = sections.binary_search_by_key(&place.section, |it| it.section) {
+                place.available = place.available.min(sections[at].tickets);
             }
         }
         // Count the tickets without add-ons. If no section reports its own availability, use the sale's total.
@@ -131,6 +149,15 @@ impl Offer {
 
     fn by_category(&self) -> impl Iterator<Item = &[Supply]> {
         self.supply.chunk_by(|a, b| a.category == b.category)
+    }
+
+    /// Returns the categories that are used by add-ons, and by no other standing section.
+    pub(crate) fn add_on_categories(&self) -> Vec<u16> {
+        let of_add_ons = self.by_category().filter(|places| {
+            places.iter().all(|it| it.is_add_on || it.is_seated)
+                && places.iter().any(|it| it.is_add_on)
+        });
+        of_add_ons.map(|places| places[0].category).collect()
     }
 
     /// Returns the lowest all-in price of a category's first type, and the highest of any type.

@@ -1,12 +1,9 @@
 //! Summarises a sale for the catalogue: its phase, seat counts, prices and popularity.
 
-use std::collections::BTreeSet;
-
 use domain::Sale;
 use domain::after_sale::EventStatus;
 use domain::ids::ChannelId;
 use domain::rejection::Phase;
-use domain::venue::SectionPlan;
 use proto::channel::v1::{Event, EventPhase, PriceRange, SeatCounts, WaitingRoom};
 
 use crate::offer::{Offer, opens_at_ms};
@@ -39,9 +36,9 @@ impl SaleSummary {
         // Ignore the channel once the sale is closed, so that one archived summary can serve all channels.
         let is_closed = sale.phase_at(now_ms) == Phase::Closed;
         let channel = channel.filter(|_| !is_closed);
-        let offer = Offer::of(sale, channel.unwrap_or(ChannelId(0)), now_ms);
+        let offer = Offer::of_sections(sale, Some(&[]), channel.unwrap_or(ChannelId(0)), now_ms);
         let (available_now, available_later) = channel.map_or_else(
-            || sale.tickets_left(now_ms),
+            || crate::slots::tickets_left(sale, now_ms),
             |_| (offer.tickets, offer.later),
         );
         let (counts, room, policy) = (sale.counts(), sale.room(), sale.policy());
@@ -138,7 +135,11 @@ impl From<Event> for SaleSummary {
 /// Returns the ranges of list prices and of all-in prices, which include fees. If one is missing, the other replaces
 /// it.
 fn prices(sale: &Sale, offer: &Offer, now_ms: u64) -> Option<PriceRange> {
-    let (list, listed, all_in) = (offer.list()?, list_prices(sale, now_ms), offer.range());
+    let (list, listed, all_in) = (
+        offer.list()?,
+        list_prices(sale, offer, now_ms),
+        offer.range(),
+    );
     let ((least, most), (all_in_least, all_in_most)) = (listed.or(all_in)?, all_in.or(listed)?);
     Some(PriceRange {
         currency: list.currency.clone(),
@@ -151,10 +152,10 @@ fn prices(sale: &Sale, offer: &Offer, now_ms: u64) -> Option<PriceRange> {
 }
 
 /// Returns the range of list prices, without add-ons, expired types, and types that need a code or membership.
-fn list_prices(sale: &Sale, now_ms: u64) -> Option<(i64, i64)> {
+fn list_prices(sale: &Sale, offer: &Offer, now_ms: u64) -> Option<(i64, i64)> {
     let (_, current) = sale.price_list()?;
     let list = &current.list;
-    let add_ons = add_on_categories(sale);
+    let add_ons = offer.add_on_categories();
     let rows = (0..=u16::MAX).zip(&list.prices);
     let rows = rows.filter(|(category, _)| !add_ons.contains(category));
     let offered = rows.flat_map(|(_, row)| list.types.iter().zip(row));
@@ -171,25 +172,6 @@ fn list_prices(sale: &Sale, now_ms: u64) -> Option<(i64, i64)> {
         low.saturating_mul(fares.clone().min().unwrap_or(1)),
         high.saturating_mul(fares.max().unwrap_or(1)),
     ))
-}
-
-/// Returns the categories that are used by add-ons, and by no other standing section.
-fn add_on_categories(sale: &Sale) -> BTreeSet<u16> {
-    let additions = &sale.inventory().additions;
-    if additions.is_empty() {
-        return BTreeSet::new();
-    }
-    let (mut add_ons, mut others) = (BTreeSet::new(), BTreeSet::new());
-    for (section, plan) in (0..=u16::MAX).zip(&sale.venue().sections) {
-        if let SectionPlan::General { category, .. } = plan {
-            if additions.iter().any(|it| it.section == section) {
-                add_ons.insert(*category);
-            } else {
-                others.insert(*category);
-            }
-        }
-    }
-    &add_ons - &others
 }
 
 /// Counts by binary search, since orders are sorted by log time.

@@ -58,11 +58,31 @@ impl NewPlaces {
         {
             return Err(Error::Invalid(cx.t("after.not_possible").into()));
         }
-        let mut inventory = cx.inventory(event_id, 1).await?;
+        let own_ms = places
+            .iter()
+            .filter_map(|place| change.order.ticket(*place))
+            .map(|it| it.slot_starts_ms)
+            .max();
+        let own_day =
+            own_ms.map(|at_ms| crate::format::zoned(at_ms as i64, &sale.event.time_zone).date());
+        let sale = crate::offer::on_day(cx, sale, own_day).await?;
+        let request = api::GetInventoryRequest {
+            event_id,
+            trip: None,
+            slot_day: Some(sale.day.clone()),
+        };
+        let mut inventory = cx.cached(request, 1).await?;
         let section_of = |place: u32| {
             let name = &change.order.ticket(place)?.seat.as_ref()?.section;
             let names = &sale.offer.section_names;
-            Some(names.iter().position(|it| it == name)? as u32)
+            let at = names.iter().rposition(|it| it == name)?;
+            Some(
+                sale.offer
+                    .named_sections
+                    .get(at)
+                    .copied()
+                    .unwrap_or(at as u32),
+            )
         };
         let (mut tickets, mut add_ons) = (Vec::new(), Vec::new());
         for place in places {
@@ -85,6 +105,7 @@ impl NewPlaces {
             let request = api::GetInventoryRequest {
                 event_id,
                 trip: Some(trip.clone()),
+                slot_day: None,
             };
             inventory = match cx.cached(request, 1).await {
                 // The engine rejected the stops. The form reports an empty inventory as an invalid trip.
@@ -203,10 +224,16 @@ impl NewPlaces {
                 .to_string()
         };
         let mut sections = self.available_sections(change);
-        let slots = sections.iter().filter(|(_, starts_ms)| *starts_ms > 0);
+        // Another day is listed with only one of its slots, so it counts even if that one is too full.
+        let slots = self
+            .inventory
+            .sections
+            .iter()
+            .filter(|it| it.starts_ms > 0 && it.sold_until_ms > confirmed_ms());
         let mut days: Vec<_> = slots
-            .map(|(_, starts_ms)| (day_of(*starts_ms), cx.date(*starts_ms, zone)))
+            .map(|it| (day_of(it.starts_ms), cx.date(it.starts_ms, zone)))
             .collect();
+        days.sort();
         days.dedup();
         // Show the slots of the requested day or the old ticket's day. If that has none, use the first day that does.
         let wanted = if cx.has("day") {
@@ -215,7 +242,14 @@ impl NewPlaces {
             day_of(self.first_ticket.slot_starts_ms)
         };
         let wanted_day = days.iter().find(|(day, _)| *day == wanted);
-        let day = wanted_day.or(days.first()).map_or("", |(day, _)| day);
+        let available = self
+            .inventory
+            .sections
+            .iter()
+            .filter(|it| it.starts_ms > 0 && it.tickets > 0);
+        let first_day = available.map(|it| day_of(it.starts_ms)).min();
+        let first_day = days.iter().find(|(day, _)| Some(day) == first_day.as_ref());
+        let day = wanted_day.or(first_day).map_or("", |(day, _)| day);
         sections.retain(|(_, starts_ms)| *starts_ms == 0 || day_of(*starts_ms) == day);
         let stops: Vec<_> = event
             .stops

@@ -180,7 +180,9 @@ fn concession(cx: &Context, sale: &Sale) -> Option<String> {
 fn period(cx: &Context, event: &api::Event) -> String {
     let start = cx.date_time(event.starts_at_ms, &event.time_zone);
     let zone = &event.time_zone;
-    if event.ends_at_ms <= event.starts_at_ms {
+    if crate::format::last_ms(event) != event.ends_at_ms {
+        cx.event_dates(event)
+    } else if event.ends_at_ms <= event.starts_at_ms {
         start
     } else if cx.date(event.starts_at_ms, zone) == cx.date(event.ends_at_ms, zone) {
         format!("{start}–{}", cx.time(event.ends_at_ms, zone))
@@ -191,7 +193,7 @@ fn period(cx: &Context, event: &api::Event) -> String {
 
 /// Explains why tickets cannot be bought now, and a change of date.
 fn notices(cx: &Context, sale: &Sale) -> Markup {
-    let Sale { event, offer } = sale;
+    let Sale { event, offer, .. } = sale;
     let at = |key: &'static str, at_ms: u64| {
         cx.tf(key, &[("time", &cx.date_time(at_ms, &event.time_zone))])
     };
@@ -227,7 +229,7 @@ fn notices(cx: &Context, sale: &Sale) -> Markup {
     }
 }
 
-fn good_to_know(cx: &Context, Sale { event, offer }: &Sale) -> Markup {
+fn good_to_know(cx: &Context, Sale { event, offer, .. }: &Sale) -> Markup {
     let fact = |icon: &'static str, text: &str| html! { li { (ui::icon(icon)) span { (text) } } };
     let is_accessible = offer.categories.iter().any(|it| it.accessible_tickets > 0);
     html! {

@@ -86,7 +86,7 @@ pub fn list(
     stocks.sort_by_key(|stock| (stock.kind() == SectionKind::Addition, stock.starts_ms == 0));
     let mut products: Vec<Product> = Vec::new();
     for stock in &stocks {
-        let name = offer.section_names.get(stock.section as usize);
+        let name = picker.sale.section_name(stock.section);
         let Some((section_name, categories)) = name.zip(parts.get(&stock.section)) else {
             continue;
         };
@@ -204,9 +204,18 @@ fn note(picker: &PickerRequest, stock: &api::SectionOffer, is_seated: bool) -> S
     let related = stock
         .related
         .iter()
-        .filter_map(|index| picker.sale.offer.section_names.get(*index as usize));
-    let names =
-        Vec::from_iter(related.map(|related| picker.name(related))).join(cx.t("kinds.comma"));
+        .filter_map(|index| picker.sale.section_name(*index));
+    // All slots of a product count as one name.
+    let mut names = Vec::new();
+    for name in related {
+        let slot = units::slot::SlotStart::from_name(name)
+            .filter(|_| stock.kind() == SectionKind::Addition);
+        let name = picker.name(slot.as_ref().map_or(name, |slot| &slot.product));
+        if !names.contains(&name) {
+            names.push(name);
+        }
+    }
+    let names = names.join(cx.t("kinds.comma"));
     match stock.kind() {
         SectionKind::Pass => cx.tf("kinds.includes", &[("names", &names)]),
         SectionKind::Addition if names.is_empty() => cx.t("kinds.with_any").into(),

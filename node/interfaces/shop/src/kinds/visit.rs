@@ -14,7 +14,7 @@ pub const STICKY_PARAMS: [&str; 4] = ["basket", "group", "place", "code"];
 pub struct PickerRequest {
     pub cx: Context,
     pub sale: Arc<Sale>,
-    /// `None` while the engine sheds browsing requests under load.
+    /// `None` for an event without seats, and while the engine sheds browsing requests under load.
     pub plan: Option<Arc<Plan>>,
     pub tickets_max: u32,
     pub is_open: bool,
@@ -31,6 +31,7 @@ impl PickerRequest {
     /// Loads the event's state. The inner `Err` is the path of the queue, if the visitor must wait first.
     pub async fn load(cx: &Context, event_id: u64) -> Result<Result<PickerRequest, String>, Error> {
         let sale = crate::offer::load(cx, event_id).await?;
+        let sale = crate::offer::on_day(cx, sale, None).await?;
         let mut tickets_max = sale.tickets_max();
         let mut is_open = sale.event.phase() == api::EventPhase::Open;
         // A buyer who adds to a basket has already passed the waiting room.
@@ -44,7 +45,11 @@ impl PickerRequest {
                 }
             }
         }
-        let plan = crate::plan::plan(cx, event_id).await.ok();
+        let plan = if sale.offer.has_seats {
+            crate::plan::plan(cx, event_id).await.ok()
+        } else {
+            None
+        };
         Ok(Ok(PickerRequest {
             cx: cx.clone(),
             is_open: is_open && !sale.event.cancelled,
@@ -195,6 +200,7 @@ pub async fn inventory(
     let request = api::GetInventoryRequest {
         event_id: sale.event.event_id,
         trip,
+        slot_day: Some(sale.day.clone()),
     };
     Ok(cx.cached(request, 1).await?)
 }

@@ -127,7 +127,7 @@ fn entries<'a>(form: &'a Form<'a>, plan: Option<&'a Plan>) -> Vec<Entry<'a>> {
         for (category, area) in standing_areas(offer).filter(|(category, _)| form.sells(*category))
         {
             let section = area.section;
-            let name = offer.section_names.get(section as usize);
+            let name = form.sale.section_name(section);
             entries.push(Entry {
                 area: Area::Standing { section },
                 category,
