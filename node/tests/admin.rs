@@ -40,6 +40,7 @@ mod settlement;
 mod shop_health;
 mod shop_hosting;
 mod sites;
+mod slots;
 mod team;
 mod terms;
 mod till;

@@ -68,6 +68,7 @@ mod seats;
 mod series;
 mod session;
 mod shedding;
+mod slots;
 mod sso;
 mod standby;
 mod state;

@@ -48,6 +48,7 @@ pub(crate) fn table() -> RouteTable {
     table.add("Prices", crate::promo_codes::routes);
     table.add("Forecasts", forecast::routes);
     table.add("Counter", box_office::routes);
+    table.add("Counter", crate::slots::routes);
     table.add("Counter", crate::till::routes);
     table.add("Counter", crate::refunds::routes);
     table.add("Orders", search::routes);

@@ -22,6 +22,7 @@ pub(crate) mod revision;
 mod schedule;
 pub(crate) mod series;
 mod shared_codes;
+pub mod slots;
 mod terms;
 mod test_mode;
 mod waiting_room;

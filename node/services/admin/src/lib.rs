@@ -30,6 +30,9 @@ mod seats;
 pub mod shop;
 mod type_erased;
 
+#[doc(hidden)]
+pub use events::slots;
+
 use std::sync::Arc;
 
 use cluster::Cluster;

@@ -17,6 +17,7 @@ use domain::Sale;
 use domain::check_in::EntryRule;
 use domain::plan::SectionStatus;
 use domain::product::ProductKind;
+use plan::slots::TimedProduct;
 use proto::channel::v1::{SeatMap, Section};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -167,7 +168,7 @@ pub fn shared_name<'a>(Section { name, slot, .. }: &'a Section, stops: &[String]
 }
 
 /// Lists an event's products in the order of its plan. `map` must be the sale's current layout.
-pub fn list(sale: &Sale, map: &SeatMap, zone: &Zone) -> ProductList {
+pub fn list(sale: &Sale, map: &SeatMap, timed: &[TimedProduct], zone: &Zone) -> ProductList {
     let mut products: Vec<Product> = Vec::new();
     for id in sale.untimed_sections() {
         let is_first = sale.product_kind(id) != ProductKind::Trip
@@ -176,27 +177,24 @@ pub fn list(sale: &Sale, map: &SeatMap, zone: &Zone) -> ProductList {
             products.extend(describe(sale, map, zone, id));
         }
     }
-    // The first section and the number of slots of each timed product.
-    let mut timed: BTreeMap<&str, (u16, u32)> = BTreeMap::new();
-    let product_of = |section: u16| {
-        let slot = map.sections.get(usize::from(section))?.slot.as_ref()?;
-        Some(slot.product.as_str())
-    };
-    for slot in &sale.inventory().slots {
-        if let Some(name) = product_of(slot.section) {
-            timed.entry(name).or_insert((slot.section, 0)).1 += 1;
+    for timed in timed.iter().filter(|it| sale.slot(it.first).is_some()) {
+        let Some(mut first) = describe(sale, map, zone, timed.first) else {
+            continue;
+        };
+        // The first slot may have a capacity or weekday prices of its own.
+        if !first.seated {
+            (first.capacity, first.category) = (timed.capacity, Some(timed.category));
+            first.prices = list_prices(sale, timed.category).unwrap_or_default();
         }
-    }
-    for (id, slots) in timed.into_values() {
-        products.extend(describe(sale, map, zone, id).map(|first| Product {
-            slots,
+        products.push(Product {
+            slots: timed.slots,
             sections: Vec::new(),
             taken: 0,
             status: "open",
             from: None,
             until: None,
             ..first
-        }));
+        });
     }
     products.sort_by_key(|product| product.id);
     let current = sale.price_list();
@@ -259,11 +257,7 @@ fn describe(sale: &Sale, map: &SeatMap, zone: &Zone, id: u16) -> Option<Product>
         category,
         capacity,
         taken: capacity.saturating_sub(available.unwrap_or(0)),
-        status: match sale.section_status(id) {
-            SectionStatus::Open => "open",
-            SectionStatus::Closed => "closed",
-            SectionStatus::Cancelled | SectionStatus::Retired => "cancelled",
-        },
+        status: status_name(sale.section_status(id)),
         prices: category
             .and_then(|it| list_prices(sale, it))
             .unwrap_or_default(),
@@ -282,6 +276,14 @@ fn describe(sale: &Sale, map: &SeatMap, zone: &Zone, id: u16) -> Option<Product>
                 .filter(|it| sale.slot(*it).is_none()),
         ),
     })
+}
+
+pub fn status_name(status: SectionStatus) -> &'static str {
+    match status {
+        SectionStatus::Open => "open",
+        SectionStatus::Closed => "closed",
+        SectionStatus::Cancelled | SectionStatus::Retired => "cancelled",
+    }
 }
 
 fn list_prices(sale: &Sale, category: u32) -> Option<BTreeMap<String, String>> {

@@ -41,6 +41,21 @@ pub struct Venue {
 #[derive(Default)]
 pub(crate) struct VenueCache(Mutex<VecDeque<Arc<Venue>>>);
 
+/// Returns the entry rules for an offline bundle. Of a long calendar, it leaves out the slots that have no tickets and
+/// are more than two weeks away.
+fn offline_rules(sale: &Sale, now_ms: u64) -> Vec<Way> {
+    let is_long = sale.slots().len() > domain::inventory::SLOTS_MAX;
+    let is_needed = |section: u16| {
+        sale.slot(section).is_none_or(|slot| {
+            let [_, held, sold] = sale.slot_tally(section);
+            held + sold > 0 || slot.starts_ms.abs_diff(now_ms) < 14 * 86_400_000
+        })
+    };
+    let rules = sale.policy().entry.ways.iter();
+    let rules = rules.filter(|it| !is_long || it.sections.len() != 1 || is_needed(it.sections[0]));
+    rules.cloned().map(Way).collect()
+}
+
 impl Admin {
     /// Returns an event's ticket keys and seat names. Creates its ticket secret on first use.
     pub async fn venue(&self, replica: &SaleHandle, key: IdempotencyKey) -> Answer<Arc<Venue>> {
@@ -275,8 +290,7 @@ impl Admin {
                 .flat_map(|(_, prices)| &prices.list.types)
                 .map(|kind| kind.id.clone())
                 .collect(),
-            // These are the event's entry rules.
-            ways: sale.policy().entry.ways.iter().cloned().map(Way).collect(),
+            ways: offline_rules(sale, made_at_ms),
             offsets: sale.policy().entry.offsets.clone(),
             orders: sale.orders_placed(),
             ..keys

@@ -95,10 +95,15 @@ impl Admin {
             .read(replica, |sale, _| Arc::clone(sale.policy()))
             .await?;
         let names = self.policy_names(&event, map, list, &before);
-        let parse = move || prices::policy::read_with_options(&source, &names, timestamp::parse);
+        let starts = plan::slots::starts(map);
+        let parse =
+            move || prices::policy::read_for_plan(&source, &names, &starts, timestamp::parse);
         let parsed = self.parse(event_id, parse).await?;
         let (mut policy, options, warnings) = parsed
             .map_err(|errors| Problem::bad_request(errors.to_string().replace('\n', "; ")))?;
+        if policy.inventory.slots.len() > domain::inventory::SLOTS_MAX {
+            self.require_feature(Feature::LongCalendars)?;
+        }
         if options != Default::default() {
             self.require_feature(Feature::EventOptions)?;
         }

@@ -25,7 +25,10 @@ impl Admin {
         // Read the version first. If a revision follows, edits that are based on this list are refused.
         let plan_version = self.read(&replica, |sale, _| sale.plan_version()).await?;
         let (map, zone) = (self.seat_names(&replica).await?, self.zone(event_id));
-        let list = self.read(&replica, move |sale, _| products::list(sale, &map, &zone));
+        let timed = self.seat_name_cache.timed_products(&map);
+        let list = self.read(&replica, move |sale, _| {
+            products::list(sale, &map, &timed, &zone)
+        });
         Ok(ProductList {
             plan_version,
             ..list.await?

@@ -355,10 +355,16 @@ impl<'a> Step<'a> {
 
     /// Renames and resizes a product. Returns its category, which becomes its own if its prices change.
     fn change(&self, draft: &mut Draft, old: &Product, members: &[usize]) -> Result<u32, Problem> {
+        let today = draft.zone.civil(draft.now_ms as i64).start_of_day();
+        let today_ms = units::slot::to_local_ms(today);
         let mut renames = BTreeMap::from([(old.name.clone(), Some(self.name.clone()))]);
         for at in members {
             let section = &mut draft.map.sections[*at];
-            section.capacity = self.edit.capacity.unwrap_or(section.capacity);
+            // The slots of past days keep the capacity that they were sold with.
+            let slot = section.slot.as_ref().filter(|_| old.slots > 0);
+            if slot.is_none_or(|it| it.local_start_ms >= today_ms) {
+                section.capacity = self.edit.capacity.unwrap_or(section.capacity);
+            }
             if self.name != old.name {
                 let old_name = section.name.clone();
                 match section
@@ -522,6 +528,9 @@ fn remove(draft: &mut Draft, product: &Product, members: &[usize]) -> Result<(),
         names.insert(section.name.clone(), None);
     }
     draft.rename_in_terms(&names);
+    if plan::slots::products(&draft.map).is_empty() {
+        remove_key(&mut draft.policy, "slots");
+    }
     Ok(())
 }
 

@@ -68,7 +68,14 @@ impl Saved {
     pub fn terms(&self) -> Terms {
         let (mut notation, in_use) = (self.notation(), price_list::categories_in_use(&self.map));
         let categories = self.map.categories.iter().map(|it| &it.name);
-        let (sections, mut seen) = (self.map.sections.iter().map(|it| &it.name), BTreeSet::new());
+        // No form can list the slots of a long calendar, so their products stand for them.
+        let is_long = self.policy.inventory.slots.len() > domain::inventory::SLOTS_MAX;
+        let live = self.map.sections.iter().filter(|it| !it.retired);
+        let sections = live.map(|section| match &section.slot {
+            Some(slot) if is_long => &slot.product,
+            _ => &section.name,
+        });
+        let mut seen = BTreeSet::new();
         Terms {
             prices: file(self.prices.clone(), &mut notation),
             policy: file(self.policy.source.clone(), &mut notation),
