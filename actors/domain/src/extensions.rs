@@ -27,6 +27,8 @@ pub struct Extensions {
     /// `None` unless the event is a membership plan, or a member has used it.
     pub memberships: Option<Arc<crate::memberships::Memberships>>,
     pub series: Arc<SeriesInbox>,
+    pub season_cards: Arc<crate::season::card::SeasonCards>,
+    pub renewals: crate::season::renewal::Renewals,
     pub baskets: Arc<crate::basket::Baskets>,
     /// `None` unless add-ons were bought after their tickets.
     pub add_ons: Option<Arc<crate::add_ons::AddOnLinks>>,
@@ -49,6 +51,8 @@ stored!(Extensions:
     memberships
     plan
     series
+    season_cards
+    renewals
     baskets
     add_ons
     options

@@ -10,12 +10,15 @@ pub struct EventOptions {
     pub limits: crate::buyer_limits::CheckoutLimits,
     /// How long tickets are reserved for a party of the waiting list. Without it, the list only notifies.
     pub waitlist_reserve_ms: Option<u64>,
+    /// Season tickets show one code for all events. A scanner that checks only signatures cannot read it.
+    pub shows_season_code: bool,
 }
 
 stored!(EventOptions:
     limits
     waitlist_reserve_ms
     questions
+    shows_season_code
 );
 
 impl EventOptions {

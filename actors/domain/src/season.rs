@@ -8,14 +8,20 @@
 //! sends the `messages` about refunds and disputes. Before `Feature::Protocol`, `legacy::seasons` did this.
 //!
 //! A pinned part can no longer refuse: its hold has no deadline, and `guard` rejects other commands on it. `money`
-//! tracks a single provider payment for all parts.
+//! tracks a single provider payment for all parts, `card` gives them one code, and `renewal` offers their seats again.
 
+#[doc(hidden)]
+pub mod card;
 mod dispute;
 mod guard;
 mod invariants;
 mod messages;
 mod money;
 mod part;
+#[doc(hidden)]
+pub mod queries;
+#[doc(hidden)]
+pub mod renewal;
 #[doc(hidden)]
 pub mod round;
 mod table;
@@ -39,6 +45,9 @@ pub use self::{PURCHASE_ROUND as PURCHASE, SeasonStatus as Standing};
 
 /// The maximum number of events in a season ticket.
 pub const EVENTS_MAX: usize = 64;
+/// The member class for which a price list has its season prices.
+#[doc(hidden)]
+pub const MEMBER: &str = "season";
 /// The number of the purchase round.
 pub const PURCHASE_ROUND: u32 = 0;
 

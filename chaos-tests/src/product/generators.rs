@@ -8,6 +8,7 @@ mod baskets;
 mod dates;
 mod events;
 mod organiser;
+mod seasons;
 mod selling;
 mod tickets;
 mod transactions;
@@ -34,6 +35,7 @@ pub(crate) fn any(d: &Draw<'_>) -> Option<()> {
         add_ons::GENERATORS,
         baskets::GENERATORS,
         transactions::GENERATORS,
+        seasons::GENERATORS,
         dates::GENERATORS,
         organiser::GENERATORS,
         tickets::GENERATORS,

@@ -180,6 +180,20 @@ fn check_season(actors: &Actors, order: OrderId, events: &[SaleId]) -> Option<St
     if parts.iter().any(|it| *it != (status, true)) {
         return Some(format!("the parts' statuses and idleness are {parts:?}"));
     }
+    let mut cards = BTreeMap::new();
+    for sale in events.iter().map(|event| &actors[event]) {
+        for ticket in sale.tickets(order).unwrap_or_default() {
+            let record = sale.ticket_record(ticket.number).cloned();
+            let record = record.unwrap_or_default();
+            // The others keep their key while a first event has lost its secret.
+            let secret = actors[&events[0]].ticket_secret();
+            let card = (secret.and(sale.season_code(&ticket)), record.medium);
+            if !record.is_given && *cards.entry(ticket.number.place).or_insert(card.clone()) != card
+            {
+                return Some(format!("its card is {card:?} and {cards:?}"));
+            }
+        }
+    }
     let has_tickets = events.iter().any(|it| actors[it].tickets(order).is_ok());
     if has_tickets && status != SeasonStatus::Sold {
         return Some(format!("it is {status:?}, but has valid tickets"));

@@ -28,7 +28,7 @@ impl Sale {
             self.report_share(order);
             self.announce_dispute(order);
             if begins_round {
-                self.begin_round(order, changes);
+                self.begin_round(order, None, changes);
             }
         }
         no_seats()

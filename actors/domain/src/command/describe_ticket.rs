@@ -84,6 +84,9 @@ impl Sale {
             record.holder = holder.or(record.holder);
             medium.inspect(|medium| record.medium.clone_from(medium));
         });
+        if let Some(medium) = medium {
+            self.link_card(&ticket, medium);
+        }
         self.mark_order_changed(order);
         no_seats()
     }

@@ -45,6 +45,7 @@ impl Sale {
             self.mark_order_changed(order);
         } else {
             self.reissue(&ticket, CodeChange::Replaced);
+            self.apply_cards(order);
         }
         no_seats()
     }

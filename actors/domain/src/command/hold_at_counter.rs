@@ -165,7 +165,7 @@ impl Sale {
             && held.is_ok_and(|held| self.seating.check_partial_release(&held, &places).is_ok())
     }
 
-    fn pick_cart(
+    pub(super) fn pick_cart(
         &mut self,
         request: &Request<'_>,
         cmd: &PlaceHold<'_>,

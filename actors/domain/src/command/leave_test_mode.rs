@@ -40,6 +40,7 @@ impl Sale {
             self.after_sale.header.room_options = Default::default();
         }
         self.ticket_codes.secret = Some(secret);
+        self.send_season_key();
         let mut rules = self.rules().clone();
         rules.test_mode = false;
         self.seating.set_rules(&rules);

@@ -1,5 +1,5 @@
 //! `ReissueTicket`: replaces a lost or leaked ticket code, in any phase. The old code stops working, and the ticket
-//! keeps its holder and its scans.
+//! keeps its holder and its scans. A season ticket is reissued in all of its events.
 
 use super::service::check_len;
 use crate::after_sale::{CodeChange, OutboxTopic};
@@ -25,6 +25,7 @@ impl Sale {
 
         self.changing = true;
         self.reissue(&ticket, CodeChange::Replaced);
+        self.reissue_card(&ticket);
         Ok(self.done(0, SeatRuns::default()))
     }
 
@@ -34,13 +35,17 @@ impl Sale {
         check_len(next, u16::MAX.into())
     }
 
-    pub(super) fn reissue(&mut self, ticket: &Ticket, cause: CodeChange) {
+    pub(crate) fn replace_code(&mut self, ticket: &Ticket) {
         self.ticket_codes.reissue(ticket.number);
         self.has_after_sale = true;
         self.after_sale
             .ticket_records
             .update(ticket.number, |record| record.reissued_ms = self.now_ms);
         self.mark_order_changed(ticket.order);
+    }
+
+    pub(super) fn reissue(&mut self, ticket: &Ticket, cause: CodeChange) {
+        self.replace_code(ticket);
         if self.has(Feature::TicketNotifications) {
             let place = ticket.number.place;
             self.notify(ticket.order, OutboxTopic::CodeChanged { place, cause });

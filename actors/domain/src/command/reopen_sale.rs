@@ -35,6 +35,8 @@ impl Sale {
         self.extensions.exchange_requests = Default::default();
         self.extensions.erased_buyers = None;
         self.forget_season_orders();
+        self.clear_season_cards();
+        self.clear_renewals(changes);
         self.reset_purchases();
         self.reset_plan();
         if self.has_after_sale {

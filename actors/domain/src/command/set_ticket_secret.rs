@@ -8,7 +8,10 @@ use crate::sale::Sale;
 impl Sale {
     pub(crate) fn set_ticket_secret(&mut self, secret: [u8; 32]) -> Result<Done, Rejection> {
         self.changing = true;
-        self.ticket_codes.secret.get_or_insert(secret);
+        if self.ticket_codes.secret.is_none() {
+            self.ticket_codes.secret = Some(secret);
+            self.send_season_key();
+        }
         Ok(self.done(0, SeatRuns::default()))
     }
 }

@@ -421,6 +421,19 @@ commands! {
         { step: Box<RebookStep> }
         // The command runs the season checks itself, because its quote needs them too.
         seasons: Ok(()), apply: sale.rebook(partner, step, changes);
+    163 SellSeasonAtCounter "sell_season_at_counter" Operator Neither Remembered Other 4 =>
+        { hold: HoldId, order: OrderId, events: Vec<SaleId>, payment: PaymentReference, tender: Tender }
+        seasons: Ok(()),
+        apply: sale.sell_season_at_counter(partner, (*hold, *order), events, (payment, tender), changes);
+    164 OfferRenewals "offer_renewals" Operator Frees Repeated Other 4 =>
+        { period: crate::season::renewal::Period, offers: Vec<crate::season::renewal::Offer> }
+        seasons: Ok(()), apply: sale.offer_renewals(period, offers, changes);
+    165 InviteRenewals "invite_renewals" Operator Neither Repeated Other 4 =>
+        { invitation: Arc<crate::season::renewal::Invitation>, orders: Vec<OrderId> }
+        seasons: Ok(()), apply: sale.invite_renewals(invitation, orders);
+    166 HoldRenewal "hold_renewal" Partner Frees Remembered Other 4 =>
+        { hold: HoldId, buyer: crate::ids::BuyerId, code: u128, cart: Box<CounterCart> }
+        seasons: Ok(()), apply: sale.hold_renewal(request, (*hold, *buyer), *code, cart, changes);
     170 NotePayment "note_payment" Provider Neither Repeated Other 3 =>
         { order: OrderId, provider: ShortString, note: PaymentNote }
         seasons: Ok(()), apply: sale.note_payment(*order, *provider, note, changes);

@@ -8,6 +8,9 @@ use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::orders::Money;
 use crate::rejection::Rejection;
 use crate::sale::{CounterQuote, Sale};
+use crate::season::queries::{
+    FindUnavailable, GetOverview, GetPart, GetRenewal, ListHolders, QuoteRefund,
+};
 use crate::stored::Stored;
 use crate::vault::Envelope;
 
@@ -31,6 +34,12 @@ impl Sale {
     pub fn answer(&self, number: u32, query: &[u8], now_ms: u64) -> Option<Vec<u8>> {
         match number {
             GetOldTickets::NUMBER => self.answer_as::<GetOldTickets>(query, now_ms),
+            GetOverview::NUMBER => self.answer_as::<GetOverview>(query, now_ms),
+            GetPart::NUMBER => self.answer_as::<GetPart>(query, now_ms),
+            ListHolders::NUMBER => self.answer_as::<ListHolders>(query, now_ms),
+            FindUnavailable::NUMBER => self.answer_as::<FindUnavailable>(query, now_ms),
+            GetRenewal::NUMBER => self.answer_as::<GetRenewal>(query, now_ms),
+            QuoteRefund::NUMBER => self.answer_as::<QuoteRefund>(query, now_ms),
             GetCost::NUMBER => self.answer_as::<GetCost>(query, now_ms),
             QuoteTradeIn::NUMBER => self.answer_as::<QuoteTradeIn>(query, now_ms),
             GetProgress::NUMBER => self.answer_as::<GetProgress>(query, now_ms),

@@ -50,6 +50,15 @@ pub enum Message {
     SeasonShares {
         shares: Vec<(crate::ids::OrderId, i64)>,
     },
+    /// From the first event of season tickets to their other `events`.
+    SeasonKey {
+        key: Option<u128>,
+        events: std::collections::BTreeSet<SaleId>,
+    },
+    SeasonCards {
+        first: SaleId,
+        cards: Vec<(crate::season::card::CardId, crate::season::card::Card)>,
+    },
     /// From a borrower to its lender: what is left of its shares.
     ShareBalances {
         shares: Vec<(crate::purchase::ShareId, crate::purchase::Share)>,
@@ -97,6 +106,8 @@ stored!(Message:
     22 InheritedDetails { details },
     23 DirectoryEntry { entry test_mode },
     10 SeasonShares { shares },
+    120 SeasonKey { key events },
+    121 SeasonCards { first cards },
     11 SeasonDispute { order status },
     60 ShareBalances { shares },
     61 ShareClaim { id claim },
@@ -142,6 +153,8 @@ impl Sale {
             Message::PayBy { order, until_ms } => self.receive_pay_by(order, until_ms, changes),
             Message::SeasonShares { shares } => self.receive_season_shares(from, &shares),
             Message::SeasonDispute { order, status } => self.note_dispute(order, from, status),
+            Message::SeasonKey { key, events } => self.receive_season_key((from, to), key, events),
+            Message::SeasonCards { first, cards } => self.receive_season_cards((first, to), cards),
             Message::ShareBalances { shares } => {
                 for (id, share) in shares {
                     self.receive_share_balance(from, id, share, changes);
@@ -168,6 +181,7 @@ impl Sale {
         self.send_directory_entry();
         self.restate_transactions(since_ms, changes);
         self.restate_seasons();
+        self.restate_season_cards();
         self.restate_purchases();
         self.restate_baskets();
         self.restate_shares();
@@ -181,6 +195,7 @@ impl Sale {
         self.abandon_transactions(peer, changes);
         self.forget_series_date(peer);
         self.abandon_shares(peer);
+        self.forget_card_peer(peer);
         self.forget_offer_event(peer);
         self.abandon_exchange_requests(peer);
     }

@@ -72,6 +72,7 @@ impl Sale {
         if self.seating.has_lent_seats() {
             self.recall_house_seats(first_change, changes);
         }
+        self.end_renewals_if_due(changes);
         self.run_share_timers();
         self.run_room_timers(changes);
         self.open_if_due(changes);
@@ -88,6 +89,7 @@ impl Sale {
         let due_ms = hold_ms.min(self.opening_due_ms().unwrap_or(u64::MAX));
         let due_ms = due_ms.min(self.extensions.shares.due_ms.unwrap_or(u64::MAX));
         let due_ms = due_ms.min(self.extensions.waitlist.due_ms.unwrap_or(u64::MAX));
+        let due_ms = due_ms.min(self.extensions.renewals.due_ms.unwrap_or(u64::MAX));
         match &self.room {
             None => due_ms,
             Some(room) => due_ms.min(room.next_event_ms().unwrap_or(u64::MAX)),

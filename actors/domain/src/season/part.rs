@@ -170,6 +170,7 @@ impl Sale {
         }
         let new = self.orders.check_unplaced(order)?;
         season.standing = SeasonStatus::Sold;
+        self.record_renewal(terms.hold, order);
         let Some(share) = season.share else {
             let done = self.sell(held, (order, new), &terms.payment, changes);
             self.apply_checkout(order);

@@ -13,6 +13,7 @@ use crate::protocol::{Context, Finding, Part, Plan, Status, Transaction, Work};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::seating::CheckedHold;
+use crate::till::{Purpose, Tender};
 
 pub(super) const SUBJECT: &str = "season ticket";
 
@@ -43,23 +44,31 @@ pub struct Purchase {
     pub charge: Option<(ChargeName, Money)>,
     /// Each event's share of the charge.
     pub shares: Vec<(SaleId, i64)>,
+    /// Set if a clerk has taken the money.
+    pub tender: Option<Tender>,
 }
 
 stored!(Round: order number terms goal);
 stored!(Goal: 1 Buy { purchase }, 2 Cancel, 3 Revoke { status });
-stored!(Purchase: seats charge shares);
+stored!(Purchase: seats charge shares tender);
 
 impl Sale {
     /// Begins the transaction for the first event's current round. If that is decided already, so is the transaction.
-    pub(crate) fn begin_round(&mut self, order: OrderId, changes: &mut Vec<Change>) {
+    pub(crate) fn begin_round(
+        &mut self,
+        order: OrderId,
+        tender: Option<&Tender>,
+        changes: &mut Vec<Change>,
+    ) {
         let Some(season) = self.season(order).cloned() else {
             return;
         };
+        self.share_season_key(order);
         let round = Round {
             order,
             number: season.round,
             terms: season.terms.clone(),
-            goal: self.round_goal(order, &season),
+            goal: self.round_goal(order, &season, tender),
         };
         let plan = Plan {
             coordinator: season.terms.first,
@@ -75,7 +84,7 @@ impl Sale {
         }
     }
 
-    fn round_goal(&self, order: OrderId, season: &Season) -> Goal {
+    fn round_goal(&self, order: OrderId, season: &Season, tender: Option<&Tender>) -> Goal {
         let placed = self.order(order);
         if season.round != PURCHASE_ROUND {
             // A test-mode reset refunds the payment and deletes the order.
@@ -104,6 +113,7 @@ impl Sale {
             seats: sold.or(held).unwrap_or_default(),
             charge,
             shares: season.kept.clone(),
+            tender: tender.cloned(),
         });
         Goal::Buy { purchase }
     }
@@ -298,10 +308,20 @@ impl Round {
                 Goal::Cancel | Goal::Revoke { .. } => return self.force_cancellation(sale, cx),
             }
         }
-        if let Some(season) = self.pinned(sale) {
-            sale.check_round_paid(self.order, season)?;
+        let Some(season) = self.pinned(sale) else {
+            return Ok(());
+        };
+        sale.check_round_paid(self.order, season)?;
+        let mut commit = |sale: &mut Sale| self.settle(sale, cx, None);
+        if let Goal::Buy { purchase } = &self.goal
+            && let Some(tender) = &purchase.tender
+        {
+            sale.with_till_entries(tender, Purpose::Sale, &[self.order], commit)?;
+        } else {
+            commit(sale)?;
         }
-        self.settle(sale, cx, None)
+        sale.apply_cards(self.order);
+        Ok(())
     }
 
     /// Commits or aborts the part, if this round has pinned it.

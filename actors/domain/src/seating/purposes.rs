@@ -24,7 +24,7 @@ impl Purpose {
         self.name != OCCUPIED && !self.name.starts_with(Purpose::LOST_ORDER)
     }
 
-    pub(super) fn contains(&self, SeatRef { section, seat }: SeatRef) -> bool {
+    pub(crate) fn contains(&self, SeatRef { section, seat }: SeatRef) -> bool {
         // The runs are sorted, so only the first one that does not end before the seat can contain it.
         let is_before = |run: &SeatRun| {
             (run.section, run.first.saturating_add(run.count.into())) <= (section, seat)

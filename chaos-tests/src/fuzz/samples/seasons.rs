@@ -5,9 +5,10 @@
 use domain::Money;
 use domain::basket::{Basket, BasketPart};
 use domain::command::{PaymentReference, Service};
-use domain::ids::{HoldId, OrderId, PartnerId, SaleId};
+use domain::ids::{BuyerId, HoldId, OrderId, PartnerId, SaleId, SeatRef};
 use domain::outcome::SeatRun;
 use domain::rejection::Rejection;
+use domain::season::renewal::{Invitation, Offer, Period};
 use domain::season::{DisputeStatus, Refusal, Terms};
 
 use super::services::charge;
@@ -21,6 +22,9 @@ pub(super) fn all() -> Vec<Service> {
     let refusal = Refusal { event: SaleId(8), why: Rejection::NotReturnable { until_ms: 9 } };
     let parts = [7, 8].map(|event| BasketPart { event: SaleId(event), hold, total: 500 }).into();
     let basket = Basket { order: OrderId(44), partner: PartnerId(1), currency: *b"EUR", is_test: false, parts };
+    let period = Period { previous: "Last".into(), until_ms: 9, secret: 5 };
+    let offer = Offer { order, places: vec![(SeatRef { section: 0, seat: 1 }, "adult".into())] };
+    let invitation = Invitation { period: period.clone(), season: "Next".into(), event: SaleId(8), shop_url: String::new() };
     vec![
         BuySeason { hold, order, events: vec![SaleId(7), SaleId(8)], payment },
         DecideSeason { order, round, refusal: Some(refusal) },
@@ -33,6 +37,10 @@ pub(super) fn all() -> Vec<Service> {
         NoteShare { order, left: 200 },
         NoteDispute { order: OrderId(42), first: SaleId(7), status: DisputeStatus::Open },
         AdvanceSeasons,
+        SellSeasonAtCounter { hold, order, events: vec![SaleId(7), SaleId(8)], payment: PaymentReference::default(), tender: Default::default() },
+        OfferRenewals { period, offers: vec![offer] },
+        InviteRenewals { invitation: invitation.into(), orders: vec![order] },
+        HoldRenewal { hold, buyer: BuyerId(1), code: 6, cart: Box::default() },
         PayBasket { event: SaleId(7), basket: basket.into(), provider: charge().provider },
     ]
 }

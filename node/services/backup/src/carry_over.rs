@@ -422,6 +422,9 @@ fn carry_forward(
         let reissued = Arc::unwrap_or_clone(last.image().state().gate.reissued).into_iter();
         let reissued = reissued.filter(|it| (it.ticket.order as usize) < state.orders.len());
         state.gate.reissued = Arc::new(reissued.collect());
+        if Feature::SeasonCards.is_active_at(state.level) {
+            state.extensions.season_cards = Arc::clone(&last.extensions().season_cards);
+        }
     }
     // An invalid state should fail the restore, rather than the node's start.
     let result = Sale::from_state(state.clone());

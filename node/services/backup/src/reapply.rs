@@ -92,6 +92,7 @@ impl Recording {
     pub fn of_actor(base: ActorState, recorded: ActorState) -> Option<Recording> {
         let [base, recorded] = [base, recorded].map(|mut state| {
             state.gate.secret = state.gate.secret.map(record::fingerprint);
+            state.extensions.season_cards = Arc::new(state.extensions.season_cards.without_keys());
             (state.successes, state.rejections, state.trail, state.room) = Default::default();
             state
         });

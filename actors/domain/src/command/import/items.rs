@@ -247,6 +247,11 @@ impl Sale {
                 ..Season::unsold(terms)
             };
             self.put_season(id, season);
+            // An import that the commands of release 0.3 carry out sends no messages.
+            if *self.protocol() != Default::default() {
+                self.share_season_key(id);
+                self.apply_cards(id);
+            }
         }
         // Only an order that the import marks as announced triggers notifications, here and in `set_contact`.
         if order.is_announced {

@@ -20,6 +20,7 @@ impl Parser<'_> {
         EventOptions {
             questions: self.questions(fields.get("question")),
             limits: self.checkout_limits(fields),
+            shows_season_code: self.flag(fields.get("season_code")),
             waitlist_reserve_ms: self.table(fields.get("waiting_list"), |parser, fields| {
                 let max_ms = domain::waitlist::RESERVE_MS_MAX;
                 parser.duration_up_to(fields, "reserve_for", max_ms, "7 days")

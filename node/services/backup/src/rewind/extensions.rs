@@ -41,6 +41,10 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         options: _,
         // Undone with the plan, and reinstated with it.
         moved: _,
+        // `carry_forward` keeps them with the reissues, so that a lost card stays stopped.
+        season_cards: _,
+        // Undone, with the seats that they keep.
+        renewals,
         // Undone, with its holds and contacts.
         waitlist: _,
         // Undone. The rules for the settings that follow from these list them.
@@ -59,6 +63,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         own.keep_later(later);
         undone.list_and_pause("membership terms", own.plan != later.plan);
     }
+    let has_new_period = renewals.offers.period != last.renewals.offers.period;
+    undone.list_and_pause("season ticket renewals", has_new_period);
     match (organiser, &last.organiser) {
         (Some(base), Some(last)) => rewind_organiser(Arc::make_mut(base), last),
         _ => Vec::new(),
@@ -130,6 +136,8 @@ pub fn settings_of(last: Extensions) -> Extensions {
         checkout_terms: Arc::default(),
         exchange_requests: Arc::default(),
         options: last.options,
+        season_cards: last.season_cards,
+        renewals: last.renewals,
         plan: Arc::new(PlanState {
             to_refund: BTreeSet::new(),
             ..Arc::unwrap_or_clone(last.plan)
@@ -164,6 +172,8 @@ pub fn reinstate(
         // `reapply::revision` has merged it.
         plan: _,
         memberships,
+        season_cards,
+        renewals,
         // Only events are reinstated.
         organiser: _,
         // The current settings are kept, and the resolver counts the uses of shared codes again.
@@ -179,6 +189,8 @@ pub fn reinstate(
         merged.reinstate_memberships(memberships);
     }
     merged.reinstate_corrections(corrections, changed);
+    merged.reinstate_season_cards(season_cards);
+    merged.reinstate_renewals(renewals, changed);
     merged.reinstate_checkout_terms(checkout_terms, changed);
     merged.reinstate_exchange_requests(exchange_requests);
     merged.queue_cancelled_orders();

@@ -99,6 +99,77 @@ fn season_histories(without_hold: Sale, with_hold: Sale) -> [Vec<Sale>; 3] {
     histories
 }
 
+#[tokio::test]
+async fn reissue_of_an_older_season_ticket_outlasts_lost_data_and_a_deleted_first_event() {
+    let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
+    let [hold, _] = purchase(COMPLETE_MS, 9);
+    fixture.log(1, 7, [sale_entry(hold)]);
+    let state = RestoreState::latest(&fixture.backup()).await.unwrap();
+    let held = unpack(&state.groups[&1].sales[0]).unwrap();
+    let mut sales = season_histories(held.clone(), held).map(|history| {
+        let is_sold =
+            |sale: &Sale| sale.tickets(ORDER).is_ok() && sale.season(ORDER).unwrap().is_idle();
+        let mut sale = history.into_iter().find(is_sold).unwrap();
+        sale.raise_level(cluster::level::HIGHEST);
+        apply(
+            &mut sale,
+            PartnerId(0),
+            Command::SetTicketSecret { secret: [1; 32] },
+        );
+        sale
+    });
+    let relay = |sales: &mut [Sale; 3], deleted: u64| {
+        for from in (0..3).cycle().take(12) {
+            for batch in Vec::from_iter(sales[from].deliveries(SaleId(from as u64 + 1))) {
+                let is_gone = batch.to.0 == deleted;
+                if !is_gone {
+                    apply(
+                        &mut sales[batch.to.0 as usize - 1],
+                        PartnerId(0),
+                        batch.delivery().into(),
+                    );
+                }
+                apply(
+                    &mut sales[from],
+                    PartnerId(0),
+                    batch.acknowledgement(is_gone).into(),
+                );
+            }
+        }
+    };
+    let card = |sale: &Sale| {
+        let ticket = sale.tickets(ORDER).unwrap()[0];
+        (ticket.generation, sale.season_code(&ticket).unwrap())
+    };
+    let (reissue, before) = (
+        Command::ReissueTicket {
+            order: ORDER,
+            place: 0,
+        },
+        sales[2].clone(),
+    );
+    apply(&mut sales[1], SHOP, reissue.clone());
+    relay(&mut sales, 0);
+    let reissued = card(&sales[1]);
+    assert!(sales.iter().all(|sale| card(sale) == reissued));
+
+    sales[2] = before;
+    for sale in &mut sales {
+        let resolve = Service::Resolve {
+            epoch: sale.now_ms(),
+            since_ms: 0,
+        };
+        apply(sale, PartnerId(0), resolve.into());
+    }
+    relay(&mut sales, 0);
+    assert_eq!(card(&sales[2]), reissued);
+
+    apply(&mut sales[2], SHOP, reissue);
+    relay(&mut sales, 1);
+    assert_eq!(card(&sales[1]), card(&sales[2]));
+    assert_ne!(card(&sales[1]).1, reissued.1);
+}
+
 /// Runs the remaining two-phase commit steps, as the restored cluster's leaders would.
 fn run_coordinator(sales: &mut [Sale]) {
     for _ in 0..4 {

@@ -209,6 +209,69 @@ fn prices(amount: i64, codes: &[&str]) -> Command<'static> {
 }
 
 #[tokio::test]
+async fn renewal_is_reinstated_while_its_seat_is_still_kept() {
+    use domain::command::{CounterCart, HoldLine};
+    use domain::season::renewal::{Offer, Period};
+    let (seat, hold, order) = (
+        SeatRef {
+            section: 0,
+            seat: 3,
+        },
+        HoldId(9),
+        OrderId(9),
+    );
+    let offer = |until_ms| {
+        Command::from(Service::OfferRenewals {
+            period: Period {
+                until_ms,
+                ..Period::default()
+            },
+            offers: vec![Offer {
+                order,
+                places: vec![(seat, String::new())],
+            }],
+        })
+    };
+    let cart = Box::new(CounterCart {
+        lines: vec![HoldLine::Seats { count: 1 }],
+        seats: vec![seat],
+        ..CounterCart::default()
+    });
+    let (buyer, code) = (domain::ids::BuyerId(9), Period::default().code(order));
+    let mut case = Scenario::new().await;
+    case.send(BEFORE, offer(u64::MAX));
+    case.send(
+        LATER,
+        Service::HoldRenewal {
+            hold,
+            buyer,
+            code,
+            cart,
+        }
+        .into(),
+    );
+    case.send(
+        LATER,
+        Command::ConfirmHold {
+            hold,
+            order,
+            payment: Default::default(),
+        },
+    );
+
+    let report = prepare(&mut case.0).unwrap();
+    let restored = unpack(&case.0.groups[&1].sales[0]).unwrap();
+    assert!(!restored.is_seat_available(seat));
+    let recording = crate::reapply::Recording::decode(&report.recordings[0].recording).unwrap();
+    let merged = recording.merge_actor(
+        &restored.actor_state(),
+        &Default::default(),
+        restored.now_ms(),
+    );
+    assert_eq!(merged.unwrap().0.tickets(order).unwrap()[0].place, seat);
+}
+
+#[tokio::test]
 async fn undone_restriction_pauses_the_event() {
     let seats = &[2, 3].map(|seat| SeatRef { section: 0, seat });
     let limit = Box::new(SaleRules {

@@ -94,6 +94,7 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         ChargeableAmounts => when(|sale, _| sale.price_step(None) > 1),
         LateMoneyIsRefunded | PaymentDescriptions | PaymentRefusals | RefundFailures | DisputeSettlement =>
             when(|sale, _| sale.payment_slot_count() > 0),
+        SeasonCards => when(|sale, _| sale.orders().any(|it| sale.season(it.id).is_some())),
         SeasonDisputes =>
             when(|sale, _| sale.payment_slot_count() > 0 && sale.orders().any(|it| sale.season(it.id).is_some())),
         Reversals | NetOrderPrices | TicketRefundDeadlines | ExcusedReturns | OccupiedPlaces | ExchangesKeepTerms =>

@@ -1,0 +1,39 @@
+//! `InviteRenewals`: tells an event of the old season about a renewal, and emails each of these orders once.
+
+use std::sync::Arc;
+
+use super::service::{SeatsResult, check_len, check_texts, no_seats};
+use crate::ids::OrderId;
+use crate::sale::Sale;
+use crate::season::renewal::{BATCH_MAX, INVITED, Invitation};
+
+impl Sale {
+    pub(super) fn invite_renewals(
+        &mut self,
+        invitation: &Arc<Invitation>,
+        orders: &[OrderId],
+    ) -> SeatsResult {
+        check_texts([
+            &invitation.period.previous,
+            &invitation.season,
+            &invitation.shop_url,
+        ])?;
+        check_len(orders.len(), BATCH_MAX)?;
+
+        self.changing = true;
+        let renewals = &mut self.extensions.renewals;
+        let old = renewals.invitation.replace(Arc::clone(invitation));
+        if old.is_some_and(|it| it.period.secret != invitation.period.secret) {
+            renewals.invited = Arc::default();
+        }
+        for &order in orders {
+            if self.renewal_invitation(order, self.now_ms).is_some()
+                && self.contact(order).is_some_and(|it| it.tags.mail != 0)
+                && Arc::make_mut(&mut self.extensions.renewals.invited).insert(order)
+            {
+                self.notify(order, INVITED);
+            }
+        }
+        no_seats()
+    }
+}

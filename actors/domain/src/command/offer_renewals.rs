@@ -1,0 +1,68 @@
+//! `OfferRenewals`: keeps seats of a new season for the holders of the last one, and sets the deadline.
+//!
+//! It can be repeated. It skips seats that are taken or blocked, and a deadline in the past releases the kept seats.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::service::{SeatsResult, check_len, check_texts, no_seats};
+use crate::after_sale::ROWS_MAX;
+use crate::bounds::TIME_MAX_MS;
+use crate::change::Change;
+use crate::price::TICKETS_MAX;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::season::renewal::{BATCH_MAX, Offer, PURPOSE, Period};
+
+impl Sale {
+    pub(super) fn offer_renewals(
+        &mut self,
+        period: &Period,
+        new: &[Offer],
+        changes: &mut Vec<Change>,
+    ) -> SeatsResult {
+        let offers = &self.extensions.renewals.offers;
+        check_texts([&period.previous])?;
+        check_len(new.len(), BATCH_MAX)?;
+        check_len(offers.all.len(), ROWS_MAX)?;
+        for offer in new {
+            check_len(offer.places.len(), TICKETS_MAX)?;
+            check_texts(offer.places.iter().map(|(_, kind)| kind))?;
+        }
+        // Another secret would invalidate the codes that were sent.
+        let is_other = offers.period.secret != period.secret;
+        if is_other && self.extensions.renewals.due_ms.is_some() {
+            return Err(Rejection::SeasonUnderWay);
+        }
+
+        self.changing = true;
+        if is_other {
+            self.extensions.renewals.offers = Arc::default();
+        }
+        // A seat that has got a new holder since an earlier offer is no longer offered to the old one.
+        let places = new.iter().flat_map(|it| &it.places).map(|(seat, _)| *seat);
+        let offered = BTreeSet::from_iter(places.filter(|it| self.seating.is_seated(it.section)));
+        let offers = Arc::make_mut(&mut self.extensions.renewals.offers);
+        offers.all.retain(|code, offer| {
+            offer.places.retain(|(seat, _)| !offered.contains(seat));
+            !offer.places.is_empty() || offers.holds.contains_key(code)
+        });
+        let mut seats = BTreeSet::new();
+        for offer in new {
+            let code = period.code(offer.order);
+            if !self.is_renewed(code) {
+                seats.extend(offer.places.iter().map(|(seat, _)| *seat));
+                let offers = Arc::make_mut(&mut self.extensions.renewals.offers);
+                offers.all.insert(code, offer.clone());
+            }
+        }
+        seats.retain(|seat| self.is_seat_available(*seat));
+        // Only an empty list is refused.
+        let _none = self.block_seats_for(PURPOSE, &Vec::from_iter(seats), changes);
+        let renewals = &mut self.extensions.renewals;
+        Arc::make_mut(&mut renewals.offers).period = period.clone();
+        renewals.due_ms = Some(period.until_ms.min(TIME_MAX_MS));
+        self.end_renewals_if_due(changes);
+        no_seats()
+    }
+}

@@ -1,0 +1,96 @@
+//! Generators for season cards, renewals, and season tickets at the counter.
+
+use domain::command::{Command, Service};
+use domain::ids::{BuyerId, HoldId, OrderId, SeatRef};
+use domain::season::renewal::{Invitation, Offer, Period};
+
+use super::Generator;
+use super::transactions::some_dates;
+use crate::product::draw::{Draw, cart, reference};
+use crate::product::oracle::Intent;
+
+pub const GENERATORS: &[Generator] = &[(5, renew_at_counter), (6, change_card)];
+
+fn season_order(d: &Draw<'_>) -> Option<OrderId> {
+    let orders = d.sale.orders().map(|it| it.id);
+    d.pick(orders.filter(|it| d.sale.season(*it).is_some() && d.sale.tickets(*it).is_ok()))
+}
+
+/// The deadline is so close that it often passes during the purchase.
+fn renew_at_counter(d: &Draw<'_>) -> Option<()> {
+    let (events, run, old) = (
+        some_dates(d),
+        d.single_seat(),
+        season_order(d).unwrap_or(OrderId(d.id())),
+    );
+    let period = Period {
+        previous: "Last season".into(),
+        until_ms: d.now_ms + if d.one_in(3) { 500 } else { 15_000 },
+        secret: 7,
+    };
+    let (seat, code) = (
+        SeatRef {
+            section: run.section,
+            seat: run.first,
+        },
+        period.code(old),
+    );
+    let (hold, order) = (HoldId(d.id()), OrderId(d.id()));
+    d.intend(Intent::Season(order, events.clone()));
+    for event in &events {
+        let (date, places) = (d.at(*event)?, vec![(seat, "adult".into())]);
+        date.send(Service::OfferRenewals {
+            period: period.clone(),
+            offers: vec![Offer { order: old, places }],
+        })?;
+        date.send(Service::HoldRenewal {
+            hold,
+            buyer: BuyerId(0),
+            code,
+            cart: Box::new(cart(run)),
+        })?;
+    }
+    let invitation = Invitation {
+        period,
+        season: "Next season".into(),
+        event: d.event,
+        shop_url: String::new(),
+    };
+    d.send(Service::InviteRenewals {
+        invitation: invitation.into(),
+        orders: vec![old],
+    })?;
+    if d.one_in(4) {
+        return Some(());
+    }
+    d.send(Service::SellSeasonAtCounter {
+        hold,
+        order,
+        events,
+        payment: reference(),
+        tender: d.tender(),
+    })
+}
+
+fn change_card(d: &Draw<'_>) -> Option<()> {
+    let order = season_order(d)?;
+    let place = d.pick(d.sale.tickets(order).ok()?)?.number.place;
+    d.send(Command::SetTicketSecret {
+        secret: [d.event.0 as u8; 32],
+    })?;
+    if d.one_in(2) || !d.sale.has(domain::Feature::SeasonCards) {
+        return d.send(Command::ReissueTicket { order, place });
+    }
+    let medium = Some(if d.one_in(4) {
+        String::new()
+    } else {
+        format!("{:x}", d.id())
+    });
+    d.send(Service::DescribeTicket {
+        order,
+        place,
+        holder: None,
+        medium,
+        by_staff: true,
+    })
+}
