@@ -123,6 +123,9 @@ pub struct Args {
     /// In the page workload, keep selling up to this many orders, then cancel the event and time the refunds.
     #[arg(long, value_name = "ORDERS", value_parser = clap::value_parser!(u64).range(1..=150_000))]
     cancel_at: Option<u64>,
+    /// Instead of a workload, compare the shop's and the counter's pages for this many time slots with those for 100.
+    #[arg(long, conflicts_with_all = ["workload", "against", "tls", "customers"], value_parser = clap::value_parser!(u32).range(100..=20_000))]
+    slots: Option<u32>,
     /// Use TLS between the nodes and for client connections. Not for the queue, page, gate and shop workloads.
     #[arg(long)]
     tls: bool,
@@ -311,6 +314,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
 async fn run_workload(args: &Args) -> anyhow::Result<(String, String)> {
     if let Some(count) = args.customers {
         return customers::run(args, count).await;
+    }
+    if let Some(count) = args.slots {
+        return shop::slots::run(args, count).await;
     }
     if args.workload == Workload::Queue {
         let report = queue::run(args).await?;

@@ -2,6 +2,7 @@
 //! its cached pages are compared with nginx serving the same bytes.
 
 mod servers;
+pub(super) mod slots;
 
 use std::cell::RefCell;
 use std::fmt::Write as _;
