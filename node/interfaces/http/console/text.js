@@ -145,6 +145,9 @@ const TIMES = {
   start: { weekday: "short", year: "numeric", month: "short", day: "numeric", hour: "numeric", minute: "2-digit" },
   day: { month: "short", day: "numeric", hour: "numeric", minute: "2-digit" },
   date: { year: "numeric", month: "short", day: "numeric" },
+  fullDate: { dateStyle: "full" },
+  yearMonth: { year: "numeric", month: "long" },
+  weekday: { weekday: "short" },
   month: { month: "short" },
   monthDay: { day: "numeric" },
   clock: { hour: "numeric", minute: "2-digit", second: "2-digit" },
@@ -160,7 +163,7 @@ const timeFormat = (kind, zone) =>
 /**
  * @param {string | number} at
  * @param {string} zone
- * @param {"whole" | "start" | "day" | "date" | "month" | "monthDay" | "clock"} kind
+ * @param {"whole" | "start" | "day" | "date" | "fullDate" | "yearMonth" | "weekday" | "month" | "monthDay" | "clock"} kind
  */
 export function time(at, zone, kind = "whole") {
   const date = new Date(at);
