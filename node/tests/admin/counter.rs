@@ -12,7 +12,7 @@ pub fn reservation() -> Value {
 
 /// Sells a ticket for a new event, and returns the request for its add-on.
 pub fn later_parking(node: &TestNode) -> pb::HoldAddOnsRequest {
-    let plan = "section = [{ name = 'Front', places = 9 }, { name = 'Back', places = 9 }]";
+    let plan = "[[section]]\nname = 'Front'\nplaces = 9\n[[section]]\nname = 'Back'\nplaces = 9";
     let path = format!("/v1/events?name=Fair&test_mode=true&organiser={OPERA}");
     let event_id = node.post(&path, plan)["event_id"].as_u64().unwrap();
     let policy = "addition = { section = 'Back' }";

@@ -87,8 +87,17 @@ fn each_qualifying_ticket_allows_one_add_on_across_orders_and_holds() {
 
 #[test]
 fn only_add_ons_skip_the_waiting_room() {
-    let (mut event, passes) = with_passes(1);
+    let mut event = TestEvent::example("festival", SaleRules::default(), "2083-03-02T10:00Z");
     event.run(Command::OpenRoom(Box::new(room(event.now_ms, 2))));
+    event.now_ms += 1_000;
+    let (section, quantity) = (event.section("Weekend"), 1);
+    let cart = CounterCart {
+        lines: vec![HoldLine::General { section, quantity }],
+        is_in_house: true,
+        ..CounterCart::default()
+    };
+    let held = crate::policy::counter::hold(&mut event, cart).unwrap();
+    let passes = event.confirm(held).unwrap();
     let (section, quantity) = (event.section("Friday"), 1);
     let day = vec![HoldLine::General { section, quantity }];
     assert_eq!(hold(&mut event, passes, day), Err(Rejection::NoSuchSeats));
