@@ -2,7 +2,7 @@
 
 use domain::command::Command;
 use domain::ids::{HoldId, OrderId};
-use onsale_admin::box_office::{counter, reservations};
+use onsale_admin::box_office::{counter, order_products, reservations};
 use onsale_api::requests::{
     self, CounterHold, CounterOrder, Holder, Rehearsal, Reserve, VoucherCode,
 };
@@ -39,6 +39,10 @@ pub fn routes(routes: &mut RouteTable) {
     routes.get("/v1/events/{event_id}/orders/{order_id}/tickets", needs(SellAtCounter), print)
         .response::<PrintedOrder>()
         .summary("Returns an order's tickets with their codes.");
+    routes.get("/v1/events/{event_id}/orders/{order_id}/products", needs(ReadOrders), products_of_order)
+        .response::<order_products::OrderProducts>()
+        .summary("Returns the sections and trip of an order's tickets, the add-ons that they allow, and \
+             the orders with which they share add-ons.");
     routes.post("/v1/events/{event_id}/orders/{order_id}/tickets/{place}/reissue", needs(SellAtCounter), reissue)
         .response::<PrintedOrder>()
         .summary("Reissues a ticket. The old code stops working. `place` is the ticket's position in \
@@ -102,6 +106,14 @@ async fn print(call: Call) -> Response {
     let (event_id, key, order) = (call.event_id()?, call.key, call.order_id()?);
     call.reply(move |admin| async move { admin.print_order(event_id, key, order).await })
         .await
+}
+
+async fn products_of_order(call: Call) -> Response {
+    let (event_id, order, caller) = (call.event_id()?, call.order_id()?, call.caller()?);
+    call.reply(
+        move |admin| async move { order_products::read(&admin, &caller, event_id, order).await },
+    )
+    .await
 }
 
 async fn reissue(call: Call) -> Response {

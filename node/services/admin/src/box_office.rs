@@ -17,6 +17,8 @@ mod leases;
 #[doc(hidden)]
 pub mod open_orders;
 pub(crate) mod order_list;
+#[doc(hidden)]
+pub mod order_products;
 mod order_reports;
 pub mod pairing;
 mod printing;

@@ -35,6 +35,8 @@ pub use self::after_sale::{
     CancelEvent, EndLease, Goodwill, OnePlace, Postpone, Receipt, ReportLease, SelectMessages,
     TakeBack, TakeLease, Through, ticket_indexes,
 };
+#[doc(hidden)]
+pub use self::box_office::CounterTrip;
 pub use self::box_office::{CounterHold, CounterOrder, Holder, Rehearsal, Reserve, VoucherCode};
 pub use self::catalogue::{CatalogueQuery, language, listing};
 pub use self::check_in::{Redeem, UPLOAD_MAX, Upload, gate_name};

@@ -7,7 +7,6 @@ use actors::codec::record;
 use domain::command::{Command, CommandKind, CounterCart, Service};
 use domain::hold::Hold;
 use domain::ids::{HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use domain::outcome::SeatRuns;
 use domain::rejection::Rejection;
 use domain::sale::{HoldLookup, PriceWithList};
 use domain::till::{Method, Tender};
@@ -20,9 +19,10 @@ use onsale_api::requests::{self, CounterHold, CounterOrder};
 use onsale_api::responses::{Cart, CartPlace, PrintedOrder, VoucherBalance};
 use onsale_api::text::{id_text, time_text};
 use onsale_engine::input::{CallerIdentity, ToRecord as _};
-use onsale_engine::seat_names::place_name;
+use onsale_engine::seat_names::ticket_seat_name;
 use proto::channel::v1::SeatMap;
 
+use super::order_products::stops_of;
 use crate::money::till::{self, PaymentMethod};
 use crate::refusals::internal;
 use crate::{Admin, Subject, retry_unless_gone, retry_with_same_key, seller, step, with_seat_name};
@@ -59,12 +59,25 @@ pub async fn hold(
     caller: &Operator,
     event_id: u64,
     key: IdempotencyKey,
-    request: CounterHold,
+    mut request: CounterHold,
 ) -> Answer<Cart> {
     let ((partner, channel), hold) = (seller(caller), HoldId(key.0));
     let (takes_house_seats, is_complimentary) = (request.house_seats, request.complimentary);
     let parse_hold_id = |id: &str| requests::id("replaces", id).map(HoldId);
     let replaces = request.replaces.as_deref().map(parse_hold_id).transpose()?;
+    let parse_order_id = |id: &str| requests::id("for_order", id).map(OrderId);
+    let for_order = request
+        .for_order
+        .as_deref()
+        .map(parse_order_id)
+        .transpose()?;
+    if let Some(old) = replaces.filter(|_| request.trip.is_none()) {
+        let trip = admin.query(event_id, move |sale, _| {
+            let trip = sale.hold_details(sale.hold(old)?).trip;
+            stops_of(sale, trip.filter(|it| it.to - it.from > 1)?)
+        });
+        request.trip = trip.await?;
+    }
     // Validate the cart by encoding it as a partner's `PlaceHold`.
     let mut record = Vec::new();
     request
@@ -96,22 +109,35 @@ pub async fn hold(
             .check_in_scope(caller, event_id, Subject::Hold(old))
             .await?;
     }
+    if let Some(order) = for_order {
+        admin.require_level(CommandKind::HoldForOrder.about().level)?;
+        admin
+            .check_in_scope(caller, event_id, Subject::Order(order))
+            .await?;
+    }
     admin.add_house_box_office(caller).await?;
     let map = admin.seat_names(&replica).await?;
 
     // Only the counter command can take house seats, give free tickets, sell without a waiting-room pass or change an
     // existing hold. An ordinary `PlaceHold` serves all other carts.
+    let cart = decode_cart(&record)?;
+    let is_supported = has_counter_commands(admin)
+        && (cart.sections.is_empty() || admin.require_feature(Feature::CounterSections).is_ok());
     let result = if needs_in_house
-        || (has_counter_commands(admin) && (has_waiting_room || replaces.is_some()))
+        || for_order.is_some()
+        || (is_supported && (has_waiting_room || replaces.is_some()))
     {
         let cart = Box::new(CounterCart {
             replaces,
             takes_house_seats,
             is_complimentary,
             is_in_house,
-            ..decode_cart(&record)?
+            ..cart
         });
-        let command = Service::HoldAtCounter { hold, cart }.into();
+        let command = Command::from(match for_order {
+            Some(order) => Service::HoldForOrder { order, hold, cart },
+            None => Service::HoldAtCounter { hold, cart },
+        });
         admin
             .command_as(seller(caller), event_id, key, command)
             .await
@@ -160,6 +186,7 @@ fn decode_cart(hold: &[u8]) -> Result<CounterCart, Problem> {
     Ok(CounterCart {
         lines: hold.lines.to_vec(),
         seats: hold.seats.to_vec(),
+        sections: hold.sections.to_vec(),
         options: hold.wishes.cloned().unwrap_or_default(),
         ..CounterCart::default()
     })
@@ -208,6 +235,7 @@ pub async fn sell(
                 return Err(Problem::rejected(Rejection::UnknownTicket));
             }
             check_printable(sale, partner)?;
+            check_group(sale, held)?;
             let total = sale.price_of_hold(hold).map_or(0, |it| it.price.total);
             // A voucher pays at most the total. With a total of 5,000 and a balance of 2,000, the clerk collects 3,000.
             let credit = voucher.map_or(0, |(key, _)| sale.spendable(key).min(total));
@@ -284,6 +312,18 @@ pub async fn sell(
     Ok(printed.map_err(retry_unless_gone(key))?)
 }
 
+/// Refuses group-buying tickets that would never admit anyone.
+fn check_group(sale: &Sale, hold: &Hold) -> Result<(), Problem> {
+    let reason = match sale.group_in_cart(hold) {
+        Some(_) if !Feature::CounterGroups.is_active_at(sale.level()) => {
+            units::message!("sell.group_online").to_string()
+        }
+        Some((people, needed)) if people < needed => units::message!("sell.group", needed),
+        _ => return Ok(()),
+    };
+    Err(Problem::bad_request(reason))
+}
+
 fn voucher_key(sale: &Sale, code: &str) -> u128 {
     onsale_api::voucher::key_in(sale, code, CommandKind::SellAtCounter.about().level)
 }
@@ -312,17 +352,21 @@ fn check_amounts(total: i64, expected: Option<i64>, tendered: Option<i64>) -> Re
 /// A copy of a hold, taken on the sale's actor so that its seats can be named without blocking the actor.
 pub(crate) struct HoldView {
     hold: Hold,
-    /// One place for each ticket. The cart asks for these again when it changes.
-    ticket_places: SeatRuns,
+    /// Each ticket's first place, which the cart asks for again when it changes, and its last section.
+    tickets: Vec<(SeatRef, u16)>,
     priced: Option<PriceWithList>,
     now_ms: u64,
 }
 
 impl HoldView {
     pub(crate) fn new(sale: &Sale, hold: &Hold, now_ms: u64) -> HoldView {
+        let tickets = sale.hold_details(hold).tickets;
         HoldView {
             hold: hold.clone(),
-            ticket_places: sale.primary_places(&hold.seats),
+            tickets: tickets
+                .iter()
+                .map(|it| (it.place, it.last_section))
+                .collect(),
             priced: sale.price_of_hold(hold.id),
             now_ms,
         }
@@ -340,18 +384,10 @@ impl HoldView {
 
     pub(crate) fn cart(&self, map: &SeatMap) -> Cart {
         let HoldView { hold, priced, .. } = self;
-        let places = self.ticket_places.as_slice().iter().flat_map(|run| {
-            let section = map.sections.get(usize::from(run.section));
-            let is_seated = section.is_some_and(|section| !section.rows.is_empty());
-            (0..u32::from(run.count)).map(move |at| SeatRef {
-                section: run.section,
-                seat: if is_seated { run.first + at } else { 0 },
-            })
-        });
-        let places = places.map(|place| CartPlace {
+        let places = self.tickets.iter().map(|&(place, last_section)| CartPlace {
             section: place.section,
             seat: place.seat,
-            name: place_name(map, place),
+            name: ticket_seat_name(map, place, last_section),
         });
         let price = priced.as_ref().map(|it| price_message(it, hold.channel));
         let unused = price.iter().flat_map(|price| &price.unused_codes);

@@ -10,14 +10,14 @@ use domain::exchange::Exchange;
 use domain::exchange::queries::GetCost;
 use domain::ids::{HoldId, IdempotencyKey, OrderId, SaleId};
 use domain::outcome::SeatRun;
-use domain::price::{AMOUNT_MAX, TICKETS_MAX};
+use domain::price::{AMOUNT_MAX, ShortString, TICKETS_MAX};
 use domain::protocol::Status;
 use domain::rejection::Rejection;
 use domain::vault::Envelope;
 use domain::{Feature, Money, Sale};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::requests::{self, Span};
+use onsale_api::requests::{self, CounterTrip, Span};
 use onsale_api::text::id_text;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -45,6 +45,10 @@ pub struct CounterExchange {
     places: Vec<u16>,
     /// As many places in the same event, in the order of `places`. A standing place has the seat 0.
     seats: Vec<Span>,
+    /// `seats` has only the first place of each pass or trip, and the others are added.
+    first_places: bool,
+    /// The trip of the new tickets, with `first_places`.
+    trip: Option<CounterTrip>,
     other_event: Option<OtherEvent>,
     /// Waives the policy's deadline and fee. Requires `money:refund` and a reason.
     override_policy: bool,
@@ -79,6 +83,9 @@ impl CounterExchange {
         // The two sides are equal if the request has neither field, or both.
         if self.seats.is_empty() == self.other_event.is_none() {
             return Err(Problem::bad_request("specify either seats or other_event"));
+        }
+        if self.trip.is_some() && !self.first_places {
+            return Err(Problem::bad_request("trip: applies only with first_places"));
         }
         let Some(other) = &self.other_event else {
             return Ok(());
@@ -125,11 +132,19 @@ impl CounterExchange {
             count: span.count as u16,
             first: span.seat,
         });
+        let mut seats = Vec::from_iter(seats);
+        if self.first_places {
+            let trip = self.trip.clone();
+            let all = admin.query(event_id, move |sale, _| complete_places(sale, &seats, trip));
+            seats = all
+                .await?
+                .ok_or_else(|| Problem::rejected(Rejection::TripInvalid))?;
+        }
         Ok(command::CounterExchange {
             order,
             places: requests::ticket_indexes("places", &self.places)?,
             new_order: OrderId(key.0),
-            seats: seats.collect(),
+            seats,
             takes_house_seats,
             is_overridden: self.override_policy,
             difference: self.difference,
@@ -138,6 +153,20 @@ impl CounterExchange {
             tender: tender(admin, caller, event_id, self.method).await,
         })
     }
+}
+
+/// Returns all places of the tickets with these first places, or `None` if the event has no such trip.
+fn complete_places(
+    sale: &Sale,
+    heads: &[SeatRun],
+    trip: Option<CounterTrip>,
+) -> Option<Vec<SeatRun>> {
+    let Some(CounterTrip { from, to }) = trip else {
+        return Some(sale.complete_places(heads, None));
+    };
+    let stops = (ShortString::new(&from)?, ShortString::new(&to)?);
+    let trip = sale.inventory().line.as_ref()?.trip(&stops)?;
+    Some(sale.complete_places(heads, Some(trip)))
 }
 
 /// Returns the new order's reference. Complimentary tickets and imported guests keep theirs.

@@ -6,7 +6,7 @@ use domain::ids::{HoldId, IdempotencyKey};
 use proto::channel::v1 as pb;
 use proto::channel::v1::hold_line::Line;
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::{Span, id, validate_text};
 use crate::privacy::Person;
@@ -31,6 +31,22 @@ pub struct CounterHold {
     pub complimentary: bool,
     /// The ID of a hold or reservation that gets these lines instead of its own. If it has ended, a new hold is placed.
     pub replaces: Option<String>,
+    /// On a transport line, the trip of every ticket. Lines name a coach by the section of any leg. If unset, a
+    /// through trip of the replaced hold is kept.
+    #[doc(hidden)]
+    pub trip: Option<CounterTrip>,
+    /// The ID of a paid order whose tickets qualify for this cart's add-ons.
+    #[doc(hidden)]
+    pub for_order: Option<String>,
+}
+
+/// A part of a line, by the names of its stops.
+#[derive(Clone, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[doc(hidden)]
+pub struct CounterTrip {
+    pub from: String,
+    pub to: String,
 }
 
 /// Tickets of one type. Specify either `seats` or `quantity`.
@@ -43,6 +59,8 @@ struct CounterLine {
     section: Option<u32>,
     /// Limits best available seats to the category with this index in the layout.
     category: Option<u32>,
+    /// Limits best available seats to these seated sections.
+    sections: Vec<u32>,
     /// Defaults to the first ticket type in the price list.
     ticket_type: String,
 }
@@ -134,6 +152,10 @@ impl CounterHold {
             idempotency_key: Bytes::copy_from_slice(&key.0.to_be_bytes()),
             lines: lines.collect::<Result<_, _>>()?,
             codes: self.codes,
+            trip: self.trip.map(|trip| pb::Trip {
+                from_stop: trip.from,
+                to_stop: trip.to,
+            }),
             ..pb::PlaceHoldRequest::default()
         })
     }
@@ -147,11 +169,17 @@ impl CounterLine {
 
     fn into_line(self) -> Result<pb::HoldLine, Problem> {
         let count = self.ticket_count() as u32;
+        if !self.sections.is_empty() && (self.section.is_some() || !self.seats.is_empty()) {
+            return Err(Problem::bad_request(
+                "lines: sections cannot be combined with seats or section",
+            ));
+        }
         let line = match (&self.seats[..], self.quantity, self.section, self.category) {
             ([], quantity @ 1.., None, category) => Line::BestAvailable(pb::BestAvailable {
                 quantity,
                 category,
                 allow_split: true,
+                sections: self.sections,
                 ..pb::BestAvailable::default()
             }),
             ([], quantity @ 1.., Some(section), None) => {
