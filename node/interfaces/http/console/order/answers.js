@@ -109,9 +109,9 @@ export const eventQuestions = (page) =>
   get(`${page.path}/questions`, page.signal).catch(orIfOlder({ questions: [], add_on_sections: [] }));
 
 /**
- * During an upgrade, the event's leader may run a release without questions.
+ * During an upgrade, the event's leader may run a release without the route.
  * @template T
  * @param {T} fallback
  * @returns {(error: {reason: string}) => T | Promise<never>}
  */
-const orIfOlder = (fallback) => (error) => (error.reason === "UNKNOWN_PATH" ? fallback : Promise.reject(error));
+export const orIfOlder = (fallback) => (error) => (error.reason === "UNKNOWN_PATH" ? fallback : Promise.reject(error));

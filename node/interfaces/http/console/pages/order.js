@@ -6,6 +6,7 @@
 import { get, withQuery } from "../api.js";
 import { badge, callout, empty, panel } from "../components.js";
 import { bar, h, mutedText } from "../dom.js";
+import { addOnsPanel } from "../order/add-ons.js";
 import { answersPanel } from "../order/answers.js";
 import { buyer } from "../order/buyer.js";
 import { printButtons } from "../order/print.js";
@@ -122,6 +123,7 @@ export async function open(page) {
         { class: "stack" },
         panel(head, amounts(view), bar(refunds), h("small", {}, order.order_id)),
         charges,
+        await addOnsPanel(view),
         panel(
           { title: t("column.tickets"), icon: "ticket" },
           page.may("counter:sell") && bar(printButtons(page, order.order_id, { hasTickets: order.tickets.length > 0 })),

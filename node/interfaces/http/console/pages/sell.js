@@ -1,4 +1,4 @@
-// The counter: the map and the quick choices that fill the cart, and the cart's lines.
+// The counter: the products and the quick choices that fill the cart, and the cart's lines.
 //
 // The *counter* is the box office. A *place* is a seat or one admission to a standing area. `cart.held` is the server's
 // temporary hold on the cart's places, and a *reservation* is a hold under a buyer's name, to be collected later.
@@ -8,14 +8,15 @@
 import { get } from "../api.js";
 import { notify, problemBox } from "../ask.js";
 import { callout, iconButton } from "../components.js";
-import { bar, button, card, fill, h, mutedText, refill, select } from "../dom.js";
+import { bar, button, card, fill, h, link, mutedText, refill, select } from "../dom.js";
 import { FREE } from "../hall.js";
 import { houseSeatsForSale } from "../house-seats.js";
 import { eventQuestions } from "../order/answers.js";
-import { byPrice, legend, seatMap } from "../seat-map.js";
 import { Cart, isPending, settle } from "../sell/cart.js";
+import { extras } from "../sell/extras.js";
 import { onKeys } from "../sell/keys.js";
 import { payment } from "../sell/payment.js";
+import { loadProducts } from "../sell/products.js";
 import { nameOf, reservations } from "../sell/reservations.js";
 import { nextCustomer, sold } from "../sell/sold.js";
 import { money, number, seatName, t, time } from "../text.js";
@@ -26,6 +27,8 @@ import { tillNotice } from "../till/widgets.js";
 
 /** For this long after a refusal, a digit is probably the rest of a cash amount, and not a new quantity. */
 const TYPE_AHEAD_MS = 1500;
+/** How often an idle counter checks whether its time slot has passed. */
+const SLOTS_REFRESH_MS = 15000;
 
 /**
  * Says what cannot be sold at the moment.
@@ -62,6 +65,11 @@ function placeLine(cart, types, place, at) {
     types,
     selected.type,
   );
+  const table = cart.products.seatsWith(cart.indexOf(place));
+  const remove = () =>
+    table.length > 1
+      ? cart.change((all) => ({ places: all.filter((one) => !table.includes(cart.indexOf(one))) }))
+      : replace();
   const isRemovable = !cart.reservation || cart.contents.places.length > 1;
   return h(
     "div",
@@ -69,7 +77,7 @@ function placeLine(cart, types, place, at) {
     bar(
       h("strong", { class: "grow" }, name),
       types.length > 1 && type,
-      isRemovable && iconButton("close", t("sell.remove", { name }), () => replace()),
+      isRemovable && iconButton("close", t("sell.remove", { name }), remove),
     ),
     reason && h("p", { class: "house-reason" }, t("house.seat", { reason })),
     price &&
@@ -99,11 +107,17 @@ export async function open(page) {
   const left = mutedText();
   let refusedAt = 0;
   const lines = h("div", { class: "sell-lines" });
-  const map = await seatMap(page, pick);
-  const { hall, painter, reasons } = map;
-  const [colouring, legendEntries] = byPrice(hall, tariff);
-  painter.colouring = colouring;
-  const cart = new Cart(page, hall, show);
+  const orderId = encodeURIComponent(page.params.order ?? "");
+  const forOrder = orderId ? await get(`${path}/orders/${orderId}/products`, signal) : null;
+  const products = await loadProducts(page, page.event.event_id, tariff, {
+    wantsMap: Boolean(page.params.map),
+    allowed: forOrder?.add_ons_allowed,
+    onseat: pick,
+    onarea: add,
+    onchange: move,
+  });
+  const { map, where } = products;
+  const cart = new Cart(page, products, show);
   const reserved = reservations(page, cart, (reservation) => cart.reset(reservation).then(paying.focus));
   const paying = payment(page, tariff, questions, cart, ({ order, body }) => {
     // The hold is no longer the cart's to release.
@@ -125,7 +139,8 @@ export async function open(page) {
    */
   function withSeat(kept, seat, blocked) {
     if (blocked) cart.house.set(seat, blocked.purpose);
-    return [...kept, { ...hall.locate(seat), type: allTypes.value }];
+    const seats = products.seatsWith(seat).flatMap((one) => map?.hall.locate(one) ?? []);
+    return [...kept, ...seats.map((one) => ({ ...one, type: allTypes.value }))];
   }
 
   /**
@@ -134,17 +149,41 @@ export async function open(page) {
    * @returns {void}
    */
   function pick(seat) {
+    if (!map) return;
+    const { hall, painter, reasons } = map;
     const blocked = reasons.of(seat);
-    const isOther = (/** @type {Place} */ place) => cart.indexOf(place) !== seat;
+    const isOther = (/** @type {Place} */ place) => !products.seatsWith(seat).includes(cart.indexOf(place));
     if (painter.chosen.has(seat) || hall.state[seat] === FREE || blocked?.house_seats) {
       cart.change((kept) => ({ places: kept.every(isOther) ? withSeat(kept, seat, blocked) : kept.filter(isOther) }));
     }
   }
 
+  /**
+   * @param {import("../sell/products.js").Area} area
+   * @returns {void}
+   */
+  function add({ section }) {
+    cart.change(() => ({ more: [{ ...products.sourceOf(section), quantity: 1, ticket_type: allTypes.value }] }));
+  }
+
+  /**
+   * Moves the cart's tickets to the chosen trip or time slot.
+   * @returns {void}
+   */
+  function move() {
+    if (cart.reservation || (!cart.held && !cart.isChanging)) return;
+    cart.change((all) => ({
+      places: all.filter((place) => !products.movedSource(place)),
+      more: all
+        .filter(products.movedSource)
+        .map((place) => ({ ...products.movedSource(place), quantity: 1, ticket_type: place.type })),
+    }));
+  }
+
   /** @param {Api["Kept"]} blocked */
   const addHouseSeat = (blocked) =>
     cart.change((kept) => {
-      const next = reasons.seatsOf(blocked).find((seat) => !kept.map(cart.indexOf).includes(seat));
+      const next = map?.reasons.seatsOf(blocked).find((seat) => !kept.map(cart.indexOf).includes(seat));
       return next === undefined ? {} : { places: withSeat(kept, next, blocked) };
     });
 
@@ -154,8 +193,8 @@ export async function open(page) {
    */
   function show(error) {
     const { held, reservation, contents } = cart;
-    painter.chosen = new Set(contents.places.map(cart.indexOf).filter((seat) => seat >= 0));
-    painter.repaint();
+    if (map) map.painter.chosen = new Set(contents.places.map(cart.indexOf).filter((seat) => seat >= 0));
+    map?.painter.repaint();
     const controls = () => /** @type {HTMLElement[]} */ ([...lines.querySelectorAll("select, button")]);
     const focused = controls().findIndex((control) => control === document.activeElement);
     const wasPaying = paying.element.contains(document.activeElement) || document.activeElement === clear;
@@ -166,7 +205,9 @@ export async function open(page) {
     );
     fill(
       lines,
-      held ? held.places.map((place, index) => placeLine(cart, types, place, index)) : mutedText(t("sell.empty")),
+      held
+        ? held.places.map((place, index) => placeLine(cart, types, place, index))
+        : mutedText(t(map ? "sell.empty" : "sell.empty.products")),
     );
     const unused = held?.unused_codes.map((it) =>
       h("p", { class: "note", role: "status" }, t("sell.unused", { code: it.code, why: t(`skip.${it.reason}`) })),
@@ -203,21 +244,13 @@ export async function open(page) {
    * Fills the cart with the best available places.
    * @param {number} count
    */
-  const best = (count) => cart.fill({ quantity: count, ticket_type: allTypes.value, ...JSON.parse(where.value) });
+  const best = (count) => cart.fill({ quantity: count, ticket_type: allTypes.value, ...products.source() });
   /** @param {number} count */
   const bestThenPay = (count) => {
     best(count);
     paying.focus();
   };
 
-  // Each option's value is the JSON that `best` adds to its request: a price category or a standing area.
-  const bands =
-    hall.categories.length > 1 ? hall.categories.map(({ name }, category) => [JSON.stringify({ category }), name]) : [];
-  const sources = [
-    ...(hall.size ? [["{}", t("sell.any")], ...bands] : []),
-    ...hall.areas.map(({ section }) => [JSON.stringify({ section }), hall.sections[section].name]),
-  ];
-  const where = select({ "aria-label": t("column.category"), hidden: sources.length < 2 }, sources);
   const types = tariff.types.map(({ ticket_type }) => [ticket_type, typeName(tariff, ticket_type)]);
   const allTypes = select({ "aria-label": t("sell.types"), hidden: types.length < 2 }, types);
   allTypes.onchange = () =>
@@ -246,15 +279,10 @@ export async function open(page) {
       "button",
       {
         type: "button",
-        "aria-label": t("sell.best.count", { count }),
+        "aria-label": t(products.isHall ? "sell.best.count" : "sell.count", { count }),
         onclick: (/** @type {MouseEvent} */ event) => (event.detail ? best : bestThenPay)(count),
       },
       number(count),
-    ),
-  );
-  const areas = hall.areas.map(({ section }) =>
-    button(`+ ${hall.sections[section].name}`, () =>
-      cart.change((kept) => ({ places: [...kept, { section, seat: 0, type: allTypes.value }] })),
     ),
   );
   const choice = h(
@@ -263,8 +291,9 @@ export async function open(page) {
     h("div", { class: "bar quick" }, quick),
     bar(quantity, h("label", { class: "check" }, comp, t("sell.comp"))),
     bar(where, allTypes),
-    bar(areas),
+    products.isHall && products.buttons,
   );
+  const added = !forOrder && (await extras({ page, tariff, cart, hall: map?.hall ?? null }));
   const clear = button("", () => cart.reset(), "ghost small");
   const counter = h(
     "div",
@@ -272,13 +301,19 @@ export async function open(page) {
     h(
       "div",
       { class: "stack" },
-      card(null, legend([...legendEntries, ["var(--text)", t("map.chosen")]]), map.element),
-      houseSeatsForSale(map, addHouseSeat),
+      card(
+        forOrder && t("sell.for_order", { number: String(forOrder.number) }),
+        forOrder && mutedText(t(products.areas().length ? "sell.for_order.hint" : "sell.for_order.none")),
+        products.element,
+        products.hasHiddenMap && bar(link(t("sell.map"), `${page.href}/sell?map=1`, "button ghost")),
+      ),
+      map && houseSeatsForSale(map, addHouseSeat),
       reserved.element,
     ),
     card(
-      t("sell.best"),
+      t(products.isHall ? "sell.best" : "column.tickets"),
       choice,
+      added,
       errorBox,
       lines,
       totals,
@@ -306,12 +341,20 @@ export async function open(page) {
       quick[1].focus();
     },
   });
-  page.heading({ actions: reserved.opener });
-  page.follow(["seats"], {
-    ...map.readers,
+  page.heading({
+    actions: [page.event.season && link(t("sell.season"), `${page.href}/season-sale`, "button"), reserved.opener],
+  });
+  // A failed refresh keeps the last counts until the next one.
+  const timer = setInterval(
+    () => counter.isConnected && !cart.held && !cart.isChanging && products.picker?.refresh().catch(() => {}),
+    SLOTS_REFRESH_MS,
+  );
+  signal.addEventListener("abort", () => clearInterval(timer));
+  page.follow(map ? ["seats"] : [], {
+    ...map?.readers,
     event: showPhase,
     beat: () => {
-      map.readers.beat();
+      map?.readers.beat();
       showLeft();
     },
   });

@@ -6,6 +6,7 @@
 import { get, now, send, withQuery } from "../api.js";
 import { dialog, form } from "../ask.js";
 import { bar, button, field, fill, h, link, mutedText, select } from "../dom.js";
+import { orderProducts } from "../order/add-ons.js";
 import { nameWithDate, t } from "../text.js";
 import { newSeats } from "./new-seats.js";
 import { Settlement, previewProblem, reasonField, ticketChoice } from "./parts.js";
@@ -47,10 +48,8 @@ async function otherEvents({ event, signal }) {
 /** @param {OrderView} view */
 export async function exchange(view) {
   const { page, order } = view;
-  const others = (await otherEvents(page)).map(({ event_id, name, starts_at_local }) => [
-    event_id,
-    nameWithDate(name, starts_at_local),
-  ]);
+  const [events, bought] = await Promise.all([otherEvents(page), orderProducts(view)]);
+  const others = events.map(({ event_id, name, starts_at_local }) => [event_id, nameWithDate(name, starts_at_local)]);
   const settlement = new Settlement(
     view,
     "primary",
@@ -85,7 +84,7 @@ export async function exchange(view) {
     seats = undefined;
   }
 
-  async function openHall() {
+  async function openHall(wantsMap = false) {
     await leaveHall();
     fill(hall);
     fill(names);
@@ -97,28 +96,36 @@ export async function exchange(view) {
       complimentary,
       codes: codeField.hidden ? [] : code.value.split(/[\s,]+/).filter(Boolean),
     });
-    seats = await newSeats(view, eventId, signal, choice.tickets, change, options);
+    seats = await newSeats(view, eventId, signal, {
+      tickets: choice.tickets,
+      bought,
+      queueEdit: change,
+      options,
+      wantsMap,
+      onmap: () => change(() => openHall(true)),
+    });
     fill(hall, seats.element);
     fill(names, seats.names);
   }
 
   /** @param {import("./new-seats.js").NewSeats} target */
-  async function quote({ eventId, selection, holdSelection, release }) {
+  async function quote({ eventId, hasMap, selection, holdSelection, release }) {
     const places = choice.places();
     const chosen = selection();
     const isSame = eventId === page.event.event_id;
-    const missing = places.length - chosen.length;
+    const missing = places.length - chosen.seats.length;
     reason.querySelector("input")?.toggleAttribute("required", override.checked);
     // Within one performance, the exchange takes its seats without a hold.
     if (isSame || missing || !places.length) await release();
     if (missing || !places.length) {
-      settlement.clear(label(), mutedText(missing ? t("exchange.missing", { count: missing }) : t("refund.select")));
+      const hint = t(hasMap ? "exchange.missing" : "exchange.missing_tickets", { count: missing });
+      settlement.clear(label(), mutedText(missing ? hint : t("refund.select")));
       return;
     }
     const cart = isSame ? null : await holdSelection();
     const wanted = cart
       ? { other_event: { event_id: eventId, hold_id: cart.hold_id, total: cart.price?.total ?? 0 } }
-      : { seats: chosen };
+      : chosen;
     if (!waiting) await settlement.quote(label(), { places, override_policy: override.checked, ...wanted });
   }
 
@@ -174,7 +181,7 @@ export async function exchange(view) {
           "div",
           { class: "stack" },
           choice.element,
-          others.length > 0 && field(t("exchange.performance"), performance),
+          others.length > 0 && field(t(bought?.trip ? "exchange.departure" : "exchange.performance"), performance),
           hall,
         ),
         form(

@@ -1,56 +1,89 @@
-// The new seats of an exchange in one performance: its live map, the selection, and the cart that holds it.
+// The new tickets of an exchange in one performance: its products, the selection, and the cart that holds it.
 //
 // A *hold* reserves places for a short time. A *house seat* is blocked for the public, but the box office may sell it.
+// An add-on is replaced only by an add-on, and stays what it is unless the clerk chooses another.
 
 import { get, send } from "../api.js";
-import { bar, button, fill, h, select } from "../dom.js";
+import { bar, button, fill, h } from "../dom.js";
 import { FREE } from "../hall.js";
 import { follow } from "../live.js";
-import { byPrice, legend, seatMap } from "../seat-map.js";
+import { holdRequest } from "../sell/cart.js";
+import { loadProducts } from "../sell/products.js";
 import { seatName, t } from "../text.js";
 
 /** @typedef {{section: number, seat: number, name: string, isHouseSeat?: boolean}} Place */
 /** @typedef {Awaited<ReturnType<typeof newSeats>>} NewSeats */
+/**
+ * @typedef {object} Exchange
+ * @property {() => Api["CaseTicket"][]} tickets The old tickets.
+ * @property {Api["OrderProducts"] | null} bought
+ * @property {(edit: () => unknown) => unknown} queueEdit Runs one edit at a time.
+ * @property {() => Partial<Api["CounterHoldInput"]>} options More fields of the cart.
+ * @property {boolean} wantsMap
+ * @property {() => unknown} onmap
+ */
 
 /**
  * @param {OrderView} view
  * @param {number} eventId
  * @param {AbortSignal} signal
- * @param {() => Api["CaseTicket"][]} tickets The old tickets.
- * @param {(edit: () => unknown) => unknown} queueEdit Runs one edit at a time.
- * @param {() => Partial<Api["CounterHoldInput"]>} options More fields of the cart.
+ * @param {Exchange} exchange
  */
-export async function newSeats({ page, tariff: { currency } }, eventId, signal, tickets, queueEdit, options) {
+export async function newSeats({ page, tariff: { currency } }, eventId, signal, exchange) {
+  const { tickets, bought, queueEdit, options, wantsMap } = exchange;
   const path = /** @type {const} */ (`/v1/events/${eventId}`);
-  const [tariff, map] = await Promise.all([
-    get(`${path}/tariff`, signal),
-    seatMap({ ...page, path, signal }, toggleSeat),
-  ]);
+  const isSame = eventId === page.event.event_id;
+  const tariff = await get(`${path}/tariff`, signal);
   if (tariff.currency !== currency) throw new Error(t("exchange.currency"));
-  const { hall, painter, reasons } = map;
-  const [colouring, legendEntries] = byPrice(hall, tariff);
+  const products = await loadProducts({ ...page, path, signal }, eventId, tariff, {
+    wantsMap,
+    trip: bought?.trip,
+    onseat: toggleSeat,
+    onarea: (area) => queueEdit(() => add(area)),
+    onchange: () => queueEdit(move),
+  });
+  const { map, indexOf } = products;
   const names = h("fieldset");
   /** @type {Place[]} */
   let places = [];
+  /** @type {Place[]} */
+  let addOns = [];
   /** @type {Api["Cart"] | null} */
   let cart = null;
-  /** @param {Place} place */
-  const indexOf = ({ section, seat }) => (hall.standing[section] ? -1 : hall.first[section] + seat);
+  /** @param {Api["CaseTicket"]} ticket */
+  const addOnOf = ({ number }) =>
+    bought?.tickets.find((it) => it.is_add_on && it.place === Number(number.split("-")[1]));
+  const admissions = () => tickets().filter((ticket) => !addOnOf(ticket));
+  /** @param {Api["CaseTicket"]} ticket */
+  const typeOf = ({ ticket_type }) => tariff.types.find((type) => type.ticket_type === ticket_type)?.ticket_type ?? "";
 
   /**
    * @param {number} seat
    * @returns {void}
    */
   function toggleSeat(seat) {
+    if (!map) return;
+    const { hall, painter, reasons } = map;
     const isHouseSeat = reasons.of(seat)?.house_seats;
-    const labels = hall.nameOf(seat);
-    const place = hall.locate(seat);
     if (!painter.chosen.has(seat) && hall.state[seat] !== FREE && !isHouseSeat) return;
-    queueEdit(() => {
-      const others = places.filter((other) => indexOf(other) !== seat);
-      const name = labels ? t("map.seat", labels) : hall.sections[place.section].name;
-      places = others.length < places.length ? others : [...places, { ...place, name, isHouseSeat }];
+    const seats = products.seatsWith(seat);
+    const added = seats.map((one) => {
+      const [labels, place] = [hall.nameOf(one), hall.locate(one)];
+      return { ...place, name: labels ? t("map.seat", labels) : hall.sections[place.section].name, isHouseSeat };
     });
+    queueEdit(() => {
+      const others = places.filter((other) => !seats.includes(indexOf(other)));
+      places = others.length < places.length ? others : [...places, ...added];
+    });
+  }
+
+  /**
+   * @param {import("../sell/products.js").Area} area
+   * @returns {Promise<void>}
+   */
+  async function add({ section, name, product }) {
+    if (products.isStanding(section)) (product?.kind === "add_on" ? addOns : places).push({ section, seat: 0, name });
+    else await findBest(products.sourceOf(section));
   }
 
   /**
@@ -67,69 +100,90 @@ export async function newSeats({ page, tariff: { currency } }, eventId, signal, 
     if (held) await send("POST", `${path}/holds/${held.hold_id}/release`).catch(() => {});
   }
 
-  async function findBest() {
-    const found = await hold({
-      lines: [{ quantity: tickets().length, category: category.value ? Number(category.value) : undefined }],
-    });
-    places = found.places.map((place) => ({ ...place, name: seatName(place.name) }));
+  /**
+   * @param {import("../sell/products.js").Source} source
+   * @returns {Promise<void>}
+   */
+  async function findBest(source = products.source()) {
+    const area = products.areas().find(({ section }) => section === source.section);
+    if (area) {
+      places = admissions().map(() => ({ section: area.section, seat: 0, name: area.name }));
+    } else if (admissions().length) {
+      const found = await hold(holdRequest(products, [], [{ ...source, quantity: admissions().length }]));
+      places = found.places.map((place) => ({ ...place, name: seatName(place.name) }));
+    }
   }
 
-  /** Holds the selection with the old tickets' types. Places of one type share a line, as lines are limited. */
-  function holdSelection() {
-    /**
-     * @type {Map<string, {ticket_type: string, seats: {section: number, seat: number}[], quantity: number, section?:
-     *   number}>}
-     */
-    const lines = new Map();
-    tickets().forEach((ticket, index) => {
-      const { section, seat } = places[index];
-      const ticket_type = tariff.types.find((type) => type.ticket_type === ticket.ticket_type)?.ticket_type ?? "";
-      const area = hall.standing[section] ? section : undefined;
-      const line = lines.get(`${area} ${ticket_type}`) ?? {
-        ticket_type,
-        seats: /** @type {{section: number, seat: number}[]} */ ([]),
-        quantity: 0,
-        section: area,
-      };
-      if (area === undefined) line.seats.push({ section, seat });
-      else line.quantity++;
-      lines.set(`${area} ${ticket_type}`, line);
-    });
-    return hold({ lines: [...lines.values()], house_seats: places.some((place) => place.isHouseSeat) });
+  /**
+   * Moves the selection to the chosen trip or time slot.
+   * @returns {Promise<void>}
+   */
+  async function move() {
+    const slot = products.picker?.chosen();
+    if (slot && products.productOf(slot.section).kind === "add_on") return;
+    places = [];
+    if (slot || !products.picker) await findBest();
   }
 
-  /** Shows the selection and returns it. If it has too many seats, the oldest are dropped. */
+  /**
+   * Returns the place that keeps an add-on. Another date has it under the same name.
+   * @param {Api["CaseTicket"]} ticket
+   */
+  function sameAddOn(ticket) {
+    const old = addOnOf(ticket);
+    const same = isSame ? old : products.areas().find(({ name }) => name === old?.name);
+    return same && { section: same.section, seat: 0, name: same.name };
+  }
+
+  /** Returns the new place of each old ticket that has one, with that ticket's type. */
+  function paired() {
+    const [ownPlaces, ownAddOns] = [[...places], [...addOns]];
+    return tickets().flatMap((ticket) => {
+      const place = addOnOf(ticket) ? (ownAddOns.shift() ?? sameAddOn(ticket)) : ownPlaces.shift();
+      return place ? [{ ...place, type: typeOf(ticket) }] : [];
+    });
+  }
+
+  const holdSelection = () =>
+    hold({ ...holdRequest(products, paired()), house_seats: places.some((place) => place.isHouseSeat) });
+
+  /** Shows the selection, and returns it for an exchange. If it has too many places, the oldest are dropped. */
   function selection() {
-    places = places.slice(Math.max(0, places.length - tickets().length));
-    painter.chosen = new Set(places.map(indexOf).filter((seat) => seat >= 0));
-    painter.repaint();
+    places = places.slice(Math.max(0, places.length - admissions().length));
+    addOns = addOns.slice(Math.max(0, addOns.length - tickets().filter(addOnOf).length));
+    if (map) map.painter.chosen = new Set(places.map(indexOf).filter((seat) => seat >= 0));
+    map?.painter.repaint();
+    const chosen = paired();
     const list = h(
       "ul",
       { class: "refund-seats" },
-      places.map(({ name }) => h("li", {}, name)),
+      chosen.map(({ name }) => h("li", {}, name)),
     );
-    fill(names, h("legend", {}, t("exchange.new")), list).hidden = !places.length;
-    return places.map(({ section, seat }) => ({ section, seat }));
+    fill(names, h("legend", {}, t(map ? "exchange.new" : "refund.line.new")), list).hidden = !chosen.length;
+    const seats = chosen.map(({ section, seat }) => ({ section, seat }));
+    return { seats, ...(bought && { first_places: true, trip: products.tripFor(seats) }) };
   }
 
-  const category = select({ "aria-label": t("column.category") }, [
-    ["", t("exchange.any")],
-    ...hall.categories.map(({ name }, index) => [index, name]),
-  ]);
-  const areas = hall.areas.map(({ section }) => ({ section, seat: 0, name: hall.sections[section].name }));
   // Finding the best seats places a hold, which needs an open sale. An exchange within one performance otherwise works
   // without a hold, so there only this button depends on the sale's phase.
-  const canFind = hall.size > 0 && (eventId !== page.event.event_id || page.event.phase === "open");
-  const tools = bar(
-    canFind && [
-      button(t("exchange.best"), () => tickets().length > 0 && queueEdit(findBest)),
-      hall.categories.length > 1 && category,
-    ],
-    areas.map((area) => button(`+ ${area.name}`, () => queueEdit(() => places.push(area)))),
-  );
-  painter.colouring = colouring;
+  const canFind = (Boolean(map?.hall.size) || products.hasHiddenMap) && (!isSame || page.event.phase === "open");
+  const tools = [
+    canFind &&
+      bar(
+        button(t("exchange.best"), () => queueEdit(findBest)),
+        products.where,
+        products.hasHiddenMap && button(t("sell.map"), exchange.onmap, "ghost"),
+      ),
+    products.isHall && products.areas().some(({ section }) => products.isStanding(section)) && products.buttons,
+  ];
   addEventListener("pagehide", release, { signal });
-  follow(signal, [`seats:${eventId}`], map.readers);
-  const element = [tools, legend([...legendEntries, ["var(--text)", t("map.chosen")]]), map.element];
-  return { eventId, element, names, selection, holdSelection, release };
+  if (map) follow(signal, [`seats:${eventId}`], map.readers);
+  // A passenger who takes another departure usually keeps the trip and the coach.
+  const coach = products.areas().find(({ name }) => name === bought?.tickets.find((it) => !it.is_add_on)?.name);
+  if (coach && bought?.trip) {
+    products.where.value = JSON.stringify(products.sourceOf(coach.section));
+    if (!isSame) queueEdit(findBest);
+  }
+  const element = products.isHall ? [tools, products.element] : [products.element, tools];
+  return { eventId, hasMap: Boolean(map), element, names, selection, holdSelection, release };
 }

@@ -13,10 +13,15 @@ import { isUnknownOutcome, retryError } from "../ask.js";
  *   Outcome
  */
 /** @typedef {Api["CounterHoldInput"]["lines"][number]} Line */
+/** @typedef {import("./products.js").Products} Products */
 /** @typedef {{section: number, seat: number, type: string}} Place */
 /**
- * @typedef {{places: Place[], more?: Line[], codes: string[], complimentary: boolean}} Contents `more` are lines
- *   whose seats the server chooses.
+ * @typedef {object} Contents
+ * @property {Place[]} places
+ * @property {Line[]} [more] Lines whose seats the server chooses.
+ * @property {string[]} codes
+ * @property {boolean} complimentary
+ * @property {Partial<Api["CounterHoldInput"]>} [extra] More fields of each request, until the cart is reset.
  */
 
 /**
@@ -51,7 +56,36 @@ export async function settle(path, write) {
   }
 }
 
-export class Cart {
+/**
+ * Returns the lines and the trip that request these places. Equal lines are merged, because a hold's lines are limited.
+ * @param {Products} products
+ * @param {Place[]} places
+ * @param {Line[]} more Lines whose seats the server chooses.
+ */
+export function holdRequest(products, places, more = []) {
+  /** @type {Line[]} */
+  const single = places.map(({ section, seat, type }) => ({
+    ticket_type: type,
+    ...(products.isStanding(section) ? { section, quantity: 1 } : { seats: [{ section, seat }] }),
+  }));
+  /** @type {Map<string, Line>} */
+  const lines = new Map();
+  for (const { seats, quantity = 0, ticket_type = "", ...source } of [...single, ...more]) {
+    const kind = { ...source, ticket_type: products.typeFor(source.section ?? undefined, ticket_type) };
+    const key = JSON.stringify([kind, !seats]);
+    const known = lines.get(key);
+    lines.set(
+      key,
+      seats
+        ? { ...kind, seats: [...(known?.seats ?? []), ...seats] }
+        : { ...kind, quantity: (known?.quantity ?? 0) + quantity },
+    );
+  }
+  return { lines: [...lines.values()], trip: products.tripFor([...places, ...more]) };
+}
+
+/** Sends a `change` event after each change. */
+export class Cart extends EventTarget {
   /** @type {Api["Cart"] | null} */
   held = null;
   /** @type {Contents} */
@@ -70,12 +104,16 @@ export class Cart {
 
   /**
    * @param {Page} page
-   * @param {import("../hall.js").Hall} hall
+   * @param {Products} products
    * @param {(error?: unknown) => void} onchange
    */
-  constructor({ path, signal }, hall, onchange) {
+  constructor({ path, signal, params }, products, onchange) {
+    super();
     this.path = path;
-    this.hall = hall;
+    this.products = products;
+    this.indexOf = products.indexOf;
+    /** The order whose tickets qualify for the add-ons. */
+    this.forOrder = params.order;
     this.onchange = onchange;
     signal.addEventListener("abort", () => this.turn.then(() => this.#release()));
     addEventListener("pagehide", () => this.#release(), { signal });
@@ -84,12 +122,6 @@ export class Cart {
   get isChanging() {
     return this.#waiting > 0;
   }
-
-  /**
-   * Returns a seat's number in the hall, or -1 for a standing place.
-   * @param {{section: number, seat: number}} place
-   */
-  indexOf = ({ section, seat }) => (this.hall.standing[section] ? -1 : this.hall.first[section] + seat);
 
   /**
    * Changes the hold in one step, so a refusal leaves it as it was.
@@ -131,6 +163,7 @@ export class Cart {
       const error = isPending(this.path) ? undefined : await work().catch((failure) => failure);
       this.#waiting--;
       this.onchange(error);
+      this.dispatchEvent(new Event("change"));
       return !error;
     }));
   }
@@ -139,21 +172,15 @@ export class Cart {
   #hasHouseSeats = (places) => places.some((place) => this.house.has(this.indexOf(place)));
 
   /** @param {Contents} wanted */
-  async #hold({ places, more = [], codes, complimentary }) {
-    /** @type {Map<string, Line>} Places of one type share a line, because a hold's lines are limited. */
-    const lines = new Map();
-    for (const { section, seat, type } of places) {
-      const isStanding = this.hall.standing[section];
-      const key = `${isStanding ? section : ""} ${type}`;
-      /** @type {Line} */
-      const line = lines.get(key) ?? { ticket_type: type, ...(isStanding ? { section, quantity: 0 } : { seats: [] }) };
-      if (isStanding) line.quantity = (line.quantity ?? 0) + 1;
-      else line.seats?.push({ section, seat });
-      lines.set(key, line);
-    }
+  async #hold({ places, more, codes, complimentary, extra }) {
+    const { lines, trip } = holdRequest(this.products, places, more);
     /** @satisfies {Api["CounterHoldInput"]} */
     const body = {
-      lines: [...lines.values(), ...more],
+      ...extra,
+      lines,
+      // A reservation keeps its own trip.
+      trip: this.reservation ? undefined : trip,
+      for_order: this.forOrder,
       codes,
       complimentary,
       house_seats: this.#hasHouseSeats(places),
@@ -161,7 +188,7 @@ export class Cart {
     };
     if (!body.lines.length) {
       await this.#release();
-      return this.#take(null, { codes: [], complimentary });
+      return this.#take(null, { codes: [], complimentary, extra });
     }
     const key = newKey();
     const post = () => send("POST", `${this.path}/counter/holds`, body, key);
@@ -171,7 +198,7 @@ export class Cart {
       return post().catch((second) => Promise.reject(retryError(second)));
     }
     try {
-      this.#take(await post().catch(retryOnce), body);
+      this.#take(await post().catch(retryOnce), { codes, complimentary, extra });
     } catch (error) {
       // The hold may now differ from what is shown, so it must not be sold.
       if (isUnknownOutcome(error)) await this.#release();
@@ -184,7 +211,7 @@ export class Cart {
    * @param {Api["Cart"] | null} held
    * @param {Omit<Contents, "places">} options
    */
-  #take(held, { codes, complimentary }) {
+  #take(held, { codes, complimentary, extra }) {
     if (held?.hold_id !== this.held?.hold_id) this.reservation = null;
     const places =
       held?.places.map(({ section, seat }, index) => ({
@@ -193,7 +220,7 @@ export class Cart {
         type: held.price?.tickets[index]?.ticket_type ?? "",
       })) ?? [];
     this.held = held;
-    this.contents = { places, codes, complimentary };
+    this.contents = { places, codes, complimentary, extra };
     this.endsAt = Date.now() + (held?.left_ms ?? 0);
   }
 
