@@ -80,6 +80,7 @@ const ADDED_AFTER_0_3: &[&str] = &[
     "AcceptGift",
     "AnnounceShop",
     "ChangeWaitlistPlace",
+    "CheckMember",
     "CorrectContact",
     "DisownOrder",
     "ExchangeDate",

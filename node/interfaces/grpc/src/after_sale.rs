@@ -480,6 +480,14 @@ impl AfterSaleService for AfterSale {
         result.map(Response::new)
     }
 
+    async fn check_member(
+        &self,
+        request: Request<pb::CheckMemberRequest>,
+    ) -> RpcResult<pb::CheckMemberResponse> {
+        let result = crate::members::check(&self.port, request).await;
+        result.map(Response::new)
+    }
+
     async fn disown_order(
         &self,
         request: Request<pb::DisownOrderRequest>,

@@ -19,6 +19,7 @@ mod feed_position;
 mod guard;
 mod inventory;
 mod listener;
+mod members;
 mod meter;
 mod metrics;
 mod offer;

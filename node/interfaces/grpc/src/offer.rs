@@ -57,6 +57,7 @@ pub(crate) async fn get(
         }
         Location::Local(replica) => {
             let (channel, skip_archive) = (reader.channel, message.skip_archive);
+            let member = domain::price::ShortString::new(&message.member).unwrap_or_default();
             let day = SlotDay::read(port, id, message.slot_day.as_deref())?;
             // With `skip_archive`, an archived sale is not loaded. Its cached summary is used, without any tickets.
             let read = replica.read_or_cached(
@@ -71,7 +72,7 @@ pub(crate) async fn get(
             );
             let (summary, parts) = reads::await_local(deadline, read).await?;
             let offer = if let Some((tickets, mut offer, listed)) = parts {
-                add_tickets(&mut offer, &tickets);
+                add_tickets(&mut offer, &tickets.for_member(member));
                 let layout = reads::await_local(deadline, replica.layout()).await?;
                 let names = if let Some(listed) = &listed {
                     keep_sections(&mut offer, listed);
@@ -156,6 +157,8 @@ fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
             }
         })),
         real_names: privacy.real_names,
+        member_classes: Vec::from_iter(sale.member_classes()),
+        membership: crate::members::terms(sale),
         questions: crate::answers::question_messages(sale),
         contact_use: data_use(&privacy.contact),
         holder_use: data_use(&privacy.admission),
@@ -166,6 +169,7 @@ fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
 
 fn add_tickets(offer: &mut pb::SaleOffer, tickets: &Offer) {
     offer.tickets = tickets.tickets;
+    offer.types_open_at_ms = tickets.types_open_at_ms().unwrap_or(0);
     offer.next_batch_ms = tickets.next_batch_ms;
     offer.categories = tickets.categories();
     offer.has_seats = offer.categories.iter().any(|category| category.has_seats);
@@ -188,6 +192,7 @@ fn type_offer(kind: &TicketType) -> pb::TypeOffer {
             .map(|(language, name)| pb::LocalName { language, name })
             .collect(),
         most: kind.most.into(),
+        is_for_members: !kind.who.members.is_empty(),
         until_ms: kind.until_ms,
     }
 }

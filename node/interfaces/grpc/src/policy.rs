@@ -102,6 +102,7 @@ const fn row(method: usize) -> Policy {
         rpc::LIST_ORDERS => (Right::Sell, Scope::Listing, Some(Holds)),
         rpc::GET_CONTACT | rpc::CORRECT_CONTACT => (Right::Sell, Scope::Event, CORE),
         rpc::DISOWN_ORDER => (Right::Sell, Scope::Event, Some(Browsing)),
+        rpc::CHECK_MEMBER => (Right::Sell, Scope::Event, Some(Holds)),
         rpc::SEND_LINK => (Right::Sell, Scope::Event, Some(Holds)),
         rpc::ANNOUNCE_SHOP => (Right::Sell, Scope::Listing, CORE),
         rpc::ASK_REMINDER => (Right::Sell, Scope::Event, CORE),

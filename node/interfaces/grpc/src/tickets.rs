@@ -65,7 +65,7 @@ impl OrderTickets {
         let holder = |it: &domain::Ticket| Some((it.number, sale.holder(it.number)?.clone()));
         let draft = |ticket: domain::Ticket| {
             let section = ticket.place.section;
-            let product = sale.product_of_type(section, sale.ticket_class(&ticket).kind);
+            let product = sale.product_of_ticket(&ticket);
             Draft {
                 record: sale
                     .ticket_record(ticket.number)

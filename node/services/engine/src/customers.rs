@@ -4,6 +4,7 @@
 //! feed, so it sees what was bought a moment ago. It checks every contact against its key, because a mirror may lag.
 
 mod feed;
+pub mod members;
 mod reads;
 
 use std::any::Any;
@@ -428,6 +429,12 @@ impl CustomerService for Customers {
                     .feed(&organiser, events, is_quick)
                     .await
                     .map(|()| Bytes::new()),
+                NodeCall::Cards { selection } => self.read_cards(event, selection).await,
+                NodeCall::Benefit {
+                    members,
+                    channel,
+                    hold,
+                } => self.read_benefit(event, members, channel, hold).await,
                 NodeCall::Read { selection, viewer } => {
                     reads::read(&self.router, event, selection, viewer)
                         .await

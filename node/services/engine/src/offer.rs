@@ -37,6 +37,9 @@ pub struct Offer {
     /// The time at which the prices apply.
     at_ms: u64,
     closes_ms: u64,
+    /// The present, or the opening of an announced sale.
+    from_ms: u64,
+    buyer: PurchaseOptions,
 }
 
 /// One ticket to be priced.
@@ -117,11 +120,28 @@ impl Offer {
                 Phase::Closed => sale.now_ms(),
             },
             closes_ms: sale.sale_closes_ms().unwrap_or(u64::MAX),
+            from_ms: 0,
+            buyer: PurchaseOptions::default(),
         };
+        offer.from_ms = offer.at_ms;
+        offer.for_member(ShortString::default())
+    }
+
+    /// Returns the offer as a member class sees it. The empty class is the public.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn for_member(mut self, class: ShortString) -> Offer {
+        (self.buyer.member, self.at_ms) = (class, self.from_ms);
         // If no ticket type is on sale yet, show the prices for the time when the first one is.
-        let first_type_ms = offer.public_types().map(|(_, kind)| kind.from_ms).min();
-        offer.at_ms = offer.at_ms.max(first_type_ms.unwrap_or(0));
-        offer
+        let first_type_ms = self.public_types().map(|(_, kind)| kind.from_ms).min();
+        self.at_ms = self.at_ms.max(first_type_ms.unwrap_or(0));
+        self
+    }
+
+    /// Returns when the first of the types goes on sale, if that is after the sale's opening and still to come.
+    #[doc(hidden)]
+    pub fn types_open_at_ms(&self) -> Option<u64> {
+        (self.at_ms > self.from_ms).then_some(self.at_ms)
     }
 
     pub fn list(&self) -> Option<&List> {
@@ -134,17 +154,20 @@ impl Offer {
             .list()
             .into_iter()
             .flat_map(|list| (0..=u16::MAX).zip(&list.types));
-        // The type must need no promo code or membership, and must not have ended. An `until_ms` of 0 means no end.
+        // The type must need no promo code or other membership, and must not have ended. An `until_ms` of 0 means no end.
         types.filter(|(_, kind)| {
-            kind.who.has(self.channel, &PurchaseOptions::default())
-                && !(1..=self.at_ms).contains(&kind.until_ms)
+            kind.who.has(self.channel, &self.buyer) && !(1..=self.at_ms).contains(&kind.until_ms)
         })
     }
 
     /// Returns the types that are on sale to everybody in the channel, with their positions in the list.
     pub fn types(&self) -> impl Iterator<Item = (u16, &TicketType)> {
-        self.public_types()
-            .filter(|(_, kind)| kind.from_ms <= self.at_ms)
+        // A member's own types come first.
+        [false, true].into_iter().flat_map(move |is_public| {
+            self.public_types().filter(move |(_, kind)| {
+                kind.from_ms <= self.at_ms && kind.who.members.is_empty() == is_public
+            })
+        })
     }
 
     fn by_category(&self) -> impl Iterator<Item = &[Supply]> {
@@ -286,6 +309,7 @@ impl Offer {
         let kind = ShortString::new(&single.kind.id)?;
         let options = PurchaseOptions {
             tickets: vec![TicketChoice { kind, count: 1 }],
+            member: self.buyer.member,
             ..PurchaseOptions::default()
         };
         let basket = Basket {

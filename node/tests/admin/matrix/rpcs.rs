@@ -303,6 +303,7 @@ impl Row for Rpc {
                 for_event!(SetAnswersRequest, idempotency_key: id(), order_id: order())
             }
             "get_order_details" => for_event!(GetOrderDetailsRequest, order_id: order()),
+            "check_member" => for_event!(CheckMemberRequest, mail: "ada@example.org".into()),
             "get_contact" => for_event!(GetContactRequest, order_id: order()),
             "correct_contact" | "disown_order" => {
                 let contact = pb::Contact {

@@ -58,6 +58,16 @@ pub enum NodeCall {
         events: Vec<SaleId>,
         is_quick: bool,
     },
+    /// Returns the `PlanCards` of a membership plan, or `None` for another event.
+    Cards {
+        selection: crate::memberships::CardSelection,
+    },
+    /// Returns the membership with the best offer in an event, and its member tickets left apart from a hold.
+    Benefit {
+        members: Vec<crate::memberships::Member>,
+        channel: crate::ids::ChannelId,
+        hold: Option<crate::ids::HoldId>,
+    },
     /// Returns a list of [`Contact`].
     Read {
         selection: Selection,
@@ -83,7 +93,8 @@ stored!(Contact: number envelope partner kind at_ms order is_disowned tickets to
 stored!(ContactKind: 1 Order, 2 CancelledOrder, 3 AwaitedPayment, 4 Reservation, 5 Basket, 6 Gift, 7 WaitingList,
     8 Queue, 9 Reminder);
 stored!(Viewer: partner all_orders);
-stored!(NodeCall: 1 Feed { organiser events is_quick }, 2 Read { selection viewer });
+stored!(NodeCall: 1 Feed { organiser events is_quick }, 2 Read { selection viewer }, 3 Cards { selection },
+    4 Benefit { members channel hold });
 stored!(Selection: 1 Numbers { numbers }, 2 Order { order }, 3 Words { text });
 
 /// A block whose contacts have yet to be decrypted.

@@ -61,7 +61,7 @@ pub(super) async fn read(
 }
 
 /// A search that takes its candidates from the vault's index of tags.
-struct Words {
+pub(super) struct Words {
     search: PersonSearch,
     /// The tags of the text as a name and as a phone number.
     whole: Vec<Tag>,
@@ -70,7 +70,7 @@ struct Words {
 }
 
 impl Words {
-    fn new(master: Arc<MasterKeys>, event_id: u64, text: &str) -> Words {
+    pub(super) fn new(master: Arc<MasterKeys>, event_id: u64, text: &str) -> Words {
         let mut whole = master.name_tags(event_id, text);
         whole
             .extend([Field::Name, Field::PhoneTail].map(|field| master.tag(event_id, field, text)));
@@ -97,25 +97,29 @@ impl Words {
             || (!self.words.is_empty() && self.words.iter().all(|tags| tags.iter().any(has)))
     }
 
-    fn find(&self, sale: &Sale, viewer: Option<Viewer>) -> Vec<Contact> {
+    /// Returns the numbers of the matching envelopes.
+    pub(super) fn matches<'a>(&'a self, sale: &'a Sale) -> impl Iterator<Item = u32> {
         let vault = sale.vault();
-        let tagged = |tag: &Tag| vault.tagged(*tag, 0).rev();
+        let tagged = move |tag: &Tag| vault.tagged(*tag, 0).rev();
         let rarest = self
             .words
             .iter()
             .min_by_key(|tags| tags.iter().flat_map(tagged).take(COMMON).count());
-        let mut people = BTreeSet::new();
         let candidates = rarest
             .into_iter()
             .flatten()
             .chain(&self.whole)
             .flat_map(tagged);
-        candidates
-            .filter(|number| {
-                vault
-                    .get(*number)
-                    .is_some_and(|it| self.search.matches(&it.envelope))
-            })
+        candidates.filter(move |number| {
+            vault
+                .get(*number)
+                .is_some_and(|it| self.search.matches(&it.envelope))
+        })
+    }
+
+    fn find(&self, sale: &Sale, viewer: Option<Viewer>) -> Vec<Contact> {
+        let mut people = BTreeSet::new();
+        self.matches(sale)
             .flat_map(|number| sale.customer_history(number, viewer))
             .filter(|contact| {
                 let tags = &contact.envelope.tags;
