@@ -24,7 +24,7 @@ mod state;
 mod status;
 mod summary;
 
-pub use holding::{Selection, adopt, held_seats, hold, place};
+pub use holding::{Selection, adopt, held_seats, hold, on_sale, place};
 pub use limits::limit_code_attempts;
 pub use methods::{BANK_TRANSFER, page_options, provider_choices};
 

@@ -58,10 +58,12 @@ fn has_map(offer: &api::SaleOffer, inventory: &api::GetInventoryResponse) -> boo
 /// Shows the picker. When its form is posted, holds the chosen tickets and redirects to the checkout.
 async fn page(cx: Context) -> Reply {
     let event_id = crate::offer::from_path(&cx).await?.event.event_id;
-    let visit = match PickerRequest::load(&cx, event_id).await? {
+    let mut visit = match PickerRequest::load(&cx, event_id).await? {
         Ok(visit) => visit,
         Err(path) => return Ok(Response::redirect(&path)),
     };
+    visit.sale = crate::checkout::on_sale(&cx, Arc::clone(&visit.sale)).await?;
+    visit.is_open &= !visit.sale.is_closed_to_viewer();
     // The "apply" button submits a promo code. Reload the page with the buyer's choices, without holding tickets.
     if cx.is_post() && cx.has("apply") {
         let fields = (cx.fields().iter()).map(|(name, value)| (name.as_str(), value.as_str()));
@@ -115,6 +117,7 @@ async fn page(cx: Context) -> Reply {
         (trips::timetable(&visit, &inventory))
     };
     let header = ui::event_header(&cx, &visit.sale.event);
+    let header = html! { (header) (crate::members::notices(&cx, &visit.sale)) };
     let is_sold_out = visit.is_open && visit.sale.offer.tickets == 0 && inventory.stops.is_empty();
     let title = if is_sold_out && products.iter().map(|product| product.left).max() == Some(0) {
         "seats.none_left"

@@ -33,6 +33,7 @@ mod language;
 mod legal;
 mod limit;
 mod listener;
+mod members;
 mod metrics;
 mod offer;
 mod order_link;

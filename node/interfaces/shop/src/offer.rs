@@ -14,12 +14,34 @@ pub struct Sale {
     pub offer: api::SaleOffer,
     /// The day whose time slots the offer lists. Empty for the first day with tickets.
     pub day: String,
+    /// If set, the offer lists only what this buyer can buy now. Otherwise it also advertises a later public sale.
+    pub viewer: Option<Viewer>,
+}
+
+/// A buyer's membership, as far as it matters in one event.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Viewer {
+    /// Empty unless member tickets are left.
+    pub class: String,
+    pub tickets_left: u32,
+    pub is_member: bool,
+    /// The memberships could not be read.
+    pub is_unknown: bool,
+}
+
+/// Returns the ticket types and prices that are on sale to a buyer now.
+pub async fn for_viewer(cx: &Context, sale: Arc<Sale>, viewer: Viewer) -> Result<Arc<Sale>, Error> {
+    if viewer == Viewer::default() && sale.offer.types_open_at_ms == 0 {
+        return Ok(sale);
+    }
+    let (event_id, day) = (sale.event.event_id, sale.day.clone());
+    fetch(cx, event_id, true, day, Some(viewer)).await
 }
 
 /// Returns the offer, cached for a second, or for longer while the engine is unavailable. An archived event's offer has
 /// only its currency.
 pub async fn load(cx: &Context, event_id: u64) -> Result<Arc<Sale>, Error> {
-    fetch(cx, event_id, true, String::new()).await
+    fetch(cx, event_id, true, String::new(), None).await
 }
 
 /// Returns the offer with the time slots of the day in the request, or else of `default`.
@@ -30,7 +52,7 @@ pub async fn on_day(
 ) -> Result<Arc<Sale>, Error> {
     match cx.value("day").parse::<Date>().ok().or(default) {
         Some(day) if sale.has_calendar() => {
-            fetch(cx, sale.event.event_id, true, day.to_string()).await
+            fetch(cx, sale.event.event_id, true, day.to_string(), None).await
         }
         _ => Ok(sale),
     }
@@ -51,7 +73,7 @@ pub fn is_draft(event: &api::Event) -> bool {
 
 /// Also loads an archived event, so it is only for visitors who have an order.
 pub async fn load_complete(cx: &Context, event_id: u64) -> Result<Arc<Sale>, Error> {
-    fetch(cx, event_id, false, String::new()).await
+    fetch(cx, event_id, false, String::new(), None).await
 }
 
 async fn fetch(
@@ -59,11 +81,13 @@ async fn fetch(
     event_id: u64,
     skip_archive: bool,
     day: String,
+    viewer: Option<Viewer>,
 ) -> Result<Arc<Sale>, Error> {
     let read = async {
         let request = api::GetOfferRequest {
             event_id,
             skip_archive,
+            member: viewer.clone().unwrap_or_default().class,
             slot_day: Some(day.clone()),
             ..Default::default()
         };
@@ -74,7 +98,14 @@ async fn fetch(
             event: response.event.unwrap_or_default(),
             offer: response.offer.unwrap_or_default(),
             day: day.clone(),
+            viewer: viewer.clone(),
         };
+        if viewer.is_some() && sale.offer.types_open_at_ms > 0 {
+            sale.offer.ticket_types.clear();
+            for category in &mut sale.offer.categories {
+                category.prices.clear();
+            }
+        }
         sale.event.takes_reminders &= sale.offer.sends_email;
         // A sandbox that is left in the configuration would give real tickets away.
         if !sale.event.test_mode && cx.config().is_published() {
@@ -84,7 +115,7 @@ async fn fetch(
         }
         Ok::<_, Error>((sale, bytes))
     };
-    let key = format!("offer/{event_id}/{skip_archive}/{day}");
+    let key = format!("offer/{event_id}/{skip_archive}/{day}/{viewer:?}");
     cx.get_or_load(key, Duration::from_secs(1), read).await
 }
 
@@ -109,6 +140,13 @@ impl Sale {
         is_draft(event)
             && event.phase() == api::EventPhase::Announced
             && event.waiting_room.is_none()
+    }
+
+    /// Returns whether the buyer has to wait or to be a member, because no code could unlock a ticket type either.
+    pub fn is_closed_to_viewer(&self) -> bool {
+        let offer = &self.offer;
+        let is_restricted = offer.types_open_at_ms > 0 || !offer.member_classes.is_empty();
+        is_restricted && offer.ticket_types.is_empty() && !offer.takes_codes
     }
 
     /// Returns whether every ticket on public sale costs nothing.

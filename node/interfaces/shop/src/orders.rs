@@ -1,5 +1,6 @@
 //! The pages that a buyer uses after paying: the order list, an order, a ticket, and their personal data.
 
+mod cards;
 mod contact;
 mod disown;
 mod invoice;

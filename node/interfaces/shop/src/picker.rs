@@ -5,10 +5,12 @@
 mod best;
 mod choice;
 mod chosen;
+mod companions;
 mod list;
 mod map;
 
 pub use choice::{Area, Choice, TICKETS_MAX, View};
+pub use companions::{COMPANIONS_MAX, check_companions};
 use serde_json::json;
 
 use crate::assets;
@@ -20,6 +22,7 @@ use crate::prelude::*;
 #[derive(Default)]
 pub struct Picker<'a> {
     pub event_id: u64,
+    pub viewer: Option<offer::Viewer>,
     /// The full path of the page, to which the form posts. It may have a query.
     pub url: &'a str,
     /// The button's text.
@@ -54,7 +57,10 @@ struct Seats {
 
 /// Renders the picker, with its styles and scripts.
 pub async fn picker(cx: &Context, picker: Picker<'_>) -> Result<Markup, Error> {
-    let sale = offer::load(cx, picker.event_id).await?;
+    let mut sale = offer::load(cx, picker.event_id).await?;
+    if let Some(viewer) = picker.viewer.clone() {
+        sale = offer::for_viewer(cx, sale, viewer).await?;
+    }
     let form = Form {
         cx,
         picker: &picker,

@@ -36,6 +36,7 @@ async fn tickets(cx: Context) -> Reply {
     if let Some(response) = kinds::picker(&cx, event_id).await? {
         return Ok(response);
     }
+    let sale = checkout::on_sale(&cx, sale).await?;
     if !cx.is_post() {
         return show(&cx, &sale, pass, None).await;
     }
@@ -122,6 +123,7 @@ async fn show(cx: &Context, sale: &Sale, pass: Option<Pass>, failure: Option<Fai
     } else {
         checkout::held_seats(cx, event_id).await
     };
+    let is_open = is_open && !sale.is_closed_to_viewer();
     let body = if is_open && (offer.tickets > 0 || !held.is_empty()) {
         let url = link(cx, event_id, "tickets");
         let options = Picker {
@@ -129,6 +131,7 @@ async fn show(cx: &Context, sale: &Sale, pass: Option<Pass>, failure: Option<Fai
             url: &url,
             submit,
             held: &held,
+            viewer: sale.viewer.clone(),
             party: pass.map(|pass| (pass.party, pass.tickets_max)),
             extra: Some(extra_fields(cx, sale, failure.as_ref())),
             refusal: failure
@@ -151,6 +154,7 @@ async fn show(cx: &Context, sale: &Sale, pass: Option<Pass>, failure: Option<Fai
         (ui::event_header(cx, event))
         h1.sr-only[!is_adding] { (title) }
         @if let Some(failure) = &failure { (ui::notice(Tone::Danger, failure.message.as_str())) }
+        (crate::members::notices(cx, sale))
         @if !held.is_empty() { (ui::notice(Tone::Info, cx.t("seats.replaces"))) }
         (body)
         @if is_adding || has_standing || has_resale {

@@ -60,6 +60,7 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
         @if is_preview { (ui::notice(Tone::Warning, cx.t("browse.notice.preview"))) }
         (hero(&cx, &sale, action, !dates.0.is_empty()))
         (notices(&cx, &sale))
+        @if !is_over { (crate::members::notices(&cx, &sale)) }
         div.split {
             div.stack.loose {
                 @if !description.is_empty() {

@@ -67,6 +67,7 @@ async fn apply_to_part(
             // The only change is a new code, which must not raise the price.
             change.total_max = Some(held.price.total);
         }
+        crate::members::attach(cx, &held.sale, basket.id.hold_id()).await?;
         match cx.call(change).await {
             Ok(_) => Ok(true),
             Err(refusal) if refusal.is("PRICE_ABOVE_MAXIMUM") => {

@@ -120,6 +120,19 @@ pub async fn hold(
     Ok(cx.call(request).await?)
 }
 
+/// Returns what the buyer can choose now. A new choice replaces their basket, whose member tickets are then free again.
+pub async fn on_sale(cx: &Context, sale: Arc<offer::Sale>) -> Result<Arc<offer::Sale>, Error> {
+    let (event_id, mut replaced) = (sale.event.event_id, Bytes::new());
+    if crate::members::address(cx, &sale).is_some()
+        && cx.value("basket").is_empty()
+        && let Some(id) = from_cookie(cx, event_id)
+        && id.read(cx, event_id).await.is_ok_and(|it| !is_ordered(&it))
+    {
+        replaced = id.hold_id();
+    }
+    Box::pin(crate::members::on_sale(cx, sale, replaced)).await
+}
+
 /// Returns the seats of the browser's basket, which a new choice would replace.
 pub async fn held_seats(cx: &Context, event_id: u64) -> Vec<api::SeatRun> {
     let Some(id) = from_cookie(cx, event_id) else {
@@ -272,6 +285,7 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
             unpaid
                 .reserve(cx, &basket.id, Some(basket.browser), tickets)
                 .await?;
+            crate::members::attach(cx, &sale, basket.id.hold_id()).await?;
             // The change uses the form's idempotency key, so resubmitting the form later cannot place a second hold.
             let change = api::ChangeHoldRequest {
                 idempotency_key: request.idempotency_key,
@@ -296,6 +310,9 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
     unpaid
         .reserve(cx, &basket.id, Some(basket.browser), tickets)
         .await?;
+    if !basket.id.is_season() {
+        crate::members::attach(cx, &sale, basket.id.hold_id()).await?;
+    }
     let placed = if basket.id.is_season() {
         let other_event_ids = basket.id.other_event_ids.clone();
         let request = api::HoldSeasonRequest {
@@ -419,6 +436,8 @@ async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
     }
     basket.update_from(&hold);
     let mut change = basket.change_request(cx, hold.by_post);
+    let sale = offer::load(cx, selection.event_id).await?;
+    crate::members::attach(cx, &sale, basket.id.hold_id()).await?;
     change.lines.extend(selection.lines);
     let is_new = |code: &String| !hold.codes.contains(&code.to_uppercase());
     let new_codes = selection.codes.into_iter().filter(is_new);

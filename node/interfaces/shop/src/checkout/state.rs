@@ -89,6 +89,7 @@ impl HeldBasket {
                 .unwrap_or(0),
         };
         let sale = offer::load(cx, id.event_id).await?;
+        let sale = Box::pin(crate::members::on_sale(cx, sale, id.hold_id())).await?;
         let trip = match &hold.trip {
             Some(trip) => timetable::trip_times(cx, &sale.event, trip)
                 .await

@@ -26,6 +26,7 @@ async fn quote_one(
     let request = api::QuoteTicketsRequest {
         event_id: visit.event_id(),
         lines,
+        member: visit.sale.viewer.clone().unwrap_or_default().class,
         ..request
     };
     let quote = visit.cx.cached(request, QUOTE_TTL_S).await?;

@@ -2,7 +2,7 @@
 
 use futures::future::join_all;
 
-use super::{confirmation, event, no_tickets_texts, recent, sign_in_pages};
+use super::{cards, confirmation, event, no_tickets_texts, recent, sign_in_pages};
 use crate::order_link::{GiftLink, Order, OrderLink, tickets};
 use crate::prelude::*;
 use crate::sign_in;
@@ -160,7 +160,18 @@ async fn buyer_orders(cx: &Context, email: &str) -> Result<Markup, Error> {
         known_by: Some(api::person::KnownBy::Mail(email.into())),
         is_verified: true,
     });
-    let found = cx.call(api::ListOrdersRequest { person }).await?;
+    let mut found = cx.call(api::ListOrdersRequest { person }).await?;
+    let (all, mut memberships) = (cards::load(cx, email, &found.orders).await, Vec::new());
+    for card in &all {
+        let listed = found.orders.iter().find(|it| cards::is_in(card, it));
+        if let Some(listed) = listed {
+            let entry = Entry::load(cx, listed.clone(), false).await;
+            memberships.push(cards::render(cx, card, &entry.event, &entry.path));
+        }
+    }
+    found
+        .orders
+        .retain(|it| !all.iter().any(|card| cards::is_in(card, it)));
     let orders = found.orders.into_iter().enumerate();
     let entries =
         join_all(orders.map(|(index, listed)| Entry::load(cx, listed, index < TIMED_ORDERS_MAX)))
@@ -182,7 +193,9 @@ async fn buyer_orders(cx: &Context, email: &str) -> Result<Markup, Error> {
             p.muted.grow { (cx.tf("sign_in.current", &[("email", &email)])) }
             (cx.form(cx.url("/sign-out"), html! { button.button.small { (cx.t("sign_in.sign_out")) } }))
         }
-        @if upcoming.is_empty() && earlier.is_empty() {
+        @if !memberships.is_empty() {
+            section.stack.tight { h2 { (cx.t("members.title")) } @for card in &memberships { (card) } }
+        } @else if upcoming.is_empty() && earlier.is_empty() {
             (ui::empty_state("ticket", cx.t("orders.none"), html! {
                 p { (cx.t("orders.none_hint")) }
                 a.button.primary href=(cx.url("/")) { (cx.t("orders.browse")) }

@@ -6,14 +6,14 @@ use api::hold_line::Line;
 
 use crate::checkout::Selection;
 use crate::offer::Sale;
-use crate::picker::{Area, Choice, TICKETS_MAX, View, standing_areas};
-use crate::plan::availability::Availability;
-use crate::plan::{Plan, plan};
+use crate::picker::{
+    Area, COMPANIONS_MAX, Choice, TICKETS_MAX, View, check_companions, standing_areas,
+};
+use crate::plan::plan;
 use crate::prelude::*;
 
 /// Fees and taxes are rounded for the whole order, so it may cost this many minor units more for each further ticket.
 const ROUNDING: i64 = 2;
-const COMPANIONS_MAX: u32 = 3;
 const CODE_QUOTES: Limit = Limit::new("code_quotes", 40, Duration::from_secs(600));
 
 /// Tickets of one category, if it is known.
@@ -37,10 +37,11 @@ pub async fn read(
     let (basket, code) = (cx.value("basket"), cx.value("code"));
     // Cap the price at what the form showed, or at a higher total that the buyer has since accepted. There is no cap
     // when adding to a basket, whose total includes other tickets.
-    let shown = shown_total(cx.value("shown"), &parts).filter(|_| basket.is_empty());
+    let mut shown = shown_total(cx.value("shown"), &parts).filter(|_| basket.is_empty());
     let accepted = cx.value("accepted").parse().unwrap_or(0);
     let tolerance = ROUNDING * (i64::from(choice.count()) - 1);
     let mut lines = Vec::new();
+    let mut left = sale.viewer.as_ref().map_or(0, |it| it.tickets_left);
     for Part {
         category,
         count,
@@ -48,11 +49,24 @@ pub async fn read(
     } in parts
     {
         let ticket_type = ticket_type(cx, sale, category).await?;
-        let tickets = ticket_type.map(|ticket_type| api::TicketCount { ticket_type, count });
-        lines.push(api::HoldLine {
-            line,
-            tickets: Vec::from_iter(tickets),
-        });
+        let mut tickets =
+            Vec::from_iter(ticket_type.map(|ticket_type| api::TicketCount { ticket_type, count }));
+        // Seats beyond a member's allowance get the public type, if that is on sale.
+        if let Some((own, public)) = member_and_public_price(sale, category) {
+            let extra = count.saturating_sub(left);
+            left -= count - extra;
+            let counts = [(own, count - extra), (public, extra)]
+                .into_iter()
+                .filter(|it| it.1 > 0);
+            tickets = Vec::from_iter(counts.map(|(price, count)| api::TicketCount {
+                ticket_type: price.ticket_type.clone(),
+                count,
+            }));
+            shown = shown.map(|total| {
+                total.saturating_add((public.total_most - own.total_most) * i64::from(extra))
+            });
+        }
+        lines.push(api::HoldLine { line, tickets });
     }
     let selection = Selection {
         event_id: sale.event.event_id,
@@ -64,6 +78,28 @@ pub async fn read(
         ..Selection::default()
     };
     Ok((selection, shown))
+}
+
+/// Returns a category's first price if it is for members, together with the first that is not.
+fn member_and_public_price(
+    sale: &Sale,
+    category: Option<u32>,
+) -> Option<(&api::AllInPrice, &api::AllInPrice)> {
+    let prices = &sale
+        .offer
+        .categories
+        .get(category.unwrap_or(0) as usize)?
+        .prices;
+    let is_public = |price: &&api::AllInPrice| {
+        sale.offer
+            .ticket_types
+            .iter()
+            .any(|it| it.ticket_type == price.ticket_type && !it.is_for_members)
+    };
+    prices
+        .first()
+        .filter(|it| !is_public(it))
+        .zip(prices.iter().find(is_public))
 }
 
 async fn parts(cx: &Context, sale: &Sale, choice: &Choice) -> Result<Vec<Part>, Error> {
@@ -101,40 +137,6 @@ async fn parts(cx: &Context, sale: &Sale, choice: &Choice) -> Result<Vec<Part>, 
         line: Some(Line::Seats(api::ChosenSeats { seats })),
     });
     Ok(parts.collect())
-}
-
-/// Rejects a companion seat that is chosen alone while the wheelchair space beside it is still available.
-async fn check_companions(
-    cx: &Context,
-    sale: &Sale,
-    plan: &Plan,
-    seats: &[api::SeatRef],
-) -> Result<(), Error> {
-    let is_wheelchair =
-        |seat: api::SeatRef| plan.seat(seat).is_some_and(|(_, seat)| seat.accessible);
-    for &chosen in seats {
-        let is_accompanied = seats.iter().any(|other| {
-            other.section == chosen.section
-                && other.seat.abs_diff(chosen.seat) <= COMPANIONS_MAX
-                && is_wheelchair(*other)
-        });
-        if is_accompanied || !plan.seat(chosen).is_some_and(|(_, seat)| seat.companion) {
-            continue;
-        }
-        let available = Availability::load(cx, sale.event.event_id, &sale.offer).await?;
-        let beside = [chosen.seat.wrapping_sub(1), chosen.seat + 1]
-            .map(|seat| api::SeatRef { seat, ..chosen });
-        if beside
-            .into_iter()
-            .any(|seat| is_wheelchair(seat) && available.contains(seat))
-        {
-            let name = plan.seat_name(cx, &sale.event, chosen);
-            return Err(Error::Invalid(
-                cx.tf("seats.companion_alone", &[("seat", &name)]),
-            ));
-        }
-    }
-    Ok(())
 }
 
 /// Returns the type whose price the form showed. In a presale, which shows none, it is the type that the code unlocks.

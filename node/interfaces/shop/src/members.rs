@@ -1,0 +1,118 @@
+//! Gives a signed-in member their ticket types and prices, and tells everybody else about a presale.
+
+use crate::offer::{self, Sale, Viewer};
+use crate::prelude::*;
+use crate::sign_in;
+
+const LOOKUPS: Limit = Limit::new("member_lookups", 120, Duration::from_secs(60));
+
+/// Returns the buyer's verified address, if the event has anything for members.
+pub fn address(cx: &Context, sale: &Sale) -> Option<String> {
+    has_benefits(sale).then(|| sign_in::email(cx))?
+}
+
+fn has_benefits(sale: &Sale) -> bool {
+    sale.offer.checks_buyers && !sale.offer.member_classes.is_empty()
+}
+
+async fn check(
+    cx: &Context,
+    sale: &Sale,
+    hold_id: Bytes,
+    attach: bool,
+) -> Result<api::CheckMemberResponse, Error> {
+    let Some(mail) = address(cx, sale) else {
+        return Ok(api::CheckMemberResponse::default());
+    };
+    sign_in::limit_client(cx, &LOOKUPS, 0, 1)?;
+    Ok(cx
+        .call(api::CheckMemberRequest {
+            event_id: sale.event.event_id,
+            mail,
+            hold_id,
+            attach,
+        })
+        .await?)
+}
+
+/// Returns what this buyer can buy now. The tickets of `hold_id` are about to be replaced, so they do not count.
+pub async fn on_sale(cx: &Context, sale: Arc<Sale>, hold_id: Bytes) -> Result<Arc<Sale>, Error> {
+    let found = check(cx, &sale, hold_id, false).await;
+    // The public sale goes on while memberships cannot be read.
+    let (is_unknown, found) = (found.is_err(), found.unwrap_or_default());
+    let is_named = |card: &api::MembershipCard| {
+        sale.offer
+            .member_classes
+            .iter()
+            .any(|it| it.eq_ignore_ascii_case(&card.member_class))
+    };
+    let viewer = Viewer {
+        is_unknown,
+        is_member: found
+            .cards
+            .iter()
+            .any(|it| it.status == "active" && is_named(it)),
+        class: found.member,
+        tickets_left: found.tickets_left,
+    };
+    offer::for_viewer(cx, sale, viewer).await
+}
+
+/// Applies the buyer's membership, if any, to a hold that is about to be placed or changed.
+pub async fn attach(cx: &Context, sale: &Sale, hold_id: Bytes) -> Result<(), Error> {
+    match check(cx, sale, hold_id, true).await {
+        // Without it, the engine refuses a member's types and the total that they saw.
+        Err(Error::Refused(refusal)) if refusal.is_unavailable() => Ok(()),
+        result => result.map(drop),
+    }
+}
+
+/// Explains a presale, the buyer's member tickets, or the validity of a membership that is on sale.
+pub fn notices(cx: &Context, sale: &Sale) -> Markup {
+    let (offer, event_id, viewer) = (
+        &sale.offer,
+        sale.event.event_id,
+        sale.viewer.clone().unwrap_or_default(),
+    );
+    let next = if cx.path().ends_with("/tickets") || cx.path().ends_with("/places") {
+        cx.target().to_owned()
+    } else {
+        cx.url(format!("/e/{event_id}/tickets"))
+    };
+    let opens = if viewer.class.is_empty() {
+        "members.public_opens"
+    } else {
+        "members.opens"
+    };
+    html! {
+        @if offer.types_open_at_ms > 0 {
+            (ui::notice(Tone::Info, html! {
+                (cx.tf(opens, &[("time", &cx.date_time(offer.types_open_at_ms, &sale.event.time_zone))]))
+                @if offer.takes_codes { " " (cx.t("members.code")) }
+            }))
+        }
+        @if viewer.tickets_left > 0 {
+            (ui::notice(Tone::Success, cx.tn("members.left", viewer.tickets_left)))
+        } @else if viewer.is_member {
+            (ui::notice(Tone::Info, cx.t("members.used")))
+        } @else if viewer.is_unknown {
+            (ui::notice(Tone::Warning, cx.t("members.unknown")))
+        } @else if let Some(email) = address(cx, sale) {
+            p.small.muted { (cx.tf("members.none", &[("email", &email)])) }
+        } @else if has_benefits(sale) {
+            p { a href=(sign_in::url(cx, &next, event_id)) { (cx.t("members.sign_in")) } }
+        }
+        @if let Some(terms) = &offer.membership {
+            (ui::notice(Tone::Info, html! {
+                @if terms.months > 0 { (cx.tn("members.months", terms.months)) } @else { (validity(cx, terms.first_day, terms.last_day)) }
+                " " (cx.t("members.address"))
+            }))
+        }
+    }
+}
+
+pub fn validity(cx: &Context, first_day: u32, last_day: u32) -> String {
+    let [from, until] =
+        [first_day, last_day].map(|day| cx.date(u64::from(day) * 86_400_000, "UTC"));
+    cx.tf("members.period", &[("from", &from), ("until", &until)])
+}
