@@ -22,6 +22,7 @@ mod halls;
 mod imports;
 mod mail_server;
 mod matrix;
+mod members;
 mod moves;
 mod offer;
 mod payments;

@@ -91,6 +91,7 @@ pub const BODIES: &[&str] = &[
     "ConfirmClock",
     "ShareCodes",
     "RevisePlan",
+    "MembershipTerms",
 ];
 
 /// The first byte selects the request type. The unnamed entry in `BODIES` stands for plain text values.
@@ -312,6 +313,7 @@ pub fn run(data: &[u8]) {
         74 => check(read::<requests::ConfirmClock>(&body), |_| Ok(())),
         75 => check(read(&body), check_shared_limits),
         76 => check(read(&body), check_revision),
+        77 => check(read(&body), check_membership),
         _ => check_text(&body),
     }
 }
@@ -347,6 +349,10 @@ fn check_revision(request: onsale_api::revision::RevisePlan) -> Result<(), Probl
     let mut map = SeatMap::default();
     map.sections.push(Default::default());
     onsale_api::revision::set_capacities(&mut map, &request.capacities)
+}
+
+fn check_membership(terms: onsale_api::members::MembershipTerms) -> Result<(), Problem> {
+    terms.into_plan(&Default::default(), 0).map(drop)
 }
 
 fn assert_valid_name(name: &str) {

@@ -131,6 +131,9 @@ pub enum Noun {
     /// Find, merge, correct, export and erase customers.
     #[command(subcommand)]
     Customers(super::customers::Verb),
+    /// List, import and change memberships.
+    #[command(subcommand)]
+    Members(super::members::Verb),
     /// Check and rotate the master key, and revoke links after a leak.
     #[command(subcommand)]
     MasterKey(super::master_key::Verb),

@@ -25,6 +25,7 @@ mod leases;
 mod ledger;
 mod listing;
 mod master_key;
+mod members;
 mod nodes;
 mod operations;
 mod order_details;
@@ -151,6 +152,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Holds { verb } => operations::holds(&client, verb, json)?,
         args::Noun::MasterKey(verb) => master_key::run(&client, verb)?,
         args::Noun::Customers(verb) => customers::run(&client, verb)?,
+        args::Noun::Members(verb) => members::run(&client, verb)?,
         args::Noun::Privacy(verb) => privacy::run(&client, verb)?,
         args::Noun::Queue { verb } => waiting_room::run(&client, verb)?,
         args::Noun::Profile(verb) => profile::run(&client, verb)?,

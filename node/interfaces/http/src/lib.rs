@@ -38,6 +38,7 @@ mod live;
 mod login;
 mod mail_server;
 mod master_key;
+mod members;
 mod message_ids;
 mod metrics;
 mod moves;

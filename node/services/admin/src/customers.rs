@@ -1,6 +1,8 @@
 //! Shows an organiser's customers to staff. An outside point of sale sees only what it has sold.
 
 mod changes;
+mod member_benefits;
+mod members;
 mod report;
 mod search;
 
@@ -51,6 +53,9 @@ impl Admin {
             DisclosureKind::Order,
         )
         .await?;
+        let memberships = Box::pin(self.memberships_of(&loaded)).await;
+        let is_complete = loaded.outcome.is_ok() && memberships.is_ok();
+        let memberships = memberships.unwrap_or_default();
         Ok(CustomerDetails {
             customer: summary(&loaded.organiser, &loaded.customer, &loaded.contacts)
                 .ok_or_else(unknown)?,
@@ -59,8 +64,9 @@ impl Admin {
                 .iter()
                 .filter_map(|it| self.history_item(it))
                 .collect(),
+            memberships,
             has_more: loaded.has_more,
-            is_complete: loaded.outcome.is_ok(),
+            is_complete,
         })
     }
 

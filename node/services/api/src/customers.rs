@@ -81,6 +81,7 @@ pub struct CustomerDetails {
     pub customer: CustomerSummary,
     /// The newest comes first.
     pub history: Vec<CustomerItem>,
+    pub memberships: Vec<crate::members::MemberCard>,
     /// Whether older items are left out, because an address has more than 1,000.
     pub has_more: bool,
     /// False if an event did not answer, or stored orders are still being given their customers.

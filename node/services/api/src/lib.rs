@@ -21,6 +21,8 @@ pub mod local_time;
 pub mod mail_server;
 #[doc(hidden)]
 pub mod master_key;
+#[doc(hidden)]
+pub mod members;
 pub mod operation;
 pub mod pairing;
 pub mod performance;

@@ -84,6 +84,16 @@ impl Zone {
         moved.filter(|_| from_ms != to_ms).unwrap_or(at_ms)
     }
 
+    /// Returns the offset at a time and its next changes, as pairs of a timestamp and the offset in milliseconds.
+    pub(crate) fn offsets_from(&self, unix_ms: i64, changes: usize) -> Vec<(u64, i64)> {
+        let start = Timestamp::from_millisecond(unix_ms).unwrap_or(Timestamp::MAX);
+        let later = self.0.following(start).take(changes);
+        std::iter::once(unix_ms)
+            .chain(later.map(|it| it.timestamp().as_millisecond()))
+            .map(|at_ms| (at_ms as u64, self.local(at_ms).clock_ms() - at_ms))
+            .collect()
+    }
+
     fn wall_clock_to_unix(&self, clock_ms: i64) -> Option<i64> {
         let clock = Offset::UTC.to_datetime(Timestamp::from_millisecond(clock_ms).ok()?);
         Some(self.0.to_timestamp(clock).ok()?.as_millisecond())

@@ -16,6 +16,8 @@ mod dates;
 mod fields;
 mod file;
 mod lists;
+#[doc(hidden)]
+pub mod members;
 mod orders;
 mod report;
 mod request;

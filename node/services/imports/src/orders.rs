@@ -27,7 +27,7 @@ use crate::report::{ImportReport, RowError};
 use crate::request::ImportKind;
 use crate::seats::{SeatIndex, Selection};
 
-const BARCODE_MIN: usize = 4;
+pub(crate) const BARCODE_MIN: usize = 4;
 
 struct Reader<'a> {
     kind: ImportKind,
@@ -497,7 +497,7 @@ fn guest_identity(name: &str, email: &str) -> String {
 
 /// Derives an order's ID, in the format of a UUIDv7. A season ticket's ID does not depend on its events, because fewer
 /// remain as the season goes on.
-fn order_id(seller: &Seller, event_ids: &[u64], identity: &str) -> OrderId {
+pub(crate) fn order_id(seller: &Seller, event_ids: &[u64], identity: &str) -> OrderId {
     let event_id = if let [only] = event_ids { *only } else { 0 };
     let input = format!("{event_id} {identity}");
     let hash = seller.master.derive("imported order", input.as_bytes());

@@ -194,6 +194,9 @@ impl Route {
         let parts = self.requested.split('/').map(|part| match part {
             "{event_id}" => event.to_string(),
             "{destination}" => "mail".into(),
+            "{order_id}" if self.path.ends_with("/membership") => {
+                crate::admin::members::join(node, *event).0
+            }
             "{order_id}" if self.path.contains("/leases/") => {
                 let leases = format!("/v1/events/{}/leases", *event);
                 let created = node.post(&leases, LEASE);
@@ -297,6 +300,9 @@ impl Route {
 
     /// Creates an event in the state that the request needs.
     fn prepare_event(&self, node: &TestNode) -> u64 {
+        if self.path.contains("/members") {
+            return crate::admin::members::add_plan(node);
+        }
         let event = node.add_event(OPERA);
         let post = |verb, body| drop(node.post(&format!("/v1/events/{event}/{verb}"), body));
         // First leave the event as it is, give it a waiting room with one visitor, or put it on sale.
@@ -419,6 +425,10 @@ impl Route {
                 json!({ "event": { "name": "Fair", "organiser": "Opera" }, "edits": { "products": [{ "name": "Day", "capacity": 5 }] } })
             }
             (_, "/codes/generate") => json!({ "rule": "guests", "count": 2 }),
+            (_, "/membership-plan") => return crate::admin::members::TERMS.into(),
+            (_, "/members/import") => return "Name\nAda Byron\n".into(),
+            (_, "/counter/members") => json!({ "q": "Ada" }),
+            (_, tail) if tail.ends_with("/membership") => json!({ "is_ended": true }),
             (_, "/imports" | "/imports/check") => return "Name\nAda Byron\n".into(),
             (_, "/v1/plans/seat-list") => return "Row,Seat\nA,1-4\n".into(),
             (_, "/codes/import") => return "code\nAB-12\n".into(),

@@ -279,6 +279,10 @@ impl Admin {
 
     /// Returns the keys and rules of an offline bundle, without its tickets.
     pub async fn empty_offline_bundle(&self, replica: &SaleHandle, venue: &Venue) -> Answer<Kit> {
+        let is_plan = self.read(replica, |sale, _| sale.membership_plan().is_some());
+        if is_plan.await? {
+            return Err(Problem::bad_request(units::message!("members.online")).into());
+        }
         let (keys, made_at_ms) = (venue.codes.to_bundle(), self.now_ms());
         let head = self.read(replica, move |sale, _| Kit {
             made_at_ms,
@@ -380,6 +384,10 @@ fn check_claim(
 ) -> Verdict {
     if sale.after_sale_header().fate == EventStatus::Cancelled {
         return Verdict::event_cancelled();
+    }
+    // Cards have their own periods, which `redeem_card` checks.
+    if sale.membership_plan().is_some() {
+        return Verdict::refusal(Reason::Invalid, units::message!("gate.unknown"));
     }
     let ticket_of_medium = |id: &String| {
         sale.tickets_indexed_under(TicketIndexKey::medium(id), TicketNumber::default())

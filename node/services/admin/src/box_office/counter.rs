@@ -78,6 +78,7 @@ pub async fn hold(
         });
         request.trip = trip.await?;
     }
+    let member = request.member.take();
     // Validate the cart by encoding it as a partner's `PlaceHold`.
     let mut record = Vec::new();
     request
@@ -117,6 +118,8 @@ pub async fn hold(
     }
     admin.add_house_box_office(caller).await?;
     let map = admin.seat_names(&replica).await?;
+
+    Box::pin(admin.attach_counter_member(caller, event_id, (hold, replaces), member)).await?;
 
     // Only the counter command can take house seats, give free tickets, sell without a waiting-room pass or change an
     // existing hold. An ordinary `PlaceHold` serves all other carts.

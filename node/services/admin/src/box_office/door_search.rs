@@ -203,6 +203,9 @@ pub async fn redeem(
 ) -> Answer<Verdict> {
     let verdict = admin.redeem(event_id, key, request.clone()).await?;
     let is_unknown = verdict.reason == Reason::Invalid.name() && verdict.ticket.is_empty();
+    if is_unknown && let Some(card) = Box::pin(admin.redeem_card(event_id, key, &request)).await? {
+        return Ok(card);
+    }
     // Search the buyers only if a name was typed and it identified no ticket. Any other verdict stands.
     let Some(typed) = request.name.take().filter(|_| is_unknown) else {
         return Ok(verdict);

@@ -216,7 +216,11 @@ fn receipt_line(
                 row.names.extend(kind.names.iter().cloned());
             }
             let type_id = ticket_type.map_or("", |it| it.id.as_str());
-            let product = sale.product_of_type(section, type_id);
+            let is_card = sale.membership_plan().is_some();
+            let product = match is_card.then(|| sale.ticket(TicketNumber { order, place })) {
+                Some(Ok(card)) => sale.product_of_ticket(&card),
+                _ => sale.product_of_type(section, type_id),
+            };
             row.starts_at = product.starts_ms.map(time_text);
             let (_, until_ms) = product.validity();
             let starts_ms = product.starts_ms.unwrap_or(sale.section_starts_ms(section));

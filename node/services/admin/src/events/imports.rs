@@ -96,6 +96,47 @@ impl Admin {
         Ok(report)
     }
 
+    #[doc(hidden)]
+    pub async fn import_members(
+        &self,
+        event_id: u64,
+        query: onsale_imports::members::MemberImportQuery,
+        bytes: Bytes,
+    ) -> Answer<ImportReport> {
+        self.fresh_replica(event_id).await?;
+        let master = verified_master_keys(Arc::clone(self.router()) as _)
+            .await
+            .map_err(Problem::rejected)?;
+        let performance = Performance {
+            event_id,
+            name: self.event_entry(event_id)?.name,
+            starts_at: None,
+        };
+        let event = self.copy_for_import(performance).await?;
+        let vault = event.sale.vault();
+        vault.check_master(master.id()).map_err(Problem::rejected)?;
+        let seller = Seller {
+            partner: PartnerId(shop::ID.into()),
+            channel: ChannelId(shop::ID),
+            master,
+        };
+        let (is_preview, zone, now_ms) = (query.preview, self.zone(event_id), self.now_ms());
+        let read = move || {
+            let find_card = tickets::TicketId::find;
+            onsale_imports::members::read(&bytes, query, event, seller, (&zone, now_ms), find_card)
+        };
+        let import = self.parse(event_id, read).await??;
+        if !is_preview {
+            import.report.must_be_clean()?;
+            self.change_cards(event_id, &import.cards).await?;
+            if import.has_orders() {
+                self.add_shop_partner().await.map_err(map_change_failed)?;
+                self.commit_import(import.changes).await?;
+            }
+        }
+        Ok(import.report)
+    }
+
     async fn import_code_file(
         &self,
         caller: &Operator,

@@ -23,6 +23,9 @@ pub struct CounterHold {
     /// Promo codes.
     #[serde(default)]
     codes: Vec<String>,
+    /// The barcode or number of a membership card. The cart then gets its member's ticket types and discounts.
+    #[doc(hidden)]
+    pub member: Option<String>,
     /// Allows seats that are blocked with a reason. They are blocked again if the hold ends unsold, or after a refund.
     #[serde(default)]
     pub house_seats: bool,

@@ -390,15 +390,15 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
         let (refunds, refunds_fees) = sale.refund_terms(&ticket);
         // An exchange can have ended some tiers for single tickets.
         let ends_ms = Vec::from_iter(refunds.iter().map(|(end_ms, _)| *end_ms));
+        let period = sale.card_period(&ticket);
         let terms = cache
-            .entry((ticket.place.section, ticket.kind, ends_ms))
+            .entry((ticket.place.section, ticket.kind, ends_ms, period))
             .or_insert_with(|| {
                 let kind =
                     priced.and_then(|priced| priced.by.list.types.get(usize::from(ticket.kind?)));
                 let mut names = kind.map(|kind| kind.names.clone()).unwrap_or_default();
                 names.extend(kind.map(|kind| (String::new(), kind.id.clone())));
-                let type_id = sale.ticket_class(&ticket).kind;
-                let product = sale.product_of_type(ticket.place.section, type_id);
+                let product = sale.product_of_ticket(&ticket);
                 Arc::new(Terms {
                     is_pass: product.kind == ProductKind::Pass,
                     names,

@@ -1,0 +1,117 @@
+//! `onsale ctl members`: lists membership plans, and lists, imports and changes their cards.
+
+use std::path::PathBuf;
+
+use anyhow::Context as _;
+use clap::Subcommand;
+use serde_json::{Value, json};
+
+use crate::Output;
+use crate::client::Client;
+use crate::operations::percent_encode;
+use crate::reports::report;
+
+#[derive(Subcommand, Debug)]
+pub enum Verb {
+    /// List the membership plans.
+    Plans,
+    /// List or find the cards of a plan, newest first.
+    List {
+        /// The plan's event ID.
+        event_id: u64,
+        /// A part of a name, an address or a number.
+        search: Option<String>,
+        /// The `next_page` of the previous list.
+        #[arg(long)]
+        page: Option<u32>,
+    },
+    /// Import members, and update the dates of those that were imported before.
+    Import {
+        /// The plan's event ID.
+        event_id: u64,
+        /// A CSV or XLSX file.
+        file: PathBuf,
+        /// Only report what would be imported.
+        #[arg(long)]
+        preview: bool,
+    },
+    /// Change the last day of a membership, or end or resume it. No money moves.
+    Change {
+        /// The plan's event ID.
+        event_id: u64,
+        /// The card's order ID, from `members list`.
+        order_id: String,
+        /// The card's position in its order.
+        #[arg(long, default_value_t = 1)]
+        place: u16,
+        /// The new last day, such as 2027-12-31.
+        #[arg(long)]
+        valid_until: Option<String>,
+        /// End the membership.
+        #[arg(long, conflicts_with = "resume")]
+        end: bool,
+        /// Resume a membership that was ended.
+        #[arg(long)]
+        resume: bool,
+    },
+}
+
+pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
+    Ok(match verb {
+        Verb::Plans => report(
+            client.get("/v1/membership-plans")?,
+            "",
+            &[("plans", "event_id name organiser is_on_sale")],
+        ),
+        Verb::List {
+            event_id,
+            search,
+            page,
+        } => {
+            let (q, page) = (
+                percent_encode(&search.unwrap_or_default()),
+                page.unwrap_or(u32::MAX),
+            );
+            let list = client.get(&format!("/v1/events/{event_id}/members?q={q}&page={page}"))?;
+            report(
+                list,
+                "next_page",
+                &[(
+                    "members",
+                    "order_id place card name email valid_until status",
+                )],
+            )
+        }
+        Verb::Import {
+            event_id,
+            file,
+            preview,
+        } => {
+            let bytes =
+                std::fs::read(&file).with_context(|| format!("cannot read {}", file.display()))?;
+            let result = client.post_text(
+                &format!("/v1/events/{event_id}/members/import?preview={preview}"),
+                bytes,
+            )?;
+            report(
+                result,
+                "rows added existing notes error_count",
+                &[("errors", "row field message")],
+            )
+        }
+        Verb::Change {
+            event_id,
+            order_id,
+            place,
+            valid_until,
+            end,
+            resume,
+        } => {
+            let order = percent_encode(&order_id);
+            let path = format!("/v1/events/{event_id}/orders/{order}/tickets/{place}/membership");
+            let body =
+                json!({ "valid_until": valid_until, "is_ended": (end || resume).then_some(end) });
+            report(client.patch::<Value>(&path, &body)?, "log_index", &[])
+        }
+    })
+}

@@ -1,0 +1,352 @@
+//! Turns a list of members into free orders of a membership plan, and updates the dates of those that it has already.
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
+
+use domain::command::PaymentReference;
+use domain::ids::SeatRef;
+use domain::import::{ImportedOrder, ImportedTicket, Item, Places, barcode_key};
+use domain::memberships::{CardChange, Day, Period, Plan};
+use onsale_api::members::day_of;
+use onsale_api::problem::Problem;
+use onsale_api::time_zone::Zone;
+use schemars::JsonSchema;
+use serde::Deserialize;
+use sheets::{Options, Row};
+use units::message;
+use units::text::fold;
+
+use crate::cells;
+use crate::changes::{Changes, Event, PlannedItem, Seller, single_seat};
+use crate::dates::ParsedDate;
+use crate::fields::{self, Field};
+use crate::file::read_table;
+use crate::orders::{BARCODE_MIN, order_id};
+use crate::report::{ImportReport, RowError};
+use crate::request::{DateOrder, ImportKind};
+
+const DATES: [&str; 2] = ["valid_from", "valid_until"];
+/// Words beyond the statuses of orders, normalised with `fold`.
+const CURRENT: &str =
+    "current member new renewed upcoming life lifetime honorary yes y true 1 ja 正常 是";
+const FORMER: &str = "lapsed ended former resigned left deceased suspended unpaid pending no n false 0 nein inaktiv ausgetreten gekundigt 过期 已退会 否";
+const FOR_LIFE: &str =
+    "life lifetime never permanent unlimited unbefristet lebenslang 终身 永久 长期";
+
+#[rustfmt::skip] // A table.
+const FIELDS: [Field; 8] = [
+    ("name", &["full name", "member name", "last name", "surname", "family name", "member", "customer name", "nachname", "mitglied", "nom", "姓名", "会员姓名"]),
+    ("member_number", &["membership number", "member no", "membership no", "member id", "membership id", "number", "id", "mitgliedsnummer", "mitgliedsnr", "会员号", "会员编号"]),
+    ("barcode", &["card barcode", "card number", "card no", "qr code", "kartennummer", "卡号", "会员卡号", "条码"]),
+    ("valid_from", &["start date", "start", "starts", "from", "gültig ab", "gültig von", "beginn", "生效日期", "开始日期"]),
+    ("valid_until", &["valid to", "valid through", "expires", "expires on", "expiry", "expiry date", "expiration", "expiration date", "end date", "end", "ends", "until",
+        "paid until", "renewal date", "renewal due", "gültig bis", "ablauf", "ende", "有效期至", "有效期", "到期日", "到期日期"]),
+    ("status", &["membership status", "member status", "active", "statut", "状态"]),
+    ("membership", &["membership type", "membership level", "member type", "level", "tier", "plan", "type", "mitgliedschaft", "会员类型", "会员等级"]),
+    ("onsale_card", &[]),
+];
+
+#[derive(Clone, Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct MemberImportQuery {
+    /// Only reports what would be imported.
+    pub preview: bool,
+    /// The name of the sheet. Detected by default.
+    sheet: Option<String>,
+    /// The number of the row with the headings, or 0 for none. Detected by default.
+    header_row: Option<u32>,
+    /// Columns by number or letter, such as `email:3,valid_until:F`. Column 0 leaves a field out.
+    columns: Option<String>,
+    /// How to read a date such as 01/02/2027, if the file does not show it.
+    date_order: Option<DateOrder>,
+    /// Email the new cards that have not expired.
+    send_tickets: bool,
+}
+
+/// Set the `cards` before the `changes` are committed, so that no card ever has other dates.
+pub struct MemberImport {
+    pub report: ImportReport,
+    pub changes: Changes,
+    pub cards: Vec<CardChange>,
+}
+
+/// Finds a card by the number that an export gives it.
+pub type FindCard = fn(&domain::Sale, u64, &str) -> Option<domain::TicketNumber>;
+
+struct Reader<'a> {
+    event: &'a Event,
+    plan: &'a Plan,
+    zone: &'a Zone,
+    today: Day,
+    query: MemberImportQuery,
+    find_card: FindCard,
+    /// The row of each identity and barcode.
+    seen: HashMap<String, u32>,
+    without_email: Vec<u32>,
+    undated: Vec<u32>,
+    redated: Vec<u32>,
+    import: MemberImport,
+}
+
+pub fn read(
+    bytes: &[u8],
+    mut query: MemberImportQuery,
+    event: Event,
+    seller: Seller,
+    (zone, now_ms): (&Zone, u64),
+    find_card: FindCard,
+) -> Result<MemberImport, Problem> {
+    let plan = event
+        .sale
+        .membership_plan()
+        .ok_or_else(|| Problem::bad_request(message!("members.no_plan")))?;
+    event.sale.check_no_import().map_err(Problem::rejected)?;
+    let contact = fields::for_kind(ImportKind::Guests)
+        .iter()
+        .filter(|it| ["first_name", "email", "phone"].contains(&it.0));
+    let fields = Vec::from_iter(
+        FIELDS[..1]
+            .iter()
+            .chain(contact)
+            .chain(&FIELDS[1..])
+            .copied(),
+    );
+    let options = Options {
+        sheet: query.sheet.clone(),
+        header_row: query.header_row,
+        ..Options::default()
+    };
+    let table = read_table(bytes, &fields, options, query.columns.as_deref())?;
+    let mut report = ImportReport::from_table(&table, &fields);
+    if !["name", "first_name", "email"]
+        .into_iter()
+        .any(|it| table.has(it))
+    {
+        report.add_file_error(message!("import.need_names"));
+    }
+    let dates = table
+        .rows()
+        .flat_map(|row| DATES.map(|field| format!("{:.80}", row.text(field))));
+    let mut orders =
+        Vec::from_iter(dates.filter_map(|text| ParsedDate::parse(&text, zone)?.order()));
+    orders.dedup();
+    query.date_order = query
+        .date_order
+        .or(orders.first().copied().filter(|_| orders.len() == 1));
+    // One file may list the members of several plans.
+    let level = |row: &Row<'_>| fold(cells::value(row, "membership"));
+    let levels = BTreeSet::from_iter(table.rows().map(|row| level(&row)));
+    let own = [fold(&event.performance.name), fold(plan.class.as_str())];
+    let is_selective = own.iter().any(|it| levels.contains(it));
+    if levels.len() > 1 && !is_selective {
+        report
+            .notes
+            .push(message!("members.levels", event.performance.name));
+    }
+
+    let is_readable = !report.has_file_error();
+    let mut reader = Reader {
+        event: &event,
+        plan,
+        zone,
+        today: plan.day(now_ms),
+        query,
+        find_card,
+        seen: HashMap::new(),
+        without_email: Vec::new(),
+        undated: Vec::new(),
+        redated: Vec::new(),
+        import: MemberImport {
+            report,
+            changes: Changes::new(seller),
+            cards: Vec::new(),
+        },
+    };
+    let mut skipped = Vec::new();
+    for row in table.rows().filter(|_| is_readable) {
+        let is_former = is_former(&row);
+        if is_former == Ok(true) || is_selective && !own.contains(&level(&row)) {
+            skipped.push(row.number);
+        } else if let Err(error) = is_former.and_then(|_| reader.add_row(&row)) {
+            reader.import.report.add_row_error(row.number, error);
+        }
+    }
+    let Reader {
+        mut import,
+        without_email,
+        undated,
+        redated,
+        ..
+    } = reader;
+    import.report.note_rows("members.skipped", &skipped);
+    import.report.note_rows("members.no_email", &without_email);
+    import.report.note_rows("members.undated", &undated);
+    import.report.note_rows("members.redated", &redated);
+    import.changes.dry_run(vec![event], &mut import.report);
+    import.report = import.report.finish();
+    Ok(import)
+}
+
+fn is_one_of(words: &str, text: &str) -> bool {
+    let text = fold(text);
+    words.split(' ').any(|word| word == text)
+}
+
+fn is_former(row: &Row<'_>) -> Result<bool, RowError> {
+    let status = row.text("status");
+    Ok(is_one_of(FORMER, status) || !is_one_of(CURRENT, status) && cells::is_void(row)?)
+}
+
+impl Reader<'_> {
+    fn day(&mut self, row: &Row<'_>, field: &'static str) -> Result<Option<Day>, RowError> {
+        let (text, is_end) = (cells::line(row, field)?, field == "valid_until");
+        let full = match text.parse::<u16>() {
+            _ if text.is_empty() => return Ok(None),
+            _ if is_end && is_one_of(FOR_LIFE, &text) => "2099-12-31".into(),
+            Ok(year @ 1900..=2200) => format!("{year}-{}", if is_end { "12-31" } else { "01-01" }),
+            _ => text.clone(),
+        };
+        let parsed = ParsedDate::parse(&full, self.zone)
+            .ok_or_else(|| (field, message!("import.date", text)))?;
+        let date = parsed.date(self.query.date_order);
+        self.import.report.has_ambiguous_dates |= date.is_none();
+        date.map(|it| Some(day_of(it)))
+            .ok_or_else(|| (field, message!("import.date_order", text)))
+    }
+
+    /// Completes the row's dates from those that the card has, or else from the plan.
+    fn period(&mut self, row: &Row<'_>, old: Option<Period>) -> Result<Period, RowError> {
+        let (first, last) = (self.day(row, "valid_from")?, self.day(row, "valid_until")?);
+        if last.is_none() && old.is_none() {
+            self.undated.push(row.number);
+        }
+        let default =
+            old.unwrap_or_else(|| self.plan.term.period_from(first.unwrap_or(self.today)));
+        let last = last.unwrap_or(default.last);
+        let first = first.unwrap_or(default.first.min(last));
+        if first > last {
+            return Err(("valid_until", message!("members.period").into()));
+        }
+        Ok(Period { first, last })
+    }
+
+    fn check_unique(&mut self, row: &Row<'_>, value: String) -> Result<(), RowError> {
+        self.seen
+            .insert(value, row.number)
+            .map_or(Ok(()), |other| Err(("", message!("members.same", other))))
+    }
+
+    fn add_row(&mut self, row: &Row<'_>) -> Result<(), RowError> {
+        row.error_with_dates(&DATES)
+            .map_or(Ok(()), |error| Err(("", error)))?;
+        let (sale, event_id) = (&self.event.sale, self.event.performance.event_id);
+        cells::line(row, "member_number")?;
+        let (person, number) = (cells::person(row)?, cells::code(row, "member_number")?);
+        let identity = if number.is_empty() {
+            format!(
+                "member {} {}",
+                fold(&person.name),
+                person.mail.to_lowercase()
+            )
+        } else {
+            format!(
+                "member number {}",
+                number.trim_start_matches('0').to_lowercase()
+            )
+        };
+        let exported = (self.find_card)(sale, event_id, row.text("onsale_card"));
+        let (order, place) = exported
+            .and_then(|it| Some((sale.nth_order(it.order)?, it.place)))
+            .unwrap_or_else(|| {
+                (
+                    order_id(&self.import.changes.seller, &[event_id], &identity),
+                    0,
+                )
+            });
+        self.check_unique(row, format!("{} {place}", order.0))?;
+        let ticket = sale
+            .tickets(order)
+            .unwrap_or_default()
+            .into_iter()
+            .find(|it| it.number.place == place);
+        let old = ticket.and_then(|it| sale.card_period(&it));
+        let period = self.period(row, old)?;
+        let change = CardChange {
+            order,
+            place,
+            period: Some(period),
+            is_ended: None,
+        };
+        if sale.issued_ticket_count(order) > 0 {
+            if old.is_some_and(|it| it != period) {
+                self.import.cards.push(change);
+                self.redated.push(row.number);
+                self.import.report.added += 1;
+            } else {
+                self.import.report.existing += 1;
+            }
+            return Ok(());
+        }
+
+        if person.name.is_empty() && person.mail.is_empty() {
+            return Err(("name", message!("import.name").into()));
+        }
+        if person.mail.is_empty() {
+            self.without_email.push(row.number);
+        }
+        let barcode = self.barcode(row)?;
+        let import = &mut self.import;
+        let order = Box::new(ImportedOrder {
+            id: order,
+            partner: import.changes.seller.partner,
+            channel: import.changes.seller.channel,
+            reference: PaymentReference::new(number.as_bytes()).unwrap_or_default(),
+            places: Places::Named {
+                seats: vec![single_seat(SeatRef {
+                    section: 0,
+                    seat: 0,
+                })],
+            },
+            price_version: sale.price_list().map_or(0, |(version, _)| version),
+            tickets: vec![ImportedTicket {
+                barcode,
+                ..ImportedTicket::default()
+            }],
+            contact: None,
+            is_announced: self.query.send_tickets && period.last >= self.today,
+            season: Vec::new(),
+        });
+        let mut planned = PlannedItem::new(row.number, Item::Order { order });
+        planned.person = Some(Arc::new(person));
+        import.changes.add(event_id, planned);
+        import.cards.push(change);
+        import.report.added += 1;
+        Ok(())
+    }
+
+    /// Returns the key of the old card's barcode, or 0.
+    fn barcode(&mut self, row: &Row<'_>) -> Result<u64, RowError> {
+        let text = cells::code(row, "barcode")?;
+        if text.is_empty() {
+            return Ok(0);
+        }
+        if text.len() < BARCODE_MIN || text.bytes().all(|it| it == b'0') {
+            return Err((
+                "barcode",
+                message!("import.guess", format!("{text:.40}"), BARCODE_MIN),
+            ));
+        }
+        let key = barcode_key(text);
+        if self.event.sale.imported_ticket(key).is_some() {
+            return Err(("barcode", message!("import.barcode_owner").into()));
+        }
+        self.check_unique(row, format!("barcode {key}"))
+            .map(|()| key)
+    }
+}
+
+impl MemberImport {
+    pub fn has_orders(&self) -> bool {
+        !self.changes.by_event.is_empty()
+    }
+}
