@@ -115,6 +115,27 @@ check(14, "a pass is bought with camping, which is refused alone", async ({ clus
   assert.equal(await finish(page, cluster, id, "159.00"), 2);
 });
 
+check(14, "camping is bought later, once for each pass", async ({ cluster, url, tab, text }) => {
+  const id = await cluster.event(FESTIVAL);
+  const page = await tab();
+  await page.goto(url(`/e/${id}/tickets`));
+  await stepper(page, "Weekend").fill("2");
+  await finish(page, cluster, id, "364.00");
+  await page.click("a[href$='/add-ons']");
+  await stepper(page, "Camping").fill("1");
+  const offer = page.url();
+  await inspect(page, "later-add-ons");
+  await page.click("#continue");
+  assert.notEqual(await page.inputValue("[name=email]"), "");
+  // A second choice replaces the first, which would otherwise count against the passes.
+  await page.goto(offer);
+  await stepper(page, "Camping").fill("2");
+  assert.equal(await finish(page, cluster, id, "74.00"), 2);
+  await inspect(page, "later-add-ons-order");
+  await page.goto(offer);
+  await page.getByText(text("kinds.later_none")).waitFor();
+});
+
 check(14, "a day ticket shows its own day", async ({ cluster, language, url, tab }) => {
   const id = await cluster.event({
     ...FESTIVAL,

@@ -94,6 +94,7 @@ async function afterSale(page, { url }, id, order) {
   await open(page, order);
   await follow(page, "a[href*='/t/']");
   await open(page, `${order}/not-mine`);
+  await open(page, `${order}/add-ons`);
   for (const path of ["contact", "return", "give?place=1", "invoice"]) await open(page, `${order}/${path}`);
   await page.fill("[name=invoice_to]", "1 High Street");
   await submit(page);

@@ -7,6 +7,7 @@
 //! A basket can have holds in several events. A `cookie` lists the browser's holds, and the `overview` decides which of
 //! them are paid together.
 
+mod add_ons;
 mod answers;
 mod basket;
 mod change;
@@ -24,6 +25,7 @@ mod state;
 mod status;
 mod summary;
 
+pub use add_ons::place_add_ons;
 pub use holding::{Selection, adopt, held_seats, hold, on_sale, place};
 pub use limits::limit_code_attempts;
 pub use methods::{BANK_TRANSFER, page_options, provider_choices};

@@ -4,6 +4,7 @@
 //! Each kind filters the event's sections, and the buyer then chooses quantities in one shared form, whose quantity
 //! fields start with `n.`. A [`PickerRequest`] holds the request's data that all kinds need.
 
+mod add_ons;
 mod groups;
 mod products;
 mod quotes;
@@ -27,6 +28,8 @@ const ROUNDING: i64 = 2;
 pub fn routes(routes: &mut Routes) {
     routes.get("/e/{event}/places", page);
     routes.post("/e/{event}/places", page);
+    routes.get("/o/{token}/add-ons", add_ons::page);
+    routes.post("/o/{token}/add-ons", add_ons::page);
     routes.get("/e/{event}/season", season::page);
     routes.post("/e/{event}/season", season::page);
 }

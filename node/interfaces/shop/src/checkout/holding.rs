@@ -198,7 +198,16 @@ async fn renew_part(cx: &Context, basket: &Basket) -> Result<Placed, Error> {
         trip: basket.trip(),
         ..Selection::default()
     };
-    create(cx, selection, basket.clone()).await
+    match create(cx, selection, basket.clone()).await {
+        // Add-ons for an earlier order are chosen again on its page.
+        Err(Error::Refused(refusal)) if refusal.is("ADDITION_ALONE") => {
+            let mut orders = crate::orders::recent_orders(cx).into_iter();
+            let order = orders.find(|it| it.event_id == basket.id.event_id);
+            let path = order.map_or("/orders".into(), |it| it.path(cx) + "/add-ons");
+            Ok(Placed::Elsewhere(cx.url(path)))
+        }
+        placed => placed,
+    }
 }
 
 /// Places a new hold, or changes the browser's existing one.
@@ -344,7 +353,7 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
 }
 
 /// Returns whether a hold's payment has started. During a basket's payment, only its first hold says so.
-async fn is_being_paid(cx: &Context, id: &BasketId, hold: &api::GetHoldResponse) -> bool {
+pub async fn is_being_paid(cx: &Context, id: &BasketId, hold: &api::GetHoldResponse) -> bool {
     for other in cookie::without(cx, |other| other == id) {
         let started = other
             .id
@@ -387,7 +396,7 @@ async fn apply_pass(
 
 /// Finds the browser's basket for the event. The cookie works on every instance, and `unpaid` covers requests that were
 /// sent before the browser received the cookie.
-async fn earlier_basket(
+pub async fn earlier_basket(
     cx: &Context,
     unpaid: &UnpaidHolds,
     new: &Basket,
@@ -483,7 +492,7 @@ async fn check_size(cx: &Context, basket: &Basket, lines: &[api::HoldLine]) -> R
     }
 }
 
-fn count_tickets(lines: &[api::HoldLine]) -> u32 {
+pub fn count_tickets(lines: &[api::HoldLine]) -> u32 {
     use api::hold_line::Line;
     let counts = lines
         .iter()

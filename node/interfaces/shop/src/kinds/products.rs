@@ -119,7 +119,8 @@ pub fn list(
                     validity: validity(picker, stock, &stocks),
                     table_size: sizes.first().copied().filter(|_| sizes.len() == 1),
                     is_seated,
-                    can_be_preset: !has_slots || stock.starts_ms > 0,
+                    can_be_preset: (!has_slots || stock.starts_ms > 0)
+                        && stock.kind() != SectionKind::Addition,
                     is_add_on: stock.kind() == SectionKind::Addition,
                     category,
                     prices: prices(picker, listed, stock.section),
@@ -252,7 +253,7 @@ pub fn cards(picker: &PickerRequest, products: &[Product]) -> Markup {
                 }
             }
         }
-        @if picker.sale.offer.categories.iter().any(|category| category.has_accessible) {
+        @if products.iter().any(|it| !it.is_add_on) && picker.sale.offer.categories.iter().any(|category| category.has_accessible) {
             (ui::checkbox(cx, "wheelchair", cx.t("kinds.wheelchair")))
         }
     }

@@ -71,6 +71,9 @@ pub async fn page(cx: Context) -> Reply {
                 (view.status())
                 (successors(&cx, &order).await)
                 (view.tickets())
+                @if order.details.has_linked_orders {
+                    p.muted.no-print { (cx.t("kinds.later_linked")) " " a href=(cx.url("/orders")) { (cx.t("orders.title")) } }
+                }
                 (crate::questions::summary(&cx, &order.details.answers))
                 @if has_tickets && !profile.message.is_empty() { div.card { (ui::paragraphs(&profile.message)) } }
             }
@@ -328,6 +331,9 @@ impl View<'_> {
                         a href={ (self.path) "/event.ics" } { (ui::icon("calendar")) (cx.t("orders.calendar")) }
                     }
                     a href=(cx.url(format!("/e/{}", self.event.event_id))) { (ui::icon("info")) (cx.t("orders.event")) }
+                    @if !details.add_ons_allowed.is_empty() && self.event.phase() == api::EventPhase::Open {
+                        a href={ (self.path) "/add-ons" } { (ui::icon("plus")) (cx.t("kinds.buy_add_ons")) }
+                    }
                     @if details.tickets.iter().any(|ticket| ticket.can_exchange) {
                         a href={ (self.path) "/exchange" } { (ui::icon("swap")) (cx.t("orders.exchange")) }
                     }
