@@ -86,6 +86,7 @@ const ADDED_AFTER_0_3: &[&str] = &[
     "ExchangeDate",
     "GetBasket",
     "GetContact",
+    "GetRenewal",
     "GetWaitlistPlace",
     "GiveBackGift",
     "HoldAddOns",

@@ -35,6 +35,7 @@ mod refusals;
 mod replay;
 mod reports;
 mod rollout;
+mod seasons;
 mod series;
 mod session;
 mod settlement;

@@ -131,6 +131,7 @@ messages! {
     86 GetBasketRequest => query::<pb::GetBasketRequest>;
     87 HoldAddOnsRequest => command::<pb::HoldAddOnsRequest>;
     89 CheckMemberRequest => query::<pb::CheckMemberRequest>;
+    88 GetRenewalRequest => query::<pb::GetRenewalRequest>;
 }
 
 /// Decodes a message, and asserts that it survives a round trip.

@@ -134,6 +134,7 @@ impl Shop {
             return Ok(call!(self, SalesServiceClient::place_hold, hold).is_some());
         }
         let request = pb::HoldSeasonRequest {
+            renewal_code: Default::default(),
             hold: Some(hold),
             other_event_ids: purchase.events[1..].into(),
         };

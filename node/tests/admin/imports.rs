@@ -62,6 +62,8 @@ fn old_barcode_admits_until_its_ticket_is_reissued_or_refunded() {
         call("POST", &path("gate/redeem"), &body)["reason"].take()
     };
 
+    let check = call("POST", &path("tickets/check"), r#"{"code": "Old-1"}"#);
+    assert_eq!(check["is_good"], true);
     assert_eq!(scan("code", "OLD-1"), "");
     assert_eq!(scan("name", "Old-1"), "already_redeemed");
     assert_eq!(scan("code", "Old-2"), "invalid");

@@ -58,6 +58,7 @@ fn hold_request(event_id: u64, idempotency_key: Bytes, seat: u32) -> pb::PlaceHo
 
 fn season_hold(hold: pb::PlaceHoldRequest, other_events: &[u64]) -> pb::HoldSeasonRequest {
     pb::HoldSeasonRequest {
+        renewal_code: Default::default(),
         hold: Some(hold),
         other_event_ids: other_events.to_vec(),
     }

@@ -235,6 +235,7 @@ pub fn with_voucher(walk: &mut Walk<'_>) -> Result<()> {
 pub fn season(walk: &mut Walk<'_>) -> Result<()> {
     let (site, [first, second], party) = (walk.site, walk.events, walk.pick(&PARTIES)?);
     let request = pb::HoldSeasonRequest {
+        renewal_code: Default::default(),
         hold: Some(walk.basket(first, party)),
         other_event_ids: vec![second],
     };

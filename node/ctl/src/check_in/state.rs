@@ -1,4 +1,4 @@
-//! The local state of one gate: its offline bundle ([`Kit`]), and a journal of accepted scans. A scan is synced to disk
+//! The local state of one gate: its offline bundle ([`OfflineBundle`]), and a journal of accepted scans. A scan is synced to disk
 //! before the visitor is let through. A [`Passage`] is the time, gate and direction of a scan, and [`Passed`] pairs it
 //! with the ticket.
 
@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, ensure};
 use onsale_api::requests::{Redeem, UPLOAD_MAX};
 use serde::{Deserialize, Serialize};
-use tickets::kit::{Kit, Passage, Passed};
+use tickets::kit::{OfflineBundle, Passage, Passed};
 use tickets::{Scanner, Verdict};
 
 use crate::files;
@@ -45,17 +45,17 @@ struct Line {
 }
 
 /// Saves a newly downloaded bundle and the clock offset.
-pub fn store(dir: &Path, kit: Kit) -> anyhow::Result<Bundle> {
-    let shift_ms = kit.made_at_ms as i64 - files::now_ms() as i64;
+pub fn store(dir: &Path, kit: OfflineBundle) -> anyhow::Result<Bundle> {
+    let shift_ms = kit.kit.made_at_ms as i64 - files::now_ms() as i64;
     files::write_json(&dir.join(BUNDLE), &kit)?;
     files::write_json(&dir.join(CLOCK), &shift_ms)?;
     Bundle::new(kit, shift_ms)
 }
 
 impl Bundle {
-    fn new(kit: Kit, shift_ms: i64) -> anyhow::Result<Bundle> {
+    fn new(kit: OfflineBundle, shift_ms: i64) -> anyhow::Result<Bundle> {
         Ok(Bundle {
-            scanner: Scanner::new(kit).context("the offline bundle is corrupt")?,
+            scanner: Scanner::from_bundle(kit).context("the offline bundle is corrupt")?,
             shift_ms,
         })
     }
@@ -107,12 +107,12 @@ impl State {
             _lock: lock,
         };
         if state.dir.join(BUNDLE).exists() {
-            let kit: Kit = files::read_json(&state.dir.join(BUNDLE))?;
+            let kit: OfflineBundle = files::read_json(&state.dir.join(BUNDLE))?;
             ensure!(
-                kit.event_id == event_id,
+                kit.kit.event_id == event_id,
                 "{} is the data directory for event {}. Choose another with --data-dir",
                 state.dir.display(),
-                kit.event_id
+                kit.kit.event_id
             );
             let shift_ms = files::read_json(&state.dir.join(CLOCK)).unwrap_or(0);
             state.set_bundle(Bundle::new(kit, shift_ms)?);

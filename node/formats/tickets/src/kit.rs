@@ -2,6 +2,8 @@
 //! `docs/reference/ticket-codes.md` defines its JSON. In the API's names, a `Way` is an entry rule, a `Passage` is one
 //! scan at a gate, a `place` is a seat's label, and a `medium` is a linked wristband or card.
 
+use std::collections::BTreeMap;
+
 use domain::entry;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -26,6 +28,24 @@ pub struct Kit {
     /// The number of orders that the bundle covers. Any of their tickets that is not listed was returned.
     pub orders: u32,
     pub tickets: Vec<Listed>,
+}
+
+/// The offline bundle, with the codes of its season tickets.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[doc(hidden)]
+pub struct OfflineBundle {
+    #[serde(flatten)]
+    pub kit: Kit,
+    /// The ticket ID for each current season code, which is hashed like an imported barcode.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub season_codes: BTreeMap<String, String>,
+}
+
+/// Returns the hash of a ticket's season code, as 16 hexadecimal digits.
+#[doc(hidden)]
+pub fn season_code_hash(sale: &domain::Sale, ticket: &domain::Ticket) -> Option<String> {
+    let key = domain::import::barcode_key(&sale.season_code(ticket)?);
+    Some(format!("{key:016x}"))
 }
 
 /// A ticket of a paid order.
@@ -108,6 +128,10 @@ impl Listed {
             holder: String::new(),
             medium: record.medium,
             barcode: match record.barcode {
+                // This lets a scanner of release 0.3 accept a season code, until it is reissued.
+                0 if ticket.generation == 0 && sale.options().shows_season_code => {
+                    season_code_hash(sale, ticket).unwrap_or_default()
+                }
                 0 => String::new(),
                 key => format!("{key:016x}"),
             },

@@ -31,6 +31,7 @@ pub struct Scanner {
     index: BTreeMap<SearchKey, Vec<TicketNumber>>,
     /// Tickets that were imported from another system, by the hash of their original barcode.
     imported: HashMap<u64, TicketId>,
+    season_codes: BTreeMap<String, String>,
 }
 
 /// A normalised text by which tickets are looked up.
@@ -59,6 +60,7 @@ impl Scanner {
             tickets: HashMap::with_capacity(bundle.tickets.len()),
             index: BTreeMap::new(),
             imported: HashMap::new(),
+            season_codes: BTreeMap::new(),
         };
         for ticket in bundle.tickets {
             let id: TicketId = ticket.id.parse().ok()?;
@@ -81,6 +83,15 @@ impl Scanner {
         Some(scanner)
     }
 
+    /// Works like `new`, and also accepts the bundle's season codes.
+    #[doc(hidden)]
+    pub fn from_bundle(bundle: crate::kit::OfflineBundle) -> Option<Scanner> {
+        Some(Scanner {
+            season_codes: bundle.season_codes,
+            ..Scanner::new(bundle.kit)?
+        })
+    }
+
     pub fn event_id(&self) -> u64 {
         self.keys.event_id
     }
@@ -89,8 +100,11 @@ impl Scanner {
     pub fn read(&self, code: &str, now_ms: u64) -> Result<Claim, CodeError> {
         let verified = self.keys.verify(code, now_ms, CLOCK_SLACK_S);
         verified.map(Claim::Code).or_else(|error| {
-            let id = self.imported.get(&barcode_key(code));
-            id.copied().map(Claim::imported).ok_or(error)
+            let key = barcode_key(code);
+            let season = self.season_codes.get(&format!("{key:016x}"));
+            let season = season.and_then(|id| id.parse().ok()).map(Claim::season);
+            let imported = self.imported.get(&key).copied().map(Claim::imported);
+            season.or(imported).ok_or(error)
         })
     }
 

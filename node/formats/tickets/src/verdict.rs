@@ -69,6 +69,31 @@ impl Claim {
         })
     }
 
+    pub(crate) fn season(ticket: TicketId) -> Claim {
+        Claim::Code(crate::VerifiedCode {
+            ticket,
+            kind: 0,
+            is_rotating: false,
+        })
+    }
+
+    /// Looks for a code that the event has not signed: an imported barcode or a season code.
+    #[doc(hidden)]
+    pub fn unsigned_in(sale: &domain::Sale, text: &str) -> Option<Claim> {
+        let Some((number, is_current)) = sale.read_season_code(text) else {
+            return Claim::imported_in(sale, domain::import::barcode_key(text));
+        };
+        let Ok(ticket) = sale.ticket(number) else {
+            return Some(Claim::Number(number));
+        };
+        let mut id = TicketId::from(&ticket);
+        if !is_current {
+            // It stands for an earlier code of the ticket. If there was none, it is not genuine.
+            id.generation = id.generation.checked_sub(1)?;
+        }
+        Some(Claim::season(id))
+    }
+
     /// Looks for another system's barcode in a sale.
     pub fn imported_in(sale: &domain::Sale, barcode_key: u64) -> Option<Claim> {
         let number = sale.imported_ticket(barcode_key)?;

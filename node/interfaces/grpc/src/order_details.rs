@@ -170,6 +170,8 @@ impl EncryptedDetails {
         let season = sale
             .season(id)
             .filter(|season| season.standing != SeasonStatus::Unsold);
+        let renewal = sale.renewal_invitation(id, actions_at_ms.unwrap_or(sale.now_ms()));
+        let renewal_code = renewal.map(|it| it.period.code(id).to_be_bytes().to_vec());
         let details = pb::GetOrderDetailsResponse {
             order: Some(orders::order_message(
                 order,
@@ -204,6 +206,8 @@ impl EncryptedDetails {
             has_linked_orders: !sale.party_orders(id).is_empty(),
             is_disputed: sale.is_disputed(id),
             receipts: case.receipts.into_iter().collect(),
+            renewal_event_id: renewal.map_or(0, |it| it.event.0),
+            renewal_code: renewal_code.unwrap_or_default().into(),
             season_event_id: season.map_or(0, |season| season.terms.first.0),
             basket_event_ids: sale.basket(id).map_or_else(Vec::new, |basket| {
                 basket.parts.iter().map(|part| part.event.0).collect()

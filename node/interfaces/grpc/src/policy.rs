@@ -115,6 +115,7 @@ const fn row(method: usize) -> Policy {
         rpc::START_BASKET_PAYMENT => (Right::Sell, Scope::Event, Some(Payments)),
         rpc::GET_BASKET => (Right::Sell, Scope::Event, CORE),
         rpc::CANCEL_SEASON => (Right::Sell, Scope::Event, CORE),
+        rpc::GET_RENEWAL => (Right::Sell, Scope::Event, CORE),
         rpc::GET_SEASON => (Right::Sell, Scope::Event, CORE),
         _ => panic!("an rpc has no row in grpc/policy.rs"),
     };

@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use domain::ids::{OrderId, SaleId};
+use domain::season::queries::GetRenewal;
 use futures::future::try_join_all;
 use onsale_engine::input::{Checkout, Violations};
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
@@ -32,6 +33,7 @@ use crate::{CallCategory, Port, deadline, output, status};
 /// The pause between polls of a round. It doubles each time.
 const PAUSE_MIN: Duration = Duration::from_millis(10);
 const PAUSE_MAX: Duration = Duration::from_millis(80);
+const LABELS_TIMEOUT: Duration = Duration::from_secs(1);
 
 type RpcResult<T> = Result<Response<T>, Status>;
 
@@ -163,6 +165,16 @@ impl SeasonService for Seasons {
         let first = request.get_ref().event_id;
         self.admit(&request, first, &request.get_ref().other_event_ids)?;
         let message = request.get_ref();
+        let (call, events) = (
+            Call::new(&request),
+            [&[first], &message.other_event_ids[..]].concat(),
+        );
+        // If an event does not answer, the purchase decides what becomes of it.
+        let check = tokio::time::timeout(
+            LABELS_TIMEOUT,
+            self.check_same_labels(&call, &events, &message.hold_id),
+        );
+        check.await.unwrap_or(Ok(()))?;
         let checkout = Checkout::read(message, "", message.contact.as_ref(), &message.holders);
         if let Some(checkout) = checkout.map_err(status::bad_request)? {
             let call = Call::new(&request).checking(message.contact.as_ref(), "");
@@ -208,6 +220,37 @@ impl SeasonService for Seasons {
         })
         .await?;
         Ok(Response::new(pb::CancelSeasonResponse {}))
+    }
+
+    async fn get_renewal(
+        &self,
+        request: Request<pb::GetRenewalRequest>,
+    ) -> RpcResult<pb::GetRenewalResponse> {
+        let (partners, message) = (self.port.partners()?, request.get_ref());
+        let event = SaleId(message.event_id);
+        let caller = partners.admit(&request)?;
+        partners.check_visible(&caller, event)?;
+        let min_level = domain::Feature::SeasonCards.level();
+        if min_level > partners.router.log_level() {
+            return Err(status::upgrade_unfinished(min_level));
+        }
+        let code = parse_id("renewal_code", &message.renewal_code)?;
+        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+        let read = onsale_engine::exchanges::read(&*partners.router, event, GetRenewal { code });
+        let (offer, until_ms) = (tokio::time::timeout_at(deadline, read).await)
+            .unwrap_or(Err(FailureReason::DeadlinePassed))
+            .map_err(|reason| status::failed(reason, 0))?
+            .map_err(|reason| status::rejected(reason, 0))?;
+        let places = offer
+            .places
+            .into_iter()
+            .map(|(place, ticket_type)| pb::RenewalPlace {
+                section: place.section.into(),
+                seat: place.seat,
+                ticket_type,
+            });
+        let places = places.collect();
+        Ok(Response::new(pb::GetRenewalResponse { places, until_ms }))
     }
 
     async fn get_season(

@@ -78,6 +78,7 @@ impl OrderTickets {
                     departs_ms: sale.departs_ms(section).unwrap_or(0),
                     entry: entry_period(&product),
                     starts_ms: Some(product.starts_ms.unwrap_or(0)),
+                    season_code: sale.shown_season_code(&ticket).unwrap_or_default(),
                     ..Ticket::default()
                 },
                 ticket,

@@ -23,7 +23,7 @@ pub fn routes(routes: &mut RouteTable) {
         .body::<Upload>().response::<responses::Uploaded>()
         .summary("Uploads the scans that a gate made while offline.");
     routes.get("/v1/events/{event_id}/gate/kit", needs(CheckTickets).all_orders(true), offline_bundle)
-        .response::<tickets::kit::Kit>()
+        .response::<tickets::kit::OfflineBundle>()
         .summary("Returns the offline bundle, which lets a scanner work without a network.");
     routes.get("/v1/events/{event_id}/gate", needs(CheckTickets), report)
         .response::<responses::GateReport>()
@@ -52,7 +52,7 @@ async fn upload(call: Call) -> Response {
 
 async fn offline_bundle(call: Call) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
-    call.reply(move |admin| async move { admin.offline_bundle(event_id, key).await })
+    call.reply(move |admin| async move { admin.scanner_bundle(event_id, key).await })
         .await
 }
 

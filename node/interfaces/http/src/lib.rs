@@ -65,6 +65,7 @@ mod revocation;
 mod route_table;
 mod routes;
 mod search;
+mod seasons;
 mod seats;
 mod series;
 mod session;

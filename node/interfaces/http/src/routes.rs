@@ -51,6 +51,7 @@ pub(crate) fn table() -> RouteTable {
     table.add("Counter", crate::slots::routes);
     table.add("Counter", crate::till::routes);
     table.add("Counter", crate::refunds::routes);
+    table.add("Counter", crate::seasons::routes);
     table.add("Orders", search::routes);
     table.add("Orders", crate::orders::routes);
     table.add("Orders", crate::answers::routes);

@@ -32,6 +32,9 @@ pub fn routes(routes: &mut Routes) {
     routes.post("/o/{token}/add-ons", add_ons::page);
     routes.get("/e/{event}/season", season::page);
     routes.post("/e/{event}/season", season::page);
+    routes.public("^/season-seats/{event}", 1, season::map::seats_file);
+    routes.get("/e/{event}/renew/{code}", season::renewal::page);
+    routes.post("/e/{event}/renew/{code}", season::renewal::page);
 }
 
 /// Returns the picker of an event, or `None` if the seat picker suits it.

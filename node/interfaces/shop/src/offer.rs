@@ -174,6 +174,10 @@ impl Sale {
     /// Returns a ticket type's name in `language` from the listing or the price list. Falls back to its name in another
     /// language, and then to its humanized ID. A name that only repeats the ID counts as missing.
     pub fn type_name(&self, language: Language, id: &str) -> String {
+        // The public offer lacks a season ticket's type, but has the one that it was derived from.
+        let is_listed = |id: &str| (self.offer.ticket_types.iter()).any(|it| it.ticket_type == id);
+        let base = id.strip_prefix("season-").filter(|_| !is_listed(id));
+        let id = base.filter(|base| is_listed(base)).unwrap_or(id);
         let mut types = self.offer.ticket_types.iter();
         let kind = types.find(|kind| kind.ticket_type.eq_ignore_ascii_case(id));
         let names = kind.map_or(&[][..], |kind| &kind.names);

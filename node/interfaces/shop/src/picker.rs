@@ -37,6 +37,13 @@ pub struct Picker<'a> {
     pub extra: Option<Markup>,
     /// Why the posted choice was refused.
     pub refusal: Option<&'a Refusal>,
+    pub season: Option<Season>,
+}
+
+/// The prices and the available seats of all dates of a season ticket.
+pub struct Season {
+    pub sale: Arc<Sale>,
+    pub available: Availability,
 }
 
 /// The state that all views share.
@@ -64,7 +71,7 @@ pub async fn picker(cx: &Context, picker: Picker<'_>) -> Result<Markup, Error> {
     let form = Form {
         cx,
         picker: &picker,
-        sale: &sale,
+        sale: picker.season.as_ref().map_or(&sale, |it| &it.sale),
         choice: Choice::read(cx),
     };
     let has_seats = sale.offer.has_seats;
@@ -150,6 +157,9 @@ impl Form<'_> {
         let mut available = Availability::load(self.cx, self.picker.event_id, &self.sale.offer)
             .await
             .ok()?;
+        if let Some(season) = &self.picker.season {
+            available.intersect(&season.available);
+        }
         // Mark seats in categories that cannot be bought as unavailable, and the buyer's own held seats as available.
         let mut categories = 0..self.sale.offer.categories.len() as u32;
         if !categories.all(|category| self.sells(category)) {

@@ -6,7 +6,8 @@ import { rotatingCode } from "./totp.js";
 const CACHE = "tickets";
 const CLOCK = "ticket-clock";
 
-const box = /** @type {HTMLElement} */ (document.getElementById("rotating"));
+/** A season ticket has only its static code. */
+const box = document.getElementById("rotating") ?? document.createElement("div");
 const status = /** @type {HTMLElement} */ (document.getElementById("offline"));
 const { pattern = "", key = "" } = box.dataset;
 const periodMs = Number(box.dataset.periodMs);
@@ -16,6 +17,7 @@ let offsetMs = 0;
 let shown = "";
 
 function draw() {
+  if (!pattern) return;
   const nowMs = Date.now() + offsetMs;
   const code = rotatingCode(pattern, key, periodMs, nowMs);
   if (code !== shown) box.querySelector("path")?.setAttribute("d", qrPath((shown = code)));

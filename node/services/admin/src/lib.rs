@@ -12,6 +12,8 @@ mod events;
 pub mod money;
 pub mod notifications;
 mod operations;
+#[doc(hidden)]
+pub mod seasons;
 mod team;
 
 // Shared by several subjects.
@@ -26,6 +28,7 @@ mod organisers;
 mod records;
 mod refusals;
 mod replicas;
+mod season_parts;
 mod seats;
 pub mod shop;
 mod type_erased;

@@ -49,6 +49,7 @@ pub struct WholeTicket {
     holder: Option<Arc<Envelope>>,
     /// Whether the buyer may see its barcode, because it is neither transferred nor offered for resale.
     pub is_buyers: bool,
+    season_code: Option<String>,
 }
 
 impl WholeTicket {
@@ -57,7 +58,8 @@ impl WholeTicket {
     }
 
     pub fn code(&self, key: &EventKey) -> String {
-        key.code(TicketId::from(&self.ticket), self.ticket.kind.unwrap_or(0))
+        let own = || key.code(TicketId::from(&self.ticket), self.ticket.kind.unwrap_or(0));
+        self.season_code.clone().unwrap_or_else(own)
     }
 }
 
@@ -68,6 +70,7 @@ impl WholeOrder {
         let tickets = tickets.into_iter().map(|ticket| WholeTicket {
             ticket,
             listed: Listed::of(sale, &ticket),
+            season_code: sale.shown_season_code(&ticket),
             holder: sale.holder(ticket.number).cloned(),
             is_buyers: sale
                 .ticket_record(ticket.number)

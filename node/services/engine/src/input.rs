@@ -28,6 +28,8 @@ pub use self::checkout::{Checkout, EncryptedCommand, second_key};
 pub use self::lists::CommandBuffers;
 pub use self::lists::{read_buyer, read_trip, read_types};
 pub use self::personal::{HasPersonalData, WithEnvelope};
+#[doc(hidden)]
+pub use self::season::SeasonHold;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{

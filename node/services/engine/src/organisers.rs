@@ -151,6 +151,11 @@ impl Organisers {
         }
     }
 
+    /// Reads an event's packed layout from its leader.
+    pub async fn layout(&self, event: SaleId) -> Result<Bytes, FailureReason> {
+        retry(|| self.call_leader(event, Call::Layout(true))).await
+    }
+
     /// Reads an organiser. One that does not exist yet answers as an empty one.
     pub async fn query<Q: NumberedQuery>(
         &self,

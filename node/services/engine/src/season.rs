@@ -1,4 +1,5 @@
-//! Sends a season-ticket coordinator's commands to the season's other events, through the gateway like any call.
+//! Finds the events of a season, and sends a season-ticket coordinator's commands to the others, through
+//! the gateway like any call.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -8,7 +9,7 @@ use actors::codec::answer::{Answer, FailureReason};
 use actors::codec::record;
 use actors::season_coordinator::SaleClient;
 use cluster::Cluster;
-use cluster::map::MapRejection;
+use cluster::map::{Map, MapRejection, SaleEntry};
 use cluster::node::MapFailure;
 use domain::command::{Request, Service};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
@@ -24,6 +25,21 @@ pub use self::SaleAccess as Reach;
 
 /// Long enough to outlast a leader election.
 const TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Returns the events of the season with this name, by date. They have the organiser and the mode of `like`.
+#[doc(hidden)]
+pub fn events<'a>(map: &'a Map, like: &SaleEntry, name: &str) -> Vec<&'a SaleEntry> {
+    if name.is_empty() {
+        return Vec::new();
+    }
+    let mut events = Vec::from_iter(map.sales.values().filter(|it| {
+        it.details.season == name
+            && (&it.organiser, it.test_mode) == (&like.organiser, like.test_mode)
+            && it.state != cluster::map::SaleState::Reserved
+    }));
+    events.sort_by_key(|it| it.starts_at_ms);
+    events
+}
 
 /// The handles needed to reach any sale. The engine owns them.
 pub struct SaleAccess {

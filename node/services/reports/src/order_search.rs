@@ -55,6 +55,7 @@ impl OrderSearch {
         let tickets = by_medium
             .into_iter()
             .chain(sale.imported_ticket(domain::import::barcode_key(text)))
+            .chain(sale.read_season_code(text).map(|(number, _)| number))
             .chain(TicketId::find(sale, event_id, text))
             .chain(decoded.map(|code| code.ticket.number));
         OrderSearch {

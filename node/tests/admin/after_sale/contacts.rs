@@ -44,6 +44,7 @@ fn start_season(sale: &TestSale, other: u64, mail: &str) -> pb::Payment {
         ..Default::default()
     };
     let hold = pb::HoldSeasonRequest {
+        renewal_code: Default::default(),
         hold: Some(hold),
         other_event_ids: vec![other],
     };

@@ -117,6 +117,14 @@ impl Row for Route {
             if let Some(auth) = &credential.header {
                 request = request.header("authorization", auth);
                 // Only the caller who placed a hold can sell it.
+                if let Some(event) = path.strip_suffix("/season/orders") {
+                    let hold = ApiCall::anonymous("POST", &format!("{event}/season/holds"))
+                        .header("authorization", auth)
+                        .body(crate::admin::seasons::CART);
+                    let hold = hold.send_to(&node.local.nodes()[0].http_address).json();
+                    let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash" });
+                    request = request.body(&order.to_string());
+                }
                 if let Some(counter) = path.strip_suffix("/counter/orders") {
                     let hold = ApiCall::anonymous("POST", &format!("{counter}/counter/holds"))
                         .header("authorization", auth);
@@ -305,6 +313,9 @@ impl Route {
         }
         let event = node.add_event(OPERA);
         let post = |verb, body| drop(node.post(&format!("/v1/events/{event}/{verb}"), body));
+        if self.tail().starts_with("/season/") {
+            crate::admin::seasons::link_new_date(node, event);
+        }
         // First leave the event as it is, give it a waiting room with one visitor, or put it on sale.
         match (self.method, self.tail()) {
             (_, "" | "/open") | ("POST", "/queue") => {}
@@ -358,6 +369,12 @@ impl Route {
             }
             (_, "/v1/customers/{customer_id}/correct-email") => {
                 json!({ "email": format!("new{}@buyer.example", unique_number()) })
+            }
+            (_, "/season/holds") => return crate::admin::seasons::CART.into(),
+            (_, "/season/orders") => json!({}),
+            (_, "/season/renewals") => {
+                let name = crate::admin::seasons::link_new_date(node, node.add_event(OPERA));
+                json!({ "previous_season": name, "until": "2098-01-01T12:00", "preview": true })
             }
             (_, "/v1/tills") => crate::admin::till::open_request(),
             (_, "/v1/tills/{till_id}/movements") => json!({ "amount": 1, "note": "Change" }),

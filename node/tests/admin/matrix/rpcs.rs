@@ -375,6 +375,7 @@ impl Row for Rpc {
                 rpc_sample(node, label, request)
             }
             "start_basket_payment" | "get_basket" => basket_sample(node, label, event_id),
+            "get_renewal" => rpc_sample(node, label, crate::admin::seasons::renewal(node)),
             _ if self.method.path.contains("SeasonService") => season_sample(node, label, event_id),
             other => panic!("{other} needs a sample"),
         }
@@ -417,6 +418,7 @@ fn season_sample<'a>(node: &'a TestNode, label: &'static str, event_id: u64) -> 
     let hold = best_hold(event_id, 1);
     let (hold_id, order_id, idempotency_key) = (hold.idempotency_key.clone(), id(), id());
     let hold = pb::HoldSeasonRequest {
+        renewal_code: Default::default(),
         hold: Some(hold),
         other_event_ids: other_event_ids.clone(),
     };

@@ -390,6 +390,7 @@ impl SeasonShop {
 
     fn hold(&self) -> Bytes {
         let request = pb::HoldSeasonRequest {
+            renewal_code: Default::default(),
             hold: Some(best_hold(self.first, 1)),
             other_event_ids: vec![self.second],
         };

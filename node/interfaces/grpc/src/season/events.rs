@@ -1,6 +1,5 @@
 //! Finds the events that an organiser sells together as a season.
 
-use cluster::map::{SaleEntry, SaleState};
 use domain::season::EVENTS_MAX;
 use proto::channel::v1::SaleOffer;
 
@@ -19,15 +18,8 @@ pub(crate) fn add_to(offer: &mut SaleOffer, event_id: u64, partners: &Partners) 
         return;
     };
     let now_ms = partners.clock.confirmed_ms() as i64;
-    // Count the upcoming events of the same season, except those that are still being created (`Reserved`).
-    let is_in_season = |other: &&SaleEntry| {
-        (&other.details.season, &other.organiser, other.test_mode)
-            == (&event.details.season, &event.organiser, event.test_mode)
-            && other.state != SaleState::Reserved
-            && other.starts_at_ms > now_ms
-    };
-    let mut events: Vec<&SaleEntry> = map.sales.values().filter(is_in_season).collect();
-    events.sort_by_key(|event| event.starts_at_ms);
+    let mut events = onsale_engine::season::events(&map, event, &event.details.season);
+    events.retain(|event| event.starts_at_ms > now_ms);
     if (2..=EVENTS_MAX).contains(&events.len()) {
         offer.season.clone_from(&event.details.season);
         offer.season_event_ids = events.iter().map(|event| event.sale_id).collect();

@@ -5,7 +5,7 @@
 use bytes::Bytes;
 use domain::rejection::Rejection;
 use futures::future::join_all;
-use onsale_engine::input::Violations;
+use onsale_engine::input::{SeasonHold, Violations};
 use onsale_engine::routing::peer::is_rejected_with;
 use proto::channel::v1 as pb;
 use proto::channel::v1::hold_line::Line;
@@ -15,7 +15,7 @@ use tonic::{Request, Status};
 
 use super::view::{is_rejection, with_event_id};
 use super::{Call, Seasons};
-use crate::sales::id_or_key;
+use crate::sales::{id_or_key, parse_id};
 use crate::status;
 
 impl Seasons {
@@ -27,7 +27,11 @@ impl Seasons {
         let hold = validate(message.hold.clone())?;
         let deadline = self.admit(&request, hold.event_id, &message.other_event_ids)?;
         let call = Call::new(&request);
-        let hold = self.hold_or_release(&call, hold, &message.other_event_ids);
+        let code = Some(&message.renewal_code).filter(|code| !code.is_empty());
+        let renewal_code = code
+            .map(|code| parse_id("renewal_code", code))
+            .transpose()?;
+        let hold = self.hold_or_release(&call, hold, renewal_code, &message.other_event_ids);
         let result = timeout_at(deadline, hold).await;
         result.unwrap_or_else(|_| Err(status::unknown_outcome()))
     }
@@ -38,21 +42,26 @@ impl Seasons {
         &self,
         call: &Call,
         hold: pb::PlaceHoldRequest,
+        renewal_code: Option<u128>,
         others: &[u64],
     ) -> Result<pb::HoldSeasonResponse, Status> {
         let first = hold.event_id;
-        let result = self.sales.execute(call.new_request(hold.clone())).await;
+        let place = |hold| {
+            self.sales
+                .execute(call.new_request(SeasonHold { hold, renewal_code }))
+        };
+        let result = place(hold.clone()).await;
         let done = result.map_err(|error| with_event_id(first, error))?.done;
         let hold_id = id_or_key(hold.hold_id.clone(), hold.idempotency_key.clone());
         let lines = same_seats(&hold.lines, &done.seats);
 
         let results = others.iter().map(|event_id| {
-            self.sales.execute(call.new_request(pb::PlaceHoldRequest {
+            place(pb::PlaceHoldRequest {
                 event_id: *event_id,
                 lines: lines.clone(),
                 pass_token: String::new(),
                 ..hold.clone()
-            }))
+            })
         });
         let results = join_all(results.collect::<Vec<_>>()).await;
         let (mut held_in, mut errors) = (vec![first], Vec::new());
@@ -138,6 +147,37 @@ impl Seasons {
             return Err(status::rejected(Rejection::PriceAboveMaximum { total }, 0));
         }
         Ok(response)
+    }
+
+    /// Refuses holds whose equal indices are different seats. The purchase itself checks everything else.
+    pub(super) async fn check_same_labels(
+        &self,
+        call: &Call,
+        events: &[u64],
+        hold_id: &Bytes,
+    ) -> Result<(), Status> {
+        let read = events.iter().map(|event_id| {
+            self.sales.get_hold(call.new_request(pb::GetHoldRequest {
+                event_id: *event_id,
+                hold_id: hold_id.clone(),
+                name_seats: true,
+            }))
+        });
+        let read = join_all(read.collect::<Vec<_>>()).await;
+        let mut holds = events
+            .iter()
+            .zip(read)
+            .filter_map(|(id, read)| Some((*id, read.ok()?.into_inner())));
+        let Some((_, first)) = holds.next() else {
+            return Ok(());
+        };
+        match holds.find(|(_, hold)| hold.seats == first.seats && hold.names != first.names) {
+            Some((id, _)) => Err(with_event_id(
+                id,
+                status::rejected(Rejection::SeasonSeatsDiffer, 0),
+            )),
+            None => Ok(()),
+        }
     }
 
     pub(super) async fn release(

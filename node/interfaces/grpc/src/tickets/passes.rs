@@ -199,7 +199,7 @@ fn pass_content(event: EventEntry, ticket: Ticket) -> Result<PassContent, Status
         ticket_type: non_empty_or(&ticket.ticket_type_name, &ticket.ticket_type).into(),
         holder: ticket.holder,
         seats: seats.collect(),
-        code: ticket.code,
+        code: non_empty_or(&ticket.season_code, &ticket.code).into(),
         rotating_pattern: rotating.value_pattern,
         rotating_key: rotating.key,
     })

@@ -50,9 +50,11 @@ async function find(bundle, { by, text }, nowMs) {
       : { id: proof.id, type: bundle.types[proof.type] ?? "", place: "" };
     return ticket ? { ticket, proof } : missing(proof.id);
   }
-  // Not a valid code of ours: try a barcode imported from another system, then a typed number.
-  const imported = byBarcode(await barcodeKey(text));
+  // Not a valid code of ours: try a season code or an imported barcode, then a typed number.
+  const key = await barcodeKey(text);
+  const imported = byBarcode(key);
   if (imported === "returned") return RETURNED;
+  if (imported?.season_code === key) return { ticket: imported };
   if (imported) {
     const { number, print } = ticketId(imported.id);
     // An imported barcode counts as generation 0, so a reissue revokes it. It is exempt from the rotating-code rule.

@@ -10,7 +10,7 @@ import { read, write } from "./storage.js";
 /**
  * @typedef {{id: string, type: string, place: string, section?: number | null, holder?: string, buyer?: string,
  *   medium?: string, barcode?: string, is_blocked?: boolean, is_rotating_only?: boolean, scans?: Api["Passage"][],
- *   answers?: Api["QuestionAnswer"][]}} Ticket
+ *   season_code?: string, answers?: Api["QuestionAnswer"][]}} Ticket
  */
 /** @typedef {{number: number, issued: number, tickets: Ticket[], returned?: string[]}} Order */
 /** @typedef {Record<string, Record<string, string>>} TypeNames */
@@ -41,7 +41,8 @@ let isStored = true;
 function indexOrder(order) {
   orders[order.number] = order;
   for (const barcode of order.returned ?? []) orderByIdentifier.set(barcode, order.number);
-  for (const { barcode, medium } of order.tickets) {
+  for (const { barcode, season_code, medium } of order.tickets) {
+    if (season_code) orderByIdentifier.set(season_code, order.number);
     if (barcode) orderByIdentifier.set(barcode, order.number);
     if (medium) orderByIdentifier.set(`medium ${mediumKey(medium)}`, order.number);
   }
@@ -85,7 +86,7 @@ export function byNumber(id) {
 export function byBarcode(key) {
   const order = orders[orderByIdentifier.get(key) ?? 0];
   return (
-    order?.tickets.find(({ barcode }) => barcode === key) ??
+    order?.tickets.find(({ barcode, season_code }) => barcode === key || season_code === key) ??
     (order?.returned?.includes(key) ? /** @type {const} */ ("returned") : undefined)
   );
 }

@@ -47,7 +47,7 @@ async function askNode(request) {
  * @returns {Promise<Claim | undefined>}
  */
 export async function recognise(text) {
-  if (claimedId(text)) return { by: "code", text };
+  if (claimedId(text) || /^S[0-9A-F]{56}$/i.test(text)) return { by: "code", text };
   if (readNumber(text)) return { by: "number", text };
   if (!offlineBundle()) return undefined;
   if (byBarcode(await barcodeKey(text))) return { by: "code", text };

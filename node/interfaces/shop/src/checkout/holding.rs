@@ -17,6 +17,8 @@ use crate::queue::{Gate, gate};
 
 /// The member class to which a price list gives its season discount.
 const SEASON_MEMBER: &str = "season";
+/// Has the ID of a hold and its renewal code, so that the hold can be placed again after it expires.
+const RENEWAL_COOKIE: &str = "renewal";
 const GROUP_CHARS_MAX: usize = 64;
 
 #[derive(Default)]
@@ -24,6 +26,7 @@ pub struct Selection {
     pub event_id: u64,
     /// The other dates of a season ticket.
     pub other_event_ids: Vec<u64>,
+    pub renewal_code: Bytes,
     pub lines: Vec<api::HoldLine>,
     pub codes: Vec<String>,
     pub trip: Option<api::Trip>,
@@ -193,6 +196,10 @@ async fn renew_part(cx: &Context, basket: &Basket) -> Result<Placed, Error> {
     let selection = Selection {
         event_id: basket.id.event_id,
         other_event_ids: basket.id.other_event_ids.clone(),
+        renewal_code: (cx.cookie(RENEWAL_COOKIE))
+            .and_then(|it| hex::decode(it.strip_prefix(&hex::encode(&basket.id.hold))?).ok())
+            .unwrap_or_default()
+            .into(),
         lines: basket.lines(),
         codes: basket.codes.clone(),
         trip: basket.trip(),
@@ -219,6 +226,7 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
         codes,
         trip,
         total_max,
+        renewal_code,
         ..
     } = selection;
     let sale = offer::load(cx, event_id).await?;
@@ -253,7 +261,10 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
     if today_ms > confirmed_ms() {
         basket.reopened_ms = today_ms;
     }
-    if let Some(queue) = apply_pass(cx, &mut request, &mut basket).await? {
+    if !renewal_code.is_empty() {
+        let value = hex::encode([&basket.id.hold[..], &renewal_code[..]].concat());
+        cx.set_cookie(RENEWAL_COOKIE, &value, None);
+    } else if let Some(queue) = apply_pass(cx, &mut request, &mut basket).await? {
         return Ok(Placed::Elsewhere(queue));
     }
     let tickets = check_size(cx, &basket, &request.lines).await?;
@@ -326,6 +337,7 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
         let other_event_ids = basket.id.other_event_ids.clone();
         let request = api::HoldSeasonRequest {
             hold: Some(request),
+            renewal_code,
             other_event_ids,
         };
         cx.call(request).await.map(drop)

@@ -3,42 +3,47 @@
 //! Each date is a separate event. The *party* is the number of tickets of each type. Under load, the engine *sheds*
 //! (refuses) reads, and the page then does without seat suggestions or prices.
 
+mod dates;
+pub mod map;
+pub mod renewal;
 mod suggestions;
 
 use api::hold_line::Line;
 use futures::future::try_join_all;
 
+use self::dates::Dates;
 use super::visit::{PickerRequest, Problem, count};
 use crate::checkout::{Selection, limit_code_attempts, place};
 use crate::prelude::*;
 
 pub async fn page(cx: Context) -> Reply {
     let sale = crate::offer::from_path(&cx).await?;
-    let date_ids = sale.offer.season_event_ids.iter();
-    let reads: Vec<_> = date_ids.map(|id| crate::offer::load(&cx, *id)).collect();
-    let dates = try_join_all(reads).await?;
-    let mut events: Vec<&api::Event> = dates.iter().map(|date| &date.event).collect();
-    events.retain(|event| !event.cancelled && event.phase() != api::EventPhase::Closed);
-    let ids: Vec<u64> = events.iter().map(|event| event.event_id).collect();
-    // With fewer than two dates left, there is no season to sell.
-    if ids.len() < 2 {
+    let Some(dates) = Dates::load(&cx, &sale).await? else {
         return cx.redirect(format!("/e/{}", sale.event.event_id));
-    }
+    };
+    let ids = dates.ids();
     let mut picker = match PickerRequest::load(&cx, ids[0]).await? {
         Ok(picker) => picker,
         Err(path) => return Ok(Response::redirect(&path)),
     };
     // A season is not on sale until all its dates are published.
-    if dates.iter().any(|date| date.is_hidden()) {
+    if dates.0.iter().any(|date| date.is_hidden()) {
         (picker.sale, picker.is_open) = (sale, false);
         return picker
             .show(html! {}, cx.t("kinds.season_link"), None, html! {})
             .await;
     }
+    picker.sale = dates.offer(&cx).await?;
+    let name = picker.name(&sale.offer.season);
+    let title = cx.tf("kinds.season_title", &[("name", &name)]);
     let (party, mut problem) = match party(&picker) {
         Ok(party) => (party, None),
         Err(error) => (Vec::new(), Some(picker.problem(error, None)?)),
     };
+    let has_map = picker.plan.is_some() && picker.is_open && !party.is_empty();
+    if has_map && matches!(cx.value("view"), "map" | "list") {
+        return Box::pin(map::page(&picker, &dates, party, &title)).await;
+    }
     if cx.is_post() && problem.is_none() {
         // The form carries the total that the buyer saw for each choice of seats.
         let total_field = format!("shown.{}", cx.value("places"));
@@ -50,7 +55,7 @@ pub async fn page(cx: Context) -> Reply {
     }
     let mut seats = html! {};
     if !party.is_empty() {
-        let load = Box::pin(priced_choices(&picker, &ids, &party));
+        let load = Box::pin(priced_choices(&picker, &dates, &party));
         match limit_code_attempts(&cx, picker.codes().len(), load).await {
             Ok(choices) => {
                 seats = seat_form(&picker, party_size(&party), &choices, problem.as_ref())
@@ -58,27 +63,11 @@ pub async fn page(cx: Context) -> Reply {
             Err(error) => problem = Some(picker.problem(error, None)?),
         }
     }
-    let name = picker.name(&sale.offer.season);
-    let prefix = format!("{name}: ");
     let body = html! {
-        details.card open[events.len() <= 6] {
-            summary { (cx.tf("kinds.season_dates", &[("n", &events.len())])) }
-            ul.list {
-                @for event in &events {
-                    li {
-                        div.grow {
-                            b { (cx.title(event).trim_start_matches(prefix.as_str())) }
-                            div.small.muted { (cx.event_dates(event)) }
-                        }
-                        span.small.muted { (event.venue) }
-                    }
-                }
-            }
-        }
+        (dates.list(&cx, &name))
         (party_form(&picker))
         (seats)
     };
-    let title = cx.tf("kinds.season_title", &[("name", &name)]);
     picker.show(html! {}, &title, problem, body).await
 }
 
@@ -144,16 +133,18 @@ fn party_form(picker: &PickerRequest) -> Markup {
             }
             (picker.code_field(false))
             button.button.no-js-only { (cx.t("kinds.show_seats")) }
+            @if picker.plan.is_some() { p { button.button name="view" value="map" { (cx.t("kinds.season_map")) } } }
         }
     }
 }
 
 /// Returns the places that are available on all dates, or `None` while the engine sheds the plan or the seats.
-async fn suggest_seats(picker: &PickerRequest, ids: &[u64], party: u32) -> Option<Vec<Choice>> {
+async fn suggest_seats(picker: &PickerRequest, dates: &Dates, party: u32) -> Option<Vec<Choice>> {
     let (cx, plan) = (&picker.cx, picker.plan.as_ref()?);
-    let reads: Vec<_> = ids
-        .iter()
-        .map(|&event_id| {
+    let reads: Vec<_> = dates
+        .ids()
+        .into_iter()
+        .map(|event_id| {
             let request = api::GetSeatsRequest {
                 event_id,
                 linearizable: false,
@@ -161,9 +152,12 @@ async fn suggest_seats(picker: &PickerRequest, ids: &[u64], party: u32) -> Optio
             cx.cached(request, 1)
         })
         .collect();
+    let available = dates.available(cx).await.ok()?;
     let dates = try_join_all(reads).await.ok()?;
     let mut choices = Vec::new();
-    for (category, best) in suggestions::find(&plan.map, &dates, party, cx.has("wheelchair")) {
+    for (category, best) in
+        suggestions::find(&plan.map, &dates, &available, party, cx.has("wheelchair"))
+    {
         for places in best {
             let names = api::NamedSeats {
                 section: picker.name(&places.names.section),
@@ -198,13 +192,13 @@ fn best_available(picker: &PickerRequest, party: u32) -> Vec<Choice> {
 
 async fn priced_choices(
     picker: &PickerRequest,
-    ids: &[u64],
+    dates: &Dates,
     party: &[api::TicketCount],
 ) -> Result<Vec<Choice>, Error> {
-    let suggested = suggest_seats(picker, ids, party_size(party)).await;
+    let suggested = suggest_seats(picker, dates, party_size(party)).await;
     let mut choices = Vec::new();
     for choice in suggested.unwrap_or_else(|| best_available(picker, party_size(party))) {
-        let total = match total(picker, ids, party, &choice).await {
+        let total = match total(picker, &dates.ids(), party, &choice).await {
             Ok(total) => Some(total),
             Err(refusal) if refusal.is_unavailable() => None,
             Err(refusal) if refusal.reason.contains("CODE") => return Err(refusal.into()),

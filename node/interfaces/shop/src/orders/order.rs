@@ -219,7 +219,15 @@ async fn season_dates(cx: &Context, order: &Order) -> Markup {
     let mut events = join_all(parts.map(|part| event(cx, part.event_id))).await;
     events.sort_by_key(|event| event.starts_at_ms);
     html! {
-        p.no-print { (cx.t("orders.season_hint")) }
+        @let (next, code) = (order.details.renewal_event_id, hex::encode(&order.details.renewal_code));
+        @if next != 0 {
+            p.no-print { a.button.primary href=(cx.url(format!("/e/{next}/renew/{code}"))) { (cx.t("kinds.renewal_link")) } }
+        }
+        @if order.tickets.iter().any(|it| !it.season_code.is_empty()) {
+            p.no-print { (cx.t("orders.season_code_hint")) }
+        } @else if order.tickets.iter().any(|it| it.rotating.is_some()) {
+            p.no-print { (cx.t("orders.season_hint")) }
+        }
         nav.chips.no-print aria-label=(cx.t("orders.season")) {
             @for event in &events {
                 a.chip href=(cx.url(link.related(event.event_id, &link.order_id).path(cx)))

@@ -77,6 +77,7 @@ async fn find(cx: &Context, link: TicketLink, with_actions: bool) -> Result<Opti
                 };
                 if found.is_invitation() {
                     (found.ticket.code, found.ticket.rotating) = (String::new(), None);
+                    found.ticket.season_code.clear();
                     return Ok(Some(found));
                 }
                 let is_valid = found.ticket.rotating.is_some()
@@ -139,6 +140,10 @@ pub async fn page(cx: Context) -> Reply {
 
 /// The static code, if there is one, is for paper and for browsers without scripts.
 fn codes(cx: &Context, ticket: &api::Ticket) -> Markup {
+    // A rotating code admits to only one date.
+    if !ticket.season_code.is_empty() {
+        return ticket_card::static_code(cx, ticket);
+    }
     let rotating = ticket.rotating.clone().unwrap_or_default();
     let has_static = !ticket.code.is_empty();
     let now_ms = now_ms();

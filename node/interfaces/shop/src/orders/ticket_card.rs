@@ -41,6 +41,7 @@ pub fn card(
             (code)
             footer {
                 @if event.test_mode { p { (ui::badge(Tone::Warning, cx.t("orders.ticket.test"))) } }
+                @if !ticket.season_code.is_empty() { p { (ui::badge(Tone::Info, cx.t("orders.season_code"))) } }
                 @if ticket.has_entered { p { (ui::badge(Tone::Info, cx.t("orders.ticket.used"))) } }
                 dl.ticket-facts {
                     @for (label, value) in facts {
@@ -54,7 +55,8 @@ pub fn card(
 }
 
 pub fn static_code(cx: &Context, ticket: &api::Ticket) -> Markup {
-    html! { div.qr { (qr::static_code(&ticket.code, cx.t("orders.ticket.code")).unwrap_or_default()) } }
+    let code = Some(&ticket.season_code).filter(|code| !code.is_empty());
+    html! { div.qr { (qr::static_code(code.unwrap_or(&ticket.code), cx.t("orders.ticket.code")).unwrap_or_default()) } }
 }
 
 /// Returns the ticket type's capitalised name in the buyer's language. The type's own translation takes precedence over

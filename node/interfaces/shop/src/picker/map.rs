@@ -27,7 +27,10 @@ const TEXTS: [&str; 13] = [
 pub fn render(form: &Form<'_>, seats: &Seats) -> Markup {
     let (cx, event_id) = (form.cx, form.picker.event_id);
     let plan_url = format!("/plans/{event_id}/{}", seats.plan.version);
-    let seats_url = format!("/seats/{event_id}");
+    let seats_url = match form.picker.season {
+        Some(_) => format!("/season-seats/{event_id}"),
+        None => format!("/seats/{event_id}"),
+    };
     let texts = TEXTS.map(|key| {
         (
             key.to_owned(),

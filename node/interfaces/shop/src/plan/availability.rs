@@ -54,7 +54,7 @@ impl Availability {
         Ok(seats)
     }
 
-    fn new(snapshot: &api::GetSeatsResponse) -> Availability {
+    pub fn new(snapshot: &api::GetSeatsResponse) -> Availability {
         let section = |seats: &api::SectionSeats| {
             // Only standing sections have a capacity. They have no individual seats, and so no bits.
             let count = if seats.capacity > 0 {
@@ -83,6 +83,15 @@ impl Availability {
         let bits = self.0.get_mut(section as usize);
         if let Some(byte) = bits.and_then(|bits| bits.get_mut(seat as usize / 8)) {
             *byte = (*byte & !(1 << (seat % 8))) | (u8::from(is_available) << (seat % 8));
+        }
+    }
+
+    /// Keeps only the seats that `other` has too.
+    pub fn intersect(&mut self, other: &Availability) {
+        for (at, bits) in self.0.iter_mut().enumerate() {
+            let mut others = other.0.get(at).into_iter().flatten();
+            bits.iter_mut()
+                .for_each(|byte| *byte &= others.next().unwrap_or(&0));
         }
     }
 

@@ -21,7 +21,7 @@ use onsale_api::timestamp;
 use onsale_engine::seat_names::ticket_seat_name;
 use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
-use tickets::kit::{Kit, Listed, Passage, Passed, Way};
+use tickets::kit::{Kit, Listed, OfflineBundle, Passage, Passed, Way, season_code_hash};
 use tickets::{Claim, CodeKeys, EventKey, NAME_MATCHES_MAX, TicketId, Verdict};
 
 use crate::Admin;
@@ -105,9 +105,13 @@ impl Admin {
         if !matches!(claim, Ok(Claim::Code(_)))
             && let Some(text) = texts.iter().find_map(|text| text.as_ref())
         {
-            let barcode = domain::import::barcode_key(text);
-            let imported = self.read(&replica, move |sale, _| Claim::imported_in(sale, barcode));
-            claim = imported.await?.map_or(claim, Ok);
+            // A follower may not know the current season code yet.
+            if domain::season::card::is_code(text) {
+                replica = self.fresh_replica(event_id).await?;
+            }
+            let text = text.clone();
+            let unsigned = self.read(&replica, move |sale, _| Claim::unsigned_in(sale, &text));
+            claim = unsigned.await?.map_or(claim, Ok);
         }
         let claim = match claim {
             Ok(claim) => claim,
@@ -303,6 +307,16 @@ impl Admin {
     }
 
     pub async fn offline_bundle(&self, event_id: u64, key: IdempotencyKey) -> Answer<Kit> {
+        Ok(self.scanner_bundle(event_id, key).await?.kit)
+    }
+
+    #[doc(hidden)]
+    pub async fn scanner_bundle(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+    ) -> Answer<OfflineBundle> {
+        let mut season_codes = std::collections::BTreeMap::new();
         let replica = self.fresh_replica(event_id).await?;
         let venue = self.venue(&replica, key).await?;
         let mut kit = self.empty_offline_bundle(&replica, &venue).await?;
@@ -313,9 +327,12 @@ impl Admin {
             let page = self.read(&replica, move |sale, _| {
                 let tickets =
                     numbers.filter_map(|number| sale.tickets(sale.nth_order(number)?).ok());
-                bundle_entries(sale, &map, tickets.flatten())
+                let tickets = Vec::from_iter(tickets.flatten());
+                let codes = Vec::from_iter(tickets.iter().map(|it| season_code_hash(sale, it)));
+                std::iter::zip(bundle_entries(sale, &map, tickets.into_iter()), codes)
             });
-            for (listed, holder) in page.await? {
+            for ((listed, holder), code) in page.await? {
+                season_codes.extend(code.map(|code| (code, listed.id.clone())));
                 let holder = decryptor.decrypt(holder.as_ref());
                 let holder = holder.map_err(Problem::rejected)?.name;
                 kit.tickets.push(Listed { holder, ..listed });
@@ -325,7 +342,7 @@ impl Admin {
             self.audit_read(event_id, DisclosureKind::Kit).await?;
         }
         kit.made_at_ms = self.now_ms();
-        Ok(kit)
+        Ok(OfflineBundle { kit, season_codes })
     }
 
     #[deprecated = "renamed to `empty_offline_bundle`"]

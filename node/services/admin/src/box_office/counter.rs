@@ -44,7 +44,7 @@ pub(crate) fn in_house_only_error() -> Refusal {
     Problem::new(Reason::Forbidden, units::message!("sell.outside")).into()
 }
 
-fn check_printable(sale: &Sale, seller: PartnerId) -> Result<(), Problem> {
+pub(crate) fn check_printable(sale: &Sale, seller: PartnerId) -> Result<(), Problem> {
     if sale.policy().is_rotating_only_for(seller) {
         let reason = "this partner cannot print tickets, because the event accepts only rotating codes. \
                    Make it a point of sale in the event's policy";
@@ -179,7 +179,7 @@ pub async fn hold(
 }
 
 /// Converts an encoded `PlaceHold` command into a cart. Its lines were validated when it was encoded.
-fn decode_cart(hold: &[u8]) -> Result<CounterCart, Problem> {
+pub(crate) fn decode_cart(hold: &[u8]) -> Result<CounterCart, Problem> {
     let mut scratch = Scratch::default();
     let command = record::decode(hold, &mut scratch).map(|request| request.command);
     let Ok(Command::PlaceHold(hold)) = command else {
@@ -339,7 +339,11 @@ pub async fn voucher_balance(admin: &Admin, event_id: u64, code: String) -> Answ
         .await
 }
 
-fn check_amounts(total: i64, expected: Option<i64>, tendered: Option<i64>) -> Result<(), Problem> {
+pub(crate) fn check_amounts(
+    total: i64,
+    expected: Option<i64>,
+    tendered: Option<i64>,
+) -> Result<(), Problem> {
     if expected.is_some_and(|expected| expected != total) {
         let reason = units::message!("sell.changed");
         return Err(Problem::new(Reason::Conflict, reason));

@@ -72,6 +72,9 @@ struct DoorOrder {
 struct DoorTicket {
     #[serde(flatten)]
     listed: Listed,
+    /// The hash of its current season code, computed like that of an imported barcode.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    season_code: String,
     /// The buyer's name, unless the ticket was given away.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     buyer: String,
@@ -276,6 +279,7 @@ struct RawTicket {
     listed: Listed,
     holder: Option<Arc<Envelope>>,
     is_transferred: bool,
+    season_code: Option<String>,
     answers: EncryptedForDoor,
 }
 
@@ -299,6 +303,7 @@ impl RawOrder {
         let tickets = valid.into_iter().map(|ticket| RawTicket {
             listed: Listed::of(sale, &ticket),
             answers: EncryptedForDoor::of(sale, &ticket),
+            season_code: tickets::kit::season_code_hash(sale, &ticket),
             holder: sale.holder(ticket.number).cloned(),
             is_transferred: sale
                 .ticket_record(ticket.number)
@@ -317,7 +322,7 @@ impl RawOrder {
         let fingerprint = |envelope: &Option<Arc<Envelope>>| envelope.as_ref().map(|it| it.print);
         let tickets = self.tickets.iter();
         let tickets = tickets.map(|it| {
-            let seat = it.ticket.place.seat;
+            let seat = (it.ticket.place.seat, &it.season_code);
             let personal = (fingerprint(&it.holder), it.answers.fingerprint());
             (&it.listed, seat, personal, it.is_transferred)
         });
@@ -347,6 +352,7 @@ impl RawOrder {
             };
             let answers = encrypted.answers.decrypt(decryptor)?;
             tickets.push(DoorTicket {
+                season_code: encrypted.season_code.unwrap_or_default(),
                 listed,
                 buyer,
                 answers,

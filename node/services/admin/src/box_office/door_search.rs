@@ -145,6 +145,9 @@ fn find_exact(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Tic
         // A genuine code may predate a reissue of its ticket, so compare the whole ID and not only the number.
         return ticket.filter(|ticket| TicketId::from(ticket) == code.ticket);
     }
+    if let Some((number, is_current)) = sale.read_season_code(text) {
+        return sale.ticket(number).ok().filter(|_| is_current);
+    }
     match sale.imported_ticket(domain::import::barcode_key(text)) {
         // An imported barcode is valid only until the ticket is reissued.
         Some(number) => sale.ticket(number).ok().filter(|it| it.generation == 0),

@@ -61,8 +61,11 @@ impl Admin {
             medium: None,
             by_staff: true,
         };
-        self.change_ticket(event_id, key, order, describe.into())
-            .await
+        let printed = self.change_ticket(event_id, key, order, describe.into());
+        let printed = printed.await?;
+        let others = Box::pin(self.name_other_parts(event_id, key, (order, place), &holder));
+        others.await.map_err(crate::retry_with_same_key(key))?;
+        Ok(printed)
     }
 
     /// Runs a command on a ticket on behalf of the partner that sold it, and returns the order for printing.

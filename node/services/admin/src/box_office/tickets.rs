@@ -9,7 +9,7 @@ use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::responses;
 use onsale_auth::secret::random;
-use tickets::{EventKey, TicketId, VerifiedCode};
+use tickets::{Claim, EventKey, TicketId, VerifiedCode};
 
 use crate::Admin;
 use crate::refusals::internal;
@@ -107,11 +107,16 @@ impl Admin {
 
 /// Returns a barcode's ticket, or the reason why it is not valid.
 fn verify(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<ValidTicket, String> {
-    let secret = sale.ticket_secret().ok_or("the event has no tickets yet")?;
-    let key = EventKey::new(event_id, secret);
-    let payload = key
-        .verify(code, now_ms)
-        .map_err(|error| error.to_string())?;
+    let unsigned = Claim::unsigned_in(sale, code);
+    let payload = match &unsigned {
+        Some(Claim::Code(payload)) => *payload,
+        Some(_) => return Err(units::message!("order.gone").to_owned()),
+        None => {
+            let secret = sale.ticket_secret().ok_or("the event has no tickets yet")?;
+            let payload = EventKey::new(event_id, secret).verify(code, now_ms);
+            payload.map_err(|error| error.to_string())?
+        }
+    };
     let ticket = sale.ticket(payload.ticket.number);
     let ticket =
         ticket.map_err(|reason| onsale_api::rejection::explanation(reason).into_owned())?;
@@ -130,7 +135,11 @@ fn verify(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<ValidTi
         return Err(format!("the ticket is {}", reason.name()));
     }
     Ok(ValidTicket {
-        payload,
+        // An imported barcode is only exempt from the rule about rotating codes.
+        payload: VerifiedCode {
+            is_rotating: payload.is_rotating && unsigned.is_none(),
+            ..payload
+        },
         ticket,
         priced: sale.price_of_order(ticket.order),
     })

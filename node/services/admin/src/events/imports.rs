@@ -77,6 +77,12 @@ impl Admin {
             vault.check_master(master.id()).map_err(Problem::rejected)?;
             events.push(event);
         }
+        // A season code is derived from the ticket secret of the season ticket's first event.
+        let has_cards = kind == ImportKind::SeasonTickets && self.has_feature(Feature::SeasonCards);
+        let without_secret = (events.iter())
+            .filter(|it| has_cards && it.sale.ticket_secret().is_none())
+            .map(|it| it.performance.event_id);
+        let without_secret = Vec::from_iter(without_secret);
         // The shop shows buyers only its own orders, so imported orders belong to it.
         let seller = Seller {
             partner: PartnerId(shop::ID.into()),
@@ -86,8 +92,13 @@ impl Admin {
         let check = move || onsale_imports::check(file, events, seller);
         let (report, changes) = self.parse(event_id, check).await??;
         // A dry run only reports. A real import is refused if the report has errors.
-        if key.is_some() {
+        if let Some(key) = key {
             report.must_be_clean()?;
+            for id in without_secret {
+                let secret = onsale_auth::secret::random().map_err(internal)?;
+                let set = domain::command::Command::SetTicketSecret { secret };
+                self.command(id, crate::step(key, 1), set).await?;
+            }
             if report.added > 0 {
                 self.add_shop_partner().await.map_err(map_change_failed)?;
                 self.commit_import(changes).await?;

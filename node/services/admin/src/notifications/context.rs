@@ -30,6 +30,13 @@ pub struct SaleFacts {
     tables: Vec<u16>,
 }
 
+/// The season that an event belongs to, if any.
+#[derive(Default)]
+pub struct Season {
+    pub name: String,
+    pub events: Vec<Performance>,
+}
+
 pub struct RenderContext {
     pub event_id: u64,
     /// How many times the test sale has been reset.
@@ -43,6 +50,7 @@ pub struct RenderContext {
     pub calendar_id: u128,
     pub performance: Performance,
     pub profile: Profile,
+    pub season: Season,
     pub resources: Arc<Resources>,
 }
 
@@ -89,6 +97,13 @@ impl RenderContext {
             calendar_id: hash_key([&b"calendar"[..], &event_id.to_le_bytes(), &secret].concat()),
             performance: Performance::in_map(cluster, event_id).unwrap_or_default(),
             profile: Profile::listed(cluster, &event.organiser),
+            season: Season {
+                name: event.details.season.clone(),
+                events: onsale_engine::season::events(cluster, event, &event.details.season)
+                    .iter()
+                    .filter_map(|it| Performance::in_map(cluster, it.sale_id))
+                    .collect(),
+            },
             resources: Arc::clone(resources),
         }
     }

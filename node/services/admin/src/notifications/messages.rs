@@ -110,6 +110,12 @@ impl Draft {
             {
                 return None;
             }
+            (PayloadKind::Mail | PayloadKind::Sms, _)
+                if sale.options().shows_season_code
+                    && order.is_some_and(|order| is_sent_by_first_event(sale, order, entry)) =>
+            {
+                return None;
+            }
             // A guest is a recipient other than the buyer, such as a waiting visitor or the recipient of a gift.
             (PayloadKind::Orders, _) if topic.is_for_guest() => return None,
             (PayloadKind::Orders, _) => Subject::Order(read_order()?),
@@ -318,6 +324,23 @@ impl Draft {
             (_, OutboxTopic::Posting) => "books.posted",
         }
     }
+}
+
+/// Returns whether the first event of a season ticket sends this message for all of its events.
+fn is_sent_by_first_event(sale: &Sale, order: OrderId, entry: OutboxEntry) -> bool {
+    let is_later_part = sale.season(order).is_some_and(|season| {
+        !season.is_coordinator() && season.standing != domain::season::SeasonStatus::Unsold
+    });
+    is_later_part
+        && match entry.what {
+            domain::season::renewal::INVITED => false,
+            OutboxTopic::HolderNamed { .. } => true,
+            OutboxTopic::Addressed { .. } => {
+                let placed_at_ms = sale.order(order).map(|it| it.placed_at_ms);
+                placed_at_ms == Some(entry.at_ms) && !sale.is_rotating_only(order)
+            }
+            _ => false,
+        }
 }
 
 /// Returns the contact that an email or SMS goes to, and the partner that gave it.

@@ -3,6 +3,7 @@
 
 mod facts;
 mod money;
+mod season;
 mod slow_payment;
 #[cfg(test)]
 mod tests;
@@ -84,7 +85,7 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
     if format == Format::Email {
         (details.calendar, details.pdf) = (writer.calendar(), writer.pdf());
     }
-    Notice {
+    writer.for_season(Notice {
         to: if format == Format::Sms {
             to.phone.clone()
         } else {
@@ -100,7 +101,7 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
         },
         about,
         details,
-    }
+    })
 }
 
 impl Writer<'_> {
@@ -164,6 +165,10 @@ impl Writer<'_> {
             }
             Occasion::GiftCameBack(ticket) => {
                 self.phrased("gift_came_back", &[("ticket", &self.ticket_name(ticket))])
+            }
+            Occasion::Renewal(ref invitation, _) => {
+                let (season, time) = (&invitation.season, self.time(invitation.period.until_ms));
+                self.phrased("season_renewal", &[("name", season), ("time", &time)])
             }
             Occasion::WaitlistJoined => self.phrased("waiting_list_joined", &[]),
             Occasion::WaitlistReserved { until_ms } if self.format != Format::Sms => {

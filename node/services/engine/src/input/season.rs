@@ -1,11 +1,12 @@
 //! Converts `SeasonService` requests to commands.
 
-use domain::command::{Command, PaymentReference, Service};
+use domain::command::{Command, CounterCart, PaymentReference, Service};
 use domain::ids::{HoldId, OrderId, SaleId};
 use domain::price::ShortString;
 use domain::season::EVENTS_MAX;
 use proto::channel::v1::{
-    CancelSeasonRequest, ConfirmSeasonRequest, StartPaymentRequest, StartSeasonPaymentRequest,
+    CancelSeasonRequest, ConfirmSeasonRequest, PlaceHoldRequest, StartPaymentRequest,
+    StartSeasonPaymentRequest,
 };
 
 use super::{CommandBuffers, ToRecord, Violations};
@@ -52,6 +53,52 @@ impl Violations {
             Some(_) => {}
         }
         events.into_iter().zip(request.totals.clone()).collect()
+    }
+}
+
+/// One event's hold of a season ticket.
+pub struct SeasonHold {
+    pub hold: PlaceHoldRequest,
+    pub renewal_code: Option<u128>,
+}
+
+impl ToRecord for SeasonHold {
+    fn event_id(&self) -> u64 {
+        self.hold.event_id
+    }
+
+    fn key(&self) -> Option<&[u8]> {
+        self.hold.key()
+    }
+
+    fn command<'a>(
+        &'a self,
+        key: u128,
+        violations: &mut Violations,
+        lists: &'a mut CommandBuffers,
+    ) -> Command<'a> {
+        match (self.hold.command(key, violations, lists), self.renewal_code) {
+            (Command::PlaceHold(hold), Some(code)) => Command::from(Service::HoldRenewal {
+                hold: hold.hold,
+                buyer: hold.buyer,
+                code,
+                cart: Box::new(CounterCart {
+                    lines: hold.lines.to_vec(),
+                    seats: hold.seats.to_vec(),
+                    options: hold.wishes.cloned().unwrap_or_default(),
+                    ..CounterCart::default()
+                }),
+            }),
+            (command, _) => command,
+        }
+    }
+
+    fn pass(&self) -> &[u8] {
+        if self.renewal_code.is_some() {
+            &[]
+        } else {
+            self.hold.pass()
+        }
     }
 }
 

@@ -57,6 +57,10 @@ pub(super) async fn serve(
         Call::Create(name) => create(router, id, &name).await.map(|()| Bytes::new()),
         Call::Submit(document) => submit(router, id, document).await,
         Call::Query(query) => read(router, id, query).await,
+        Call::Layout(_) => {
+            let actor = router.assigned_actor(id).ok_or(NoLeader)?;
+            actor.layout().await.map_err(|_| NoLeader)
+        }
         Call::Customers(call) => router.customers().ok_or(NoLeader)?.serve(id, call).await,
         Call::ConfirmAbsent(_) => confirm_absent(router, id).await.map(|()| Bytes::new()),
     }

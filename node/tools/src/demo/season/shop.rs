@@ -84,6 +84,7 @@ impl Shop {
         ttl_s: u32,
     ) -> Outcome<pb::HoldSeasonResponse> {
         let request = pb::HoldSeasonRequest {
+            renewal_code: Default::default(),
             hold: Some(pb::PlaceHoldRequest {
                 event_id: self.events[0],
                 idempotency_key: bytes(hold),

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::plan::availability::Availability;
 use crate::prelude::*;
 
 const PER_CATEGORY: usize = 3;
@@ -18,6 +19,7 @@ pub struct Suggestion {
 pub fn find(
     map: &api::SeatMap,
     dates: &[Arc<api::GetSeatsResponse>],
+    available: &Availability,
     party: u32,
     wheelchair: bool,
 ) -> BTreeMap<u32, Vec<Suggestion>> {
@@ -49,11 +51,11 @@ pub fn find(
             };
             candidates.push((0.0, section.category, standing));
         }
-        let taken = taken_on_any(&states);
-        let is_available = |seat: u32| {
-            taken
-                .get(seat as usize / 8)
-                .is_none_or(|byte| byte & (1 << (seat % 8)) == 0)
+        let is_available = |seat| {
+            available.contains(api::SeatRef {
+                section: index,
+                seat,
+            })
         };
         let mut row_start = 0_u32;
         for row in &section.rows {
@@ -102,21 +104,6 @@ pub fn find(
     best
 }
 
-/// Returns a bitmap of the seats that are held, sold or blocked on any date.
-fn taken_on_any(states: &[&api::SectionSeats]) -> Vec<u8> {
-    let mut taken = Vec::new();
-    for bitmap in states
-        .iter()
-        .flat_map(|it| [&it.held, &it.sold, &it.blocked])
-    {
-        taken.resize(taken.len().max(bitmap.len()), 0_u8);
-        for (merged, byte) in taken.iter_mut().zip(bitmap.iter()) {
-            *merged |= byte;
-        }
-    }
-    taken
-}
-
 /// Returns whether the seats are adjacent, in one category and with a clear view. A wheelchair party needs exactly one
 /// wheelchair seat, and others get no wheelchair or companion seat.
 fn is_suitable(run: &[api::Seat], wheelchair: bool) -> bool {
@@ -156,6 +143,7 @@ mod tests {
         // Seat 0 is sold on the first date, and seat 2 on the second.
         let dates = [0b001_u8, 0b100].map(|sold| {
             let sections = vec![api::SectionSeats {
+                seat_count: 8,
                 sold: vec![sold].into(),
                 ..Default::default()
             }];
@@ -164,8 +152,10 @@ mod tests {
                 ..Default::default()
             })
         });
+        let mut available = Availability::new(&dates[0]);
+        available.intersect(&Availability::new(&dates[1]));
         let first = |party, wheelchair| {
-            find(&map, &dates, party, wheelchair)
+            find(&map, &dates, &available, party, wheelchair)
                 .get(&0)
                 .map(|best| best[0].first)
         };

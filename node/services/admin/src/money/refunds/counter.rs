@@ -16,7 +16,8 @@ use units::message;
 
 use crate::money::refunds::notes;
 use crate::money::till::{self, PaymentMethod};
-use crate::{Admin, seller};
+use crate::season_parts::PartRefund;
+use crate::{Admin, retry_with_same_key, seller};
 
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -26,6 +27,9 @@ pub struct CounterRefund {
     terms: RefundTerms,
     /// The positions of the tickets in the order, starting at 1. Empty means all tickets.
     places: Vec<u16>,
+    /// Also refunds these tickets in the other events of their season ticket that have not started. A void always
+    /// covers all events.
+    whole_season: bool,
     /// The quote's `difference`. The request is refused if it has changed.
     difference: Option<i64>,
     /// How the counter pays the buyer. Without it, the refund stays owed until the buyer collects it.
@@ -152,6 +156,22 @@ impl RefundTerms {
     }
 }
 
+impl CounterRefund {
+    /// Returns what the request takes back in the other events of a season ticket.
+    async fn other_parts(
+        &self,
+        admin: &Admin,
+        order: (u64, OrderId),
+        places: &[u16],
+    ) -> Answer<Vec<PartRefund>> {
+        if !self.whole_season && self.terms != RefundTerms::Void {
+            return Ok(Vec::new());
+        }
+        let parts = Box::pin(admin.quote_other_parts(order, places, self.terms.into())).await;
+        parts.map_err(|refusal| reword(refusal, self.terms.not_allowed()))
+    }
+}
+
 pub async fn quote(
     admin: &Admin,
     event_id: u64,
@@ -161,8 +181,16 @@ pub async fn quote(
     require_upgraded(admin)?;
     let places = requests::ticket_indexes("places", &request.places)?;
     let terms = request.terms;
+    let others = request
+        .other_parts(admin, (event_id, order), &places)
+        .await?;
     let quote = admin.query(event_id, move |sale, now_ms| {
-        let quote = sale.quote_counter_refund(order, &places, terms.into(), now_ms)?;
+        let mut quote = sale.quote_counter_refund(order, &places, terms.into(), now_ms)?;
+        for other in others {
+            quote.refund += other.quote.refund;
+            quote.at_counter += other.quote.at_counter;
+            quote.kept += other.quote.kept;
+        }
         Ok::<_, Rejection>(CounterQuote::new(sale, order, quote))
     });
     quote
@@ -181,19 +209,62 @@ pub async fn refund(
     let places = requests::ticket_indexes("places", &request.places)?;
     let note = notes::encrypt(admin, event_id, &request.reason).await?;
     admin.add_house_box_office(caller).await?;
+    let others = request
+        .other_parts(admin, (event_id, order), &places)
+        .await?;
+    let mut difference = request.difference;
+    if request.whole_season || request.terms == RefundTerms::Void {
+        // A retry must send the same command, however many events are left. So the total is checked here, unless this
+        // event has been refunded already.
+        let (places, terms) = (places.clone(), request.terms.into());
+        let own = admin.query(event_id, move |sale, now_ms| {
+            sale.season(order)
+                .map(|_| sale.quote_counter_refund(order, &places, terms, now_ms))
+        });
+        if let Some(own) = own.await?
+            && let (expected, Ok(mut total)) = (difference.take(), own)
+        {
+            total.refund += others.iter().map(|it| it.quote.refund).sum::<i64>();
+            total
+                .check(expected)
+                .map_err(|reason| reword(Problem::rejected(reason), ""))?;
+        }
+    }
     let refund = Box::new(command::CounterRefund {
         order,
         places,
         terms: request.terms.into(),
-        difference: request.difference,
+        difference,
         note,
         tender: tender(admin, caller, event_id, request.method).await,
     });
-    let command = Service::RefundAtCounter { ask: refund }.into();
+    let command = Service::RefundAtCounter {
+        ask: refund.clone(),
+    }
+    .into();
     let result = admin
         .command_as(seller(caller), event_id, key, command)
         .await;
     let result = result.map_err(|refusal| reword(refusal, request.terms.not_allowed()))?;
+    for PartRefund {
+        event_id, places, ..
+    } in others
+    {
+        // The reason stays with the event that the request names.
+        let note = None;
+        let ask = Box::new(command::CounterRefund {
+            places,
+            note,
+            ..(*refund).clone()
+        });
+        let sent = admin.command_as(
+            seller(caller),
+            event_id,
+            key,
+            Service::RefundAtCounter { ask }.into(),
+        );
+        sent.await.map_err(retry_with_same_key(key))?;
+    }
     Ok(admin.with_places(result).await)
 }
 

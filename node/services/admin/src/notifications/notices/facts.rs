@@ -38,8 +38,18 @@ pub struct Facts {
     pub group: Option<GroupStage>,
     pub is_rotating_only: bool,
     pub is_bank_transfer: bool,
+    pub season: SeasonFacts,
     /// The deadline of a full refund, if the message concerns a ticket that was given away.
     pub gift_refund_until_ms: Option<u64>,
+}
+
+/// Empty unless the recipient is the buyer of a season ticket.
+#[derive(Clone, Default)]
+pub struct SeasonFacts {
+    pub codes: BTreeMap<TicketNumber, String>,
+    /// Its events and the provider's payment for all of them, if this is the first.
+    pub event_ids: Vec<u64>,
+    pub paid: Option<i64>,
 }
 
 /// The reason for a message.
@@ -59,6 +69,8 @@ pub enum Occasion {
     /// An invitation to accept a gift, with the giver's contact. The name is empty until `Facts::decrypt`.
     GiftOffered(TicketNumber, Option<Arc<Envelope>>, String),
     GiftCameBack(TicketNumber),
+    /// An invitation to renew a season ticket, with its renewal code.
+    Renewal(Arc<domain::season::renewal::Invitation>, u128),
     WaitlistJoined,
     WaitlistReserved {
         until_ms: u64,
@@ -154,6 +166,7 @@ impl Occasion {
         match self {
             Occasion::GiftOffered(..) => Some("ticket.gift_offered"),
             Occasion::GiftCameBack(_) => Some("ticket.given_back"),
+            Occasion::Renewal(..) => Some("season.renewal_offered"),
             Occasion::WaitlistJoined => Some("visitor.waitlisted"),
             _ => None,
         }
@@ -214,6 +227,11 @@ impl Facts {
                 let held_until_ms = hold.as_ref().map(|hold| hold.deadline_ms);
                 let payment = SlowPayment::new(sale, order, stage, entry.at_ms, held_until_ms);
                 (Occasion::SlowPayment(Box::new(payment)), None)
+            }
+            domain::season::renewal::INVITED => {
+                let invitation = sale.renewal_invitation(order()?.id, sale.now_ms())?;
+                let code = invitation.period.code(order()?.id);
+                (Occasion::Renewal(Arc::clone(invitation), code), None)
             }
             // A cancellation makes all the remaining topics obsolete.
             _ if status == EventStatus::Cancelled => return None,
@@ -345,6 +363,16 @@ impl Facts {
             },
         });
         self.group = sale.group_membership(order.id).map(|it| it.stage);
+        if let Some(season) = sale.season(order.id).filter(|_| is_buyer) {
+            let code =
+                |it: &TicketFacts| Some((it.ticket.number, sale.shown_season_code(&it.ticket)?));
+            let first = season.is_coordinator().then_some(&season.terms.first);
+            self.season = SeasonFacts {
+                codes: tickets.iter().filter_map(code).collect(),
+                event_ids: season.others.iter().chain(first).map(|it| it.0).collect(),
+                paid: sale.payment(order.id).map(|it| it.money.amount),
+            };
+        }
         self.is_rotating_only = sale.is_rotating_only(order.id);
         self.is_bank_transfer = sale
             .payment(order.id)

@@ -43,6 +43,7 @@ fn context() -> RenderContext {
     profile.name = "Riverside Company".into();
     profile.email = "tickets@riverside.example".into();
     RenderContext {
+        season: Default::default(),
         event_id: 7,
         resets: 0,
         test_mode: false,

@@ -36,6 +36,8 @@ impl Writer<'_> {
             .as_ref()
             .filter(|_| !self.facts.is_rotating_only)
             .map(|key| key.code(TicketId::from(ticket), ticket.kind.unwrap_or(0)));
+        let season_code = self.facts.season.codes.get(&ticket.number);
+        let code = season_code.cloned().or(code);
         let mut details = vec![
             self.detail("label.type", self.type_name(&item.terms.names).to_owned()),
             self.detail("label.holder", item.holder.clone()),
@@ -91,16 +93,21 @@ impl Writer<'_> {
         let (language, profile) = (self.language, &self.context.profile);
         let performance = &self.context.performance;
         let count = self.facts.tickets.len().to_string();
-        let first_date = self.dates().into_iter().next().unwrap_or_default();
+        let season = self.season_name();
+        let has_prices = self.bill().is_some() && season.is_none();
+        let first_date = match season {
+            Some(_) => language.text("ticket.season").to_owned(),
+            None => self.dates().into_iter().next().unwrap_or_default(),
+        };
         let pages = self.facts.tickets.iter().enumerate().map(|(index, item)| {
             let ticket = self.ticket(item);
             let mut details = ticket.details;
-            if let Some(price) = item.price.filter(|_| self.bill().is_some()) {
+            if let Some(price) = item.price.filter(|_| has_prices) {
                 details.push(self.detail("label.price", self.ticket_price(price)));
             }
             details.push(self.detail("label.order", self.order_number()));
             pdf::Ticket {
-                title: performance.title(self.tag).to_owned(),
+                title: season.unwrap_or(performance.title(self.tag)).to_owned(),
                 when: item
                     .terms
                     .own_start_ms

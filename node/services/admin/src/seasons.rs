@@ -1,0 +1,242 @@
+//! Seasons for staff: their events, the parts of a season ticket, sales at the counter, and renewals.
+
+pub mod counter;
+pub mod renewals;
+mod seats;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use domain::Feature;
+use domain::ids::{OrderId, SaleId};
+use domain::rejection::Rejection;
+use domain::season::EVENTS_MAX;
+use domain::season::queries::{GetOverview, GetRenewal, Overview};
+use onsale_api::operation::{Answer, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::text::{id_text, time_text};
+use proto::channel::v1::SeatMap;
+use schemars::JsonSchema;
+use serde::Serialize;
+use units::message;
+
+use crate::Admin;
+use crate::refusals::internal;
+
+#[derive(Serialize, JsonSchema)]
+pub struct SeasonSummary {
+    /// Empty if the event is in no season.
+    name: String,
+    events: Vec<SeasonEvent>,
+    /// Whether the policy of every included event has `season_code`.
+    has_one_code: bool,
+    /// The organiser's other seasons.
+    other_seasons: BTreeSet<String>,
+    renewals: Option<RenewalProgress>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct SeasonEvent {
+    #[serde(flatten)]
+    date: Date,
+    /// Whether a season ticket that is sold now includes it.
+    is_included: bool,
+    /// The places that no season ticket can have, because this event's plan differs from the first included one's.
+    differing_places: usize,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Date {
+    event_id: u64,
+    name: String,
+    starts_at: Option<String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct RenewalProgress {
+    previous_season: String,
+    until: String,
+    is_open: bool,
+    /// False if an event was added or the request was interrupted. Repeat the request.
+    is_complete: bool,
+    /// Numbers of orders.
+    offered: u32,
+    renewed: u32,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct SeasonOrder {
+    /// Empty unless the order is a season ticket.
+    parts: Vec<SeasonOrderPart>,
+    renewal: Option<OrderRenewal>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct SeasonOrderPart {
+    #[serde(flatten)]
+    date: Date,
+    /// The tickets that have not been returned, and their price in minor units.
+    tickets: usize,
+    total: i64,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct OrderRenewal {
+    /// The new season, and one of its events.
+    season: String,
+    event_id: u64,
+    until: String,
+    renewal_code: String,
+    is_renewed: bool,
+    /// Empty if it has been renewed, or if its seats are not available.
+    places: Vec<OfferedPlace>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct OfferedPlace {
+    section: u16,
+    seat: u32,
+    ticket_type: String,
+}
+
+pub async fn summary(admin: &Admin, event_id: u64) -> Answer<SeasonSummary> {
+    let included = included_events(admin, event_id).await?;
+    let (own, map) = (admin.event_entry(event_id)?, admin.map());
+    let (mut events, mut first_plan) = (Vec::new(), None);
+    for id in event_ids(admin, event_id, &own.details.season)? {
+        let (is_included, mut differing_places) = (included.iter().any(|it| it.0 == id), 0);
+        if is_included {
+            let plan = seat_names(admin, id).await?;
+            let first = Arc::clone(first_plan.get_or_insert_with(|| Arc::clone(&plan)));
+            differing_places =
+                crate::blocking(move || seats::differing(&first, &plan).len()).await?;
+        }
+        events.push(SeasonEvent {
+            date: date(admin, id)?,
+            is_included,
+            differing_places,
+        });
+    }
+    let others = map
+        .sales
+        .values()
+        .filter(|it| (&it.organiser, it.test_mode) == (&own.organiser, own.test_mode));
+    let mut other_seasons = BTreeSet::from_iter(others.map(|it| it.details.season.clone()));
+    other_seasons.retain(|name| !name.is_empty() && *name != own.details.season);
+    let overviews = || included.iter().map(|(_, overview)| overview);
+    let fullest = overviews()
+        .filter(|it| it.offered > 0)
+        .max_by_key(|it| (it.offered, it.renewed));
+    Ok(SeasonSummary {
+        name: own.details.season.clone(),
+        events,
+        has_one_code: overviews().all(|it| it.shows_season_code),
+        other_seasons,
+        renewals: fullest.map(|it| RenewalProgress {
+            previous_season: it.renewal.previous.clone(),
+            until: time_text(it.renewal.until_ms),
+            is_open: admin.now_ms() < it.renewal.until_ms,
+            is_complete: overviews().all(|other| {
+                other.renewal == it.renewal && other.offered >= it.offered - it.renewed
+            }),
+            offered: it.offered,
+            renewed: it.renewed,
+        }),
+    })
+}
+
+pub async fn order(admin: &Admin, event_id: u64, order: OrderId) -> Answer<SeasonOrder> {
+    let invitation = admin.query(event_id, move |sale, now_ms| {
+        sale.order(order)
+            .map(|_| sale.renewal_invitation(order, now_ms).cloned())
+    });
+    let invitation = invitation
+        .await?
+        .ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
+    let (mut parts, mut renewal) = (Vec::new(), None);
+    for (id, part) in admin.season_parts(event_id, order).await? {
+        parts.push(SeasonOrderPart {
+            date: date(admin, id)?,
+            tickets: part.places.len(),
+            total: part.total,
+        });
+    }
+    parts.sort_by(|a, b| a.date.starts_at.cmp(&b.date.starts_at));
+    if let Some(invitation) = invitation.filter(|it| admin.event_entry(it.event.0).is_ok()) {
+        let code = invitation.period.code(order);
+        let offer = admin
+            .try_event_query(invitation.event.0, GetRenewal { code })
+            .await?;
+        let is_renewed = offer == Err(Rejection::HoldConfirmed);
+        let places = offer.into_iter().flat_map(|(offer, _)| offer.places);
+        renewal = Some(OrderRenewal {
+            season: invitation.season.clone(),
+            event_id: invitation.event.0,
+            until: time_text(invitation.period.until_ms),
+            renewal_code: id_text(code),
+            is_renewed,
+            places: Vec::from_iter(places.map(|(place, ticket_type)| OfferedPlace {
+                section: place.section,
+                seat: place.seat,
+                ticket_type,
+            })),
+        });
+    }
+    Ok(SeasonOrder { parts, renewal })
+}
+
+fn date(admin: &Admin, event_id: u64) -> Answer<Date> {
+    let entry = admin.event_entry(event_id)?;
+    Ok(Date {
+        event_id,
+        name: entry.name.clone(),
+        starts_at: (entry.starts_at_ms > 0).then(|| time_text(entry.starts_at_ms as u64)),
+    })
+}
+
+/// Lists a season of this event's organiser, by date.
+fn event_ids(admin: &Admin, event_id: u64, name: &str) -> Answer<Vec<u64>> {
+    let (own, map) = (admin.event_entry(event_id)?, admin.map());
+    Ok(Vec::from_iter(
+        onsale_engine::season::events(&map, &own, name)
+            .iter()
+            .map(|it| it.sale_id),
+    ))
+}
+
+/// Returns the events that a season ticket includes if it is sold now.
+async fn included_events(admin: &Admin, event_id: u64) -> Answer<Vec<(u64, Overview)>> {
+    admin.require_feature(Feature::SeasonCards)?;
+    let (own, mut events) = (admin.event_entry(event_id)?, Vec::new());
+    for id in event_ids(admin, event_id, &own.details.season)? {
+        if admin.event_entry(id)?.starts_at_ms > admin.confirmed_ms() as i64 {
+            events.push((id, admin.event_query(id, GetOverview).await?));
+        }
+    }
+    events.retain(|(_, overview)| !overview.is_over);
+    Ok(events)
+}
+
+/// Works like `included_events`, and refuses if no season ticket can be sold.
+async fn events_to_sell(admin: &Admin, event_id: u64) -> Answer<Vec<(u64, Overview)>> {
+    let events = included_events(admin, event_id).await?;
+    if !(2..=EVENTS_MAX).contains(&events.len()) {
+        return Err(conflict(message!("season.size", EVENTS_MAX)));
+    }
+    Ok(events)
+}
+
+async fn layout(admin: &Admin, event_id: u64) -> Answer<Bytes> {
+    let layout = admin.organiser_client().layout(SaleId(event_id)).await;
+    Ok(layout.map_err(|reason| Problem::failed(reason, 0))?)
+}
+
+async fn seat_names(admin: &Admin, event_id: u64) -> Answer<Arc<SeatMap>> {
+    let layout = layout(admin, event_id).await?;
+    Ok(admin.seat_name_cache.map(&layout).map_err(internal)?)
+}
+
+fn conflict(reason: impl Into<String>) -> Refusal {
+    Problem::new(Reason::Conflict, reason.into()).into()
+}

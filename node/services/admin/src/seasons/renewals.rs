@@ -1,0 +1,250 @@
+//! Opens a season's renewals: keeps the seats of the previous season's holders in every event, and then invites them.
+//!
+//! Every step can be repeated. A repeat completes an interrupted request, covers new events and holders, or moves the
+//! deadline, and emails nobody twice.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use domain::command::Service;
+use domain::ids::{IdempotencyKey, OrderId, SaleId, SeatRef};
+use domain::season::queries::{FindUnavailable, ListHolders};
+use domain::season::renewal::{BATCH_MAX, Invitation, Offer, Period};
+use onsale_api::operation::Answer;
+use onsale_api::problem::Problem;
+use onsale_api::text::id_text;
+use onsale_engine::seat_names::place_name;
+use proto::channel::v1::SeatMap;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use units::message;
+
+use super::{conflict, event_ids, events_to_sell, layout, seat_names, seats};
+use crate::refusals::internal;
+use crate::{Admin, blocking};
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct OpenRenewals {
+    /// The name of the season whose holders may renew.
+    previous_season: String,
+    /// The deadline. Without an offset, it is the venue's time. A past one ends open renewals at once.
+    until: String,
+    /// Only reports what would happen.
+    #[serde(default)]
+    preview: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct RenewalReport {
+    /// The orders that get an offer, and their places.
+    orders: usize,
+    places: usize,
+    /// The orders among them that cannot be invited, because they have no email address.
+    without_email: usize,
+    /// The seats that are missing from the plan of an event, or are already taken in one.
+    unavailable: Vec<UnavailableSeat>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct UnavailableSeat {
+    /// The old order.
+    event_id: u64,
+    order_id: String,
+    place: String,
+}
+
+/// An old order, with its places in the new plan.
+struct Holder {
+    /// The last event in which it has tickets. It sends the invitation.
+    event_id: u64,
+    has_email: bool,
+    offer: Offer,
+    /// The names of its places that cannot be offered.
+    unavailable: Vec<String>,
+}
+
+pub async fn open(admin: &Admin, event_id: u64, request: OpenRenewals) -> Answer<RenewalReport> {
+    let (season, previous) = (
+        admin.event_entry(event_id)?.details.season.clone(),
+        request.previous_season,
+    );
+    let (new_ids, overviews): (Vec<_>, Vec<_>) =
+        events_to_sell(admin, event_id).await?.into_iter().unzip();
+    let until_ms = (admin.zone(event_id).parse_time(request.until.trim()))
+        .and_then(|ms| u64::try_from(ms).ok())
+        .ok_or_else(|| Problem::bad_request("until: must be a time such as 2027-06-30T23:59"))?;
+    let (old_ids, now_ms) = (event_ids(admin, event_id, &previous)?, admin.now_ms());
+    let periods = || overviews.iter().map(|it| &it.renewal);
+    let secret = periods()
+        .find(|it| it.previous == previous && it.until_ms > 0)
+        .map(|it| it.secret);
+    if let Some(open) = periods().find(|it| it.previous != previous && now_ms < it.until_ms) {
+        return Err(conflict(message!("season.renewing", open.previous)));
+    } else if secret.is_none() && (old_ids.is_empty() || previous == season) {
+        return Err(Problem::bad_request(message!("season.unknown", previous)).into());
+    } else if secret.is_none() && until_ms <= now_ms {
+        return Err(Problem::bad_request(message!("season.deadline")).into());
+    }
+    let mut holders = Vec::new();
+    if now_ms < until_ms {
+        holders = find_holders(admin, &old_ids, new_ids[0]).await?;
+        drop_unavailable(admin, &new_ids, &mut holders).await?;
+    }
+    let report = RenewalReport::of(&holders);
+    holders.retain(|it| !it.offer.places.is_empty());
+    if request.preview {
+        return Ok(report);
+    } else if secret.is_none() && holders.is_empty() {
+        return Err(conflict(message!("season.no_holders", previous)));
+    }
+    let secret = secret.unwrap_or(u128::from_le_bytes(
+        onsale_auth::secret::random().map_err(internal)?,
+    ));
+    let period = Period {
+        previous,
+        until_ms,
+        secret,
+    };
+    for &id in &new_ids {
+        for offers in batches(holders.iter().map(|it| it.offer.clone())) {
+            let command = Service::OfferRenewals {
+                period: period.clone(),
+                offers,
+            };
+            admin.run_for_actor(id, IdempotencyKey(0), command).await?;
+        }
+    }
+    let invitation = Arc::new(Invitation {
+        period,
+        season,
+        event: SaleId(new_ids[new_ids.len() - 1]),
+        shop_url: admin
+            .shop_links
+            .get()
+            .map(|it| it.url.clone())
+            .unwrap_or_default(),
+    });
+    for id in old_ids {
+        for orders in batches(
+            holders
+                .iter()
+                .filter(|it| it.event_id == id)
+                .map(|it| it.offer.order),
+        ) {
+            let command = Service::InviteRenewals {
+                invitation: Arc::clone(&invitation),
+                orders,
+            };
+            admin.run_for_actor(id, IdempotencyKey(0), command).await?;
+        }
+    }
+    Ok(report)
+}
+
+/// Returns at least one batch, because an empty command still sets the deadline.
+fn batches<T>(items: impl Iterator<Item = T>) -> Vec<Vec<T>> {
+    let (mut items, mut batches) = (items.peekable(), Vec::new());
+    while batches.is_empty() || items.peek().is_some() {
+        batches.push(Vec::from_iter(items.by_ref().take(BATCH_MAX)));
+    }
+    batches
+}
+
+/// Gives each old order its places in the event where most of them match the new plan. So a date that was returned, or
+/// played in another hall, costs nobody a seat.
+async fn find_holders(admin: &Admin, old_ids: &[u64], new_id: u64) -> Answer<Vec<Holder>> {
+    let (new_plan, mut holders) = (
+        Arc::new(full_plan(admin, new_id).await?),
+        BTreeMap::<OrderId, Holder>::new(),
+    );
+    let mut owners = BTreeMap::<SeatRef, OrderId>::new();
+    for &event_id in old_ids.iter().rev() {
+        let (old_plan, new) = (full_plan(admin, event_id).await?, Arc::clone(&new_plan));
+        let (matches, old_plan) =
+            blocking(move || (seats::matching(&old_plan, &new), old_plan)).await?;
+        let mut next = Some(0);
+        while let Some(from) = next {
+            let (page, after) = admin.event_query(event_id, ListHolders { from }).await?;
+            next = after;
+            for found in page {
+                let (order, mut places, mut unavailable) =
+                    (found.offer.order, Vec::new(), Vec::new());
+                for (old, ticket_type) in found.offer.places {
+                    let Some(&new) = matches.get(&old) else {
+                        unavailable.push(place_name(&old_plan, old));
+                        continue;
+                    };
+                    // A seat that changed hands during the season belongs to its last holder.
+                    let is_standing = new_plan.sections[usize::from(new.section)].rows.is_empty();
+                    if is_standing || *owners.entry(new).or_insert(order) == order {
+                        places.push((new, ticket_type));
+                    }
+                }
+                let holder = Holder {
+                    event_id,
+                    has_email: found.has_email,
+                    offer: Offer { order, places },
+                    unavailable,
+                };
+                match holders.get_mut(&order) {
+                    Some(known) if known.offer.places.len() >= holder.offer.places.len() => {}
+                    Some(known) => {
+                        (known.offer, known.unavailable) = (holder.offer, holder.unavailable)
+                    }
+                    None => drop(holders.insert(order, holder)),
+                }
+            }
+        }
+    }
+    Ok(holders.into_values().collect())
+}
+
+async fn drop_unavailable(admin: &Admin, new_ids: &[u64], holders: &mut [Holder]) -> Answer<()> {
+    let (plan, mut unavailable) = (seat_names(admin, new_ids[0]).await?, BTreeSet::new());
+    for &id in new_ids {
+        let (first, other) = (Arc::clone(&plan), seat_names(admin, id).await?);
+        unavailable.extend(blocking(move || seats::differing(&first, &other)).await?);
+        for offers in batches(holders.iter().map(|it| it.offer.clone())) {
+            unavailable.extend(admin.event_query(id, FindUnavailable { offers }).await?);
+        }
+    }
+    for holder in holders {
+        let lost = holder
+            .offer
+            .places
+            .extract_if(.., |(place, _)| unavailable.contains(place));
+        holder
+            .unavailable
+            .extend(lost.map(|(place, _)| place_name(&plan, place)));
+    }
+    Ok(())
+}
+
+/// Returns a plan with its GUIDs, which the cache of seat names drops.
+async fn full_plan(admin: &Admin, event_id: u64) -> Answer<SeatMap> {
+    let layout = layout(admin, event_id).await?;
+    let (_, map) = blocking(move || plan::layout_from_bytes(&layout))
+        .await?
+        .map_err(internal)?;
+    Ok(map)
+}
+
+impl RenewalReport {
+    fn of(holders: &[Holder]) -> RenewalReport {
+        let offered = || holders.iter().filter(|it| !it.offer.places.is_empty());
+        let unavailable = holders.iter().flat_map(|holder| {
+            holder.unavailable.iter().map(|place| UnavailableSeat {
+                event_id: holder.event_id,
+                order_id: id_text(holder.offer.order.0),
+                place: place.clone(),
+            })
+        });
+        RenewalReport {
+            orders: offered().count(),
+            places: offered().map(|it| it.offer.places.len()).sum(),
+            without_email: offered().filter(|it| !it.has_email).count(),
+            unavailable: unavailable.collect(),
+        }
+    }
+}
