@@ -46,7 +46,7 @@ const TABS = {
   },
   refunds: { keys: ["returns", "transfer", "waiting_list"], form: refundsForm },
   questions: { keys: ["question"], form: questionsForm },
-  entry: { keys: ["entry", "time_zone"], form: entryForm },
+  entry: { keys: ["entry", "time_zone", "day_begins_at_hour"], form: entryForm },
   window: { keys: ["sale_opens_at", "sale_closes_at"], form: windowForm },
   room: { keys: [] },
   files: { keys: [], form: filesForm },
