@@ -215,7 +215,7 @@ export function action(label, write, className) {
 
 /**
  * Shows the warnings about a saved file once the page has reloaded.
- * @param {Api["Applied"]} applied
+ * @param {{warnings?: string[]}} applied
  */
 export function showWarnings({ warnings }) {
   if (!warnings?.length) return;

@@ -39,6 +39,7 @@ export const EVENT_PAGES = [
   { part: "sell", name: "sell", right: "counter:sell", key: "s" },
   { part: "orders", name: "orders", right: "orders:read", key: "l" },
   { part: "payments", name: "payments", right: "money:read" },
+  { part: "products", name: "products", right: "events:read" },
   { part: "prices", name: "prices", right: "events:read", key: "p" },
   { part: "queue", name: "queue", right: "events:read", key: "w" },
   { part: "gate", name: "gate", right: "tickets:check", key: "t" },

@@ -4,7 +4,7 @@ import { withQuery } from "./api.js";
 import { badge } from "./components.js";
 import { h, meter } from "./dom.js";
 import { icon } from "./icons.js";
-import { decimal, duration, number, percent, t, timeElement, word } from "./text.js";
+import { decimal, duration, number, percent, productNames, t, timeElement, word } from "./text.js";
 
 /** @type {Record<string, string>} The tones of the badges for an order's status. */
 export const STATE_TONES = { paid: "good", "partly returned": "warn" };
@@ -78,6 +78,7 @@ function cell({ name, kind }, record, zone) {
   if (value == null) return null;
   if (name === "median_seconds") return duration(value);
   if (name === "state") return badge(word(name, value), STATE_TONES[value]);
+  if (kind === "text" && ["place", "places"].includes(name)) return productNames(value);
   if (name === "stage") return word(name, value);
   if (name === "partner" && value === "house") return t("house");
   if (name === "account") return accountName(value, record.name);

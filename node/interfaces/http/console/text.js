@@ -48,14 +48,21 @@ export function t(key, parameters = {}) {
 export const word = (kind, word) => texts[`${kind}.${word}`] ?? word;
 
 /**
- * Spells out a seat such as `Stalls/6/18`. Any other label, such as that of a standing area, is unchanged.
+ * Spells out a seat such as `Stalls/6/18`. An unnumbered place gets its product's name.
  * @param {string} label
  */
 export function seatName(label) {
   // A slash with a space on both sides is part of the section's name.
   const [, section, row, seat] = /^((?:[^/]|(?<= )\/(?= ))+)\/([^/]+)\/([^/:]+)$/.exec(label) ?? [];
-  return seat ? t("map.seat", { section, row, seat }) : label;
+  return seat ? t("map.seat", { section, row, seat }) : productNames(label);
 }
+
+/**
+ * The API calls all unnumbered places standing, as in `Workshop: 2 standing`. People see `Workshop × 2`.
+ * @param {string} labels
+ */
+export const productNames = (labels) =>
+  labels?.replace(/: (\d+) standing(?=$|[,;])/g, (_, count) => (count === "1" ? "" : ` × ${count}`));
 
 /**
  * Picks the reader's language from texts by language.

@@ -45,7 +45,11 @@ export function ticketSlip({ event, zone }, receipt, ticket) {
       {},
       paragraphs(receipt.seller.name),
       h("h2", {}, event.name),
-      paragraphs(starts && h("b", {}, time(starts, zone)), event.venue),
+      paragraphs(
+        starts && h("b", {}, time(starts, zone)),
+        item?.valid_until && t("products.valid.until", { until: time(item.valid_until, zone) }),
+        event.venue,
+      ),
       h("p", { class: "slip-seat" }, seatName(ticket.place)),
       paragraphs(
         [item && nameOf(item), price].filter(Boolean).join(" · "),

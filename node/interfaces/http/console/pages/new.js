@@ -1,4 +1,4 @@
-// One form that creates an event or a series, in a saved hall or with standing room only.
+// One form that creates an event or a series. It asks what is sold, and shows the fields of that kind.
 
 import { get, send, withQuery } from "../api.js";
 import { form, problemBox, submit } from "../ask.js";
@@ -6,15 +6,22 @@ import { choices, empty, panel } from "../components.js";
 import { sampleButton, setUp, zoneField } from "../create.js";
 import { field, fill, h, input, mutedText, select, values } from "../dom.js";
 import { icon } from "../icons.js";
+import { currencyFields } from "../products/fields.js";
+import { KINDS, loadKind } from "../products/kinds.js";
 import { hallPreview } from "../seat-map.js";
 import { dateFields } from "../setup/date-fields.js";
 import { organisers, rememberOrganiser } from "../setup/organiser.js";
 import { addDates } from "../setup/performances.js";
+import { guessCurrency } from "../terms/prices.js";
 import { browserZone, t, toTimestamp } from "../text.js";
 
-const KINDS = ["theatre", "concert", "musical", "opera", "dance", "comedy", "family", "cinema", "talk", "sport"];
+/** @typedef {import("../products/kinds.js").KindForm} KindForm */
+
+const GENRES = ["theatre", "concert", "musical", "opera", "dance", "comedy", "family", "cinema", "talk", "sport"];
 /** Keeps the form's values until the event is created, for example while its user draws a hall. */
 const DRAFT = "onsale-new-event";
+/** @type {KindForm} */
+const PERFORMANCES = { uses: ["seating", "dates"] };
 
 /** @param {number} capacity */
 function standingPlan(capacity) {
@@ -28,41 +35,58 @@ function standingPlan(capacity) {
 }
 
 /**
+ * @param {KindForm} sold
  * @param {Record<string, string>} given
- * @param {string[]} starts
+ * @param {string | undefined} start
  * @param {string} key
  */
-async function create(
-  { name, kind, organiser, venue, address, zone, seating, hall, capacity, mode, hours },
-  [first, ...others],
-  key,
-) {
-  if (seating === "hall" && !hall) throw new Error(t("new.hall.needed"));
-  const plan = seating === "hall" ? await get(`/v1/halls/${hall}/plan`) : standingPlan(Number(capacity));
+async function sendEvent(sold, given, start, key) {
+  const { name, organiser, venue, address, zone, seating, hall, capacity, mode, hours, currency, tax } = given;
+  const starts_at = start && toTimestamp(start, zone);
   const about = {
     name: name.trim(),
     organiser: organiser?.trim(),
     venue,
     address,
     time_zone: zone,
-    starts_at: toTimestamp(first, zone),
+    starts_at,
+    ends_at:
+      starts_at && hours && new Date(Date.parse(starts_at) + Math.round(Number(hours) * 60) * 60000).toISOString(),
     test_mode: mode === "test",
   };
-  const ends_at = new Date(Date.parse(about.starts_at) + Math.round(Number(hours) * 60) * 60000).toISOString();
-  const event = await send("POST", "/v1/events", { ...about, ends_at, plan }, key);
+  if (sold.describe) {
+    const { starts_at = about.starts_at, ends_at = about.ends_at, ...edits } = sold.describe(given);
+    const body = { event: { ...about, starts_at, ends_at }, edits: { currency, tax, ...edits } };
+    return send("POST", "/v1/events-from-products", body, key);
+  }
+  if (seating === "hall" && !hall) throw new Error(t("new.hall.needed"));
+  const plan = seating === "hall" ? await get(`/v1/halls/${hall}/plan`) : standingPlan(Number(capacity));
+  return send("POST", "/v1/events", { ...about, plan }, key);
+}
+
+/**
+ * @param {KindForm} sold
+ * @param {Record<string, string>} given
+ * @param {string[]} starts
+ * @param {string} key
+ */
+async function create(sold, given, [first, ...others], key) {
+  const event = await sendEvent(sold, given, first, key);
   sessionStorage.removeItem(DRAFT);
   // The hall editor has shown the plan's warnings.
   await setUp(
     { ...event, plan_warnings: [] },
     key,
-    others.length ? `#/series/${event.event_id}/checklist` : "/checklist",
+    sold.opens?.(event) ?? (others.length ? `#/series/${event.event_id}/checklist` : "/checklist"),
     async (path, nextKey) => {
-      await send("PUT", `${path}/listing`, { kind, zone, draft: true }, nextKey());
-      await send("PUT", `${path}/policy`, '[waiting_list]\nreserve_for = "12 hours"\n', nextKey()).catch((error) => {
+      await send("PUT", `${path}/listing`, { kind: given.kind, zone: given.zone, draft: true }, nextKey());
+      const policy = { base: "", values: { waiting_list: { reserve_for: "12 hours" } } };
+      await send("PATCH", `${path}/terms`, { policy }, nextKey()).catch((error) => {
         // Until an upgrade is finished, the waiting list only notifies.
         if (!error.conflict?.needs_log_level) throw error;
       });
       if (others.length) await addDates(event, others);
+      await sold.finish?.(event, nextKey, given);
     },
   );
   // The event may have introduced an organiser, whose name the sidebar then shows.
@@ -82,7 +106,8 @@ function restore(element, saved) {
 }
 
 /** @param {Page} page */
-export async function open({ session, signal, params, heading }) {
+export async function open(page) {
+  const { session, signal, params, heading } = page;
   const [saved, { events }, names] = await Promise.all([
     get("/v1/halls", signal),
     get("/v1/events", signal),
@@ -159,10 +184,53 @@ export async function open({ session, signal, params, heading }) {
   ]);
   mode.querySelector("input")?.setAttribute("required", "");
 
+  const seating = h(
+    "fieldset",
+    { class: "form" },
+    radioCards(
+      "seating",
+      [
+        ["hall", "seat"],
+        ["standing", "standing"],
+      ],
+      "hall",
+    ),
+    seated,
+    standing,
+  );
+  const hours = h(
+    "fieldset",
+    { class: "halves" },
+    input(
+      t("new.hours"),
+      "hours",
+      { type: "number", min: 0.1, max: 10000, step: "any", value: 3, required: true },
+      t("new.hours.hint"),
+    ),
+  );
+  const when = h("fieldset", {}, panel({ title: t("new.when"), icon: "calendar" }, dates.element, hours));
+  const firstZone = latestEvent?.time_zone?.includes("/") ? latestEvent.time_zone : browserZone;
+  const zone = zoneField(firstZone);
+  const money = h("fieldset", {}, currencyFields(firstZone));
+  // The currency follows the time zone until its user chooses one.
+  const followZone = () => restore(element, { currency: guessCurrency(values(element).zone) });
+  zone.addEventListener("input", followZone);
+  money.querySelector("select")?.addEventListener("input", () => zone.removeEventListener("input", followZone));
+  const sells = radioCards("sells", [["performances", "stage"], ...Object.entries(KINDS)], "performances");
+  const kindFields = h("div", { class: "form" });
+  const next = mutedText();
+  /** @type {Record<string, KindForm>} */
+  const kinds = { performances: PERFORMANCES };
+  await Promise.all(
+    Object.keys(KINDS).map(async (name) => (kinds[name] = await (await loadKind(name)).newEvent(page))),
+  );
+  let sold = PERFORMANCES;
+
   const element = form(
     [
       panel(
         { title: t("new.what"), icon: "ticket" },
+        sells,
         h(
           "div",
           { class: "setup-when" },
@@ -171,7 +239,7 @@ export async function open({ session, signal, params, heading }) {
             t("event.kind"),
             select({ name: "kind" }, [
               ["", t("new.kind.other")],
-              ...KINDS.map((kind) => [kind, t(`new.kind.${kind}`)]),
+              ...GENRES.map((kind) => [kind, t(`new.kind.${kind}`)]),
             ]),
           ),
         ),
@@ -198,35 +266,15 @@ export async function open({ session, signal, params, heading }) {
           input(t("event.venue"), "venue", { maxlength: 200, value: latestEvent?.venue }),
           input(t("event.address"), "address", { maxlength: 200, value: latestEvent?.address }),
         ),
-        radioCards(
-          "seating",
-          [
-            ["hall", "seat"],
-            ["standing", "standing"],
-          ],
-          "hall",
-        ),
-        seated,
-        standing,
+        h("div", { class: "halves" }, zone),
+        money,
+        seating,
       ),
-      panel(
-        { title: t("new.when"), icon: "calendar" },
-        dates.element,
-        h(
-          "div",
-          { class: "halves" },
-          input(
-            t("new.hours"),
-            "hours",
-            { type: "number", min: 0.1, max: 10000, step: "any", value: 3, required: true },
-            t("new.hours.hint"),
-          ),
-          zoneField(latestEvent?.time_zone?.includes("/") ? latestEvent.time_zone : browserZone),
-        ),
-      ),
+      when,
+      kindFields,
     ],
-    [submitButton, mutedText(t("new.next"))],
-    (formData, key) => create(formData, dates.checked(formData.zone), key),
+    [submitButton, next],
+    (formData, key) => create(sold, formData, when.hidden ? [] : dates.checked(formData.zone), key),
   );
 
   // Scrolling through the form must not zoom the map.
@@ -238,14 +286,29 @@ export async function open({ session, signal, params, heading }) {
     if (id === hall.value) fill(preview, map);
   }
   function update() {
+    const chosen = kinds[values(element).sells];
+    if (chosen !== sold) fill(kindFields, chosen.element);
+    sold = chosen;
+    kindFields.hidden = !sold.element;
+    for (const [name, fields] of Object.entries({ seating, dates: when, currency: money })) {
+      fields.hidden = fields.disabled = !sold.uses?.includes(name);
+    }
+    // Products say when the event ends.
+    hours.hidden = hours.disabled = Boolean(sold.describe);
     standing.hidden = standing.disabled = values(element).seating !== "standing";
     seated.hidden = seated.disabled = !standing.hidden;
-    fill(submitButton, t("new.create", { count: dates.count() || 1 }));
+    fill(submitButton, t("new.create", { count: (sold === PERFORMANCES && dates.count()) || 1 }));
+    fill(next, t(money.hidden ? "new.next" : "new.next.priced"));
   }
-  restore(element, {
+  const draft = {
     ...JSON.parse(sessionStorage.getItem(DRAFT) ?? "{}"),
     ...(params.hall && { hall: params.hall, seating: "hall" }),
-  });
+  };
+  if (params.hall && !kinds[draft.sells]?.uses?.includes("seating")) delete draft.sells;
+  // The first round restores the kind, and the second its fields.
+  restore(element, draft);
+  update();
+  restore(element, draft);
   element.addEventListener("input", () => {
     update();
     keepDraft();

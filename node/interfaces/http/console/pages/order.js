@@ -15,7 +15,7 @@ import { timeline } from "../order/timeline.js";
 import { orderCharges } from "../payments/charges.js";
 import { refundButtons } from "../refund.js";
 import { STATE_TONES, records, table } from "../table.js";
-import { has, money, seatName, t, timeElement, word } from "../text.js";
+import { has, money, productNames, seatName, t, timeElement, word } from "../text.js";
 import { line, tickets, typeName } from "../tickets.js";
 import { refundOwed } from "../till/widgets.js";
 
@@ -99,7 +99,7 @@ export async function open(page) {
     refundOwed(view),
     orderCharges(view),
     refundButtons(view),
-    ticketList(view, row.places ?? ""),
+    ticketList(view, productNames(row.places ?? "")),
     timeline(view, row.partner === "house" ? t("house") : row.partner),
     answersPanel(view),
   ]);

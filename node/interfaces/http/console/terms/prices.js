@@ -12,7 +12,7 @@ import { Fields, addButton, grid, group, unique } from "./fields.js";
 
 const TYPES = ["prices", "type"];
 /** These carry both languages, because the shop's visitors may not read the console's. */
-const PRESETS = [
+export const PRESETS = [
   { id: "adult", name: { en: "Adult", zh: "成人" } },
   { id: "child", name: { en: "Child", zh: "儿童" } },
   { id: "concession", name: { en: "Concession", zh: "优待" } },
@@ -51,10 +51,18 @@ const ID_BYTES = 43;
  * @param {string[]} categories
  */
 export const firstPrices = ({ zone, params }, categories) => ({
-  currency: params.currency ?? CURRENCIES.find(([, zones]) => zones.test(zone))?.[0] ?? "EUR",
+  currency: params.currency ?? guessCurrency(zone),
   type: [PRESETS[0]],
   prices: Object.fromEntries(categories.map((name) => [name, {}])),
 });
+
+/** @param {string} zone */
+export const guessCurrency = (zone) => CURRENCIES.find(([, zones]) => zones.test(zone))?.[0] ?? "EUR";
+
+export function currencies() {
+  const names = new Intl.DisplayNames(language, { type: "currency" });
+  return Intl.supportedValuesOf("currency").map((code) => [code, `${code} · ${names.of(code)}`]);
+}
 
 /**
  * Gives a ticket type another ID wherever it is used, or removes it there.
@@ -173,8 +181,6 @@ function priceTable(draft) {
 /** @param {Draft} draft */
 export function pricesForm(draft) {
   const prices = h("div", { class: "terms-prices" }, priceTable(draft));
-  const names = new Intl.DisplayNames(language, { type: "currency" });
-  const currencies = Intl.supportedValuesOf("currency").map((code) => [code, `${code} · ${names.of(code)}`]);
   const ids = () => draft.types.map(({ id }) => id);
   // Offer only the presets whose ID is still unused.
   const presets = PRESETS.filter(({ id }) => unique(id, ids()) === id);
@@ -197,7 +203,7 @@ export function pricesForm(draft) {
     ),
     panel(
       { title: t("terms.tab.prices"), icon: "money", hint: t("terms.prices.hint") },
-      grid(new Fields(draft, ["prices"]).select("currency", currencies)),
+      grid(new Fields(draft, ["prices"]).select("currency", currencies())),
       group(["prices", "prices"], prices),
     ),
   ];

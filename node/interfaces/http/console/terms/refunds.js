@@ -49,7 +49,10 @@ function modeOf(returns) {
  * @param {string} mode
  */
 function setMode(draft, mode) {
+  const hadExchanges = modeOf(draft.values.policy.returns) === "always";
   const returns = (draft.values.policy.returns ??= {});
+  // Limiting refunds must not stop upgrades to a pass.
+  if (hadExchanges && mode !== "always" && draft.values.policy.pass) returns.exchange = { before: "0 hours" };
   if (modeOf(returns) === mode) return;
   returns.refund_tiers = mode === "tiers" ? structuredClone(draft.initial.policy.returns?.refund_tiers ?? []) : [];
   if (mode === "tiers" && !returns.refund_tiers.length) returns.refund_tiers.push({ before: "7 days", percent: "100" });
