@@ -60,12 +60,15 @@ impl Admin {
     /// Returns an event's ticket keys and seat names. Creates its ticket secret on first use.
     pub async fn venue(&self, replica: &SaleHandle, key: IdempotencyKey) -> Answer<Arc<Venue>> {
         let event_id = replica.id().0;
-        let secret = match self.read(replica, |sale, _| sale.ticket_secret()).await? {
+        let read = self.read(replica, |it, _| (it.ticket_secret(), it.plan_version()));
+        let (secret, version) = read.await?;
+        let secret = match secret {
             Some(secret) => secret,
             None => self.ensure_secret(event_id, key).await?,
         };
         let cache = || self.venues.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(venue) = cache().iter().find(|venue| venue.secret == secret) {
+        let is_current = |it: &&Arc<Venue>| it.secret == secret && it.map.version == version;
+        if let Some(venue) = cache().iter().find(is_current) {
             return Ok(Arc::clone(venue));
         }
         let key = EventKey::new(event_id, secret);
