@@ -212,6 +212,7 @@ impl EncryptedDetails {
             basket_event_ids: sale.basket(id).map_or_else(Vec::new, |basket| {
                 basket.parts.iter().map(|part| part.event.0).collect()
             }),
+            has_new_seats: sale.moved_ticket_numbers(id).is_some(),
             is_waiting_for_group: case
                 .gathering
                 .as_ref()

@@ -102,6 +102,9 @@ pub fn warnings(
     .iter()
     .any(|app| agent.contains(app));
     html! {
+        @if details.has_new_seats && !details.is_event_cancelled && !details.tickets.is_empty() {
+            (ui::notice(Tone::Info, cx.tf("orders.new_seats", &[("venue", &event.venue)])))
+        }
         @if details.is_event_cancelled {
             (ui::notice(Tone::Warning, cx.t("orders.event_cancelled")))
         } @else if details.is_disputed {

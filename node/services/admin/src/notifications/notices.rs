@@ -296,7 +296,9 @@ impl Writer<'_> {
             *about == NoticeKind::Cancelled && purchase.is_some_and(|it| it.is_refunded);
         let updates_calendar =
             is_moved && self.format == Format::Email && !self.starts().is_empty();
+        let has_new_seats = is_moved && facts.has_new_seats && self.change() != EventChange::Date;
         let conditional = [
+            ("remark.new_seats", has_new_seats),
             ("remark.test_mode", self.context.test_mode),
             ("remark.rotating_only", has_codes && facts.is_rotating_only),
             ("remark.group_waiting", has_codes && is_waiting),

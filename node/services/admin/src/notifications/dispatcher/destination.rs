@@ -52,6 +52,8 @@ pub struct EventState {
     pub sale: SaleHandle,
     /// How many times the test sale had been reset. A further reset makes its messages obsolete.
     pub resets: u32,
+    /// The last move to another hall that `context` reflects.
+    pub hall_move: Option<u128>,
     /// A forced takeover or a recovery may have lost messages without changing `resets`.
     pub follows_takeover: bool,
     pub partner: Option<PartnerId>,
@@ -125,10 +127,15 @@ impl Destination {
             // Sequence numbers start at 1, and outbox indexes at 0. Resetting a test sale makes its messages obsolete.
             Draft::read(sale, job.sequence - 1, kind, partner)
                 .filter(|_| sale.reset_count() == resets)
+                .map(|draft| (draft, sale.extensions().moved.last_request))
         });
-        let Some(mut draft) = draft.await.map_err(unavailable)? else {
+        let Some((mut draft, hall_move)) = draft.await.map_err(unavailable)? else {
             return Ok((Outcome::Obsolete, None));
         };
+        // Only the next attempt knows the new venue and the names of its seats.
+        if hall_move != event.hall_move {
+            return Err(unavailable("the event has just moved to another hall"));
+        }
         let sections = self.sections(&event, &mut draft).await?;
         // Rendering lowers the thread's priority for good, so it gets a new thread instead of one from the pool.
         let (sender, receiver) = oneshot::channel();

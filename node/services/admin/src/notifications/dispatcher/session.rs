@@ -133,10 +133,11 @@ impl<'a> Session<'a> {
             ((sale.reset_count(), sale.level(), position.next) == expected).then(|| {
                 let scan = Scan::read(sale, position, payload_kind, partner, first, capacity);
                 let schedule = onsale_engine::directory::own_schedule(event_id, sale);
-                (scan, SaleFacts::read(sale), schedule, now_ms)
+                let hall_move = sale.extensions().moved.last_request;
+                (scan, SaleFacts::read(sale), schedule, hall_move, now_ms)
             })
         });
-        let Some((scan, facts, schedule, now_ms)) = read.await? else {
+        let Some((scan, facts, schedule, hall_move, now_ms)) = read.await? else {
             return Ok(None);
         };
         (self.read_at, self.is_behind) = ((Instant::now(), now_ms), scan.is_behind && capacity > 0);
@@ -166,6 +167,7 @@ impl<'a> Session<'a> {
         Ok(Some(Arc::new(EventState {
             sale: self.sale.clone(),
             resets: self.reset_count,
+            hall_move,
             follows_takeover: router.cluster().is_some_and(|it| it.takeover_term() > 0),
             partner,
             decryptor,

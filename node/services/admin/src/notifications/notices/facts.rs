@@ -38,6 +38,8 @@ pub struct Facts {
     pub group: Option<GroupStage>,
     pub is_rotating_only: bool,
     pub is_bank_transfer: bool,
+    /// Whether the order has moved to another hall.
+    pub has_new_seats: bool,
     pub season: SeasonFacts,
     /// The deadline of a full refund, if the message concerns a ticket that was given away.
     pub gift_refund_until_ms: Option<u64>,
@@ -374,6 +376,7 @@ impl Facts {
             };
         }
         self.is_rotating_only = sale.is_rotating_only(order.id);
+        self.has_new_seats = sale.moved_ticket_numbers(order.id).is_some();
         self.is_bank_transfer = sale
             .payment(order.id)
             .is_some_and(|it| it.transfer().is_some());
