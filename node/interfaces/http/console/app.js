@@ -108,7 +108,7 @@ async function loadEvent(id, part, signal) {
     ),
     tabs: tabs(
       t("nav.event"),
-      EVENT_PAGES.filter(({ right }) => may(right)).map((tab) => [
+      EVENT_PAGES.filter(({ right, under }) => may(right) && under === undefined).map((tab) => [
         t(`page.${tab.name}`),
         `${href}/${tab.part}`,
         tab.part === part,
@@ -131,7 +131,7 @@ async function openPage() {
   const route = isOfEvent
     ? EVENT_PAGES.find((known) => known.part === part)
     : PAGES.find((known) => known.part === first);
-  markCurrent(route?.under ?? first);
+  markCurrent(route?.under || first);
   main.ariaBusy = "true";
   /** @type {Heading} */
   const head = { title: route ? t(`page.${route.name}`) : "Onsale" };

@@ -7,7 +7,7 @@
  * @property {string} [right] The right that it needs.
  * @property {string} [icon] Pages with an icon are in the sidebar.
  * @property {"manage" | "system"} [group] Its group in the sidebar.
- * @property {string} [under] The part whose sidebar entry is highlighted for it.
+ * @property {string} [under] The part whose sidebar entry is highlighted for it. Such a page has no tab.
  * @property {string} [key] Its keyboard shortcut, after `g`.
  */
 
@@ -47,4 +47,5 @@ export const EVENT_PAGES = [
   { part: "emails", name: "emails", right: "personal:read", key: "m" },
   { part: "imports", name: "imports", right: "events:manage" },
   { part: "details", name: "details", right: "events:read", key: "d" },
+  { part: "move", name: "move", right: "events:manage", under: "" },
 ];

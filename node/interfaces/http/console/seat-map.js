@@ -32,7 +32,7 @@ const MARKS = /** @type {const} */ (["accessible", "companion", "restricted_view
  * @param {AbortSignal} signal
  * @param {{onpick?: (seat: number) => void, stateOf?: (seat: number) => string, onpaint?: () => void}} sale
  */
-async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
+export async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
   const hall = new Hall(await get(`${path}?form=positions`, signal));
   const canvas = h("canvas", { tabindex: 0, role: "application", "aria-label": t("map.label") });
   const painter = new Painter(canvas, hall, signal, (section) => {
