@@ -34,6 +34,13 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
         }
         Events::Create(create) => run_create(client, create),
         Events::Copy { event, copy } => crate::series::copy(client, event, &copy),
+        Events::Revise(args) => crate::revision::revise(client, args),
+        Events::Capacity {
+            event,
+            section,
+            places,
+            dry_run,
+        } => crate::revision::set_capacity(client, event, section, places, dry_run),
         Events::Apply(apply) => apply::run(client, apply),
         Events::Show { event } => {
             let summary: EventSummary = client.get(&format!("/v1/events/{event}"))?;

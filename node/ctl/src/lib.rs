@@ -41,6 +41,7 @@ mod promo_codes;
 mod reinstate;
 mod replacement;
 mod reports;
+mod revision;
 mod rollout;
 mod series;
 mod shedding;

@@ -200,8 +200,8 @@ pub fn plan_update(
     let id = event.entry.event_id;
     if u64::from(desired.places) != event.seats.total {
         bail!(
-            "event {id} has {} places, but {} has {}. An event's seating plan cannot be \
-             changed. To create a new event, use another name or start time",
+            "event {id} has {} places, but {} has {}. Change its seating plan with \
+             `onsale ctl events revise`. To create a new event, use another name or start time",
             event.seats.total,
             desired.plan.display(),
             desired.places
@@ -215,8 +215,14 @@ pub fn plan_update(
             format!("test mode is {mode}, and a file can set it only when an event is created");
         plan.skipped.push(note);
     }
-    let layout: responses::Layout = client.get(&format!("/v1/events/{id}/layout"))?;
-    if !is_same_plan(&desired.map, &layout) {
+    let current: onsale_api::revision::EventLayout =
+        client.get(&format!("/v1/events/{id}/layout"))?;
+    let is_same = if current.plan_version == 0 {
+        is_same_plan(&desired.map, &current.layout)
+    } else {
+        crate::revision::has_places(client, id, &desired.map)?
+    };
+    if !is_same {
         let note = "the seating plan, whose categories, sections, rows or seat numbers differ from the \
              file";
         plan.skipped.push(note.to_owned());

@@ -150,6 +150,49 @@ pub enum Events {
         #[arg(long, conflicts_with = "approve")]
         refuse: bool,
     },
+    /// Change an event's seating plan, also during its sale. Sold and held places cannot be removed.
+    Revise(Revise),
+    /// Set the capacity of a standing section, also during the sale.
+    Capacity {
+        /// Event ID or unique name.
+        event: u64,
+        /// Name of the section.
+        section: String,
+        /// New number of places.
+        places: u32,
+        /// Show the effects without changing anything.
+        #[arg(long)]
+        dry_run: bool,
+    },
+}
+
+#[derive(clap::Args, Debug)]
+pub struct Revise {
+    /// Event ID or unique name.
+    pub event: u64,
+    /// The whole new plan: a pretix plan, a sketch or a seat list.
+    #[arg(long, value_name = "FILE", required_unless_present = "hall")]
+    pub plan: Option<PathBuf>,
+    /// ID or unique name of a saved hall to use as the plan.
+    #[arg(long, conflicts_with = "plan")]
+    pub hall: Option<String>,
+    /// Price of a new category, for all ticket types. Can be repeated.
+    #[arg(long, value_name = "CATEGORY=AMOUNT", value_parser = parse_pair)]
+    pub price: Vec<(String, String)>,
+    /// A section that has another name in the new plan. Can be repeated.
+    #[arg(long, value_name = "OLD=NEW", value_parser = parse_pair)]
+    pub rename: Vec<(String, String)>,
+    /// Treat seats with the same ID as the same seat, whatever their labels. UUIDs always are.
+    #[arg(long)]
+    pub match_ids: bool,
+    /// Show the effects without changing anything.
+    #[arg(long)]
+    pub dry_run: bool,
+}
+
+fn parse_pair(text: &str) -> Result<(String, String), &'static str> {
+    let (name, value) = text.rsplit_once('=').ok_or("an equals sign is missing")?;
+    Ok((name.trim().into(), value.trim().into()))
 }
 
 #[derive(ClapArgs, Debug)]
