@@ -20,6 +20,7 @@ mod measure;
 mod page;
 mod queue;
 mod report;
+mod revision;
 mod setup;
 mod shedding;
 mod shop;
@@ -120,6 +121,10 @@ pub struct Args {
     /// Instead of a workload, import this many customers of one organiser, and time the searches for them.
     #[arg(long, conflicts_with_all = ["workload", "against", "tls"], value_parser = clap::value_parser!(u32).range(1_000..=10_000_000))]
     customers: Option<u32>,
+    /// Instead of a workload, revise a half-sold plan of about this many seats while it sells, and report the longest
+    /// pause of the sale.
+    #[arg(long, value_name = "SEATS", conflicts_with_all = ["workload", "against", "tls", "customers"], value_parser = clap::value_parser!(u32).range(1_000..=150_000))]
+    revise: Option<u32>,
     /// In the page workload, keep selling up to this many orders, then cancel the event and time the refunds.
     #[arg(long, value_name = "ORDERS", value_parser = clap::value_parser!(u64).range(1..=150_000))]
     cancel_at: Option<u64>,
@@ -312,6 +317,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
 
 /// Runs the workload, and returns its report as text and as JSON.
 async fn run_workload(args: &Args) -> anyhow::Result<(String, String)> {
+    if let Some(seats) = args.revise {
+        return revision::run(args, seats).await;
+    }
     if let Some(count) = args.customers {
         return customers::run(args, count).await;
     }

@@ -216,6 +216,15 @@ impl Api {
             .map(drop)
     }
 
+    pub(crate) fn revise_plan(&self, event: u64, plan: &[u8]) -> anyhow::Result<serde_json::Value> {
+        let slow_api = Api {
+            agent: agent(CREATION_MAX),
+            ..self.clone()
+        };
+        let path = format!("/v1/events/{event}/plan/revisions");
+        slow_api.call(Method::Post, &path, &[b"{\"plan\":", plan, b"}"].concat())
+    }
+
     pub(crate) fn import_orders(&self, event: u64, csv: &str) -> anyhow::Result<()> {
         let slow_api = Api {
             agent: agent(CREATION_MAX),

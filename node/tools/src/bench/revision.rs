@@ -1,0 +1,139 @@
+//! `--revise`: measures how long revisions of a half-sold plan interrupt its sale.
+//!
+//! One buyer orders a seat every few milliseconds, so the slowest order bounds the longest pause. Each revision adds a
+//! row to every section.
+
+use std::cell::RefCell;
+use std::time::Duration;
+
+use anyhow::{Context as _, ensure};
+use futures::{StreamExt as _, TryStreamExt as _};
+use serde_json::json;
+use tokio::time::{Instant, sleep};
+use tonic::service::interceptor::InterceptedService;
+
+use super::Args;
+use crate::load::call::{Answer, Call, Line};
+use crate::load::connect::{Bearer, MachineClock, connect};
+use crate::load::keys::IdGenerator;
+use crate::load::unary::{self, Sales, Verdict};
+use crate::load::venue;
+use crate::local::LocalCluster;
+use crate::local::api::{self, NewEvent};
+
+const REVISIONS: u32 = 3;
+const SECTION_SEATS: u32 = 1_000;
+const ROW_SEATS: u32 = 50;
+const BUYER_PAUSE: Duration = Duration::from_millis(5);
+
+pub async fn run(args: &Args, seats: u32) -> anyhow::Result<(String, String)> {
+    let sections = seats / SECTION_SEATS;
+    let seats = sections * SECTION_SEATS;
+    let plan = move |rows: u32| venue::plan("Stadium", sections, SECTION_SEATS + rows * ROW_SEATS);
+    let mut settings = args.settings()?;
+    settings.data.clone_from(&args.data);
+    let local = LocalCluster::start_async(settings).await?;
+    let api = local.api();
+    let (key, event) = api::run_blocking(move || {
+        let key = api.create_partner("bench")?.key;
+        let event = NewEvent {
+            name: "Final",
+            venue: "Stadium",
+            test_mode: true,
+            hold_ttl_s: 600,
+            plan: &plan(0),
+            dedupe: false,
+        };
+        Ok((key, api.open_event(&event)?.event_id))
+    })
+    .await?;
+    let channel = connect(&local.net()?, &local.partner_addresses()[0]).await?;
+    let key = Bearer::new(&key).context("the node returned a malformed API key")?;
+    let buyer = Buyer {
+        sales: Sales::new(InterceptedService::new(channel, key)),
+        ids: RefCell::new(IdGenerator::new(
+            args.seed,
+            &(std::sync::Arc::new(MachineClock) as _),
+        )),
+        event,
+    };
+    let orders = futures::stream::iter(0..seats / 4).map(|_| buyer.order(2));
+    orders.buffer_unordered(64).try_collect::<()>().await?;
+
+    let api = local.api();
+    let revising = tokio::task::spawn_blocking(move || {
+        let mut slowest = Duration::ZERO;
+        for rows in 1..=REVISIONS {
+            let (plan, start) = (plan(rows), std::time::Instant::now());
+            ensure!(
+                api.revise_plan(event, &plan)?["applied"] == true,
+                "the plan did not change"
+            );
+            slowest = slowest.max(start.elapsed());
+            std::thread::sleep(Duration::from_millis(300));
+        }
+        Ok(slowest)
+    });
+    let mut times = Vec::new();
+    while times.is_empty() || !revising.is_finished() {
+        let start = Instant::now();
+        buyer.order(1).await?;
+        times.push(start.elapsed());
+        sleep(BUYER_PAUSE).await;
+    }
+    times.sort_unstable();
+    let count = times.len();
+    let [revision_ms, p50_ms, pause_ms] =
+        [revising.await??, times[count / 2], times[count - 1]].map(|it| it.as_secs_f64() * 1e3);
+    let text = format!(
+        "{REVISIONS} revisions of {seats} seats, half of them sold\n  slowest revision: {revision_ms:.0} ms\n  \
+         {count} orders meanwhile: p50 {p50_ms:.1} ms\n  longest pause: {pause_ms:.0} ms\n"
+    );
+    let json = json!({ "workload": "revise", "seats": seats, "revision_ms": revision_ms, "p50_ms": p50_ms, "pause_ms": pause_ms });
+    Ok((text, serde_json::to_string_pretty(&json)?))
+}
+
+struct Buyer {
+    sales: Sales,
+    ids: RefCell<IdGenerator>,
+    event: u64,
+}
+
+impl Buyer {
+    async fn order(&self, seats: u16) -> anyhow::Result<()> {
+        self.ids.borrow_mut().tick(Instant::now());
+        let [hold, order] = [(); 2].map(|()| self.ids.borrow_mut().next_id());
+        let place = Call::PlaceHold {
+            pass: String::new(),
+            hold,
+            buyer: hold,
+            ttl_s: 0,
+            lines: vec![Line::best(seats)],
+        };
+        let confirm = Call::ConfirmHold {
+            hold,
+            order,
+            payment: "bench".into(),
+        };
+        for (key, call) in [(hold, place), (order, confirm)] {
+            let answer = loop {
+                match unary::send(self.sales.clone(), self.event, key, &call).await {
+                    Err(status)
+                        if !matches!(
+                            unary::classify(&status),
+                            Verdict::Final | Verdict::Rejected { .. }
+                        ) =>
+                    {
+                        sleep(BUYER_PAUSE).await
+                    }
+                    answer => break answer?,
+                }
+            };
+            ensure!(
+                matches!(answer, Answer::Done { .. }),
+                "an order was refused"
+            );
+        }
+        Ok(())
+    }
+}
