@@ -34,6 +34,7 @@ mod promo_codes;
 mod refusals;
 mod replay;
 mod reports;
+mod revision;
 mod rollout;
 mod seasons;
 mod series;

@@ -15,6 +15,7 @@ use onsale_api::performance::parse_timestamp;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{self, RECORD_SEATS_MAX};
 use onsale_api::responses::{EventSummary, PlanFile};
+use onsale_api::revision::without_retired;
 use onsale_api::series::details::SharedDetails;
 use onsale_api::series::{ChangeSeries, CopyEvent};
 use onsale_api::time_zone::Zone;
@@ -231,6 +232,7 @@ impl Admin {
         self.require_created(event_id).await?;
         self.require_set_up(event_id)?;
         let replica = self.fresh_replica(event_id).await?;
+        let version = self.read(&replica, |sale, _| sale.plan_version()).await?;
         let read = self.read(&replica, |sale, _| {
             let privacy = Arc::new(sale.vault().terms().clone());
             let (policy, has_room) = (Arc::clone(sale.policy()), sale.room().is_some());
@@ -249,7 +251,20 @@ impl Admin {
             .await
             .map_err(|failure| self.read_failed(failure))?;
         let series_id = self.map().series_of(event_id).unwrap_or(event_id);
-        Ok(SourceEvent {
+        // A copy starts without the retired seats and sections, so its indices may differ.
+        let map = self.whole_map(&replica).await?;
+        let mut blocked = blocked_by_purpose(&seats, purposes);
+        if map.version > 0 {
+            let indices = plan::revision::compact_indices(&map);
+            for (_, seats) in &mut blocked {
+                *seats = seats
+                    .iter()
+                    .filter_map(|seat| indices.get(seat).copied())
+                    .collect();
+            }
+        }
+        let policy_text = onsale_api::price_list::policy_text(policy.source.as_bytes()).ok();
+        let source = SourceEvent {
             series_id,
             starts_at_ms: event.starts_at_ms.unwrap_or(0),
             has_slots: !policy.inventory.slots.is_empty(),
@@ -261,13 +276,18 @@ impl Admin {
             zone: event.zone,
             summary: self.summary(event_id).await?,
             plan: self.read_plan(event_id).await?,
-            prices: prices.map(|(_, list)| list.source.clone()),
-            policy: onsale_api::price_list::policy_text(policy.source.as_bytes()).ok(),
+            prices: prices.map(|(_, list)| without_retired(&list.source, &map)),
+            policy: policy_text.map(|text| without_retired(&text, &map)),
             warnings,
             listing: event.listing,
             privacy,
-            blocked: blocked_by_purpose(&seats, purposes),
-        })
+            blocked,
+        };
+        // These reads belong together only if no revision came between them.
+        if self.read(&replica, |sale, _| sale.plan_version()).await? != version {
+            return Err(Problem::new(Reason::Busy, units::message!("revision.outdated")).into());
+        }
+        Ok(source)
     }
 
     /// Returns the start from which a recurrence rule counts. Once the series has other performances, this is the
@@ -442,8 +462,9 @@ fn blocked_by_purpose(
         for seat in &seats {
             unnamed.remove(seat);
         }
-        // Seats that were blocked for a buyer whose order was lost in a restore concern only the original.
-        if !name.starts_with(LOST_ORDER_PURPOSE) {
+        // Seats that were blocked for a buyer whose order was lost in a restore concern only the original,
+        // and so do those kept for the renewal of season tickets.
+        if !name.starts_with(LOST_ORDER_PURPOSE) && name != domain::season::renewal::PURPOSE {
             groups.push((Some(name), seats));
         }
     }
