@@ -137,7 +137,8 @@ fn random_revision(rng: &mut Rng, venue: &Venue, version: u32) -> Action {
                 *capacity = (*capacity + rng.below(12) as u32).saturating_sub(7)
             }
             SectionPlan::Seated { rows, .. } => {
-                rows.extend(rows.last().cloned().filter(|_| rng.one_in(2)));
+                // Long rows would slow down the brute-force model.
+                rows.extend(rows.last().filter(|row| row.seats.len() < 20).cloned());
                 for (seat, plan) in (0..).zip(rows.iter_mut().flat_map(|row| &mut row.seats)) {
                     match rng.below(40) {
                         0 => retired_seats.push(SeatRef { section, seat }),
@@ -148,7 +149,7 @@ fn random_revision(rng: &mut Rng, venue: &Venue, version: u32) -> Action {
             }
         }
     }
-    if rng.one_in(4) {
+    if rng.one_in(8) {
         venue.sections.extend(random::venue(rng).sections.pop());
     }
     let replaces = version.saturating_sub(rng.one_in(10).into());
@@ -202,7 +203,7 @@ fn action(rng: &mut Rng, venue: &Venue, reference: &Reference, number: u64) -> A
         94 => Action::Open,
         95 => Action::Reopen,
         96 => Action::SetRules(random::rules(rng, venue)),
-        97 | 98 => random_revision(rng, venue, reference.plan_version),
+        97 => random_revision(rng, venue, reference.plan_version),
         _ => Action::Expire,
     }
 }

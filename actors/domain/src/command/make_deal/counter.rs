@@ -102,7 +102,7 @@ impl Sale {
         let priced = self.listed_price_of_order(old.order.id)?;
         let old_list = &priced.by.list;
         let has_price = old.tickets.iter().any(|ticket| {
-            let category = self.category(self.bought_place(ticket));
+            let category = self.category_at(self.bought_place(ticket), priced.price.at_ms);
             let list_price = |kind| old_list.list_price(category, kind);
             let listed = ticket.kind.and_then(list_price);
             listed.is_some_and(|listed| listed > 0)

@@ -60,7 +60,7 @@ impl Sale {
         else {
             return None;
         };
-        let category = self.category(self.bought_place(ticket));
+        let category = self.category_at(self.bought_place(ticket), priced.price.at_ms);
         let listed = priced.by.list.list_price(category, paid.kind)?;
         let trip = self.seating.trip_of(&old.order.seats);
         let fare = self.seating.fare(ticket.place.section, trip);
