@@ -71,6 +71,7 @@ export const COLOURS = ["#c2410c", "#2563eb", "#0f8a6a", "#9333ea", "#ca8a04", "
  * @property {string} [url] A picture's data URL.
  * @property {number} [opacity] In percent.
  * @property {Point} [labelAt]
+ * @property {{id: number, label: string}} [origin] A standing area as it was read from an event. A copy has another ID.
  * @property {Kept} [kept]
  */
 /** @typedef {Placed & Figure} Area Its position is its centre. */

@@ -10,6 +10,7 @@ import { action, dialog, formDialog, notify, showMessage, submit } from "../ask.
 import { callout, iconButton, saveFile } from "../components.js";
 import { bar, button, fill, h, input, link, mutedText } from "../dom.js";
 import { icon } from "../icons.js";
+import { applyHall } from "../revise/hall.js";
 import { table } from "../table.js";
 import { t } from "../text.js";
 import { capacity, findingText, itemName, seatDetails } from "./describe.js";
@@ -69,7 +70,7 @@ function exportPlan(drawing) {
  * @param {View} view
  * @param {() => void} close
  */
-function findings(view, close) {
+export function findings(view, close) {
   const { state } = view;
   return review(state.drawing).map((finding) => {
     function show() {
@@ -236,46 +237,27 @@ function restoredNotice(page, saving) {
 
 /**
  * @param {Page} page
- * @param {Draft} hall
- * @param {{base?: Drawing, isRestored?: boolean}} origin See `Saving` for `base`.
+ * @param {State} state
  */
-export function editor(page, hall, { base, isRestored }) {
-  const state = new State(hall.drawing);
-  const fields = new Fields();
-  const saving = new Saving(page, state, hall, base);
-  const view = new View(
-    h("canvas", { tabindex: 0, role: "application", "aria-label": t("hall.canvas") }),
-    state,
-    page.signal,
-  );
+export const canvasView = (page, state) =>
+  new View(h("canvas", { tabindex: 0, role: "application", "aria-label": t("hall.canvas") }), state, page.signal);
+
+/**
+ * Returns the canvas with its toolbars and inspector.
+ * @param {Page} page
+ * @param {View} view
+ * @param {Fields} fields
+ * @param {HTMLElement} save The button that Ctrl + S presses.
+ * @param {Child} about What is shown above the inspector.
+ */
+export function workspace(page, view, fields, save, about) {
+  const { state } = view;
   const [undo, redo] = /** @type {const} */ (["undo", "redo"]).map((command) =>
     iconButton(command, t(`hall.${command}`), () => state[command]()),
   );
-  const save = saveButton(view, saving);
-  const use = link(t("hall.use"), "#/new", "button");
-  const notice = h("div", {}, isRestored && restoredNotice(page, saving));
-  const organiser = input(t("event.organiser"), "organiser", {
-    maxlength: 200,
-    value: hall.organiser,
-    oninput: (/** @type {any} */ event) => (saving.hall.organiser = event.target.value.trim()),
-  });
-  const status = h(
-    "span",
-    { role: "status" },
-    fields.live(() => t(saving.isSaved ? "hall.saved" : "hall.unsaved")),
-  );
   fields.watch(() => {
-    status.className = `badge ${saving.isSaved ? "good" : "warn"}`;
     undo.ariaDisabled = String(!state.past.length);
     redo.ariaDisabled = String(!state.future.length);
-    // The organiser can be chosen only before the first save, by a user who does not belong to one.
-    organiser.hidden = Boolean(page.session.organiser || saving.hall.version);
-    const { seats, standing } = totals(state.drawing.items);
-    Object.assign(use, {
-      href: `#/new?hall=${saving.hall.id}`,
-      hidden: !saving.isSaved || !(seats + standing) || Boolean(page.params.then),
-    });
-    if (saving.isSaved) fill(notice);
   });
   state.addEventListener("change", () => fields.refresh());
   state.addEventListener("full", () => notify(t("hall.error.full", { count: SEATS_MAX })));
@@ -291,12 +273,64 @@ export function editor(page, hall, { base, isRestored }) {
     },
     { signal: page.signal },
   );
+  return h(
+    "div",
+    { class: "workspace hall-editor" },
+    h(
+      "div",
+      { class: "hall-top" },
+      addButtons(view),
+      h("div", { class: "hall-history" }, undo, redo, iconButton("keyboard", t("hall.keys"), showKeys)),
+    ),
+    toolButtons(view, fields),
+    drawingArea(view, fields),
+    h("div", { class: "hall-side" }, about, inspector(view)),
+  );
+}
+
+/**
+ * @param {Page} page
+ * @param {Draft} hall
+ * @param {{base?: Drawing, isRestored?: boolean}} origin See `Saving` for `base`.
+ */
+export function editor(page, hall, { base, isRestored }) {
+  const state = new State(hall.drawing);
+  const fields = new Fields();
+  const saving = new Saving(page, state, hall, base);
+  const view = canvasView(page, state);
+  const save = saveButton(view, saving);
+  const use = link(t("hall.use"), "#/new", "button");
+  const apply = action(t("revise.hall"), () => applyHall(page, saving.hall.id));
+  const notice = h("div", {}, isRestored && restoredNotice(page, saving));
+  const organiser = input(t("event.organiser"), "organiser", {
+    maxlength: 200,
+    value: hall.organiser,
+    oninput: (/** @type {any} */ event) => (saving.hall.organiser = event.target.value.trim()),
+  });
+  const status = h(
+    "span",
+    { role: "status" },
+    fields.live(() => t(saving.isSaved ? "hall.saved" : "hall.unsaved")),
+  );
+  fields.watch(() => {
+    status.className = `badge ${saving.isSaved ? "good" : "warn"}`;
+    // The organiser can be chosen only before the first save, by a user who does not belong to one.
+    organiser.hidden = Boolean(page.session.organiser || saving.hall.version);
+    const { seats, standing } = totals(state.drawing.items);
+    Object.assign(use, {
+      href: `#/new?hall=${saving.hall.id}`,
+      hidden: !saving.isSaved || !(seats + standing) || Boolean(page.params.then),
+    });
+    apply.hidden = use.hidden;
+    if (saving.isSaved) fill(notice);
+  });
   page.heading({
     title: fields.live(() => state.drawing.name),
     back: [t("page.halls"), "#/halls"],
     badges: status,
     actions: [
       use,
+      apply,
       button([icon("download"), t("hall.export")], () => exportPlan(state.drawing)),
       page.params.then ? saveButton(view, saving, page.params.then) : save,
     ],
@@ -307,20 +341,5 @@ export function editor(page, hall, { base, isRestored }) {
     { required: true },
   );
   const about = h("div", { class: "hall-about" }, name, organiser);
-  return [
-    notice,
-    h(
-      "div",
-      { class: "workspace hall-editor" },
-      h(
-        "div",
-        { class: "hall-top" },
-        addButtons(view),
-        h("div", { class: "hall-history" }, undo, redo, iconButton("keyboard", t("hall.keys"), showKeys)),
-      ),
-      toolButtons(view, fields),
-      drawingArea(view, fields),
-      h("div", { class: "hall-side" }, about, inspector(view)),
-    ),
-  ];
+  return [notice, workspace(page, view, fields, save, about)];
 }

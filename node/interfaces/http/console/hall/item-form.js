@@ -10,6 +10,7 @@
 import { bar, button, h } from "../dom.js";
 import { icon } from "../icons.js";
 import { t } from "../text.js";
+import { withBackRow } from "./add-row.js";
 import {
   SIDES,
   beside,
@@ -421,7 +422,13 @@ export function itemForm(state, fields) {
     ),
     isAlike && [
       item.kind === "rows" && gridFields(state, fields),
-      item.kind === "imported" && h("small", {}, t("hall.imported.hint")),
+      item.kind === "imported" && [
+        button([icon("plus"), t("revise.row")], () => {
+          const blocks = state.items.filter((block) => block.kind === "imported");
+          state.edit(replace(state.drawing, blocks.map(withBackRow)));
+        }),
+        h("small", {}, t("hall.imported.hint")),
+      ],
       item.kind === "table" && [
         pair(
           items.length === 1 && fields.text(t("hall.table"), property(state, "label"), { required: true }),

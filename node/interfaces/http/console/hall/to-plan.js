@@ -145,8 +145,11 @@ function uniqueIds() {
   };
 }
 
-/** @param {Drawing} drawing */
-export function toPlan(drawing) {
+/**
+ * @param {Drawing} drawing
+ * @param {string} prefix The start of the IDs of seats that were not imported.
+ */
+export function toPlan(drawing, prefix = "s") {
   const items = drawing.items.filter(({ kind }) => kind !== "picture");
   const box = boxAround(items, 2 * PITCH);
   const left = Math.floor(box.left);
@@ -171,7 +174,7 @@ export function toPlan(drawing) {
    * @param {number} at
    */
   const planSeat = (seat, at) =>
-    Object.assign(unique(seat.kept, `s${seat.item}.${seat.row}.${seat.column}`), {
+    Object.assign(unique(seat.kept, `${prefix}${seat.item}.${seat.row}.${seat.column}`), {
       seat_number: seat.number,
       position: position(seat),
       category: category(seat),

@@ -6,7 +6,7 @@
 /** @import { Draft } from "../hall/drafts.js" */
 /** @import { Plan } from "../hall/from-plan.js" */
 import { get, newKey, send, withQuery } from "../api.js";
-import { formDialog, problemBox, showMessage, submit } from "../ask.js";
+import { action, formDialog, problemBox, showMessage, submit } from "../ask.js";
 import { badge, callout, empty, iconButton, panel } from "../components.js";
 import { bar, button, fill, h, input, link, mutedText } from "../dom.js";
 import { capacity } from "../hall/describe.js";
@@ -20,6 +20,8 @@ import { TEMPLATES } from "../hall/templates.js";
 import { thumbnail } from "../hall/thumbnail.js";
 import { icon } from "../icons.js";
 import { importSeatList } from "../imports/dialog.js";
+import { planEditor } from "../revise/editor.js";
+import { applyHall } from "../revise/hall.js";
 import { hallPreview } from "../seat-map.js";
 import { soleOrganiser } from "../setup/organiser.js";
 import { detail, t } from "../text.js";
@@ -40,6 +42,7 @@ const template = (name) => ({
 export function open(page) {
   const [id] = page.parts;
   if (!id) return listPage(page);
+  if (id === "event") return planEditor(page, Number(page.parts[1]));
   return id === "new" ? newHallPage(page) : editorPage(page, id);
 }
 
@@ -130,7 +133,8 @@ function newHallPage({ heading, params: { then }, signal }) {
  * @param {Api["HallSummary"] | undefined} saved
  * @param {Draft | undefined} draft
  */
-function hallCard({ session, signal, reload }, saved, draft) {
+function hallCard(page, saved, draft) {
+  const { session, signal, reload } = page;
   const id = saved?.hall_id ?? draft?.id ?? "";
   const name = saved?.name ?? draft?.drawing.name ?? "";
   const load = async () => (saved || !draft ? loadHall(id, signal) : draft);
@@ -189,6 +193,7 @@ function hallCard({ session, signal, reload }, saved, draft) {
     bar(
       hasPlaces && [
         link(t("hall.use"), `#/new?hall=${id}`, "button small"),
+        action(t("revise.hall"), () => applyHall(page, id), "small"),
         iconButton("eye", t("hall.preview", { name }), preview),
       ],
       saved && iconButton("copy", t("hall.duplicate.named", { name }), copy),

@@ -14,6 +14,7 @@ import { SOLD, STATES } from "../hall.js";
 import { blocking, houseSeats } from "../house-seats.js";
 import { icon } from "../icons.js";
 import { repeat } from "../live.js";
+import { placesPanel } from "../revise/panel.js";
 import { PALETTE, byPrice, legend, seatMap } from "../seat-map.js";
 import { records } from "../table.js";
 import { decimal, duration, number, t, time, timeElement } from "../text.js";
@@ -260,6 +261,7 @@ export async function open(page) {
           h("div", { class: "live" }, soldCurve.element),
         ),
         waitingCard,
+        await placesPanel(page),
         map.hall.size > 0 && houseSeats(page, map),
       ),
     ),

@@ -1,0 +1,109 @@
+// Seating plans and capacities change during the sale.
+
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { test } from "node:test";
+
+import { go, inspect, picture, press, rig, tab } from "./browser.mjs";
+
+const call = (...request) => rig.node.call(...request);
+const total = async (id) => (await call("GET", `/v1/events/${id}`)).seats.total;
+const available = (page, count) =>
+  page.locator(".figures > div", { hasText: new RegExp(`^Available${count}$`) }).waitFor();
+
+async function sketch(...sections) {
+  const text = sections.map((section) => `[[section]]\n${section.replaceAll("; ", "\n")}\n`).join("");
+  return (await call("POST", "/v1/plans/convert?name=Studio", text)).plan;
+}
+
+async function onSale(name, plan) {
+  const about = { name, organiser: name, starts_at: "2099-02-01T19:30:00Z", test_mode: true, plan };
+  const { event_id: id } = await call("POST", "/v1/events", about);
+  await call(
+    "PUT",
+    `/v1/events/${id}/prices`,
+    "currency = 'EUR'\ntype.id = 'adult'\nprices = { Stalls = 20, Floor = 9 }",
+  );
+  await call("POST", `/v1/events/${id}/open`);
+  return id;
+}
+
+test("a row is added in the editor, and nothing else changes", async (t) => {
+  const [id, page] = [await rig.node.theatre("Tosca"), await tab(t)];
+  await rig.node.sell(id, 2);
+  const rows = async () =>
+    (await call("GET", `/v1/events/${id}/layout`)).sections.map(({ rows = [] }) =>
+      rows.map(({ label, seats }) => [label, ...seats.map((seat) => ({ ...seat, x: 0, y: 0 }))]),
+    );
+  const before = await rows();
+  await go(page, `#/events/${id}`);
+  await page.getByRole("link", { name: "Edit seating plan" }).click();
+  await press(page.locator(".hall-list").last(), /^Stalls/);
+  await press(page, "Add a row at the back");
+  await inspect(page, "revision-editor");
+  await press(page, "Review changes");
+  await press(page, "Apply changes");
+  await page.getByRole("link", { name: "Edit seating plan" }).waitFor();
+  const after = await rows();
+  assert.equal(after[0].pop().length, before[0].at(-1).length);
+  assert.deepEqual(after, before);
+});
+
+test("a saved hall reaches its series and the open seat maps", async (t) => {
+  const { node } = rig;
+  const id = await onSale(
+    "Recital",
+    await sketch("name = 'Stalls'; rows = 6; seats = 10", "name = 'Floor'; rows = 2; seats = 6"),
+  );
+  await call("POST", `/v1/events/${id}/series`, { every: "day", count: 2 });
+  await node.sell(id, 2);
+  const [page, overview, shop] = [await tab(t), await tab(t), await tab(t, { key: null, origins: [node.shop] })];
+  await go(overview, `#/events/${id}`);
+  await shop.goto(`${node.shop}/en/e/${id}/tickets?view=map`);
+  await shop.waitForSelector("#map:not([aria-busy])");
+
+  const plan = await sketch("name = 'Stalls'; rows = 4; seats = 12", "name = 'Gallery'; rows = 1; seats = 9");
+  await call("PUT", `/v1/halls/${randomUUID()}`, { name: "Studio", organiser: "Recital", plan });
+  await go(page, "#/halls");
+  await press(page, "Apply to events");
+  await page.getByRole("checkbox", { name: /^Recital/, checked: true }).waitFor();
+  await inspect(page, "revision-events");
+  await press(page, "Review changes");
+  await page.getByRole("group", { name: "Prices for the new band Gallery" }).getByRole("textbox").fill("12.50");
+  await inspect(page, "revision-review");
+  await Promise.all([
+    shop.waitForEvent("load"),
+    overview.evaluate(() => new Promise((done) => addEventListener("opened", () => done()))),
+    press(page, "Apply to 2 events"),
+  ]);
+  await page.getByText("2 events were changed").waitFor();
+  await available(overview, 55);
+  await picture(overview, "revision-overview");
+  await shop.getByText("€12.50").first().waitFor();
+  await shop.locator("#map:not([aria-busy])").waitFor();
+  await picture(shop, "revision-shop");
+  // The keyboard skips the retired section.
+  for (const key of ["ArrowRight", "PageDown"]) await shop.press("#map", key);
+  await shop
+    .locator("#map-status")
+    .getByText(/Gallery/)
+    .waitFor();
+});
+
+test("a capacity rises and falls, but not below its orders", async (t) => {
+  const [id, page] = [await onSale("Gig", await sketch("name = 'Floor'; places = 10")), await tab(t)];
+  const { hold_id } = await call("POST", `/v1/events/${id}/counter/holds`, { lines: [{ quantity: 3, section: 0 }] });
+  const { order_id } = await call("POST", `/v1/events/${id}/counter/orders`, { hold_id, payment_reference: "cash" });
+  for (const capacity of [50, 4, 2]) {
+    await go(page, `#/events/${id}?capacity=${capacity}`);
+    await press(page, "Change capacity");
+    await page.getByLabel("Floor").fill(String(capacity));
+    await press(page, "Review changes");
+    if (capacity < 3) break;
+    await press(page, "Apply changes");
+    await available(page, capacity - 3);
+  }
+  await page.getByRole("link", { name: `Order ${order_id}` }).waitFor();
+  await inspect(page, "revision-refused");
+  assert.equal(await total(id), 4);
+});
