@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use domain::command::{Command, PaymentReference, Service};
+use domain::command::{Command, Service};
 use domain::ids::{OrderId, SeatRef};
 use domain::plan::PlanRevision;
 use domain::rejection::Rejection;
@@ -16,7 +16,7 @@ use domain::rules::SaleRules;
 use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan};
 use domain::{Sale, TicketNumber};
 
-use crate::policy::shop::{DAY_MS, PARTNER, Rng, parse_time};
+use crate::policy::shop::{DAY_MS, PARTNER, Rng, charge, parse_time};
 use crate::policy::test_event::BasketItem::{Best, Seats, Standing};
 use crate::policy::test_event::TestEvent;
 use crate::policy::vault::named;
@@ -202,12 +202,19 @@ fn holder_of_an_unpaid_ticket_follows_it() {
         holders,
         group: 0,
     });
-    move_to(&mut event, "ba", TicketMoves::default()).unwrap();
-    let payment = PaymentReference::new(b"cash").unwrap();
-    event.run(Command::ConfirmHold {
+    let provider = charge().provider;
+    event.run(Command::StartPayment {
         hold,
         order,
-        payment,
+        provider,
+    });
+    move_to(&mut event, "ba", TicketMoves::default()).unwrap();
+    let money = event.sale.payment(order).unwrap().money;
+    event.run(Command::RecordCharge {
+        order,
+        charge: charge(),
+        money,
+        is_open: false,
     });
     let all = tickets(&event.sale).into_iter();
     let named = all.filter(|(number, _)| event.sale.holder(*number).is_some());

@@ -6,6 +6,7 @@ mod create;
 mod describe;
 mod forecast;
 mod funding;
+mod hall_move;
 mod halls;
 mod imports;
 mod legacy;

@@ -13,6 +13,8 @@ pub mod customers;
 pub mod feature_flags;
 pub mod forecast;
 pub mod gap;
+#[doc(hidden)]
+pub mod hall_move;
 pub mod halls;
 pub mod invitation;
 pub mod ledger;

@@ -176,6 +176,9 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
                     notes.push(format!("event {event} loses these later changes: {lost}"));
                 }
                 let recording = report.recordings.last();
+                let had_moved = changed.as_ref().is_some_and(|last| {
+                    last.extensions().moved.last_request != state.extensions.moved.last_request
+                });
                 if undone.needs_pause || cut.adopted.contains(&event) {
                     cut.stopped.insert(event);
                     notes.extend(rewind::stop_sales(event, &mut state, &mut cut.map));
@@ -186,7 +189,11 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
                     cut.stopped.insert(event);
                     rewind::pause_until_reinstated(&mut state);
                 }
-                if undone.changes.iter().any(|it| it == "postponement") {
+                if had_moved {
+                    notes.push(format!(
+                        "event {event} had moved to another hall. Reinstate its orders to bring the move back; do not repeat it"
+                    ));
+                } else if undone.changes.iter().any(|it| it == "postponement") {
                     notes.push(format!(
                         "buyers of event {event} were told of a new date or venue. Repeat that change, or tell them"
                     ));

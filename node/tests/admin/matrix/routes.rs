@@ -432,6 +432,9 @@ impl Route {
             (_, "/terms" | "/terms/check" | "/terms/preview") => {
                 json!({ "policy": { "base": "", "values": { "transfer": "none" } }, "example": { "category": "Front", "tickets": ["adult"] } })
             }
+            (_, "/plan/moves") => {
+                json!({ "plan": node.get(path.trim_end_matches("/moves"))["plan"], "venue": "Annex", "preview": true })
+            }
             (_, "/plan/revisions") => {
                 json!({ "plan": node.get(path.trim_end_matches("/revisions"))["plan"] })
             }

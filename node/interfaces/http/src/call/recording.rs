@@ -80,6 +80,7 @@ const HASHED: &[&str] = &[
     "POST /v1/events",
     "POST /v1/events/{event_id}/books/close",
     "POST /v1/events/{event_id}/copy",
+    "POST /v1/events/{event_id}/plan/moves",
     "POST /v1/events/{event_id}/plan/revisions",
     "POST /v1/events/{event_id}/postpone",
     "POST /v1/events/{event_id}/queue",

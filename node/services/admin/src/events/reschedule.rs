@@ -149,13 +149,8 @@ impl Admin {
             let is_new = !sale.offers_refunds_until(deadline_ms?);
             is_new.then(|| old.details.last_move.clone().unwrap_or_default())
         });
-        // By default, buyers can ask for a refund until the new start.
-        let (now_ms, starts_at_ms) = (self.confirmed_ms(), new.starts_at_ms.max(0) as u64);
-        let until_ms = deadline_ms.unwrap_or(if starts_at_ms > now_ms {
-            starts_at_ms
-        } else {
-            now_ms + REFUND_PERIOD_MS
-        });
+        let starts_at_ms = new.starts_at_ms.max(0) as u64;
+        let until_ms = deadline_ms.unwrap_or(self.default_refund_deadline(&new));
         let notifies =
             announcement.is_some() && sale.has_buyers && sale.status != EventStatus::Cancelled;
         // Warn of side effects on the address, the displayed start and the entry rules.
@@ -257,6 +252,39 @@ impl Admin {
         self.returns(event_id).await
     }
 
+    /// Returns the event's entry after a move to another hall, which is announced even if the venue keeps its name.
+    pub(super) async fn entry_after_move(
+        &self,
+        event_id: u64,
+        change: &EventChange,
+        old_hall: &str,
+    ) -> Answer<SaleEntry> {
+        let old = self.event_entry(event_id)?;
+        let mut new = self.updated_entry(&old, change)?;
+        let sale = self.query(event_id, OldState::read).await?;
+        let deadline_ms = self.refund_deadline(change, &new, &sale, &self.zone(event_id))?;
+        let last = old.details.last_move.as_ref().map_or(0, |last| last.number);
+        let mut names = [old.venue.as_str(), old_hall].into_iter();
+        let previous = names.find(|it| !it.is_empty() && *it != new.venue);
+        new.details.last_move = Some(Rescheduling {
+            number: last.max(sale.moves) + 1,
+            previous_starts_at_ms: 0,
+            previous_venue: previous.unwrap_or_default().into(),
+            refund_until_ms: deadline_ms.unwrap_or(self.default_refund_deadline(&new)),
+        });
+        Ok(new)
+    }
+
+    /// By default, buyers can ask for a refund until the new start.
+    fn default_refund_deadline(&self, new: &SaleEntry) -> u64 {
+        let (now_ms, starts_at_ms) = (self.confirmed_ms(), new.starts_at_ms.max(0) as u64);
+        if starts_at_ms > now_ms {
+            starts_at_ms
+        } else {
+            now_ms + REFUND_PERIOD_MS
+        }
+    }
+
     fn updated_entry(&self, old: &SaleEntry, change: &EventChange) -> Result<SaleEntry, Problem> {
         let (starts_at, listed_zone) = (change.starts_at.as_deref(), self.listed_zone(old.sale_id));
         let (starts_at_ms, details) =
@@ -302,19 +330,21 @@ impl Admin {
 
     async fn change_warnings(&self, event_id: u64, notifies: bool) -> Answer<Vec<String>> {
         let mut warnings = self.file_warnings(event_id).await?;
+        if notifies {
+            warnings.extend(self.silence_warning(event_id).await?);
+        }
+        Ok(warnings)
+    }
+
+    /// Returns a warning if no message would reach the event's buyers.
+    pub(super) async fn silence_warning(&self, event_id: u64) -> Answer<Option<String>> {
         // The sale keeps one outbox position for each destination of its messages.
         let destinations = self
             .query(event_id, |sale, _| sale.after_sale_header().positions.len())
             .await?;
         let can_send = !self.parts.settings.destinations.is_empty()
             || self.sends_email(&self.event_entry(event_id)?.organiser);
-        if notifies && (destinations == 0 || !can_send) {
-            warnings.push(
-                "the event sends no email, SMS or webhook, so you must tell its buyers yourself"
-                    .into(),
-            );
-        }
-        Ok(warnings)
+        Ok((destinations == 0 || !can_send).then(|| units::message!("move.silent").into()))
     }
 }
 

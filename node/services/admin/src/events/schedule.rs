@@ -38,6 +38,29 @@ pub(super) fn schedule_of(entry: &SaleEntry) -> Schedule {
     }
 }
 
+/// Returns the change that gives a sale the date and place of `entry`. `stored_version` is that of the sale's own.
+pub(super) fn new_schedule(entry: &SaleEntry, stored_version: u64) -> NewSchedule {
+    let listed = ScheduleSale {
+        venue: entry.venue.clone(),
+        starts_at_ms: entry.starts_at_ms,
+        details: Some(SaleDetails {
+            version: 0,
+            ..entry.details.clone()
+        }),
+        ..ScheduleSale::default()
+    };
+    NewSchedule {
+        // If the sale is ahead of `entry`, this matches nothing.
+        replaces: stored_version.min(entry.details.version),
+        entry: DirectoryEntry {
+            version: entry.details.version.saturating_add(1),
+            details: Arc::new(listed.encode_to_vec()),
+        },
+        schedule: schedule_of(entry),
+        ..NewSchedule::default()
+    }
+}
+
 impl Admin {
     /// Gives a new sale the schedule of its reservation. The caller must prevent concurrent changes to it.
     pub(crate) async fn sync_schedule(&self, event_id: u64) -> Answer<()> {
@@ -70,16 +93,6 @@ impl Admin {
         key: IdempotencyKey,
     ) -> Answer<()> {
         let event_id = entry.sale_id;
-        let listed = ScheduleSale {
-            venue: entry.venue.clone(),
-            starts_at_ms: entry.starts_at_ms,
-            details: Some(SaleDetails {
-                version: 0,
-                ..entry.details.clone()
-            }),
-            ..ScheduleSale::default()
-        };
-        let details = Arc::new(listed.encode_to_vec());
         let stored = || {
             self.query(event_id, |sale, _| {
                 sale.extensions()
@@ -90,16 +103,11 @@ impl Admin {
         };
         let slots = self.price_slots(event_id, entry.starts_at_ms).await?;
         let new = Box::new(NewSchedule {
-            // If the sale is ahead of `entry`, this matches nothing.
-            replaces: stored().await?.version.min(entry.details.version),
-            entry: DirectoryEntry {
-                version: entry.details.version.saturating_add(1),
-                details: Arc::clone(&details),
-            },
-            schedule: schedule_of(entry),
             policy,
             price_slots: slots.map(|(_, slots)| slots).unwrap_or_default(),
+            ..new_schedule(entry, stored().await?.version)
         });
+        let details = Arc::clone(&new.entry.details);
         self.run_service(event_id, key, Service::Reschedule { new })
             .await?;
         if stored().await?.details != details {
