@@ -68,6 +68,7 @@ mod routes;
 mod search;
 mod seasons;
 mod seats;
+mod section_status;
 mod series;
 mod session;
 mod shedding;

@@ -34,6 +34,7 @@ pub(crate) fn table() -> RouteTable {
     table.add("Events", crate::imports::routes);
     table.add("Events", crate::moves::routes);
     table.add("Events", live::routes);
+    table.add("Events", crate::section_status::routes);
     table.add("Halls", crate::halls::routes);
     table.add("Halls", crate::revision::routes);
     table.add("Halls", crate::hall_move::routes);

@@ -21,6 +21,7 @@ pub(crate) mod rehearsal;
 mod reschedule;
 pub(crate) mod revision;
 mod schedule;
+mod section_status;
 pub(crate) mod series;
 mod shared_codes;
 pub mod slots;

@@ -45,6 +45,8 @@ pub mod requests;
 pub mod responses;
 #[doc(hidden)]
 pub mod revision;
+#[doc(hidden)]
+pub mod section_status;
 pub mod series;
 pub mod setting;
 #[doc(hidden)]

@@ -183,6 +183,14 @@ fn text(notice: &Notice, occasion: &str) -> String {
     }
 }
 
+impl RefundMethod {
+    /// Returns the key of its sentence in the language files.
+    #[doc(hidden)]
+    pub fn phrase(self) -> &'static str {
+        refund_phrase(self)
+    }
+}
+
 fn refund_phrase(method: RefundMethod) -> &'static str {
     match method {
         RefundMethod::Provider => "refund.provider",

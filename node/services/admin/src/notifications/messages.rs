@@ -128,6 +128,7 @@ impl Draft {
                 // message, or if the order is a season ticket, which another event may refund.
                 if let Some(reversal) = &reversal
                     && reversals::is_imposed_without_money(reversal)
+                    && !sale.is_section_refund(order?, reversal)
                     && (sale.after_sale_header().fate == EventStatus::Cancelled
                         || sale.season(order?).is_some())
                 {

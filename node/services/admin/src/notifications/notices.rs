@@ -61,7 +61,7 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
         format,
     };
     let (performance, purchase) = (&context.performance, facts.purchase.as_ref());
-    let about = writer.kind();
+    let (about, refunds) = writer.with_cancelled_sections(writer.kind());
     let mut details = Details {
         languages: languages.clone(),
         organiser: writer.organiser(),
@@ -72,7 +72,7 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
         address: performance.address.clone(),
         order_number: writer.order_number(),
         link: to.order_url.clone(),
-        remarks: writer.remarks(&about),
+        remarks: [refunds, writer.remarks(&about)].concat(),
         change: writer.change(),
         ..Details::default()
     };
@@ -132,6 +132,7 @@ impl Writer<'_> {
             Occasion::Refund(amount) => NoticeKind::Refund {
                 amount: self.amount(amount),
             },
+            Occasion::GiftCancelled => self.phrased("section_cancelled_gift", &[]),
             Occasion::Reversal(ref reversal, status) => {
                 let mut about = reversals::notice(reversal, self.currency(), status);
                 // The sale records a bank transfer as a provider's payment, but the buyer needs its real name.
@@ -190,6 +191,32 @@ impl Writer<'_> {
             .map(|(name, value)| (name, value.to_owned()))
             .collect();
         NoticeKind::Staff { occasion, values }
+    }
+
+    /// Rewords the email about a refund that cancelled sections have caused, and returns its sentences about money.
+    fn with_cancelled_sections(&self, about: NoticeKind) -> (NoticeKind, Vec<String>) {
+        let (Occasion::Reversal(reversal, _), NoticeKind::Reversal { refunds, .. }) =
+            (&self.facts.occasion, &about)
+        else {
+            return (about, Vec::new());
+        };
+        if !self.facts.is_section_cancelled || self.format == Format::Sms {
+            return (about, Vec::new());
+        }
+        let (performance, sections) = (&self.context.performance, &self.context.map.sections);
+        let tickets = reversal.seats.chunk_by(|a, b| a.0 == b.0).map(|seats| {
+            let section = sections.get(usize::from(seats[0].0));
+            let name = performance.translate_section(section.map_or("", |it| &it.name), self.tag);
+            format!("{} × {name}", seats.len())
+        });
+        let tickets = Vec::from_iter(tickets).join("; ");
+        let sentences = refunds.iter().map(|(method, amount)| {
+            let event = ("event", performance.title(self.tag));
+            let values = [event, ("amount", amount.as_str())];
+            self.language.fill(method.phrase(), &values)
+        });
+        let email = self.phrased("section_cancelled", &[("tickets", &tickets)]);
+        (email, sentences.collect())
     }
 
     /// Names an offered ticket without its number, which staff accept at the entrance.

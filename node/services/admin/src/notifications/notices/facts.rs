@@ -6,7 +6,7 @@ use std::sync::Arc;
 use domain::after_sale::{CodeChange, EventStatus, GroupStage, OutboxEntry, OutboxTopic, Reversal};
 use domain::ids::OrderId;
 use domain::order::Order;
-use domain::outcome::SeatRuns;
+use domain::outcome::{SeatRun, SeatRuns};
 use domain::policy::RefundTier;
 use domain::product::ProductKind;
 use domain::purchase::SourceKind;
@@ -38,6 +38,8 @@ pub struct Facts {
     pub group: Option<GroupStage>,
     pub is_rotating_only: bool,
     pub is_bank_transfer: bool,
+    /// Whether a refund or a cancellation is due to cancelled sections, while the event goes ahead.
+    pub is_section_cancelled: bool,
     /// Whether the order has moved to another hall.
     pub has_new_seats: bool,
     pub season: SeasonFacts,
@@ -71,6 +73,8 @@ pub enum Occasion {
     /// An invitation to accept a gift, with the giver's contact. The name is empty until `Facts::decrypt`.
     GiftOffered(TicketNumber, Option<Arc<Envelope>>, String),
     GiftCameBack(TicketNumber),
+    /// The section of a ticket that was given to the recipient is cancelled.
+    GiftCancelled,
     /// An invitation to renew a season ticket, with its renewal code.
     Renewal(Arc<domain::season::renewal::Invitation>, u128),
     WaitlistJoined,
@@ -169,6 +173,7 @@ impl Occasion {
             Occasion::GiftOffered(..) => Some("ticket.gift_offered"),
             Occasion::GiftCameBack(_) => Some("ticket.given_back"),
             Occasion::Renewal(..) => Some("season.renewal_offered"),
+            Occasion::GiftCancelled => Some("order.returned"),
             Occasion::WaitlistJoined => Some("visitor.waitlisted"),
             _ => None,
         }
@@ -221,6 +226,9 @@ impl Facts {
             }
             OutboxTopic::Returned { amount, .. } if amount > 0 => (Occasion::Refund(amount), None),
             OutboxTopic::Reversed { .. } => (Occasion::Reversal(reversal?, status), None),
+            OutboxTopic::GiftCancelled { place } if status != EventStatus::Cancelled => {
+                (Occasion::GiftCancelled, Some(place))
+            }
             OutboxTopic::EventCancelled | OutboxTopic::GiftCancelled { .. } => {
                 (Occasion::Cancelled, None)
             }
@@ -286,7 +294,34 @@ impl Facts {
         if !is_unpaid && entry.what != OutboxTopic::Reminder && !entry.what.is_for_visitor() {
             facts.add_order(sale, entry, &order()?, place)?;
         }
+        match facts.occasion {
+            Occasion::SlowPayment(_) => {
+                facts.is_section_cancelled = status != EventStatus::Cancelled;
+            }
+            Occasion::Reversal(..) | Occasion::GiftCancelled => {
+                facts.add_cancelled_sections(sale, order()?.id, entry.at_ms);
+            }
+            _ => {}
+        }
         Some(facts)
+    }
+
+    /// Dates a message about cancelled sections by them, and not by the tickets that remain.
+    fn add_cancelled_sections(&mut self, sale: &Sale, order: OrderId, at_ms: u64) {
+        let reversal = match &self.occasion {
+            Occasion::Reversal(reversal, _) => Some(reversal),
+            _ => sale.reversals(order).iter().rfind(|it| it.at_ms == at_ms),
+        };
+        let Some(reversal) = reversal.filter(|it| sale.is_section_refund(order, it)) else {
+            return;
+        };
+        let runs = reversal.seats.iter().map(|&(section, first)| SeatRun {
+            section,
+            count: 1,
+            first,
+        });
+        self.own_starts_ms = own_starts_of(sale, &SeatRuns::Many(runs.collect()));
+        self.is_section_cancelled = true;
     }
 
     pub(crate) fn decrypt(&mut self, decryptor: &Decryptor) -> Result<(), Rejection> {

@@ -97,6 +97,7 @@ impl Writer<'_> {
     pub(super) fn slow_payment(&self, payment: &SlowPayment) -> NoticeKind {
         use SlowPaymentStage::{Cancelled, Failed, Lapsed, Reminder, Started, Underpaid};
         let (occasion, payable) = match (payment.stage, &payment.transfer) {
+            (Cancelled, _) if self.facts.is_section_cancelled => ("section_cancelled_unpaid", None),
             (Cancelled, _) => ("cancelled_unpaid", None),
             (_, transfer) if payment.refund_until_ms.is_some() => match self.change() {
                 _ if payment.until_ms.is_none() => ("unpaid_part_update", None),

@@ -75,7 +75,8 @@ impl Writer<'_> {
         // without any times, such as an add-on, contributes no date.
         let uses_event_start =
             |it: &Terms| it.own_start_ms.is_none() && (it.is_pass || it.has_entry_times());
-        if starts.is_empty() || facts.tickets.iter().any(|it| uses_event_start(&it.terms)) {
+        let mut tickets = facts.tickets.iter().filter(|_| !facts.is_section_cancelled);
+        if starts.is_empty() || tickets.any(|it| uses_event_start(&it.terms)) {
             let listed_ms = self.context.performance.starts_at_ms;
             let listed_ms = listed_ms.and_then(|at_ms| u64::try_from(at_ms).ok());
             starts.extend(facts.starts_at_ms.or(listed_ms).map(|at_ms| (at_ms, None)));
