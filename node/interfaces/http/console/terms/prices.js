@@ -186,6 +186,7 @@ export function pricesForm(draft) {
   const presets = PRESETS.filter(({ id }) => unique(id, ids()) === id);
   const other = () => ({ id: unique(t("terms.type.new").toLowerCase(), ids()), name: t("terms.type.new") });
   return [
+    Boolean(draft.get(["policy", "line"])) && h("p", { class: "note" }, t("line.prices")),
     panel(
       { title: t("terms.key.type"), icon: "ticket", hint: t("terms.types.hint") },
       group(
