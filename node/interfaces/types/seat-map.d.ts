@@ -36,6 +36,8 @@ declare namespace Seating {
     categories: { name: string; color: string }[];
     stage?: Shape | null;
     shapes?: Shape[];
+    /** The indices of the section and the seat. */
+    retired_seats?: number[][];
   }
 
   /** A section's counts, and a Base64 bitmap of its seats for each state. */
@@ -83,6 +85,7 @@ declare namespace Seating {
   /** What the shop embeds in the page for the map. */
   interface MapData {
     plan: string;
+    version: number;
     seats: string;
     names: [string, string][];
     photos: [number, string][];

@@ -60,7 +60,9 @@ function walk(painter, key) {
     const last = rows[at].first + rows[at].seats.length - 1;
     next = Math.max(first, Math.min(last, seat + (hall.x[last] < hall.x[first] ? -direction : direction)));
   }
-  if (next >= hall.size) return;
+  // Retired seats are skipped.
+  while (next in hall.x && isNaN(hall.x[next])) next += next < seat ? -1 : 1;
+  if (!(next in hall.x)) return;
   painter.cursor = next;
   const [x, y] = painter.at(next);
   const isSeen = Math.min(x, y, canvas.width - x, canvas.height - y) > (painter.isZoomed ? 64 * devicePixelRatio : 0);

@@ -5,7 +5,7 @@ export const [FREE, HELD, SOLD, BLOCKED] = [0, 1, 2, 3];
 
 export class Hall {
   /** @param {Seating.Layout} layout */
-  constructor({ sections, categories, stage, shapes = [] }) {
+  constructor({ sections, categories, stage, shapes = [], retired_seats = [] }) {
     this.stage = stage;
     this.shapes = stage ? [stage, ...shapes] : shapes;
     /** @type {(Seating.Row & {section: number, first: number})[]} Empty until `label` is called, like `seats`. */
@@ -33,10 +33,14 @@ export class Hall {
         this.x[seat] = positions[at] / 10;
         this.y[seat] = positions[at + 1] / 10;
         this.category[seat] = positions[at + 2];
-        this.#cover(this.x[seat], this.y[seat]);
       }
     });
-    if (!this.size) this.box = [0, 0, 100, 0];
+    // A retired seat has no position, so nothing paints or finds it.
+    for (const [section, seat] of retired_seats) {
+      this.x[this.first[section] + seat] = this.y[this.first[section] + seat] = NaN;
+    }
+    this.x.forEach((x, seat) => isNaN(x) || this.#cover(x, this.y[seat]));
+    if (this.size === retired_seats.length) this.box = [0, 0, 100, 0];
     this.pitch = this.#usualDistance() || 10;
     this.areas = this.#outlines();
     for (const { outline, label, x, y } of this.shapes) {
@@ -101,6 +105,7 @@ export class Hall {
         .map(({ label, seats }) => ({ section, label, seats, first: (next += seats.length) - seats.length })),
     );
     this.seats = this.rows.flatMap(({ seats }) => seats);
+    this.rows = this.rows.filter(({ first, seats }) => seats.some((_, index) => !isNaN(this.x[first + index])));
   }
 
   /**
@@ -159,7 +164,7 @@ export class Hall {
         }
       });
     }
-    for (const state of this.state) this.counts[state]++;
+    this.state.forEach((state, seat) => isNaN(this.x[seat]) || this.counts[state]++);
   }
 
   /**
@@ -201,7 +206,9 @@ export class Hall {
    */
   countsOf(section) {
     const counts = [0, 0, 0, 0];
-    for (const state of this.state.subarray(this.first[section], this.first[section + 1])) counts[state]++;
+    for (let seat = this.first[section]; seat < (this.first[section + 1] ?? this.size); seat++) {
+      if (!isNaN(this.x[seat])) counts[this.state[seat]]++;
+    }
     return this.standing[section] ?? counts;
   }
 }

@@ -40,8 +40,8 @@ export function span(values) {
   let low = Infinity;
   let high = -Infinity;
   for (const value of values) {
-    low = Math.min(low, value);
-    high = Math.max(high, value);
+    if (value < low) low = value;
+    if (value > high) high = value;
   }
   return [low, high];
 }
@@ -57,9 +57,9 @@ export class Labels {
     this.anchors = hall.first
       .flatMap((first, section) => {
         const end = hall.first[section + 1] ?? hall.size;
-        if (end === first) return [];
         const [[left, right], [top, bottom]] = [hall.x, hall.y].map((axis) => span(axis.subarray(first, end)));
         const seat = hall.nearest((left + right) / 2, (top + bottom) / 2, first, end, Infinity);
+        if (seat < 0) return [];
         const next = Math.min(end - 1, seat + 1);
         const angle = Math.atan((hall.y[next] - hall.y[seat]) / (hall.x[next] - hall.x[seat])) || 0;
         // The section's extent along its rows and across them.

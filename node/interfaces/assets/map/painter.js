@@ -265,7 +265,7 @@ export class Painter {
     const { pen, hall, view } = this;
     const x = hall.x[seat] * view.scale + view.x;
     const y = hall.y[seat] * view.scale + view.y;
-    if (x < -size || y < -size || x > this.canvas.width + size || y > this.canvas.height + size) return;
+    if (isNaN(x) || x < -size || y < -size || x > this.canvas.width + size || y > this.canvas.height + size) return;
     if (size < this.#shapedFrom) {
       const [left, top, right, bottom] = [x - size / 2, y - size / 2, x + size / 2, y + size / 2].map((edge) =>
         Math.floor(edge + NUDGE),

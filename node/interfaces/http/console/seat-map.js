@@ -33,7 +33,9 @@ const MARKS = /** @type {const} */ (["accessible", "companion", "restricted_view
  * @param {{onpick?: (seat: number) => void, stateOf?: (seat: number) => string, onpaint?: () => void}} sale
  */
 export async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
-  const hall = new Hall(await get(`${path}?form=positions`, signal));
+  /** @type {Api["Layout"] & Partial<Api["EventLayout"]>} */
+  const layout = await get(`${path}?form=positions`, signal);
+  const hall = new Hall(layout);
   const canvas = h("canvas", { tabindex: 0, role: "application", "aria-label": t("map.label") });
   const painter = new Painter(canvas, hall, signal, (section) => {
     const { capacity } = hall.sections[section];
@@ -47,8 +49,8 @@ export async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
 
   function loadLabels() {
     labelsRequest ??= get(path, signal).then(
-      (layout) => {
-        hall.label(layout.sections);
+      (/** @type {typeof layout} */ { sections, plan_version }) => {
+        if (plan_version === layout.plan_version) hall.label(sections);
         painter.repaint();
       },
       () => (labelsRequest = undefined),
@@ -90,7 +92,8 @@ export async function labelledMap(path, signal, { onpick, stateOf, onpaint }) {
     iconButton("minus", t("map.out"), keys["-"]),
     iconButton("fit", t("map.fit"), keys[0]),
   );
-  return { element: h("div", { class: "map" }, h("div", { class: "frame" }, canvas, tools), caption), hall, painter };
+  const element = h("div", { class: "map" }, h("div", { class: "frame" }, canvas, tools), caption);
+  return { element, hall, painter, layout };
 }
 
 /**
@@ -110,7 +113,7 @@ export async function hallPreview(path, signal) {
  * @param {(seat: number) => void} onpick
  */
 export async function seatMap(page, onpick) {
-  const { element, hall, painter } = await labelledMap(`${page.path}/layout`, page.signal, {
+  const { element, hall, painter, layout } = await labelledMap(`${page.path}/layout`, page.signal, {
     onpick,
     stateOf,
     onpaint: () => reasons.paint(),
@@ -131,12 +134,28 @@ export async function seatMap(page, onpick) {
   }
 
   function showCounts() {
-    const rows = () => hall.sections.map(({ name }, section) => [name, ...hall.countsOf(section).map(number)]);
+    const rows = () =>
+      hall.sections
+        .map(({ name }, section) => [name, ...hall.countsOf(section).map(number)])
+        .filter((_, section) => !layout.retired_sections?.includes(section));
     fill(
       counts,
       details.open &&
         table(t("map.table"), [t("column.section"), ...STATES.map((state) => `#${t(`seat.${state}`)}`)], rows()),
     );
+  }
+
+  let isOutdated = false;
+  /** Opens the page again if its plan has been revised, but not while a dialog such as a payment is open. */
+  function reloadIfOutdated() {
+    if (isOutdated && !page.signal.aborted && !document.querySelector("dialog[open]")) page.reload();
+  }
+
+  /** A revision makes the stream start again with a snapshot. The browser's cache answers if nothing has changed. */
+  async function checkVersion() {
+    const { plan_version } = await get(`${page.path}/layout?form=positions`, page.signal);
+    isOutdated = plan_version !== layout.plan_version;
+    reloadIfOutdated();
   }
 
   element.classList.add("live");
@@ -150,6 +169,7 @@ export async function seatMap(page, onpick) {
     readers: {
       /** @param {Api["Seats"]} snapshot */
       seats(snapshot) {
+        checkVersion().catch(() => {});
         hall.take(snapshot);
         painter.repaint();
         reasons.refresh();
@@ -161,6 +181,7 @@ export async function seatMap(page, onpick) {
         if (changes.some(({ from, to }) => from === "blocked" || to === "blocked")) reasons.refresh();
       },
       beat() {
+        reloadIfOutdated();
         reasons.refresh(false);
         if (!counts.contains(document.activeElement)) showCounts();
       },

@@ -245,5 +245,7 @@ async fn seats_file(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
     let sale = offer::load(&cx, event_id).await?;
     let seats = Availability::load(&cx, event_id, &sale.offer).await?;
-    Ok(Response::new("application/octet-stream", seats.to_bytes()))
+    // A page that has an earlier plan cannot read these bits, and reloads itself.
+    let response = Response::new("application/octet-stream", seats.to_bytes());
+    Ok(response.header("plan-version", &sale.offer.plan_version.to_string()))
 }

@@ -30,7 +30,11 @@ async function load(url, cache) {
   for (;;) {
     const signal = cache && AbortSignal.timeout?.(10_000);
     const bytes = await fetch(url, { cache, signal })
-      .then((response) => (response.ok ? response.arrayBuffer() : null))
+      .then((response) => {
+        // The availability of a revised plan does not fit this page's seats.
+        if (Number(response.headers.get("plan-version")) > data.version) return location.reload();
+        return response.ok ? response.arrayBuffer() : null;
+      })
       .catch(() => null);
     if (bytes) return new Uint8Array(bytes);
     status.textContent = texts.offline;

@@ -69,7 +69,9 @@ export function sketch(hall, seat) {
   // Around a pitch, each direction has a front row of its own.
   const directions = places.map(([x, y]) => (isPitch ? (Math.round((Math.atan2(y, x) / Math.PI) * 60) + 60) % 120 : 0));
   const fronts = Array(120).fill(Infinity);
-  directions.forEach((direction, index) => (fronts[direction] = Math.min(fronts[direction], distances[index])));
+  directions.forEach((direction, index) => {
+    if (distances[index] < fronts[direction]) fronts[direction] = distances[index];
+  });
   const floors = distances.map(
     (distance, index) => (distance - fronts[directions[index]]) * (isPitch ? 0.55 : 0.18) + (isPitch ? 2 : 0),
   );

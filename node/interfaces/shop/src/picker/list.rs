@@ -124,13 +124,15 @@ fn seats_of(
     (first..)
         .map(move |seat| api::SeatRef { section, seat })
         .zip(&row.seats)
+        .filter(|(_, seat)| !seat.retired)
 }
 
 fn parts<'a>(form: &Form<'_>, seats: &'a Seats) -> Vec<Part<'a>> {
     let cx = form.cx;
     let mut parts = Vec::new();
     for (section, details) in (0..).zip(&seats.plan.map.sections) {
-        let all: Vec<_> = seats.plan.rows(section).collect();
+        let mut all: Vec<_> = seats.plan.rows(section).collect();
+        all.retain(|(_, row)| row.seats.iter().any(|seat| !seat.retired));
         for rows in all.chunk_by(|a, b| a.0 / PART_SEATS == b.0 / PART_SEATS) {
             let mut labels = vec![form.name(&details.name).to_owned()];
             if let (Some((_, first)), Some((_, last))) = (rows.first(), rows.last())

@@ -44,6 +44,7 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> Markup {
     let data = json!({
         "soldOut": sold_out,
         "plan": plan_url,
+        "version": seats.plan.map.version,
         "seats": seats_url,
         "held": form.held().map(|seat| (seat.section, seat.seat)).collect::<Vec<_>>(),
         "tables": seats.tables,

@@ -26,7 +26,14 @@ pub fn encode(map: &api::SeatMap) -> Value {
         Ok(next) if next.to_string() == seat.number => delta(&mut number, next.into()),
         _ => seat.number.as_str().into(),
     });
+    let retired = map.sections.iter().enumerate().flat_map(|(section, it)| {
+        let seats = it.rows.iter().flat_map(|row| &row.seats).enumerate();
+        seats
+            .filter(|(_, it)| it.retired)
+            .map(move |(seat, _)| [section, seat])
+    });
     json!({
+        "retired_seats": Vec::from_iter(retired),
         "unit": unit,
         "stage": map.stage.as_ref().map(shape),
         "shapes": map.shapes.iter().map(shape).collect::<Value>(),
