@@ -136,6 +136,14 @@ impl Plan {
     }
 }
 
+/// Returns whether a plan may have this policy. It cannot see which cards were used, so only staff may refund one.
+pub fn suits_plan(policy: &crate::policy::Policy) -> bool {
+    policy
+        .returns
+        .as_ref()
+        .is_some_and(|it| it.ladder.is_empty() && it.exchange.is_none())
+}
+
 impl Memberships {
     /// Returns what remains when the event loses its orders.
     pub fn without_orders(&self) -> Option<Arc<Memberships>> {

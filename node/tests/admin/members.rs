@@ -27,6 +27,7 @@ pub fn add_plan(node: &TestNode) -> u64 {
         &format!("{path}/prices"),
         "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Card = 50 }",
     );
+    node.put(&format!("{path}/policy"), "[returns]");
     node.put(&format!("{path}/membership-plan"), TERMS);
     node.post(&format!("{path}/open"), "");
     created["event_id"].as_u64().unwrap()

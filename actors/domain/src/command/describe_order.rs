@@ -88,9 +88,8 @@ impl Sale {
         };
         self.mark_for_invoicing(order);
         let old = tags(self);
-        let is_first = self.contact_number(order).is_none();
         self.change_case(order, |case| case.contact = Some(envelope));
-        if is_first {
+        if old.mail == 0 {
             self.renew_cards(order);
         }
         let new = tags(self);

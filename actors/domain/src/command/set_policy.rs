@@ -18,6 +18,9 @@ pub(super) const VERSIONS_MAX: usize = 256;
 impl Sale {
     /// Checks everything but whether the inventory fits the venue and its tickets.
     pub(super) fn check_policy(&self, policy: &Arc<Policy>) -> Result<(), Rejection> {
+        if self.membership_plan().is_some() && !crate::memberships::suits_plan(policy) {
+            return Err(Rejection::RulesInvalid);
+        }
         if !policy.is_sound() || !self.allows_slots_of(policy) {
             return Err(Rejection::RulesInvalid);
         }

@@ -108,6 +108,19 @@ fn renewal_keeps_the_days_that_were_left_once() {
 }
 
 #[test]
+fn buyer_cannot_return_a_card() {
+    let shop = &mut Shop::at_level(NEWEST_LEVEL, PRICES, "[returns]");
+    set_months(shop, 12);
+    let policy = Arc::default();
+    assert_eq!(
+        shop.apply(Service::SetPolicy { policy }),
+        Err(Rejection::RulesInvalid)
+    );
+    let order = join(shop, "ada");
+    assert!(shop.refund(order, &[]).is_err());
+}
+
+#[test]
 fn contact_is_kept_while_its_card_is_valid() {
     let shop = &mut Shop::at_level(NEWEST_LEVEL, PRICES, "");
     set_months(shop, 60);

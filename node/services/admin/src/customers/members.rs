@@ -80,10 +80,12 @@ impl Admin {
             sale.membership_plan().is_some()
                 || is_undated
                     && sale.orders_placed() == 0
+                    && domain::memberships::suits_plan(sale.policy())
                     && matches!(sale.venue().sections[..], [SectionPlan::General { .. }])
         });
         if !is_suitable.await? {
-            let reason = "a membership plan must be an event with one standing area, no date and no orders. Create a new event for it";
+            let reason = "a membership plan must be an event with one standing area, no date and no orders, \
+                whose policy has an empty [returns] table. Create a new event for it";
             return Err(Problem::new(Reason::Conflict, reason).into());
         }
         // The list comes first, because readers skip an event that is not a plan.
