@@ -75,7 +75,8 @@ export async function checkIn(claim, document) {
   const verdict = response ?? (bundle && waiting().length < WAITING_MAX && (await judge(bundle, claim, scan)));
   if (!verdict) throw new Error(t("scanner.full"));
   if (response || verdict.passes) unanswered.delete(subject);
-  if (verdict.passes) {
+  // A membership card is not among the event's tickets, and only the node keeps its scans.
+  if (verdict.passes && verdict.ticket) {
     // A sync may have set `isOnline` meanwhile. The phone must keep deciding until this scan is uploaded too.
     if (!response) link.isOnline = false;
     await record([{ eventId, ticket: verdict.ticket, scan, state: response ? "sent" : "waiting", sentMs: Date.now() }]);

@@ -51,6 +51,23 @@ export function importDialog(page, kind, query) {
 }
 
 /**
+ * @param {Page} page
+ * @param {Api["MembershipPlan"]} plan
+ */
+export function importMembers(page, { event_id, test_mode }) {
+  /** @type {(preview: boolean) => Job["check"]} */
+  const post = (preview) => (file, chosen) =>
+    send("POST", withQuery(`/v1/events/${event_id}/members/import`, { preview, ...chosen }), file);
+  open({
+    kind: "members",
+    warning: test_mode && callout("warn", t("import.test_mode")),
+    check: post(true),
+    commit: post(false),
+    done: () => page.signal.aborted || page.reload(),
+  });
+}
+
+/**
  * Turns a list of seats into a plan.
  * @param {(plan: unknown) => unknown} use
  * @param {File} [chosen]

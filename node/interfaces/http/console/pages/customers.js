@@ -5,6 +5,7 @@ import { submit } from "../ask.js";
 import { badge, callout, empty, panel } from "../components.js";
 import { customerActions, customerLabel } from "../customer-actions.js";
 import { bar, card, h, link, mutedText } from "../dom.js";
+import { cardTable } from "../members/cards.js";
 import { table } from "../table.js";
 import { browserZone, decimal, nameWithDate, t, timeElement } from "../text.js";
 import { filterForm } from "./catalogue.js";
@@ -58,6 +59,7 @@ async function customerPage(page, id) {
       merged.length > 0 && mutedText(t("customer.merged", { addresses: merged.join(", ") })),
       page.may("personal:manage") && customerActions(page, customer),
     ),
+    customer.memberships.length > 0 && card(t("members.cards"), cardTable(page, customer.memberships, true)),
     card(
       t("customer.history"),
       table(t("customer.history"), headings, history.map(historyRow)),

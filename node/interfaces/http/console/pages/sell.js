@@ -293,7 +293,7 @@ export async function open(page) {
     bar(where, allTypes),
     products.isHall && products.buttons,
   );
-  const added = !forOrder && (await extras({ page, tariff, cart, hall: map?.hall ?? null }));
+  const added = !forOrder && (await extras({ page, tariff, allTypes, cart, hall: map?.hall ?? null }));
   const clear = button("", () => cart.reset(), "ghost small");
   const counter = h(
     "div",

@@ -120,6 +120,7 @@ function ruleRow(draft, rule, name) {
         fields.types(),
         fields.sections(),
         fields.channels(),
+        fields.members(),
       ),
       isPromo && codeButtons(draft, rule),
     ],

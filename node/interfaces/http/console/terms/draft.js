@@ -50,6 +50,8 @@ export class Draft extends EventTarget {
   failure = null;
   /** The example order. `counts` has only the numbers that the user typed. */
   order = { category: "", code: "", at: "", counter: false, counts: /** @type {Map<string, number>} */ (new Map()) };
+  /** @type {Api["MembershipPlan"][]} The organiser's membership plans. */
+  plans = [];
   #timer = 0;
   /** @type {Promise<void> | null} */
   #asking = null;

@@ -8,6 +8,7 @@ import { get } from "../api.js";
 import { notify } from "../ask.js";
 import { bar, button, check, fill, h, link, refill } from "../dom.js";
 import { icon } from "../icons.js";
+import { plansFor } from "../members/plans.js";
 import { t } from "../text.js";
 import { chooseDates, datesOf, decide, saveButtons } from "./dates.js";
 import { discountsForm } from "./discounts.js";
@@ -17,6 +18,7 @@ import { amount, exampleCard } from "./example.js";
 import { feesForm } from "./fees.js";
 import { elementOf, showErrors } from "./fields.js";
 import { filesForm } from "./files.js";
+import { membersForm } from "./members.js";
 import { paymentsForm } from "./payments.js";
 import { firstPrices, pricesForm } from "./prices.js";
 import { questionsForm } from "./questions.js";
@@ -33,6 +35,7 @@ const TABS = {
   prices: { keys: ["currency", "type", "prices"], form: pricesForm },
   fees: { keys: ["tax", "fee"], form: feesForm },
   codes: { keys: ["rule"], form: discountsForm },
+  members: { keys: [], form: membersForm },
   payments: {
     keys: [
       "statement_descriptor",
@@ -274,6 +277,7 @@ class Editor {
 export async function termsEditor(page) {
   const [saved, dates] = await Promise.all([get(`${page.path}/terms`, page.signal), datesOf(page)]);
   const draft = new Draft(page, saved, firstPrices(page, saved.categories));
+  draft.plans = await plansFor(page);
   const editor = new Editor(draft, dates);
   page.guard(() => draft.isDirty);
   await Promise.all([draft.refresh(), editor.showRoom()]);

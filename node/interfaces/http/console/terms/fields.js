@@ -277,6 +277,12 @@ export class Fields {
     ]);
   }
 
+  /** Restricts a ticket type or a discount to members. */
+  members() {
+    const classes = [...new Map(this.draft.plans.map(({ terms, name }) => [terms.class, name]))];
+    return classes.length > 0 && this.checks("members", classes, { label: t("members.only") });
+  }
+
   /**
    * Folds the rarer settings away. The summary counts those in use, and a note names those that only the file shows.
    * @param {string[]} above The keys outside the fold.

@@ -145,6 +145,7 @@ function typeRow(draft, type, at, onRenamed) {
         ),
         fields.words("codes", { label: t("terms.type.codes"), hint: t("terms.type.codes.hint") }),
         fields.channels(),
+        fields.members(),
       ),
     ],
     draft.types.length > 1 ? () => replaceType(draft, type.id, null) : null,
