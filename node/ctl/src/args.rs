@@ -14,6 +14,8 @@ use clap::{Args as ClapArgs, Subcommand};
 
 pub use self::access::{Keys, Partners};
 #[doc(hidden)]
+pub use self::events::Relocate;
+#[doc(hidden)]
 pub use self::events::Revise;
 pub use self::events::{
     Apply, Change, ChannelChange, Create, EditListing, Events, RuleChanges, Seats, SetRules,

@@ -34,6 +34,7 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
         }
         Events::Create(create) => run_create(client, create),
         Events::Copy { event, copy } => crate::series::copy(client, event, &copy),
+        Events::Relocate(args) => crate::hall_move::relocate(client, *args),
         Events::Revise(args) => crate::revision::revise(client, args),
         Events::Capacity {
             event,

@@ -21,6 +21,7 @@ mod event_names;
 mod events;
 mod feature_flags;
 mod files;
+mod hall_move;
 mod leases;
 mod ledger;
 mod listing;

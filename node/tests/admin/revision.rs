@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::matrix::fixture::{TestNode, best_hold, id_text, now_ms, rfc3339};
 
 /// Returns a plan. Each section is a table of a sketch, with semicolons for line breaks.
-fn sketch(sections: &[&str]) -> Value {
+pub fn sketch(sections: &[&str]) -> Value {
     let tables = sections
         .iter()
         .map(|it| format!("[[section]]\n{}\n", it.replace("; ", "\n")));

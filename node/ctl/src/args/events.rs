@@ -152,6 +152,8 @@ pub enum Events {
     },
     /// Change an event's seating plan, also during its sale. Sold and held places cannot be removed.
     Revise(Revise),
+    /// Move an event to another hall, and give its buyers new seats. Without --confirm, only show the proposal.
+    Relocate(Box<Relocate>),
     /// Set the capacity of a standing section, also during the sale.
     Capacity {
         /// Event ID or unique name.
@@ -188,6 +190,42 @@ pub struct Revise {
     /// Show the effects without changing anything.
     #[arg(long)]
     pub dry_run: bool,
+}
+
+#[derive(clap::Args, Debug)]
+pub struct Relocate {
+    /// Event ID or unique name.
+    pub event: u64,
+    /// The new hall: a pretix plan, a sketch or a seat list.
+    #[arg(long, value_name = "FILE", required_unless_present = "hall")]
+    pub plan: Option<PathBuf>,
+    /// ID or unique name of a saved hall.
+    #[arg(long, conflicts_with = "plan")]
+    pub hall: Option<String>,
+    /// Name of the new venue.
+    #[arg(long)]
+    pub venue: String,
+    /// Postal address of the new venue. Without it, the event has none.
+    #[arg(long)]
+    pub address: Option<String>,
+    /// Deadline for full refunds. The default is the start of the event.
+    #[arg(long, value_name = "TIME")]
+    pub refund_until: Option<String>,
+    /// Sell a category of the new hall as one that the event has. Can be repeated.
+    #[arg(long, value_name = "NEW=CURRENT", value_parser = parse_pair)]
+    pub category: Vec<(String, String)>,
+    /// The new section that takes over the buyers and rules of a current one. Can be repeated.
+    #[arg(long, value_name = "CURRENT=NEW", value_parser = parse_pair)]
+    pub section: Vec<(String, String)>,
+    /// Propose worse places when the equal and better ones run out.
+    #[arg(long)]
+    pub allow_worse_places: bool,
+    /// Keep the places of a proposal that was saved with --json, and perhaps edited.
+    #[arg(long, value_name = "FILE")]
+    pub assign: Option<PathBuf>,
+    /// Move, and notify the buyers. The proposal shows the version to give.
+    #[arg(long, value_name = "PLAN_VERSION")]
+    pub confirm: Option<u32>,
 }
 
 fn parse_pair(text: &str) -> Result<(String, String), &'static str> {
