@@ -59,5 +59,7 @@ interface OrderView {
   /** The order's path in the API. */
   path: Http.OrderPath;
   order: Api["Case"];
+  /** Set for a season ticket, if the user may sell at the counter. */
+  season?: Api["SeasonOrder"];
   tariff: Api["Tariff"];
 }

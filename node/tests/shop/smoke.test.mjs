@@ -46,6 +46,8 @@ async function browse(page, { cluster, url }, id) {
       season = [{ name = "Haydn", starts_at = "${soon(20 * 86400)}" }, { name = "Mahler", starts_at = "${soon(30 * 86400)}" }]`),
   );
   await open(page, url(`/e/${first}/season`));
+  await open(page, url(`/e/${first}/season?view=map`));
+  await open(page, url(`/e/${first}/renew/${"1".repeat(32)}`));
 }
 
 async function queue(page, { cluster, url }) {

@@ -42,6 +42,8 @@ export const EVENT_PAGES = [
   { part: "payments", name: "payments", right: "money:read" },
   { part: "products", name: "products", right: "events:read" },
   { part: "prices", name: "prices", right: "events:read", key: "p" },
+  { part: "season", name: "season", right: "events:read", under: "events" },
+  { part: "season-sale", name: "season-sale", right: "counter:sell", under: "events" },
   { part: "queue", name: "queue", right: "events:read", key: "w" },
   { part: "gate", name: "gate", right: "tickets:check", key: "t" },
   { part: "reports", name: "reports", right: "money:read", key: "r" },

@@ -6,7 +6,7 @@
 import { send } from "./api.js";
 import { action, formDialog, notify, submit } from "./ask.js";
 import { iconButton, segmented } from "./components.js";
-import { button, fill, h, input, mutedText } from "./dom.js";
+import { button, check, fill, h, input, mutedText } from "./dom.js";
 import { Settlement, reasonField, ticketChoice } from "./refund/parts.js";
 import { money, plainAmount, seatName, t } from "./text.js";
 import { line, typeName } from "./tickets.js";
@@ -44,7 +44,13 @@ async function openVoidDialog(view) {
   );
   formDialog(
     t("refund.void"),
-    [mutedText(t("refund.void.hint")), seats, settlement.element, reasonField("", false)],
+    [
+      mutedText(t("refund.void.hint")),
+      view.season && mutedText(t("season.order.void")),
+      seats,
+      settlement.element,
+      reasonField("", false),
+    ],
     async ({ reason }, key) => notifyAndReload(view, await settlement.send(reason, key), settlement.instruction),
     settlement.confirm,
   );
@@ -64,11 +70,14 @@ async function openRefundDialog(view) {
     "policy",
   );
   termsChoice.addEventListener("change", update);
+  const wholeSeason = check(t("season.order.refund"), "whole_season", false);
+  wholeSeason.addEventListener("change", update);
 
   /** @returns {Promise<void>} */
   async function update() {
     const terms = termsChoice.querySelector(":checked")?.getAttribute("value");
     const places = choice.places();
+    wholeSeason.hidden = !view.season || terms !== "full";
     reason.querySelector("input")?.toggleAttribute("required", terms !== "policy");
     fill(hint, t(`refund.terms.${terms}.hint`));
     if (!places.length) settlement.clear(t("refund.title"), mutedText(t("refund.select")));
@@ -79,6 +88,7 @@ async function openRefundDialog(view) {
     } else {
       await settlement.quote(t("refund.confirm", { count: places.length }), {
         terms: terms === "full" ? terms : "policy",
+        whole_season: (!wholeSeason.hidden && wholeSeason.querySelector("input")?.checked) || undefined,
         places,
       });
     }
@@ -87,7 +97,7 @@ async function openRefundDialog(view) {
   await update();
   formDialog(
     t("refund.title"),
-    [choice.element, page.may("money:refund") && termsChoice, hint, settlement.element, reason],
+    [choice.element, page.may("money:refund") && termsChoice, hint, wholeSeason, settlement.element, reason],
     async (formData, key) => notifyAndReload(view, await settlement.send(formData.reason, key), settlement.instruction),
     settlement.confirm,
   );

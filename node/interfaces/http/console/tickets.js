@@ -3,6 +3,7 @@
 // The `tariff` is the event's price list. `ticket.drawn` is the QR code as SVG, if the ticket can be printed.
 
 import { h } from "./dom.js";
+import { asSeason, hasSeasonCode } from "./season/ticket.js";
 import { inLanguage, money, seatName, t, timeElement } from "./text.js";
 
 /**
@@ -37,7 +38,7 @@ export const tickets = ({ event, zone }, tariff, order, actions = () => null) =>
         h(
           "div",
           {},
-          h("strong", {}, event.name),
+          h("strong", {}, (hasSeasonCode(ticket) ? asSeason(event) : event).name),
           h("p", {}, timeElement(event.starts_at, zone), event.starts_at && event.venue && " · ", event.venue),
           h("p", { class: "place" }, seatName(ticket.place)),
           h(

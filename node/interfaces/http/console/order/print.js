@@ -6,6 +6,7 @@ import { get } from "../api.js";
 import { action } from "../ask.js";
 import { h, select } from "../dom.js";
 import { icon } from "../icons.js";
+import { asSeason, hasSeasonCode, mergeReceipts, seasonOf } from "../season/ticket.js";
 import { t } from "../text.js";
 import { receiptSlip, ticketSlip } from "./slips.js";
 
@@ -45,6 +46,24 @@ async function printSlips(slips) {
   print();
 }
 
+/**
+ * Returns the event and the receipt for an order's slips. A season ticket's cover all of its dates.
+ * @param {Performance} page
+ * @param {string} orderId
+ * @param {boolean} mayBeSeason
+ * @returns {Promise<[Performance, Api["OrderReceipt"]]>}
+ */
+async function slipFacts(page, orderId, mayBeSeason) {
+  const path = /** @type {const} */ (`${page.path}/orders/${orderId}`);
+  const [own, season] = await Promise.all([get(`${path}/receipt`), mayBeSeason && seasonOf(path)]);
+  if (!season) return [page, own];
+  const others = season.parts.filter(({ event_id }) => event_id !== page.event.event_id);
+  const receipts = await Promise.all(
+    others.map(({ event_id }) => get(`/v1/events/${event_id}/orders/${orderId}/receipt`)),
+  );
+  return [{ ...page, event: asSeason(page.event) }, mergeReceipts([own, ...receipts])];
+}
+
 /** @param {Child[]} children */
 export const printSheet = (...children) => printSlips([h("div", { class: "slip" }, children)]);
 
@@ -54,14 +73,12 @@ export const printSheet = (...children) => printSlips([h("div", { class: "slip" 
  * @param {string} [only] The number of a single ticket.
  */
 export async function printTickets(page, orderId, only) {
-  const [order, receipt] = await Promise.all([
-    get(`${page.path}/orders/${orderId}/tickets`),
-    get(`${page.path}/orders/${orderId}/receipt`),
-  ]);
+  const order = await get(`${page.path}/orders/${orderId}/tickets`);
+  const facts = await slipFacts(page, orderId, order.tickets.some(hasSeasonCode));
   // `drawn` is the ticket's QR code as SVG. A ticket without one cannot be printed.
   const tickets = order.tickets.filter(({ drawn, number }) => drawn && (!only || number === only));
   if (!tickets.length) throw new Error(t("order.unprintable"));
-  await printSlips(tickets.map((ticket) => ticketSlip(page, receipt, ticket)));
+  await printSlips(tickets.map((ticket) => ticketSlip(...facts, ticket)));
 }
 
 /**
@@ -69,7 +86,7 @@ export async function printTickets(page, orderId, only) {
  * @param {string} orderId
  */
 export const printReceipt = async (page, orderId) =>
-  printSlips([receiptSlip(page, await get(`${page.path}/orders/${orderId}/receipt`))]);
+  printSlips([receiptSlip(...(await slipFacts(page, orderId, true)))]);
 
 /**
  * @param {Performance} page

@@ -13,7 +13,7 @@ import { printTickets } from "./print.js";
  * @param {OrderView} view
  * @param {Api["PrintedTicket"]} ticket
  */
-export function ticketActions({ page, path, order }, ticket) {
+export function ticketActions({ page, path, order, season }, ticket) {
   const ticketPath = /** @type {const} */ (`${path}/tickets/${ticket.number.split("-")[1]}`);
   /**
    * @param {string} label
@@ -35,6 +35,11 @@ export function ticketActions({ page, path, order }, ticket) {
         ),
       "small",
     );
+  /**
+   * Says which dates of a season ticket an action reaches. A ticket that was given away has no code here.
+   * @param {string} name
+   */
+  const scope = (name) => season && mutedText(t(`season.order.${name === "all" && !ticket.code ? "one" : name}`));
   /** @param {string} [hint] */
   const attendeeFields = (hint) => [
     input(t("column.holder"), "holder", { required: true }, hint),
@@ -47,12 +52,12 @@ export function ticketActions({ page, path, order }, ticket) {
     !ticket.holder &&
       dialogButton(
         t("order.name"),
-        () => attendeeFields(t("order.name.hint")),
+        () => [attendeeFields(t("order.name.hint")), scope("all")],
         ({ holder, document }, key) => send("PUT", `${ticketPath}/holder`, { holder, document }, key),
       ),
     dialogButton(
       t("order.reissue"),
-      () => mutedText(t("order.reissue.hint")),
+      () => [mutedText(t("order.reissue.hint")), scope("all"), scope("linked")],
       (_, key) => send("POST", `${ticketPath}/reissue`, undefined, key),
     ),
     dialogButton(
@@ -61,12 +66,13 @@ export function ticketActions({ page, path, order }, ticket) {
         attendeeFields(),
         input(t("column.mail"), "email", { required: true, inputmode: "email", autocapitalize: "off" }),
         mutedText(t("order.transfer.hint")),
+        scope("one"),
       ],
       ({ holder, document, email }, key) => send("POST", `${ticketPath}/transfer`, { holder, document, email }, key),
     ),
     dialogButton(
       t("order.medium"),
-      () => input(t("field.medium"), "medium", {}, t("order.medium.hint")),
+      () => [input(t("field.medium"), "medium", {}, t("order.medium.hint")), scope("all")],
       ({ medium }, key) => send("PUT", `${ticketPath}/medium`, { medium }, key),
     ),
   ];

@@ -274,7 +274,8 @@ export async function open(page) {
       kindFields,
     ],
     [submitButton, next],
-    (formData, key) => create(sold, formData, when.hidden ? [] : dates.checked(formData.zone), key),
+    (formData, key) =>
+      create(sold, formData, sold.starts?.(formData) ?? (when.hidden ? [] : dates.checked(formData.zone)), key),
   );
 
   // Scrolling through the form must not zoom the map.

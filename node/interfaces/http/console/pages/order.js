@@ -14,6 +14,8 @@ import { ticketActions } from "../order/ticket-actions.js";
 import { timeline } from "../order/timeline.js";
 import { orderCharges } from "../payments/charges.js";
 import { refundButtons } from "../refund.js";
+import { seasonPanel } from "../season/order.js";
+import { seasonOf } from "../season/ticket.js";
 import { STATE_TONES, records, table } from "../table.js";
 import { has, money, productNames, seatName, t, timeElement, word } from "../text.js";
 import { line, tickets, typeName } from "../tickets.js";
@@ -94,7 +96,9 @@ export async function open(page) {
   ]);
   // The order's number, buyer and seller come from its row in the orders report.
   const row = records(rows).find(({ order_id }) => order_id === order.order_id) ?? {};
-  const view = { page, path, order, tariff };
+  // The order must open even if another date of its season is unavailable.
+  const season = page.may("counter:sell") ? await seasonOf(path, signal).catch(() => undefined) : undefined;
+  const view = { page, path, order, tariff, season };
   const [owed, charges, refunds, list, history, answers] = await Promise.all([
     refundOwed(view),
     orderCharges(view),
@@ -122,6 +126,7 @@ export async function open(page) {
         "div",
         { class: "stack" },
         panel(head, amounts(view), bar(refunds), h("small", {}, order.order_id)),
+        seasonPanel(view),
         charges,
         await addOnsPanel(view),
         panel(

@@ -12,6 +12,7 @@ import { bar, button, card, fill, h, link, mutedText, refill, select } from "../
 import { FREE } from "../hall.js";
 import { houseSeatsForSale } from "../house-seats.js";
 import { eventQuestions } from "../order/answers.js";
+import { isSeasonType } from "../season/ticket.js";
 import { Cart, isPending, settle } from "../sell/cart.js";
 import { extras } from "../sell/extras.js";
 import { onKeys } from "../sell/keys.js";
@@ -251,7 +252,9 @@ export async function open(page) {
     paying.focus();
   };
 
-  const types = tariff.types.map(({ ticket_type }) => [ticket_type, typeName(tariff, ticket_type)]);
+  const types = tariff.types
+    .filter((type) => !isSeasonType(type))
+    .map(({ ticket_type }) => [ticket_type, typeName(tariff, ticket_type)]);
   const allTypes = select({ "aria-label": t("sell.types"), hidden: types.length < 2 }, types);
   allTypes.onchange = () =>
     cart.change((all) => ({ places: all.map((place) => ({ ...place, type: allTypes.value })) }));

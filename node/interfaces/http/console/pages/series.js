@@ -242,6 +242,7 @@ export async function open(page) {
       ...(may("events:manage")
         ? [seriesTab("page.checklist", "checklist"), [t("page.prices"), `#/events/${next.event_id}/prices`]]
         : []),
+      [t("page.season"), `#/events/${next.event_id}/season`],
       ...(may("money:read") ? [[t("series.report"), `#/accounting?series=${next.event_id}`]] : []),
     ]),
   });

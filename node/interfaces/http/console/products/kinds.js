@@ -7,6 +7,7 @@
  * @property {(form: Record<string, string>) => Api["ProductEditsInput"] & {starts_at?: string, ends_at?: string}}
  *   [describe] Returns the products. Without it, the event gets the chosen hall or standing area.
  * @property {(event: Api["EventSummary"], nextKey: () => string, form: Record<string, string>) => unknown} [finish]
+ * @property {(form: Record<string, string>) => string[]} [starts] Its dates in the venue's time, the earliest first.
  * @property {(event: Api["EventSummary"]) => string} [opens] The address to open, if not that of the checklist.
  */
 

@@ -1,0 +1,38 @@
+// A sports club's part of New event, and the way from an event's products to its season tickets.
+
+import { panel } from "../components.js";
+import { h, input, link } from "../dom.js";
+import { fixtureFields, nameFixtures, readFixtures, setOneCode } from "../season/fixtures.js";
+import { t } from "../text.js";
+
+/** @returns {import("./kinds.js").KindForm} */
+export const newEvent = () => ({
+  uses: ["seating"],
+  element: panel(
+    { title: t("season.fixtures"), icon: "calendar", hint: t("season.fixtures.hint") },
+    // New event fills in a saved draft, which needs all of its rows.
+    fixtureFields(2, sessionStorage.getItem("onsale-new-event")?.match(/"fixture\.\d+":/g)?.length),
+    h(
+      "div",
+      { class: "halves" },
+      input(t("new.hours"), "hours", { type: "number", min: 0.1, step: "any", value: 3, required: true }),
+    ),
+  ),
+  starts: (form) => readFixtures(form, form.zone).map(({ start }) => start),
+  finish: async (event, _, form) =>
+    setOneCode(await nameFixtures(event, form.name.trim(), readFixtures(form, form.zone), form.zone), true),
+  opens: ({ event_id }) => `#/events/${event_id}/season`,
+});
+
+/**
+ * @param {Page} page
+ * @param {Api["ProductList"]} listing
+ */
+export const panels = ({ event, href }, { products }) =>
+  Boolean(event.season || (event.series_id && products.every(({ kind }) => ["seats", "admission"].includes(kind)))) &&
+  panel({
+    title: t("page.season"),
+    icon: "users",
+    hint: event.season ?? t("season.offer.hint"),
+    actions: link(t(event.season ? "season.open" : "season.offer"), `${href}/season`, "button"),
+  });
