@@ -126,4 +126,11 @@ fn line_charges_the_entered_fares_and_gets_a_larger_vehicle() {
     assert!(edit(&line)["detail"].as_str().unwrap().contains("fraction"));
     line["fares"][2][0] = json!("9");
     assert_eq!(edit(&line)["capacity"], 45);
+
+    // The cabin stays twice as dear without the lounge, and children pay half in a new class.
+    line["vehicles"] =
+        json!([{ "id": 7, "name": "Cabin", "capacity": 2 }, { "name": "Deck", "capacity": 1 }]);
+    assert_eq!(edit(&line)["capacity"], 9);
+    let tariff = node.get(&format!("/v1/events/{event}/tariff"));
+    assert_eq!(tariff["prices"], json!([[100, 50], [200, 100], [100, 50]]));
 }

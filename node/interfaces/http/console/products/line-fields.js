@@ -1,7 +1,7 @@
 // The fields of a transport line: its stops and times, a fare for each trip, and its vehicles.
 
 import { affix, iconButton } from "../components.js";
-import { bar, button, field, fill, h, mutedText, select } from "../dom.js";
+import { bar, button, field, fill, h, select } from "../dom.js";
 import { icon } from "../icons.js";
 import { t } from "../text.js";
 
@@ -109,7 +109,6 @@ function fareFields(stops) {
         "details",
         { open: through.length <= 10 },
         h("summary", {}, t("line.through")),
-        mutedText(t("line.through.hint")),
         h("div", { class: "fields" }, through),
       ),
   ];
@@ -124,11 +123,19 @@ function vehicleFields(vehicle, at, vehicles) {
   const layouts = [2, 3, 4, 5, 6, 8, 10].map((count) => [count, t("line.seating.rows", { count })]);
   const seating = select({}, [[0, t("line.seating.none")], ...layouts], vehicle.rowSeats);
   seating.addEventListener("change", () => (vehicle.rowSeats = seating.value));
-  const percent = field(t("line.percent"), affix(bound(vehicle, "percent", { ...PERCENT, min: 1 }), "%"));
+  const share = bound(vehicle, "percent", { ...PERCENT, min: 1 });
+  const percent = field(t("line.percent"), affix(share, "%"));
   const className = bound(vehicle, "class", { maxlength: NAME.maxlength });
-  // The fares are those of the first class, and a class has one price.
-  const showPercent = () => (percent.hidden = !at || vehicles.findIndex((other) => other.class === vehicle.class) < at);
-  className.addEventListener("input", showPercent);
+  // A class has one price, which its first vehicle sets.
+  const showPercent = () =>
+    (percent.hidden = at
+      ? vehicles.findIndex((other) => other.class === vehicle.class) < at
+      : vehicle.percent === "100");
+  className.addEventListener("input", () => {
+    const same = vehicles.find((other) => other !== vehicle && other.class === vehicle.class);
+    if (same) share.value = vehicle.percent = same.percent;
+    showPercent();
+  });
   showPercent();
   return h(
     "div",

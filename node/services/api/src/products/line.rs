@@ -75,8 +75,9 @@ pub(super) fn apply(draft: &mut Draft, line: &LineEdit) -> Result<(), Problem> {
     {
         return Err(Problem::bad_request(message!("line.precise")));
     }
+    let base = first_class(draft);
     let coaches = vehicles::apply(draft, &stops, &line.vehicles)?;
-    set_prices(draft, line, &coaches, unit, &currency)?;
+    set_prices(draft, line, &coaches, base.as_deref(), unit, &currency)?;
 
     let multiple = |fare: i128| (fare / unit).to_string();
     let mut through = Vec::new();
@@ -141,11 +142,20 @@ fn read_fares(
         .collect()
 }
 
+/// Returns the class to which the fares refer. It stays the base of an edit that renames or removes it.
+fn first_class(draft: &Draft) -> Option<String> {
+    let coaches = draft.inventory.line.as_ref()?.coaches.iter();
+    let mut sections = coaches.map(|legs| &draft.map.sections[usize::from(legs[0])]);
+    let category = categories(sections.find(|it| !it.retired)?).pop_first()?;
+    Some(draft.map.categories[category as usize].name.clone())
+}
+
 /// Sets the list prices of the vehicles' classes. `coaches` has each vehicle's first section.
 fn set_prices(
     draft: &mut Draft,
     line: &LineEdit,
     coaches: &[usize],
+    base: Option<&str>,
     unit: i128,
     currency: &Currency,
 ) -> Result<(), Problem> {
@@ -167,15 +177,11 @@ fn set_prices(
         amount.ok().map(i128::from)
     };
     let full = |class: &str| old(class, types.first()?).filter(|price| *price > 0);
-    // The class whose prices the fares stood for so far.
-    let base = classes
-        .iter()
-        .map(|(name, _)| *name)
-        .find(|name| full(name).is_some());
+    let base = base.filter(|name| full(name).is_some());
     let share = |percent: u16| (i128::from(percent), 100);
-    for (at, &(class, percent)) in classes.iter().enumerate() {
+    for (class, percent) in classes {
         let of_class = percent.map(share).or(full(class).zip(base.and_then(full)));
-        let of_class = of_class.filter(|_| at > 0).unwrap_or((1, 1));
+        let of_class = of_class.unwrap_or((1, 1));
         let model = Some(class).filter(|it| full(it).is_some()).or(base);
         let mut row = serde_json::Map::new();
         for &kind in &types {
