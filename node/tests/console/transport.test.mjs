@@ -36,9 +36,9 @@ test("a coach line is set up in 40 clicks, admits a through ticket, and gets a l
   await page.getByRole("radio", { name: /^Try it in test mode/ }).click();
   await type(page, { "Event name": "Coast Express", Organiser: "Coast Coaches" });
   await page.selectOption("[name=currency]", "GBP");
-  await page.fill("[name=start]", times[0]);
-  await page.locator("label:has([name=every][value=day])").click();
-  await page.fill("[name=count]", "2");
+  await page.fill("[name=start]:visible", times[0]);
+  await page.locator("label:has([name=every][value=day]):visible").click();
+  await page.fill("[name=count]:visible", "2");
   await type(page, { "Stop 1$": "Leeds", Departs: times[0].slice(11) });
   await press(page, "Add stop");
   await type(page, {
@@ -87,7 +87,7 @@ test("a coach line is set up in 40 clicks, admits a through ticket, and gets a l
   const shop = await tab(t, { key: null, origins: [node.shop] });
   await shop.goto(`${node.shop}/en/e/${id}/tickets`);
   await picture(shop, "transport-shop");
-  assert.match(await shop.locator("main").innerText(), /£19\.50.*£9\.75/s);
+  assert.match(await shop.locator("main").innerText(), /Adult\s+19\.50 GBP\s+Child\s+9\.75 GBP/);
   const phone = await tab(t, { key: null });
   await pair(phone, id, "Main", node);
   assert.match(await scan(phone, code), /✓ Enter.*Leeds – Whitby/s);

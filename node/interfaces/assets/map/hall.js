@@ -62,14 +62,14 @@ export class Hall {
     box[3] = Math.max(box[3], y);
   }
 
-  /** Returns the median distance from a seat to the next, of a sample. */
+  /** Returns the lower quartile of the distances from a seat to the next. In a coach, the median is an aisle. */
   #usualDistance() {
     const sample = [];
     for (let seat = 1; seat < this.size; seat += Math.ceil(this.size / 2000)) {
       sample.push(Math.hypot(this.x[seat] - this.x[seat - 1], this.y[seat] - this.y[seat - 1]));
     }
     const apart = sample.filter((distance) => distance > 0).sort((a, b) => a - b);
-    return apart[apart.length >> 1];
+    return apart[apart.length >> 2];
   }
 
   /** Areas without an outline stand side by side below the seats. */

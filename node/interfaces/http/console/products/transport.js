@@ -7,6 +7,7 @@ import { panel } from "../components.js";
 import { h, mutedText } from "../dom.js";
 import { comingEvents, reviewRevision, revisionDialog, seriesChoice, targetsOf } from "../revise/review.js";
 import { askForDates } from "../setup/add-dates.js";
+import { dateFields } from "../setup/date-fields.js";
 import { table } from "../table.js";
 import { decimal, plainAmount, t, toLocalTime, toTimestamp } from "../text.js";
 import { defaultTypes, typeName } from "./fields.js";
@@ -31,9 +32,14 @@ export function newEvent() {
   const passengers = others.map((type) => ({ id: type.id, name: typeName(type), percent: "" }));
   const line = { stops: [newStop(), newStop()], vehicles: [newVehicle()], passengers };
   const fields = lineFields(line);
+  const dates = dateFields([], "line");
+  // The page may have restored a draft into the fields.
+  addEventListener("opened", () => dates.update(), { once: true });
   return {
-    uses: ["dates", "currency"],
+    uses: ["currency"],
+    starts: ({ zone }) => dates.checked(zone),
     element: [
+      panel({ title: t("line.departures"), icon: "calendar" }, dates.element),
       panel({ title: t("line.stops"), icon: "pin", hint: t("line.stops.hint") }, fields.stops),
       panel({ title: t("line.fares"), icon: "money", hint: t("line.fares.hint") }, fields.fares),
       panel({ title: t("line.vehicles"), icon: "seat", hint: t("line.vehicles.hint") }, fields.vehicles),
@@ -181,7 +187,7 @@ export async function panels(page, { currency, products }) {
   ]);
   async function addDepartures() {
     const dates = event.series_id ? await comingEvents(event.series_id) : [];
-    askForDates(page, dates.length ? dates : [event]);
+    askForDates(page, dates.length ? dates : [event], "line");
   }
   const actions = [
     action(t("line.edit.route"), () => editLine(page, "route")),

@@ -11,11 +11,13 @@ import { addDates, showNotes } from "./performances.js";
 /**
  * @param {Page} page
  * @param {import("./performances.js").Performance[]} performances
+ * @param {string} [wording] See `dateFields`.
  */
-export function askForDates(page, performances) {
+export function askForDates(page, performances, wording) {
   const zone = performances[0].time_zone || "UTC";
   const known = performances.flatMap(({ event_id, starts_at }) => (starts_at ? [{ event_id, starts_at }] : []));
-  const dates = dateFields(known.map(({ starts_at }) => toLocalTime(starts_at, zone)));
+  const taken = known.map(({ starts_at }) => toLocalTime(starts_at, zone));
+  const dates = dateFields(taken, wording);
   const originals = select(
     { name: "original", required: true },
     known.map((one) => [one.event_id, time(one.starts_at, zone, "start")]),

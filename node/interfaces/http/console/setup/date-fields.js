@@ -37,12 +37,17 @@ function weekdayPicker(legend, name) {
   );
 }
 
-/** @param {string[]} taken The start times that the series has already. */
-export function dateFields(taken = []) {
+/**
+ * @param {string[]} taken The start times that the series has already.
+ * @param {string} [wording] The prefix of the texts that replace those about performances.
+ */
+export function dateFields(taken = [], wording) {
+  /** @type {typeof t} */
+  const say = (key, parameters) => t(wording ? `${wording}.${key}` : key, parameters);
   const summary = h("strong", { role: "status" });
   const list = h("ul", { class: "setup-dates" });
   const restore = h("span");
-  const weekdays = weekdayPicker(t("dates.weekdays"), "day");
+  const weekdays = weekdayPicker(say("dates.weekdays"), "day");
   const intervalLabel = h("span");
   const ruleFields = h(
     "fieldset",
@@ -51,7 +56,7 @@ export function dateFields(taken = []) {
     h(
       "div",
       { class: "pair" },
-      input(t("dates.count"), "count", { type: "number", min: 1, max: DATES_MAX }),
+      input(say("dates.count"), "count", { type: "number", min: 1, max: DATES_MAX }),
       input(t("dates.until"), "until", { type: "date", max: "9999-12-31" }),
       h(
         "label",
@@ -63,12 +68,12 @@ export function dateFields(taken = []) {
     h(
       "details",
       {},
-      h("summary", {}, t("dates.matinee")),
+      h("summary", {}, say("dates.matinee")),
       h(
         "div",
         { class: "form" },
-        h("div", { class: "fields" }, input(t("dates.matinee.time"), "matinee", { type: "time" })),
-        weekdayPicker(t("dates.matinee.days"), "matinee"),
+        h("div", { class: "fields" }, input(say("dates.matinee.time"), "matinee", { type: "time" })),
+        weekdayPicker(say("dates.matinee.days"), "matinee"),
       ),
     ),
     h("div", { class: "inset stack" }, h("div", { class: "bar spread" }, summary, restore), list),
@@ -116,10 +121,10 @@ export function dateFields(taken = []) {
     const every = control("every", ":checked").value;
     const isRule = every !== "once";
     if (!start) return { starts: [], error: t("dates.needs.start") };
-    if (isRule && !(Number(count) > 0) && !until) return { starts: [], error: t("dates.needs.end") };
+    if (isRule && !(Number(count) > 0) && !until) return { starts: [], error: say("dates.needs.end") };
     // A matinee needs both a time and at least one weekday.
     if (isRule && Boolean(matinee) !== tickedDays("matinee").length > 0) {
-      return { starts: [], error: t("dates.needs.matinee") };
+      return { starts: [], error: say("dates.needs.matinee") };
     }
     const starts = expand({
       start,
@@ -155,7 +160,7 @@ export function dateFields(taken = []) {
     weekdays.hidden = every !== "week";
     fill(intervalLabel, every !== "once" && t(`dates.interval.${every}`));
     const { starts, error } = read();
-    fill(summary, error ? mutedText(error) : t("dates.total", { count: starts.length }));
+    fill(summary, error ? mutedText(error) : say("dates.total", { count: starts.length }));
     fill(restore, except && bar(button(t("dates.restore"), () => setExceptions(""), "ghost small")));
     list.hidden = !starts.length;
     refill(list, starts, () =>
