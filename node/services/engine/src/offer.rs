@@ -86,6 +86,9 @@ impl Offer {
             ),
             None => (sale.supply(), sale.availability(channel, None, now_ms)),
         };
+        if sale.plan_version() > 0 {
+            supply.retain(|place| place.available > 0 || !is_retired(sale, place));
+        }
         let add_ons = supply.iter().filter(|place| place.is_add_on);
         let add_ons: Vec<PriceLocation> = add_ons.map(price_location).collect();
         for place in &mut supply {
@@ -396,6 +399,18 @@ impl Offer {
         // Discounts that are limited by quantity come first, then the earliest end.
         tiers.min_by_key(|tier| (tier.tickets == 0, tier.until_ms, tier.tickets))
     }
+}
+
+/// Returns whether a section's places in a category are all retired. They would otherwise look sold out.
+fn is_retired(sale: &Sale, place: &Supply) -> bool {
+    let section = place.section;
+    let plan = sale.venue().sections.get(usize::from(section));
+    let Some(domain::venue::SectionPlan::Seated { rows, .. }) = plan else {
+        return sale.section_status(section) == domain::plan::SectionStatus::Retired;
+    };
+    let seats = (0..).zip(rows.iter().flat_map(|row| &row.seats));
+    let mut own = seats.filter(|(_, it)| it.category == place.category);
+    own.all(|(seat, _)| sale.is_retired(domain::ids::SeatRef { section, seat }))
 }
 
 fn price_location(place: &Supply) -> PriceLocation {
