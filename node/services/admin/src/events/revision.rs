@@ -296,7 +296,10 @@ fn refuse_conflicts(report: &Revised) -> Result<(), Problem> {
         detail,
         ..Problem::rejected(Rejection::InventoryInUse)
     };
-    Err(problem
-        .with("orders", orders.join(","))
-        .with("holds", holds.join(",")))
+    let lists = [("orders", orders), ("holds", holds)]
+        .into_iter()
+        .filter(|(_, ids)| !ids.is_empty());
+    Err(lists.fold(problem, |problem, (name, ids)| {
+        problem.with(name, ids.join(","))
+    }))
 }
