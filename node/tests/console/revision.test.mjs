@@ -79,15 +79,24 @@ test("a saved hall reaches its series and the open seat maps", async (t) => {
   await page.getByText("2 events were changed").waitFor();
   await available(overview, 55);
   await picture(overview, "revision-overview");
-  await shop.getByText("€12.50").first().waitFor();
+  await shop.getByText("12.50").filter({ visible: true }).first().waitFor();
   await shop.locator("#map:not([aria-busy])").waitFor();
   await picture(shop, "revision-shop");
+  assert.doesNotMatch(await shop.locator(".map-legend").innerText(), /Floor/);
   // The keyboard skips the retired section.
   for (const key of ["ArrowRight", "PageDown"]) await shop.press("#map", key);
   await shop
     .locator("#map-status")
     .getByText(/Gallery/)
     .waitFor();
+
+  // A date that is added now has other indices, and still gets the same house seat.
+  const { performances } = await call("POST", `/v1/events/${id}/series`, { every: "day", count: 3 });
+  for (const key of ["ArrowRight", "ArrowDown", "Enter"]) await overview.getByRole("application").press(key);
+  await press(overview, /^Block 1/);
+  await overview.fill("[name=purpose]", "Press");
+  await Promise.all([overview.waitForResponse("**/series/edits"), overview.press("[name=purpose]", "Enter")]);
+  await call("POST", `/v1/events/${performances.at(-1).event_id}/unblock`, { names: ["Stalls/2/1"] });
 });
 
 test("a capacity rises and falls, but not below its orders", async (t) => {

@@ -105,7 +105,7 @@ export async function hallPreview(path, signal) {
   const { element, hall, painter } = await labelledMap(path, signal, {});
   const [colouring, entries] = byPrice(hall);
   painter.colouring = colouring;
-  return h("div", { class: "map-preview" }, legend(entries.slice(0, hall.categories.length)), element);
+  return h("div", { class: "map-preview" }, legend(entries.filter(([sign]) => !STATES.includes(sign))), element);
 }
 
 /**
@@ -146,16 +146,17 @@ export async function seatMap(page, onpick) {
   }
 
   let isOutdated = false;
-  /** Opens the page again if its plan has been revised, but not while a dialog such as a payment is open. */
-  function reloadIfOutdated() {
-    if (isOutdated && !page.signal.aborted && !document.querySelector("dialog[open]")) page.reload();
-  }
+  /**
+   * Returns the number of seats that this map has in a section. A revised plan may have more.
+   * @param {number} section
+   */
+  const sizeOf = (section) =>
+    hall.standing[section] ? Infinity : (hall.sections[section]?.positions?.length ?? 0) / 3;
 
   /** A revision makes the stream start again with a snapshot. The browser's cache answers if nothing has changed. */
   async function checkVersion() {
     const { plan_version } = await get(`${page.path}/layout?form=positions`, page.signal);
     isOutdated = plan_version !== layout.plan_version;
-    reloadIfOutdated();
   }
 
   element.classList.add("live");
@@ -170,18 +171,26 @@ export async function seatMap(page, onpick) {
       /** @param {Api["Seats"]} snapshot */
       seats(snapshot) {
         checkVersion().catch(() => {});
-        hall.take(snapshot);
+        hall.take({
+          sections: snapshot.sections.map((it) => ({ ...it, seat_count: Math.min(it.seat_count, sizeOf(it.section)) })),
+        });
         painter.repaint();
         reasons.refresh();
       },
       /** @param {Api["Changes"]} message */
       changes({ changes }) {
-        hall.apply(changes, (seat) => painter.repaint(seat));
+        const known = changes.map((it) => ({
+          ...it,
+          count: Math.max(0, Math.min(it.count, sizeOf(it.section) - it.first)),
+        }));
+        hall.apply(known, (seat) => painter.repaint(seat));
         painter.repaint(-1);
         if (changes.some(({ from, to }) => from === "blocked" || to === "blocked")) reasons.refresh();
       },
-      beat() {
-        reloadIfOutdated();
+      /** @param {unknown} [isBusy] True while a reload would lose something, such as a cart. */
+      beat(isBusy) {
+        const isIdle = isBusy !== true && element.isConnected && !document.querySelector("dialog[open]");
+        if (isOutdated && isIdle) page.reload();
         reasons.refresh(false);
         if (!counts.contains(document.activeElement)) showCounts();
       },
@@ -199,11 +208,17 @@ export function byPrice(hall, tariff) {
   const colours = hall.categories.map(({ color }, index) =>
     color === COLOURLESS ? PALETTE[index % PALETTE.length] : color,
   );
+  // A revision may have retired all the places of a band.
+  const used = new Set(hall.category.filter((_, seat) => !isNaN(hall.x[seat])));
+  for (const { section } of hall.areas) used.add(hall.sections[section].category);
   /** @type {LegendEntry[]} */
-  const entries = hall.categories.map(({ name }, index) => {
-    const price = tariff?.prices[index]?.find((amount) => amount !== null);
-    return [colours[index], tariff && price != null ? `${name} · ${money(price, tariff)}` : name];
-  });
+  const entries = [...used]
+    .sort((a, b) => a - b)
+    .map((index) => {
+      const { name } = hall.categories[index];
+      const price = tariff?.prices[index]?.find((amount) => amount !== null);
+      return [colours[index], tariff && price != null ? `${name} · ${money(price, tariff)}` : name];
+    });
   for (const state of STATES.slice(1)) entries.push([state, t(`seat.${state}`), UNAVAILABLE_COLOUR]);
   return [
     {

@@ -357,7 +357,7 @@ export async function open(page) {
     ...map?.readers,
     event: showPhase,
     beat: () => {
-      map?.readers.beat();
+      map?.readers.beat(Boolean(cart.held));
       showLeft();
     },
   });
