@@ -74,8 +74,9 @@ async function pickSeat(page, steps) {
 async function sellAtCounter(page, buyer) {
   await press(page, "Continue");
   const dialog = page.getByRole("dialog");
-  for (const [name, text] of Object.entries({ ...buyer, cash: "200" }))
+  for (const [name, text] of Object.entries({ ...buyer, cash: "200" })) {
     await dialog.locator(`[name=${name}]`).fill(text);
+  }
   await inspect(page, "club-payment");
   await press(dialog, /^Sell for/);
   return page.locator(".ticket").first().getAttribute("data-code");

@@ -60,8 +60,9 @@ function chooseDates(page, season, events) {
       if (chosen.length === 1 || chosen.length > 64) throw new Error(t("season.size"));
       for (const [at, one] of candidates.entries()) {
         const wanted = chosen.includes(one) ? name : "";
-        if ((one.season ?? "") !== wanted)
+        if ((one.season ?? "") !== wanted) {
           await send("PATCH", pathOf(one), { season: wanted }).catch(at ? rethrowPartial : null);
+        }
       }
       await setOneCode(chosen, Boolean(given.one_code)).catch(rethrowPartial);
       await (chosen.length ? afterNewDates(page, season, pathOf(chosen[0])) : page.reload());
