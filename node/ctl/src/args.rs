@@ -17,6 +17,8 @@ pub use self::access::{Keys, Partners};
 pub use self::events::Relocate;
 #[doc(hidden)]
 pub use self::events::Revise;
+#[doc(hidden)]
+pub use self::events::Sections;
 pub use self::events::{
     Apply, Change, ChannelChange, Create, EditListing, Events, RuleChanges, Seats, SetRules,
 };

@@ -11,6 +11,7 @@ use onsale_api::responses::{
     Applied, Blocked, EventList, EventSummary, Forecast, Layout, Moved, PriceDecision,
     PriceProposal, RecommendationList,
 };
+use onsale_api::section_status::NewSectionStatus;
 use serde::Serialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
@@ -19,6 +20,7 @@ use super::args::{ChannelChange, Create, Events, RuleChanges, Seats, SetRules};
 use super::{Output, apply, plans, tables};
 use crate::catalogue::Catalogue;
 use crate::client::Client;
+use crate::section_status::set as set_status;
 use crate::{errors, problems};
 
 pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Output> {
@@ -43,6 +45,13 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
             dry_run,
         } => crate::revision::set_capacity(client, event, section, places, dry_run),
         Events::Apply(apply) => apply::run(client, apply),
+        Events::CloseSections(args) => set_status(client, args, NewSectionStatus::Closed, false),
+        Events::ReopenSections(args) => set_status(client, args, NewSectionStatus::Open, false),
+        Events::CancelSections {
+            selection,
+            keep_passes,
+            yes: _,
+        } => set_status(client, selection, NewSectionStatus::Cancelled, keep_passes),
         Events::Show { event } => {
             let summary: EventSummary = client.get(&format!("/v1/events/{event}"))?;
             let mut displayed = summary.clone();

@@ -44,6 +44,7 @@ mod replacement;
 mod reports;
 mod revision;
 mod rollout;
+mod section_status;
 mod series;
 mod shedding;
 mod standby;

@@ -166,6 +166,36 @@ pub enum Events {
         #[arg(long)]
         dry_run: bool,
     },
+    /// Stop selling sections or days. Their tickets stay valid.
+    CloseSections(Sections),
+    /// Put closed sections or days on sale again.
+    ReopenSections(Sections),
+    /// Cancel sections or days, and refund and notify their buyers. This cannot be undone.
+    CancelSections {
+        #[command(flatten)]
+        selection: Sections,
+        /// Keep passes valid for their other days, instead of refunding them.
+        #[arg(long)]
+        keep_passes: bool,
+        /// Confirm the cancellation.
+        #[arg(long, required_unless_present = "dry_run")]
+        yes: bool,
+    },
+}
+
+#[derive(ClapArgs, Debug)]
+pub struct Sections {
+    /// Event ID or unique name.
+    pub event: u64,
+    /// Names of sections.
+    #[arg(required_unless_present = "day")]
+    pub sections: Vec<String>,
+    /// Select all time slots of a local date, such as 2027-03-02. Can be repeated.
+    #[arg(long, value_name = "DATE")]
+    pub day: Vec<String>,
+    /// Show the effects without changing anything.
+    #[arg(long)]
+    pub dry_run: bool,
 }
 
 #[derive(clap::Args, Debug)]
