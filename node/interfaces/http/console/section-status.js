@@ -1,9 +1,9 @@
 // The dialog that closes, reopens or cancels sections, such as a product or the time slots of a day.
 
 import { send } from "./api.js";
-import { formDialog, notify, submit } from "./ask.js";
+import { dialog, form, notify, submit } from "./ask.js";
 import { callout, choices } from "./components.js";
-import { fill, h, mutedText } from "./dom.js";
+import { button, fill, h, mutedText } from "./dom.js";
 import { money, t } from "./text.js";
 
 /**
@@ -51,22 +51,27 @@ export async function changeSections(eventId, { status, sections, name }) {
     );
 
   return new Promise((resolve) => {
-    formDialog(
-      t(`sections.${status}`, { name }),
-      [
-        mutedText(t(`sections.${status}.hint`)),
-        passes && h("div", { onchange }, passes),
-        summary,
-        withPasses.passes.length > 0 &&
-          h("p", {}, t("sections.passes.stopped", { names: withPasses.passes.join(", ") })),
-        isCancellation && callout("warn", t("sections.final")),
-      ],
-      async (given, key) => {
-        await send("POST", path, { status, sections, keep_passes: given.passes !== "refund" }, key);
-        notify(t(`sections.${status}.done`, { name }));
-        resolve(true);
-      },
-      submit(t(`sections.${status}.confirm`), isCancellation ? "danger" : "primary"),
+    dialog(t(`sections.${status}`, { name }), (close) =>
+      form(
+        [
+          mutedText(t(`sections.${status}.hint`)),
+          passes && h("div", { onchange }, passes),
+          summary,
+          withPasses.passes.length > 0 &&
+            h("p", {}, t("sections.passes.stopped", { names: withPasses.passes.join(", ") })),
+          isCancellation && callout("warn", t("sections.final")),
+        ],
+        [
+          submit(t(`sections.${status}.confirm`), isCancellation ? "danger" : "primary"),
+          button(t("sections.back"), close),
+        ],
+        async (given, key) => {
+          await send("POST", path, { status, sections, keep_passes: given.passes !== "refund" }, key);
+          notify(t(`sections.${status}.done`, { name }));
+          resolve(true);
+          close();
+        },
+      ),
     );
     summary.closest("dialog")?.addEventListener("close", () => resolve(false));
   });
