@@ -104,7 +104,7 @@ fn festival_grows_while_it_sells() {
     };
     let pass = json!({ "name": "Weekend", "kind": "pass", "capacity": 5, "prices": prices, "includes": ["Friday", "Saturday"] });
     let mut body = json!({
-        "event": { "name": "Fair", "test_mode": true },
+        "event": { "name": "Fair", "time_zone": "+02:00", "test_mode": true },
         "edits": { "currency": "none", "types": [{ "id": "adult" }], "products": [day("Friday", 16), day("Saturday", 17), pass] },
     });
     let (create, events) = ("/v1/events-from-products", node.get("/v1/events"));
@@ -139,11 +139,14 @@ fn festival_grows_while_it_sells() {
         409
     );
     let longer = json!({ "id": 2, "includes": ["Friday", "Saturday", "Sunday"] });
-    edit(
-        &node,
-        &path,
-        json!([{ "id": 1, "capacity": 2 }, day("Thursday", 15), day("Sunday", 18), longer]),
-    );
+    let edits = json!([{ "id": 1, "capacity": 2 }, day("Thursday", 15), day("Sunday", 18), longer]);
+    let edits = json!({ "products": edits, "plan_version": 0 }).to_string();
+    for is_first in [true, false] {
+        assert_eq!(
+            node.post(&format!("{path}/products"), &edits)["applied"],
+            is_first
+        );
+    }
     assert_eq!(sell(3), "2083-07-15");
     let listed = products(&node, &path);
     assert_eq!(listed[2]["until"], "2083-07-18T23:00");

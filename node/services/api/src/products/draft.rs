@@ -187,7 +187,13 @@ impl Draft {
     /// Gives the policy the venue's time zone, unless it has one.
     pub fn require_zone(&mut self) {
         if self.policy["time_zone"].is_null() {
-            self.policy["time_zone"] = json!(self.zone.name());
+            // A policy takes only named zones. Those for fixed offsets have the opposite sign.
+            let name = self.zone.name();
+            let hours = name
+                .strip_suffix(":00")
+                .and_then(|it| it.parse::<i8>().ok());
+            self.policy["time_zone"] =
+                json!(hours.map_or(name.to_owned(), |it| format!("Etc/GMT{:+}", -it)));
         }
     }
 

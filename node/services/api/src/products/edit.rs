@@ -166,7 +166,7 @@ impl ProductEdits {
         if let Some(edit) = &self.line {
             line::apply(&mut draft, edit)?;
         }
-        let mut steps = self.steps(before)?;
+        let mut steps = self.steps(before, saved.map.version)?;
         for step in &steps {
             step.place(&mut draft)?;
             // A day without a price is sold only as part of its passes.
@@ -234,11 +234,17 @@ impl ProductEdits {
     }
 
     /// Pairs each edit with its product. Passes that follow their days get a step too, because those may change.
-    fn steps<'a>(&self, before: &'a [Product]) -> Result<Vec<Step<'a>>, Problem> {
+    fn steps<'a>(&self, before: &'a [Product], version: u32) -> Result<Vec<Step<'a>>, Problem> {
         let mut unedited = BTreeMap::from_iter(before.iter().map(|it| (it.id, it)));
         let mut steps = Vec::new();
         for edit in &self.products {
-            let old = edit.id.and_then(|id| unedited.remove(&id));
+            // Outdated edits are refused unless they change nothing, as when a retry finds the product that it added.
+            let is_outdated = self.plan_version.is_some_and(|seen| seen != version);
+            let added = before
+                .iter()
+                .find(|it| is_outdated && edit.name.as_ref() == Some(&it.name));
+            let id = edit.id.or(added.map(|it| it.id));
+            let old = id.and_then(|id| unedited.remove(&id));
             if old.is_none() && (edit.id.is_some() || edit.remove) {
                 return invalid(message!("products.unknown"));
             }
