@@ -12,8 +12,9 @@
 mod customers;
 pub(crate) mod draw;
 pub(crate) mod fixture;
-mod members;
 pub mod generators;
+mod inventory;
+mod members;
 pub mod memory;
 pub(crate) mod messages;
 pub(crate) mod oracle;

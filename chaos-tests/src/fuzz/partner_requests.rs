@@ -130,8 +130,8 @@ messages! {
     85 StartBasketPaymentRequest => query::<pb::StartBasketPaymentRequest>;
     86 GetBasketRequest => query::<pb::GetBasketRequest>;
     87 HoldAddOnsRequest => command::<pb::HoldAddOnsRequest>;
-    89 CheckMemberRequest => query::<pb::CheckMemberRequest>;
     88 GetRenewalRequest => query::<pb::GetRenewalRequest>;
+    89 CheckMemberRequest => query::<pb::CheckMemberRequest>;
 }
 
 /// Decodes a message, and asserts that it survives a round trip.

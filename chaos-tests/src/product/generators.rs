@@ -7,6 +7,8 @@ mod add_ons;
 mod baskets;
 mod dates;
 mod events;
+mod hall_move;
+mod inventory;
 mod organiser;
 mod seasons;
 mod selling;
@@ -39,7 +41,9 @@ pub(crate) fn any(d: &Draw<'_>) -> Option<()> {
         dates::GENERATORS,
         organiser::GENERATORS,
         tickets::GENERATORS,
+        hall_move::GENERATORS,
         events::GENERATORS,
+        inventory::GENERATORS,
     ];
     let all = tables.into_iter().flatten();
     let mut left = d.below(all.clone().map(|(weight, _)| weight).sum());

@@ -241,8 +241,11 @@ impl Simulation {
             .actors
             .get_mut(&actor)
             .expect("an actor of the fixture");
+        let is_revision = request.command.kind() == domain::command::CommandKind::RevisePlan;
+        let codes = |sale: &Sale| is_revision.then(|| super::inventory::codes(sale));
+        let before = codes(sale);
         let outcome = self.monitor.apply(actor, sale, self.now_ms, &request);
-
+        assert_eq!(codes(sale), before, "a revision has changed tickets");
         if matches!(outcome, Outcome::Done(_)) {
             *self
                 .report

@@ -38,6 +38,7 @@ pub fn unfinished(actors: &Actors) -> Option<String> {
             ("a message", !protocol.outgoing.is_empty()),
             ("an open transaction", !protocol.open.is_empty()),
             ("a step of a season ticket", sale.has_seasons_due()),
+            ("a refund", !sale.extensions().plan.to_refund.is_empty()),
             ("an exchange", !header.rebookings.is_empty()),
             ("an import", header.imports.current.is_some()),
             ("a series update", sale.next_series_update().is_some()),
@@ -64,6 +65,7 @@ pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<St
     for (id, sale) in actors {
         let lost = (0..sale.vault().total_stored()).filter(|it| escapes_erasure(sale, *it));
         violations.extend(lost.map(|it| format!("{id:?}: no person leads to envelope {it}")));
+        violations.extend(super::inventory::oversold(sale).map(|it| format!("{id:?}: {it}")));
         violations.extend(super::members::check(sale).filter(|_| !has_lost_data));
         let broken = domain::invariants::check(sale);
         violations.extend(broken.iter().map(|it| format!("{id:?}: {it:?}")));

@@ -198,7 +198,7 @@ pub(super) fn refunds() -> [Service; 4] {
 }
 
 #[rustfmt::skip] // A table.
-pub(super) fn contacts() -> [Service; 6] {
+pub(super) fn contacts() -> [Service; 8] {
     let order = OrderId(31);
     let person = || Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], print: 4, tags: Tags::default() });
     [
