@@ -39,6 +39,7 @@ fn long_calendar_is_extended_and_read_by_day() {
 
     let list = node.get(&format!("{path}/slots?day=2083-05-02&calendar=true"));
     assert_eq!(list["current"], 0);
+    assert_eq!(list["hours"][0]["closed"][0], "2083-04-30");
     assert_eq!(list["days"][1]["capacity"], 33 * 30);
     assert_eq!(list["hours"][0]["weekly"], first["weekly"]);
     assert_eq!(

@@ -127,10 +127,16 @@ fn offers(
             .iter_mut()
             .filter(|it| it.kind() == SectionKind::Addition)
         {
-            let first = offer.related.first().copied();
-            offer
-                .related
-                .retain(|it| Some(*it) == first || listed.binary_search(&(*it as u16)).is_ok());
+            if offer.related.len() > listed.len() {
+                // A policy file's list is sorted.
+                let (first, rest) = offer.related.split_at(1);
+                let kept = listed
+                    .iter()
+                    .copied()
+                    .map(u32::from)
+                    .filter(|it| rest.binary_search(it).is_ok());
+                offer.related = first.iter().copied().chain(kept).collect();
+            }
         }
     }
     // A coach is offered under the section of the trip's first leg, which lists the sections of all its legs.

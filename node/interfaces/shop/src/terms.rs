@@ -124,8 +124,12 @@ async fn render(
     };
     let is_event_wide = terms.tickets.iter().all(|set| set.places.is_empty());
     let mut final_types = Vec::new();
+    let mut until_end = "terms.until_end";
     let (mut has_fees, mut is_free) = (true, false);
     if let Ok(sale) = offer::load(cx, event_id).await {
+        if sale.has_calendar() {
+            until_end = "terms.until_slot_end";
+        }
         // An order may have been paid for before the event became free.
         let mut tiers = terms.tickets.iter().flat_map(|set| &set.refunds);
         is_free = sale.is_free() && tiers.all(|tier| tier.refund.unwrap_or(0) == 0);
@@ -149,6 +153,7 @@ async fn render(
         zone,
         has_fees,
         is_free,
+        until_end,
     };
     let transfer = match terms.transfer() {
         api::TransferTerms::Unspecified | api::TransferTerms::None => cx.t("terms.personal"),
@@ -177,6 +182,8 @@ struct Writer<'a> {
     zone: &'a str,
     has_fees: bool,
     is_free: bool,
+    /// The key of the text for a tier that lasts as long as the ticket.
+    until_end: &'static str,
 }
 
 impl Writer<'_> {
@@ -265,7 +272,7 @@ impl Writer<'_> {
         let cx = self.cx;
         let minutes_before_start = tier.before_ms.map(|ms| ms.div_ceil(60_000));
         match (tier.until_ms, minutes_before_start) {
-            (_, None) => cx.t("terms.until_end").into(),
+            (_, None) => cx.t(self.until_end).into(),
             (Some(until_ms), _) => cx.tf(
                 "terms.until",
                 &[("time", &cx.date_time(until_ms, self.zone))],

@@ -174,11 +174,11 @@ pub fn list(sale: &Sale, map: &SeatMap, timed: &[TimedProduct], zone: &Zone) -> 
         let is_first = sale.product_kind(id) != ProductKind::Trip
             || sale.product(id).related.first() == Some(&id);
         if is_first {
-            products.extend(describe(sale, map, zone, id));
+            products.extend(describe(sale, map, timed, zone, id));
         }
     }
     for timed in timed.iter().filter(|it| sale.slot(it.first).is_some()) {
-        let Some(mut first) = describe(sale, map, zone, timed.first) else {
+        let Some(mut first) = describe(sale, map, &[], zone, timed.first) else {
             continue;
         };
         // The first slot may have a capacity or weekday prices of its own.
@@ -214,7 +214,13 @@ pub fn list(sale: &Sale, map: &SeatMap, timed: &[TimedProduct], zone: &Zone) -> 
     }
 }
 
-fn describe(sale: &Sale, map: &SeatMap, zone: &Zone, id: u16) -> Option<Product> {
+fn describe(
+    sale: &Sale,
+    map: &SeatMap,
+    timed: &[TimedProduct],
+    zone: &Zone,
+    id: u16,
+) -> Option<Product> {
     let section = map.sections.get(usize::from(id)).filter(|it| !it.retired)?;
     let (product, seated) = (sale.product(id), !section.rows.is_empty());
     let seats = section.rows.iter().flat_map(|row| &row.seats);
@@ -231,6 +237,14 @@ fn describe(sale: &Sale, map: &SeatMap, zone: &Zone, id: u16) -> Option<Product>
         (product.related.to_vec(), &[][..])
     } else {
         (vec![id], product.related)
+    };
+    // An add-on may go with every slot of a long calendar. Each product's first slot then stands for the others.
+    let related = if related.len() > domain::inventory::SLOTS_MAX {
+        let firsts = timed.iter().map(|it| it.first);
+        let all = sale.untimed_sections().chain(firsts);
+        Vec::from_iter(all.filter(|it| related.binary_search(it).is_ok()))
+    } else {
+        related.to_vec()
     };
     let names_if = |kind: ProductKind| {
         let mut seen = BTreeSet::new();

@@ -432,17 +432,17 @@ impl Route {
             (_, "/terms" | "/terms/check" | "/terms/preview") => {
                 json!({ "policy": { "base": "", "values": { "transfer": "none" } }, "example": { "category": "Front", "tickets": ["adult"] } })
             }
-            (_, "/plan/moves") => {
-                json!({ "plan": node.get(path.trim_end_matches("/moves"))["plan"], "venue": "Annex", "preview": true })
-            }
-            (_, "/plan/revisions") => {
-                json!({ "plan": node.get(path.trim_end_matches("/revisions"))["plan"] })
-            }
             ("POST", "/products") => {
                 json!({ "products": [{ "name": "Parking", "kind": "add_on", "capacity": 5, "prices": { "adult": "5" } }], "preview": true })
             }
             (_, "/v1/events-from-products") => {
                 json!({ "event": { "name": "Fair", "organiser": "Opera" }, "edits": { "products": [{ "name": "Day", "capacity": 5 }] } })
+            }
+            (_, "/plan/moves") => {
+                json!({ "plan": node.get(path.trim_end_matches("/moves"))["plan"], "venue": "Annex", "preview": true })
+            }
+            (_, "/plan/revisions") => {
+                json!({ "plan": node.get(path.trim_end_matches("/revisions"))["plan"] })
             }
             (_, "/codes/generate") => json!({ "rule": "guests", "count": 2 }),
             (_, "/membership-plan") => return crate::admin::members::TERMS.into(),

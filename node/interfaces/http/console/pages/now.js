@@ -16,6 +16,7 @@ import { icon } from "../icons.js";
 import { repeat } from "../live.js";
 import { placesPanel } from "../revise/panel.js";
 import { PALETTE, byPrice, legend, seatMap } from "../seat-map.js";
+import { slotCalendar } from "../slots/calendar.js";
 import { records } from "../table.js";
 import { decimal, duration, number, t, time, timeElement } from "../text.js";
 
@@ -126,9 +127,12 @@ export async function open(page) {
   const actions = bar();
   const legendBox = h("div");
   const room = h("div", { class: "live" });
-  const map = await seatMap(page, (seat) => picking?.pick(seat));
+  const calendar = await slotCalendar(page);
+  // Unnumbered time slots have nothing to show on a map.
+  const hasMap = !calendar || (await get(`${path}/products`, signal)).products.some(({ seated }) => seated);
+  const map = hasMap ? await seatMap(page, (seat) => picking?.pick(seat)) : null;
   /** @type {ReturnType<typeof blocking> | null} */
-  const picking = may("events:manage") && map.hall.size ? blocking(page, map) : null;
+  const picking = may("events:manage") && map?.hall.size ? blocking(page, map) : null;
 
   let sales = await get(`${path}/seat-sales`, signal);
   let event = page.event;
@@ -140,6 +144,7 @@ export async function open(page) {
     page.params.by ?? (event.phase === "announced" ? "price" : "state"),
   );
   async function recolour() {
+    if (!map) return;
     if (["channel", "time"].includes(by.value)) {
       salesAt = now();
       if (sales.revision < event.revision) sales = await get(`${path}/seat-sales`, signal);
@@ -198,8 +203,8 @@ export async function open(page) {
     );
     refill(actions, [phase, Boolean(queue)], () => phaseButtons(page, phase, Boolean(queue)));
   }
-  page.follow(["seats", "queue"], {
-    ...map.readers,
+  page.follow(map ? ["seats", "queue"] : ["queue"], {
+    ...map?.readers,
     event: (update) => {
       event = update;
       show();
@@ -220,7 +225,7 @@ export async function open(page) {
       );
     },
     beat(at) {
-      map.readers.beat();
+      map?.readers.beat();
       if (sold.at(-1)?.[1] !== event.seats.sold) sold.push([at, event.seats.sold]);
       if (queue && waiting.push([at, queue.waiting]) > 3600) waiting.shift();
       soldCurve.show([{ name: t("places.sold"), points: event.orders ? sold : [] }]);
@@ -238,15 +243,17 @@ export async function open(page) {
   return [
     event.note && h("p", { class: "note" }, event.note),
     counts,
+    calendar,
     h(
       "div",
-      { class: "split" },
-      card(
-        null,
-        h("div", { class: "bar spread" }, h("div", { class: "inline" }, field(t("map.by"), by)), legendBox),
-        map.element,
-        picking?.element,
-      ),
+      { class: map && "split" },
+      map &&
+        card(
+          null,
+          h("div", { class: "bar spread" }, h("div", { class: "inline" }, field(t("map.by"), by)), legendBox),
+          map.element,
+          picking?.element,
+        ),
       h(
         "div",
         { class: "stack" },
@@ -261,8 +268,8 @@ export async function open(page) {
           h("div", { class: "live" }, soldCurve.element),
         ),
         waitingCard,
-        await placesPanel(page),
-        map.hall.size > 0 && houseSeats(page, map),
+        map && (await placesPanel(page)),
+        map && map.hall.size > 0 && houseSeats(page, map),
       ),
     ),
   ];

@@ -333,9 +333,10 @@ pub async fn device(admin: &Admin, caller: &Operator) -> Answer<DoorDevice> {
     let (limits, now_ms) = (limits(admin, caller)?, admin.now_ms() as i64);
     let mut visible = admin.events_visible_to(caller);
     visible.retain(|event| limits.as_ref().is_none_or(|it| covers(it, caller, event)));
-    // Keep the undated events and those that start closest to now, then list them by date.
+    // Keep the undated and the running events and those that start closest to now, then list them by date.
     visible.sort_by_key(|event| match event.starts_at_ms {
         0 => 0,
+        starts_at_ms if (starts_at_ms..event.details.ends_at_ms).contains(&now_ms) => 0,
         starts_at_ms => starts_at_ms.abs_diff(now_ms),
     });
     visible.truncate(EVENTS_MAX);

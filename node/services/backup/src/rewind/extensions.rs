@@ -39,12 +39,12 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         exchange_requests: _,
         // Undone with the policy, whose rule lists the change.
         options: _,
-        // Undone with the plan, and reinstated with it.
-        moved: _,
         // `carry_forward` keeps them with the reissues, so that a lost card stays stopped.
         season_cards: _,
         // Undone, with the seats that they keep.
         renewals,
+        // Undone with the plan, and reinstated with it.
+        moved: _,
         // Undone, with its holds and contacts.
         waitlist: _,
         // Undone. The rules for the settings that follow from these list them.
@@ -136,12 +136,12 @@ pub fn settings_of(last: Extensions) -> Extensions {
         checkout_terms: Arc::default(),
         exchange_requests: Arc::default(),
         options: last.options,
-        season_cards: last.season_cards,
-        renewals: last.renewals,
         plan: Arc::new(PlanState {
             to_refund: BTreeSet::new(),
             ..Arc::unwrap_or_clone(last.plan)
         }),
+        season_cards: last.season_cards,
+        renewals: last.renewals,
         // The organiser's series is undone, and would take later details back from this date.
         series: Arc::new(last.series.without_details()),
         directory_entry: last.directory_entry,
@@ -169,11 +169,11 @@ pub fn reinstate(
         moved: _,
         // The current list is kept. It drops the parties whose holds became orders.
         waitlist: _,
-        // `reapply::revision` has merged it.
-        plan: _,
         memberships,
         season_cards,
         renewals,
+        // `reapply::revision` has merged it.
+        plan: _,
         // Only events are reinstated.
         organiser: _,
         // The current settings are kept, and the resolver counts the uses of shared codes again.

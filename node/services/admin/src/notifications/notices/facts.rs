@@ -40,9 +40,9 @@ pub struct Facts {
     pub is_bank_transfer: bool,
     /// Whether a refund or a cancellation is due to cancelled sections, while the event goes ahead.
     pub is_section_cancelled: bool,
+    pub season: SeasonFacts,
     /// Whether the order has moved to another hall.
     pub has_new_seats: bool,
-    pub season: SeasonFacts,
     /// The deadline of a full refund, if the message concerns a ticket that was given away.
     pub gift_refund_until_ms: Option<u64>,
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use domain::Sale;
+use domain::plan::SectionStatus;
 use jiff::ToSpan as _;
 use jiff::civil::{Date, DateTime, Time};
 use plan::slots::{TimedProduct, most_frequent};
@@ -10,7 +11,7 @@ use proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{MINUTE_MS, WeekdayPrices, WeeklyHours, slots_of, weekday};
+use super::{MINUTE_MS, PERIOD_DAYS_MAX, WeekdayPrices, WeeklyHours, slots_of, weekday};
 
 /// Long enough for single closing days and late openings to be the exception.
 const RECENT_DAYS: usize = 56;
@@ -26,6 +27,8 @@ pub struct UsualHours {
     pub early_minutes: u64,
     pub valid_minutes: u64,
     pub weekly: Vec<WeeklyHours>,
+    /// The days of the usual weekdays on which it has no open slot, so that new hours can leave them closed.
+    pub closed: Vec<String>,
     pub weekday_prices: Vec<WeekdayPrices>,
 }
 
@@ -65,10 +68,27 @@ fn describe(sale: &Sale, map: &SeatMap, product: TimedProduct) -> Option<UsualHo
             prices: crate::products::list_prices(sale, category)?,
         })
     });
+    let (first, last) = (
+        slots.keys().next()?.date(),
+        slots.keys().next_back()?.date(),
+    );
+    let days = last
+        .series((-1).days())
+        .take(PERIOD_DAYS_MAX as usize)
+        .take_while(|day| *day >= first);
+    let closed = days.filter(|day| {
+        let mut own = slots.range(day.to_datetime(Time::MIN)..=day.to_datetime(Time::MAX));
+        weekly
+            .iter()
+            .any(|row| row.weekdays.contains(&weekday(*day)))
+            && own.all(|(_, at)| sale.section_status(*at as u16) != SectionStatus::Open)
+    });
+    let closed = Vec::from_iter(closed.map(|day| day.to_string()));
     Some(UsualHours {
+        closed,
         id: product.first,
         name: product.name,
-        last_day: slots.keys().next_back()?.date().to_string(),
+        last_day: last.to_string(),
         capacity: product.capacity,
         every_minutes,
         early_minutes: slot.starts_ms.saturating_sub(rule.from_ms) / MINUTE_MS as u64,
