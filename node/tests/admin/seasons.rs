@@ -100,7 +100,7 @@ fn season<const N: usize>() -> (String, [u64; N]) {
 
 fn sell(event: u64, cart: &str) -> Value {
     let hold = ok("POST", event, "season/holds", cart);
-    let payment = json!({ "hold_id": hold["hold_id"], "total": hold["total"], "payment_reference": "cash", "name": "A Fan" });
+    let payment = json!({ "hold_id": hold["hold_id"], "total": hold["total"], "payment_reference": "cash", "name": "A Fan", "email": "fan@example.org" });
     ok("POST", event, "season/orders", &payment.to_string())
 }
 
@@ -239,4 +239,81 @@ fn seat_is_kept_for_its_holder_until_the_deadline() {
         refusal(&other_cart).is_null().then_some(())
     });
     assert_eq!(refusal(CART), "SEAT_TAKEN");
+}
+
+fn offer_renewals(event: u64, previous: &str) {
+    let period = json!({ "previous_season": previous, "until": "2098-01-01T12:00" });
+    ok("POST", event, "season/renewals", &period.to_string());
+}
+
+fn renewal_cart(event: u64, path: &str) -> String {
+    let mut cart: Value = serde_json::from_str(CART).unwrap();
+    cart["renewal_code"] =
+        ok("GET", event, &format!("{path}/season"), "")["renewal"]["renewal_code"].take();
+    cart.to_string()
+}
+
+fn hold_refusal(event: u64, cart: &str) -> Value {
+    call("POST", event, "season/holds", cart).json()["reason"].take()
+}
+
+#[test]
+fn corrected_address_replaces_the_renewal_code() {
+    let ((name, [old, _]), (_, [new, _])) = (season(), season());
+    let path = order_path(&sell(old, CART));
+    offer_renewals(new, &name);
+    let misdirected = renewal_cart(old, &path);
+
+    ok(
+        "PATCH",
+        old,
+        &format!("{path}/contact"),
+        r#"{"email": "holder@example.org"}"#,
+    );
+    until("the old code is refused", || {
+        (hold_refusal(new, &misdirected) == "UNKNOWN_ORDER").then_some(())
+    });
+    let cart = renewal_cart(old, &path);
+    sell(new, &cart);
+    assert_eq!(hold_refusal(new, &cart), "HOLD_CONFIRMED");
+}
+
+#[test]
+fn update_of_holders_releases_a_seat_once_all_its_matches_are_refunded() {
+    let ((name, [first, second]), (_, [new, _])) = (season(), season());
+    let path = order_path(&sell(first, CART));
+    offer_renewals(new, &name);
+    let cart = renewal_cart(first, &path);
+    for event in [second, first] {
+        assert_eq!(hold_refusal(new, CART), "SEAT_BLOCKED");
+        ok(
+            "POST",
+            event,
+            &format!("{path}/refund"),
+            r#"{"reason": "away"}"#,
+        );
+        offer_renewals(new, &name);
+    }
+    assert_eq!(hold_refusal(new, &cart), "UNKNOWN_ORDER");
+    sell(new, CART);
+}
+
+#[test]
+fn revision_cannot_retire_a_seat_that_is_kept_for_renewal() {
+    let ((name, [old, _]), (_, [new, _])) = (season(), season());
+    sell(old, CART);
+    offer_renewals(new, &name);
+    let mut plan = ok("GET", new, "plan", "")["plan"].take();
+    plan["zones"][0]["rows"][0]["seats"]
+        .as_array_mut()
+        .unwrap()
+        .remove(3);
+    let reply = call(
+        "POST",
+        new,
+        "plan/revisions",
+        &json!({ "plan": plan }).to_string(),
+    );
+    assert_eq!(reply.status, 409, "{}", reply.text());
+    assert!(reply.text().contains("season ticket renewals"));
 }

@@ -100,6 +100,7 @@ impl Sale {
             } else {
                 self.corrections_mut().unpaid.insert(order, email_changes);
             }
+            self.readdress_renewal(order);
             if !correction.keeps_codes && self.check_unleased(order).is_ok() {
                 self.replace_buyers_codes(order);
             }

@@ -34,7 +34,9 @@ impl Sale {
             wishes: Some(&cart.options),
         };
         self.seating.check_places(&cmd)?;
-        check_offered(self.check_renewal(code, self.now_ms)?, cart)?;
+        let offer = self.check_renewal(code, self.now_ms)?;
+        check_offered(offer, cart)?;
+        let code = self.extensions.renewals.offers.period.code(offer.order);
         let earlier = self.extensions.renewals.offers.holds.get(&code).copied();
         let Some(old) = earlier.and_then(|id| self.seating.hold(id)) else {
             return self.hold_kept_seats(request, &cmd, code, changes);

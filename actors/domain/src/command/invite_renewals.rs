@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::service::{SeatsResult, check_len, check_texts, no_seats};
 use crate::ids::OrderId;
 use crate::sale::Sale;
+use crate::season::EVENTS_MAX;
 use crate::season::renewal::{BATCH_MAX, INVITED, Invitation};
 
 impl Sale {
@@ -19,12 +20,17 @@ impl Sale {
             &invitation.shop_url,
         ])?;
         check_len(orders.len(), BATCH_MAX)?;
+        check_len(invitation.events.len(), EVENTS_MAX)?;
 
         self.changing = true;
         let renewals = &mut self.extensions.renewals;
         let old = renewals.invitation.replace(Arc::clone(invitation));
+        let is_changed = old.as_ref() != Some(invitation);
         if old.is_some_and(|it| it.period.secret != invitation.period.secret) {
             renewals.invited = Arc::default();
+        } else if is_changed {
+            // Events may have been added, or addresses corrected after an earlier deadline.
+            self.restate_renewals();
         }
         for &order in orders {
             if self.renewal_invitation(order, self.now_ms).is_some()

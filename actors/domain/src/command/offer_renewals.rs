@@ -50,7 +50,9 @@ impl Sale {
         let mut seats = BTreeSet::new();
         for offer in new {
             let code = period.code(offer.order);
-            if !self.is_renewed(code) {
+            if offer.places.is_empty() {
+                self.withdraw_renewal(code, changes);
+            } else if !self.is_renewed(code) {
                 seats.extend(offer.places.iter().map(|(seat, _)| *seat));
                 let offers = Arc::make_mut(&mut self.extensions.renewals.offers);
                 offers.all.insert(code, offer.clone());
@@ -64,5 +66,24 @@ impl Sale {
         renewals.due_ms = Some(period.until_ms.min(TIME_MAX_MS));
         self.end_renewals_if_due(changes);
         no_seats()
+    }
+
+    /// Releases the seats of an offer, unless it has been accepted or its checkout has begun.
+    fn withdraw_renewal(&mut self, code: u128, changes: &mut Vec<Change>) {
+        let hold = self.extensions.renewals.offers.holds.get(&code).copied();
+        if self.is_renewed(code) || hold.is_some_and(|id| self.seating.hold(id).is_some()) {
+            return;
+        }
+        let offers = Arc::make_mut(&mut self.extensions.renewals.offers);
+        if let Some(hold) = offers.holds.remove(&code) {
+            offers.orders.remove(&hold);
+        }
+        let places = offers.all.remove(&code).map(|it| it.places);
+        for (seat, _) in places.unwrap_or_default() {
+            if self.is_kept_for_renewal(seat) {
+                // This is refused if staff have sold the seat.
+                let _sold = self.unblock_seats(&[seat], changes);
+            }
+        }
     }
 }

@@ -59,6 +59,10 @@ pub enum Message {
         first: SaleId,
         cards: Vec<(crate::season::card::CardId, crate::season::card::Card)>,
     },
+    /// From an event that sent invitations to renew, to the events of the new season.
+    RevokeRenewalCodes {
+        email_changes: Vec<(crate::ids::OrderId, u32)>,
+    },
     /// From a borrower to its lender: what is left of its shares.
     ShareBalances {
         shares: Vec<(crate::purchase::ShareId, crate::purchase::Share)>,
@@ -108,6 +112,7 @@ stored!(Message:
     10 SeasonShares { shares },
     120 SeasonKey { key events },
     121 SeasonCards { first cards },
+    122 RevokeRenewalCodes { email_changes },
     11 SeasonDispute { order status },
     60 ShareBalances { shares },
     61 ShareClaim { id claim },
@@ -155,6 +160,9 @@ impl Sale {
             Message::SeasonDispute { order, status } => self.note_dispute(order, from, status),
             Message::SeasonKey { key, events } => self.receive_season_key((from, to), key, events),
             Message::SeasonCards { first, cards } => self.receive_season_cards((first, to), cards),
+            Message::RevokeRenewalCodes { email_changes } => {
+                self.receive_revoked_renewal_codes(&email_changes);
+            }
             Message::ShareBalances { shares } => {
                 for (id, share) in shares {
                     self.receive_share_balance(from, id, share, changes);
@@ -182,6 +190,7 @@ impl Sale {
         self.restate_transactions(since_ms, changes);
         self.restate_seasons();
         self.restate_season_cards();
+        self.restate_renewals();
         self.restate_purchases();
         self.restate_baskets();
         self.restate_shares();

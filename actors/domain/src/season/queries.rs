@@ -121,6 +121,7 @@ impl EventQuery for QuoteRefund {
 }
 
 /// Lists the season tickets among a page of orders, and returns the number at which the next page starts.
+/// A ticket that has been returned has no places.
 pub struct ListHolders {
     pub from: u32,
 }
@@ -141,9 +142,12 @@ impl EventQuery for ListHolders {
         let mut numbers = self.from..sale.orders_placed();
         let holders = numbers.by_ref().take(BATCH_MAX).filter_map(|number| {
             let order = sale.nth_order(number)?;
-            sale.season(order)
-                .filter(|it| it.standing == SeasonStatus::Sold)?;
-            let tickets = sale.tickets(order).ok()?;
+            let is_sold = sale.season(order)?.standing == SeasonStatus::Sold;
+            let tickets = if sale.is_paid(order) {
+                sale.tickets(order).ok().filter(|_| is_sold)?
+            } else {
+                Vec::new()
+            };
             let places = tickets
                 .iter()
                 .map(|it| (it.place, sale.ticket_class(it).kind.to_owned()));
@@ -197,7 +201,11 @@ impl EventQuery for GetRenewal {
     type Output = (Offer, u64);
 
     fn run(&self, sale: &Sale, now_ms: u64) -> Result<(Offer, u64), Rejection> {
-        let offer = sale.check_renewal(self.code, now_ms)?.clone();
+        let mut offer = sale.check_renewal(self.code, now_ms)?.clone();
+        offer.places.retain(|(place, _)| !sale.is_retired(*place));
+        if offer.places.is_empty() {
+            return Err(Rejection::UnknownOrder);
+        }
         Ok((offer, sale.extensions.renewals.offers.period.until_ms))
     }
 }

@@ -2,7 +2,8 @@
 //!
 //! Each event of the new season has an `Offer` for each old order, and keeps its seats as house seats, so they return
 //! there from an abandoned checkout. It releases the rest at the deadline, by log time. Each event of the old season
-//! has the `Invitation`, from which an order's secret *renewal code* is derived.
+//! has the `Invitation`, from which an order's secret *renewal code* is derived. A corrected email address gets a new
+//! code, and the event that sent the invitation tells the new season to refuse the earlier ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,6 +12,7 @@ use super::SeasonStatus;
 use crate::after_sale::{OutboxTopic, hash_key};
 use crate::change::Change;
 use crate::ids::{HoldId, OrderId, SaleId, SeatRef};
+use crate::protocol::Message;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::stored::Stored as _;
@@ -44,18 +46,20 @@ pub struct Period {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Offers {
     pub period: Period,
-    /// By renewal code.
+    /// By their first renewal code.
     pub(crate) all: BTreeMap<u128, Offer>,
     /// The latest hold of each offer, and the order that each of these holds has become.
     pub(crate) holds: BTreeMap<u128, HoldId>,
     pub(crate) orders: BTreeMap<HoldId, Option<OrderId>>,
+    /// How often an old order's address has changed. Codes from before that are refused.
+    email_changes: BTreeMap<OrderId, u32>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Offer {
     /// The old order.
     pub order: OrderId,
-    /// Each with its ticket type. A standing place has seat 0, and is not kept.
+    /// Each with its ticket type. A standing place has seat 0, and is not kept. An empty list withdraws the offer.
     pub places: Vec<(SeatRef, String)>,
 }
 
@@ -65,19 +69,42 @@ pub struct Invitation {
     /// The name and the last event of the new season.
     pub season: String,
     pub event: SaleId,
+    /// All events that have the offers.
+    pub events: Vec<SaleId>,
     /// Empty if there is no shop.
     pub shop_url: String,
 }
 
 stored!(Renewals: due_ms offers invitation invited);
 stored!(Period: previous until_ms secret);
-stored!(Offers: period all holds orders);
+stored!(Offers: period all holds orders email_changes);
 stored!(Offer: order places);
-stored!(Invitation: period season event shop_url);
+stored!(Invitation: period season event events shop_url);
 
 impl Period {
+    /// Returns an order's first code, under which its offer is stored.
     pub fn code(&self, order: OrderId) -> u128 {
-        hash_key((self.secret, order).to_bytes())
+        self.code_after(order, 0)
+    }
+
+    /// The code has 64 bits that identify the offer, 16 for the number of address changes, and a 48-bit authenticator.
+    pub fn code_after(&self, order: OrderId, email_changes: u32) -> u128 {
+        let version = u16::try_from(email_changes).unwrap_or(u16::MAX);
+        let id = hash_key((self.secret, order).to_bytes()) >> 64;
+        let proof = hash_key((self.secret, (order, version)).to_bytes()) >> 80;
+        (id << 64) | (u128::from(version) << 48) | proof
+    }
+}
+
+impl Offers {
+    fn find(&self, code: u128) -> Option<&Offer> {
+        let (_, offer) = self.all.range(((code >> 64) << 64)..).next()?;
+        let version = u32::try_from((code >> 48) & 0xFFFF).ok()?;
+        let is_current = self
+            .email_changes
+            .get(&offer.order)
+            .is_none_or(|it| *it <= version);
+        (is_current && code == self.period.code_after(offer.order, version)).then_some(offer)
     }
 }
 
@@ -93,8 +120,8 @@ impl Sale {
     /// Returns an offer that can still be accepted.
     pub(crate) fn check_renewal(&self, code: u128, now_ms: u64) -> Result<&Offer, Rejection> {
         let offers = &self.extensions.renewals.offers;
-        let offer = offers.all.get(&code).ok_or(Rejection::UnknownOrder)?;
-        if self.is_renewed(code) {
+        let offer = offers.find(code).ok_or(Rejection::UnknownOrder)?;
+        if self.is_renewed(offers.period.code(offer.order)) {
             Err(Rejection::HoldConfirmed)
         } else if offers.period.until_ms <= now_ms {
             Err(Rejection::HoldExpired)
@@ -110,6 +137,44 @@ impl Sale {
             .get(&code)
             .and_then(|hold| *offers.orders.get(hold)?);
         order.is_some_and(|order| self.is_paid(order))
+    }
+
+    /// Invites an order's new email address, and revokes the code that the old one was sent.
+    pub(crate) fn readdress_renewal(&mut self, order: OrderId) {
+        if self.extensions.renewals.invited.contains(&order) {
+            self.revoke_renewal_codes(&[order]);
+            if self.renewal_invitation(order, self.now_ms).is_some() {
+                self.notify(order, INVITED);
+            }
+        }
+    }
+
+    pub(crate) fn restate_renewals(&mut self) {
+        let orders = Vec::from_iter(self.extensions.renewals.invited.iter().copied());
+        self.revoke_renewal_codes(&orders);
+    }
+
+    fn revoke_renewal_codes(&mut self, orders: &[OrderId]) {
+        let invitation = self.extensions.renewals.invitation.clone();
+        let Some(invitation) = invitation.filter(|it| self.now_ms < it.period.until_ms) else {
+            return;
+        };
+        let counts = orders.iter().map(|it| (*it, self.email_changes(*it)));
+        let counts = Vec::from_iter(counts.filter(|(_, count)| *count > 0));
+        for event in &invitation.events {
+            for email_changes in counts.chunks(BATCH_MAX).map(Vec::from) {
+                self.send(*event, Message::RevokeRenewalCodes { email_changes });
+            }
+        }
+    }
+
+    pub(crate) fn receive_revoked_renewal_codes(&mut self, email_changes: &[(OrderId, u32)]) {
+        self.changing = true;
+        let offers = Arc::make_mut(&mut self.extensions.renewals.offers);
+        for &(order, count) in email_changes {
+            let known = offers.email_changes.entry(order).or_default();
+            *known = count.max(*known);
+        }
     }
 
     /// Records the order of a hold, if that is a renewal.

@@ -24,7 +24,7 @@ pub(super) fn all() -> Vec<Service> {
     let basket = Basket { order: OrderId(44), partner: PartnerId(1), currency: *b"EUR", is_test: false, parts };
     let period = Period { previous: "Last".into(), until_ms: 9, secret: 5 };
     let offer = Offer { order, places: vec![(SeatRef { section: 0, seat: 1 }, "adult".into())] };
-    let invitation = Invitation { period: period.clone(), season: "Next".into(), event: SaleId(8), shop_url: String::new() };
+    let invitation = Invitation { period: period.clone(), season: "Next".into(), event: SaleId(8), events: vec![SaleId(8)], shop_url: String::new() };
     vec![
         BuySeason { hold, order, events: vec![SaleId(7), SaleId(8)], payment },
         DecideSeason { order, round, refusal: Some(refusal) },

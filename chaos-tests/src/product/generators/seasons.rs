@@ -54,6 +54,7 @@ fn renew_at_counter(d: &Draw<'_>) -> Option<()> {
         period,
         season: "Next season".into(),
         event: d.event,
+        events: events.iter().copied().filter(|it| *it != d.event).collect(),
         shop_url: String::new(),
     };
     d.send(Service::InviteRenewals {

@@ -171,7 +171,9 @@ impl EncryptedDetails {
             .season(id)
             .filter(|season| season.standing != SeasonStatus::Unsold);
         let renewal = sale.renewal_invitation(id, actions_at_ms.unwrap_or(sale.now_ms()));
-        let renewal_code = renewal.map(|it| it.period.code(id).to_be_bytes().to_vec());
+        let renewal_code = renewal
+            .map(|it| it.period.code_after(id, sale.email_changes(id)))
+            .map(|code| code.to_be_bytes().to_vec());
         let details = pb::GetOrderDetailsResponse {
             order: Some(orders::order_message(
                 order,

@@ -148,10 +148,12 @@ pub async fn summary(admin: &Admin, event_id: u64) -> Answer<SeasonSummary> {
 
 pub async fn order(admin: &Admin, event_id: u64, order: OrderId) -> Answer<SeasonOrder> {
     let invitation = admin.query(event_id, move |sale, now_ms| {
-        sale.order(order)
-            .map(|_| sale.renewal_invitation(order, now_ms).cloned())
+        sale.order(order).map(|_| {
+            let invitation = sale.renewal_invitation(order, now_ms).cloned();
+            (invitation, sale.email_changes(order))
+        })
     });
-    let invitation = invitation
+    let (invitation, email_changes) = invitation
         .await?
         .ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
     let (mut parts, mut renewal) = (Vec::new(), None);
@@ -164,7 +166,7 @@ pub async fn order(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Seaso
     }
     parts.sort_by(|a, b| a.date.starts_at.cmp(&b.date.starts_at));
     if let Some(invitation) = invitation.filter(|it| admin.event_entry(it.event.0).is_ok()) {
-        let code = invitation.period.code(order);
+        let code = invitation.period.code_after(order, email_changes);
         let offer = admin
             .try_event_query(invitation.event.0, GetRenewal { code })
             .await?;

@@ -6,20 +6,22 @@
 mod request;
 mod terms;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use actors::SaleHandle;
 use domain::command::Service;
-use domain::ids::IdempotencyKey;
+use domain::ids::{IdempotencyKey, SeatRef};
 use domain::outcome::SeatRun;
 use domain::plan::PlanRevision;
 use domain::rejection::Rejection;
+use domain::season::renewal;
 use domain::{Feature, Sale};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::revision::{CategoryPrice, PlanConflict, Revised};
 use onsale_api::text::id_text;
+use onsale_engine::seat_names::place_name;
 use plan::revision::{Hints, Merged, Wanted, capacity};
 use proto::channel::v1::SeatMap;
 use units::message;
@@ -151,6 +153,21 @@ impl Admin {
         }
         self.find_conflicts(event_id, &before, &revision, &mut report)
             .await?;
+        let wanted = Arc::clone(&revision);
+        let check = self.query(event_id, move |sale: &Sale, _| {
+            retired_renewal_seats(sale, &wanted)
+        });
+        let kept = check.await?;
+        if !kept.is_empty() {
+            let names = kept
+                .iter()
+                .take(NAMED_MAX)
+                .map(|it| place_name(&before, *it));
+            let names = Vec::from_iter(names).join(", ");
+            return Err(
+                Problem::new(Reason::Conflict, message!("revision.renewals", names)).into(),
+            );
+        }
         let Some(key) = key else {
             return Ok(report);
         };
@@ -244,6 +261,21 @@ impl Admin {
         report.overfull = overfull.collect();
         Ok(())
     }
+}
+
+/// Returns the seats that a revision would retire although they are kept for the holders of season tickets.
+fn retired_renewal_seats(sale: &Sale, revision: &PlanRevision) -> Vec<SeatRef> {
+    let retired = BTreeSet::from_iter(revision.retired_seats.iter().copied());
+    let purposes = sale.blocked_by_purpose().into_iter();
+    purposes
+        .filter(|it| it.name == renewal::PURPOSE)
+        .flat_map(|it| it.seats)
+        .flat_map(|run| {
+            let section = run.section;
+            (run.first..run.first + u32::from(run.count)).map(move |seat| SeatRef { section, seat })
+        })
+        .filter(|it| retired.contains(it) || revision.retired_sections.contains(&it.section))
+        .collect()
 }
 
 fn summarise(before: &SeatMap, merged: &Merged) -> Revised {

@@ -86,9 +86,9 @@ pub async fn open(admin: &Admin, event_id: u64, request: OpenRenewals) -> Answer
     } else if secret.is_none() && until_ms <= now_ms {
         return Err(Problem::bad_request(message!("season.deadline")).into());
     }
-    let mut holders = Vec::new();
+    let (mut holders, mut withdrawn) = (Vec::new(), Vec::new());
     if now_ms < until_ms {
-        holders = find_holders(admin, &old_ids, new_ids[0]).await?;
+        (holders, withdrawn) = find_holders(admin, &old_ids, new_ids[0]).await?;
         drop_unavailable(admin, &new_ids, &mut holders).await?;
     }
     let report = RenewalReport::of(&holders);
@@ -107,7 +107,10 @@ pub async fn open(admin: &Admin, event_id: u64, request: OpenRenewals) -> Answer
         secret,
     };
     for &id in &new_ids {
-        for offers in batches(holders.iter().map(|it| it.offer.clone())) {
+        // Withdrawals come last, so that a seat with a new holder is never released.
+        let mut all = Vec::from_iter(holders.iter().map(|it| it.offer.clone()));
+        all.extend_from_slice(&withdrawn);
+        for offers in batches(all.into_iter()) {
             let command = Service::OfferRenewals {
                 period: period.clone(),
                 offers,
@@ -119,6 +122,7 @@ pub async fn open(admin: &Admin, event_id: u64, request: OpenRenewals) -> Answer
         period,
         season,
         event: SaleId(new_ids[new_ids.len() - 1]),
+        events: new_ids.iter().copied().map(SaleId).collect(),
         shop_url: admin
             .shop_links
             .get()
@@ -152,13 +156,18 @@ fn batches<T>(items: impl Iterator<Item = T>) -> Vec<Vec<T>> {
 }
 
 /// Gives each old order its places in the event where most of them match the new plan. So a date that was returned, or
-/// played in another hall, costs nobody a seat.
-async fn find_holders(admin: &Admin, old_ids: &[u64], new_id: u64) -> Answer<Vec<Holder>> {
+/// played in another hall, costs nobody a seat. Also returns an empty offer for each order that has no tickets left.
+async fn find_holders(
+    admin: &Admin,
+    old_ids: &[u64],
+    new_id: u64,
+) -> Answer<(Vec<Holder>, Vec<Offer>)> {
     let (new_plan, mut holders) = (
         Arc::new(full_plan(admin, new_id).await?),
         BTreeMap::<OrderId, Holder>::new(),
     );
     let mut owners = BTreeMap::<SeatRef, OrderId>::new();
+    let mut returned = BTreeMap::<OrderId, Offer>::new();
     for &event_id in old_ids.iter().rev() {
         let (old_plan, new) = (full_plan(admin, event_id).await?, Arc::clone(&new_plan));
         let (matches, old_plan) =
@@ -168,6 +177,10 @@ async fn find_holders(admin: &Admin, old_ids: &[u64], new_id: u64) -> Answer<Vec
             let (page, after) = admin.event_query(event_id, ListHolders { from }).await?;
             next = after;
             for found in page {
+                if found.offer.places.is_empty() {
+                    returned.insert(found.offer.order, found.offer);
+                    continue;
+                }
                 let (order, mut places, mut unavailable) =
                     (found.offer.order, Vec::new(), Vec::new());
                 for (old, ticket_type) in found.offer.places {
@@ -197,7 +210,11 @@ async fn find_holders(admin: &Admin, old_ids: &[u64], new_id: u64) -> Answer<Vec
             }
         }
     }
-    Ok(holders.into_values().collect())
+    returned.retain(|order, _| !holders.contains_key(order));
+    Ok((
+        holders.into_values().collect(),
+        returned.into_values().collect(),
+    ))
 }
 
 async fn drop_unavailable(admin: &Admin, new_ids: &[u64], holders: &mut [Holder]) -> Answer<()> {

@@ -240,7 +240,8 @@ impl Facts {
             }
             domain::season::renewal::INVITED => {
                 let invitation = sale.renewal_invitation(order()?.id, sale.now_ms())?;
-                let code = invitation.period.code(order()?.id);
+                let email_changes = sale.email_changes(order()?.id);
+                let code = invitation.period.code_after(order()?.id, email_changes);
                 (Occasion::Renewal(Arc::clone(invitation), code), None)
             }
             // A cancellation makes all the remaining topics obsolete.
