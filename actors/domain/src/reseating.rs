@@ -73,6 +73,8 @@ pub struct MovedTicket {
     pub is_worse: bool,
     /// The place before any move, which determines what the ticket is entitled to.
     bought: SeatRef,
+    /// The category that `bought` had at the purchase.
+    category: u16,
 }
 
 /// The reason why a party cannot move.
@@ -138,43 +140,48 @@ impl Sale {
                     composed.or(is_cancelled.then_some(Obstacle::Busy))
                 })
         };
-        let ticket = |number, from: SeatRef, bought| MovedTicket {
+        let ticket = |number, from: SeatRef, bought, priced_ms| MovedTicket {
             number,
             from,
             to: (!new.leaving.contains(&from.section)).then_some(from),
             is_wheelchair: hall.is_wheelchair(bought),
             is_worse: false,
             bought,
+            category: self.category_at(bought, priced_ms),
         };
-        let orders = self.orders.records().filter_map(|(id, record)| {
-            let sold = self
-                .seating
-                .sold(record.sold)
-                .filter(|it| is_affected(&it.seats))?;
-            let tickets = self.tickets(id).ok()?;
-            let is_listed = tickets.len() == self.seating.tickets_in(&sold.seats) as usize;
-            let leased = self.check_unleased(id).err().map(|_| Obstacle::Leased);
-            Some(Party {
-                order: Some(id),
-                order_number: Some(record.sold.index()),
-                hold: record.hold,
-                tickets: Vec::from_iter(
-                    tickets
-                        .iter()
-                        .map(|it| ticket(it.number.place, it.place, self.bought_place(it))),
-                ),
-                is_split: false,
-                obstacle: is_stuck(&sold.seats)
-                    .or(leased)
-                    .or((!is_listed).then_some(Obstacle::Incomplete)),
-            })
-        });
+        let orders =
+            self.orders.records().filter_map(|(id, record)| {
+                let sold = self
+                    .seating
+                    .sold(record.sold)
+                    .filter(|it| is_affected(&it.seats))?;
+                let tickets = self.tickets(id).ok()?;
+                let priced_ms = self
+                    .orders
+                    .price_of(id)
+                    .map_or(record.placed_at_ms, |it| it.at_ms);
+                let is_listed = tickets.len() == self.seating.tickets_in(&sold.seats) as usize;
+                let leased = self.check_unleased(id).err().map(|_| Obstacle::Leased);
+                Some(Party {
+                    order: Some(id),
+                    order_number: Some(record.sold.index()),
+                    hold: record.hold,
+                    tickets: Vec::from_iter(tickets.iter().map(|it| {
+                        ticket(it.number.place, it.place, self.bought_place(it), priced_ms)
+                    })),
+                    is_split: false,
+                    obstacle: is_stuck(&sold.seats)
+                        .or(leased)
+                        .or((!is_listed).then_some(Obstacle::Incomplete)),
+                })
+            });
         let holds = self.seating.holds_where(|hold| is_affected(&hold.seats));
         let holds = holds.into_iter().map(|hold| {
             let heads = self.seating.primary_places(&hold.seats);
             let places = (0..=u16::MAX).zip(self.places_of(&heads));
-            let tickets =
-                Vec::from_iter(places.map(|(number, place)| ticket(number, place, place)));
+            let tickets = Vec::from_iter(
+                places.map(|(number, place)| ticket(number, place, place, hold.placed_at_ms)),
+            );
             let is_listed = tickets.len() == heads.seats() as usize;
             let busy = (hold.deadline_ms == PINNED_MS).then_some(Obstacle::Busy);
             Party {

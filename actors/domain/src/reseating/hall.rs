@@ -74,6 +74,8 @@ pub(super) struct Hall<'a> {
     pub(super) successors: &'a BTreeMap<u16, u16>,
     /// The index of each section's first spot.
     starts: Vec<usize>,
+    /// The grade of each category.
+    grades: Vec<i64>,
     /// The sections that admit every ticket type.
     open_to_all: BTreeSet<u16>,
     /// The sections of passes, their days, add-ons and trips.
@@ -102,7 +104,14 @@ fn composed_sections(policy: &Policy) -> impl Iterator<Item = u16> {
 fn grades(sale: &Sale, new: &NewHall<'_>) -> Vec<i64> {
     let current = sale.price_list();
     let lists = [new.prices, current.as_ref().map(|(_, it)| &it.list)];
-    let count = new.venue.categories().max(sale.venue.categories());
+    // A category may remain only in the tickets that were bought in it.
+    let former = sale.extensions.plan.former_categories.values().max();
+    let former = former.map_or(0, |it| usize::from(*it).saturating_add(1));
+    let count = new
+        .venue
+        .categories()
+        .max(sale.venue.categories())
+        .max(former);
     Vec::from_iter((0..count).map(|category| {
         let full_price = |list: &List| list.prices.get(category)?.iter().flatten().max().copied();
         let price = lists.into_iter().flatten().find_map(full_price);
@@ -120,6 +129,7 @@ impl<'a> Hall<'a> {
             spots: Vec::new(),
             successors,
             starts: Vec::new(),
+            grades: Vec::new(),
             open_to_all: BTreeSet::new(),
             composed: composed_sections(sale.policy())
                 .chain(composed_sections(new.policy))
@@ -170,6 +180,7 @@ impl<'a> Hall<'a> {
                 has_tables,
             );
         }
+        hall.grades = grades;
         for seat in &new.blocked {
             if let Some(at) = hall.index(*seat) {
                 hall.take(at);
@@ -274,6 +285,12 @@ impl<'a> Hall<'a> {
 
     pub(super) fn need(&self, ticket: &MovedTicket) -> Class {
         Class {
+            grade: self
+                .grades
+                .get(usize::from(ticket.category))
+                .copied()
+                .unwrap_or(0),
+            category: ticket.category,
             entry: self.entry_for(ticket.from),
             table: self.spot(ticket.from).class.table,
             ..self.spot(ticket.bought).class

@@ -107,6 +107,26 @@ fn move_to(event: &mut TestEvent, hall: &str, moves: TicketMoves) -> Result<(), 
     event.apply(Service::RevisePlan { revision }).map(drop)
 }
 
+#[test]
+fn recategorised_seat_entitles_to_the_category_that_was_bought() {
+    let mut event = event_in("aa");
+    let order = event.buy(&[Seats(FIRST, 0..2)]).unwrap();
+    let mut cheaper = PlanRevision {
+        replaces: event.sale.plan_version(),
+        venue: event.sale.venue().clone(),
+        ..PlanRevision::default()
+    };
+    cheaper.venue.sections[usize::from(FIRST)] = section("bb");
+    event.run(Service::RevisePlan {
+        revision: Arc::new(cheaper),
+    });
+    move_to(&mut event, "bb|aa", TicketMoves::default()).unwrap();
+    assert_eq!(
+        event.sale.tickets(order).unwrap()[0].place.section,
+        FIRST + 2
+    );
+}
+
 fn assigning(party: u128, pairs: &[[(u16, u32); 2]]) -> TicketMoves {
     let places = pairs
         .iter()
