@@ -75,7 +75,7 @@ fn examples_are_listed_and_survive_an_edit() {
 }
 
 #[test]
-fn price_of_one_day_leaves_the_others_of_its_category() {
+fn products_are_repriced_removed_and_closed_one_by_one() {
     let node = TestNode::start();
     let path = example(&node, "festival");
     let before = products(&node, &path);
@@ -92,6 +92,11 @@ fn price_of_one_day_leaves_the_others_of_its_category() {
     );
     assert_eq!(after[3]["until"], "2083-07-11T04:00");
     assert_eq!(after[5]["requires"], json!(["Weekend"]));
+
+    let close = json!({ "status": "closed", "sections": [6] }).to_string();
+    node.post(&format!("{path}/sections/status"), &close);
+    let camping = node.get(&format!("{path}/reports/sections"))["rows"][5].take();
+    assert_eq!(json!([camping[4], camping[5]]), json!([600, 0]));
 }
 
 #[test]

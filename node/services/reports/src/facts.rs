@@ -183,6 +183,12 @@ pub fn section_counts(sale: &Sale) -> Vec<[u32; 4]> {
         *total -= u32::from(run.count);
         *blocked -= u32::from(run.count);
     }
+    // The rest of a closed or cancelled section is not available.
+    for (section, [total, held, blocked, sold]) in (0..=u16::MAX).zip(&mut counts) {
+        if sale.section_status(section) != domain::plan::SectionStatus::Open {
+            *blocked = total.saturating_sub(*held + *sold);
+        }
+    }
     counts
 }
 
