@@ -131,6 +131,17 @@ test("a festival is set up in 40 clicks, admits its first buyer, and changes whi
   await inspect(page, "festival-products");
 });
 
+test("New event survives changes of kind and reloads", async (t) => {
+  const page = await tab(t);
+  await go(page, "#/new");
+  for (const name of [/^Museum/, /^Ferry/, /^Performances/]) {
+    await page.getByRole("radio", { name }).click();
+    await page.reload();
+    await page.getByRole("radio", { name, checked: true }).waitFor();
+  }
+  assert.equal(await page.locator("[name=every]:checked").count(), 1);
+});
+
 test("entry rules for several nights admit a ticket on each of them", async (t) => {
   const [id, page] = [await rig.node.theatre("Two nights", { starts: `${day(9)}T18:00:00Z` }), await tab(t)];
   await go(page, `#/events/${id}/prices?tab=entry`);

@@ -100,7 +100,9 @@ async function create(sold, given, [first, ...others], key) {
 function restore(element, saved) {
   for (const control of /** @type {NodeListOf<HTMLInputElement>} */ (element.querySelectorAll("[name]"))) {
     if (!(control.name in saved)) continue;
-    if (["radio", "checkbox"].includes(control.type)) control.checked = saved[control.name] === control.value;
+    // Another kind may use the name of a radio group for a different field, which must not leave the group empty.
+    if (control.type === "radio") control.checked ||= saved[control.name] === control.value;
+    else if (control.type === "checkbox") control.checked = saved[control.name] === control.value;
     else control.value = saved[control.name];
   }
 }
@@ -217,7 +219,7 @@ export async function open(page) {
   zone.addEventListener("input", followZone);
   money.querySelector("select")?.addEventListener("input", () => zone.removeEventListener("input", followZone));
   const sells = radioCards("sells", [["performances", "stage"], ...Object.entries(KINDS)], "performances");
-  const kindFields = h("div", { class: "form" });
+  const kindFields = h("div", { class: "form" }, when);
   const next = mutedText();
   /** @type {Record<string, KindForm>} */
   const kinds = { performances: PERFORMANCES };
@@ -270,7 +272,6 @@ export async function open(page) {
         money,
         seating,
       ),
-      when,
       kindFields,
     ],
     [submitButton, next],
@@ -288,9 +289,9 @@ export async function open(page) {
   }
   function update() {
     const chosen = kinds[values(element).sells];
-    if (chosen !== sold) fill(kindFields, chosen.element);
+    // Unused date fields leave the form, because their radio buttons would form one group with those of the kind.
+    if (chosen !== sold) fill(kindFields, chosen.uses?.includes("dates") && when, chosen.element);
     sold = chosen;
-    kindFields.hidden = !sold.element;
     for (const [name, fields] of Object.entries({ seating, dates: when, currency: money })) {
       fields.hidden = fields.disabled = !sold.uses?.includes(name);
     }
@@ -307,7 +308,7 @@ export async function open(page) {
   };
   if (params.hall && !kinds[draft.sells]?.uses?.includes("seating")) delete draft.sells;
   // The first round restores the kind, and the second its fields.
-  restore(element, draft);
+  restore(element, { sells: draft.sells });
   update();
   restore(element, draft);
   element.addEventListener("input", () => {
