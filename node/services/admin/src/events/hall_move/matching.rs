@@ -50,10 +50,21 @@ impl Matching {
         let products = passes
             .chain(inventory.additions.iter().map(|it| &it.section))
             .chain(inventory.slots.iter().map(|it| &it.section));
+        // A cancelled area is left behind with its hall, unless the new one has it too or it stands for a day.
+        let stays_cancelled = |index: &u16| {
+            let mut rules = policy.entry.ways.iter();
+            hall.sections.iter().any(|it| it.name == old(index).name)
+                || inventory.slots.is_empty()
+                    && rules.any(|it| it.from_ms > 0 && it.sections == [*index])
+        };
         let staying = BTreeSet::from_iter(
             products
                 .copied()
-                .chain(state.sections(SectionStatus::Cancelled))
+                .chain(
+                    state
+                        .sections(SectionStatus::Cancelled)
+                        .filter(stays_cancelled),
+                )
                 .filter(|it| old(it).rows.is_empty() && is_live(old(it))),
         );
         let all = (0..=u16::MAX).take(current.sections.len());
@@ -95,8 +106,10 @@ impl Matching {
             );
         }
         let in_use = categories_of(leaving.iter().map(old));
+        let cancelled = Vec::from_iter(state.sections(SectionStatus::Cancelled));
+        let known = categories_of(leaving.iter().chain(&cancelled).map(old));
         Ok(Matching {
-            categories: adopt_categories(current, &in_use, hall, &request.categories)?,
+            categories: adopt_categories(current, &in_use, &known, hall, &request.categories)?,
             sections,
             successors,
             stopped: leaving
@@ -206,10 +219,12 @@ fn categories_of<'a>(sections: impl Iterator<Item = &'a Section>) -> Vec<usize> 
     used.into_iter().map(|it| it as usize).collect()
 }
 
-/// Replaces each category of `hall` by one of the event's, and returns the pairs of names. `in_use` is not empty.
+/// Replaces each category of `hall` by one of the event's, and returns the pairs of names. A category matches one of
+/// `known` by name, or else one of `in_use`, which is not empty, by position.
 fn adopt_categories(
     current: &SeatMap,
     in_use: &[usize],
+    known: &[usize],
     hall: &mut SeatMap,
     stated: &BTreeMap<String, String>,
 ) -> Result<BTreeMap<String, String>, Problem> {
@@ -227,7 +242,7 @@ fn adopt_categories(
             Some(name) => find(&own, name)?,
             None => own
                 .find(&category.name)
-                .filter(|it| in_use.contains(it))
+                .filter(|it| known.contains(it))
                 .unwrap_or(by_position),
         };
         let name = std::mem::replace(category, current.categories[index].clone()).name;
