@@ -22,7 +22,7 @@ use crate::ids::{HoldId, OrderId};
 use crate::outcome::SeatRuns;
 use crate::rejection::Rejection;
 use crate::sale::{Removal, Sale};
-use crate::ticket::Ticket;
+use crate::ticket::{Ticket, TicketNumber};
 use crate::violation::InvariantReporter;
 use links::Party;
 
@@ -268,7 +268,24 @@ impl Sale {
 
     /// Returns the add-ons that a party has too many of, and whether each was used. Unused and newer ones come first.
     fn orphans(&self, party: &Party) -> Vec<(bool, Ticket)> {
-        let tickets = self.tickets_of_all(&party.orders);
+        self.orphans_among(&self.tickets_of_all(&party.orders))
+    }
+
+    /// Works like `orphans` for all parties, as if the `lost` tickets were gone.
+    pub(crate) fn orphans_without(&self, lost: &BTreeSet<TicketNumber>) -> Vec<(bool, Ticket)> {
+        let parties = self
+            .extensions
+            .add_ons
+            .iter()
+            .flat_map(|it| it.parties.values());
+        Vec::from_iter(parties.flat_map(|party| {
+            let mut tickets = self.tickets_of_all(&party.orders);
+            tickets.retain(|it| !lost.contains(&it.number));
+            self.orphans_among(&tickets)
+        }))
+    }
+
+    fn orphans_among(&self, tickets: &[Ticket]) -> Vec<(bool, Ticket)> {
         let is_used = |it: &Ticket| {
             self.ticket_record(it.number)
                 .is_some_and(TicketRecord::has_entered)
@@ -276,7 +293,7 @@ impl Sale {
         let mut candidates = Vec::from_iter(tickets.iter().rev().map(|it| (is_used(it), *it)));
         candidates.sort_by_key(|(is_used, _)| *is_used);
         let mut orphans = Vec::new();
-        for (section, balance) in self.seating.add_on_balances(&sections(&tickets)) {
+        for (section, balance) in self.seating.add_on_balances(&sections(tickets)) {
             let all = candidates
                 .iter()
                 .filter(|(_, it)| it.place.section == section);

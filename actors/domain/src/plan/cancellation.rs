@@ -3,7 +3,7 @@
 //! A ticket is cancelled with its own section, or with any leg of its trip. Whether a pass falls with one of its days
 //! is decided by `SetSectionStatus`, which then cancels the pass's section too.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::SectionStatus;
 use crate::after_sale::{EventStatus, OutboxTopic, Reversal, ReversalReason, SlowPaymentStage};
@@ -48,18 +48,42 @@ impl Sale {
         let changed = self.check_section_status(sections, status, keeps_passes)?;
         let filter = |section| changed.get(&section) == Some(&status);
         let (orders, holds) = self.owners_in(&filter);
-        let orders = Vec::from_iter(orders.into_iter().map(|order| {
-            let removal = (status == SectionStatus::Cancelled)
+        let (is_cancelled, mut lost) = (status == SectionStatus::Cancelled, BTreeSet::new());
+        // Each order's number of tickets, and the positions of those that are refunded.
+        let mut affected = BTreeMap::<OrderId, (usize, Vec<u16>)>::new();
+        for order in orders {
+            let row = match is_cancelled
                 .then(|| self.plan_refund(order, &filter))
-                .flatten();
-            let (tickets, refund) = match removal {
-                Some(removal) => (removal.tickets.len(), removal.refund()),
-                None => (self.split_tickets(order, &filter).0.len(), 0),
+                .flatten()
+            {
+                Some(Removal { tickets, .. }) => {
+                    lost.extend(tickets.iter().map(|it| it.number));
+                    (
+                        tickets.len(),
+                        tickets.iter().map(|it| it.number.place).collect(),
+                    )
+                }
+                None => (self.split_tickets(order, &filter).0.len(), Vec::new()),
             };
+            affected.insert(order, row);
+        }
+        for (is_used, add_on) in self
+            .orphans_without(&lost)
+            .into_iter()
+            .filter(|_| is_cancelled)
+        {
+            let (count, places) = affected.entry(add_on.order).or_default();
+            *count = count.saturating_add(1);
+            places.extend((!is_used).then_some(add_on.number.place));
+        }
+        let orders = Vec::from_iter(affected.into_iter().map(|(order, (count, places))| {
+            let removal = places
+                .first()
+                .and_then(|_| self.check_take_back(order, &places).ok());
             CancelledOrder {
                 order,
-                tickets: tickets as u32,
-                refund,
+                tickets: count as u32,
+                refund: removal.map_or(0, |it| it.refund()),
             }
         }));
         Ok(StatusPreview {

@@ -86,6 +86,27 @@ fn each_qualifying_ticket_allows_one_add_on_across_orders_and_holds() {
 }
 
 #[test]
+fn preview_of_a_cancellation_includes_later_add_ons() {
+    let (mut event, passes) = with_passes(1);
+    let camping = buy(&mut event, passes, 1).unwrap();
+    let (sunday, status) = (
+        event.section("Sunday"),
+        domain::plan::SectionStatus::Cancelled,
+    );
+    let preview = event
+        .sale
+        .preview_section_status(&[sunday], status, false)
+        .unwrap();
+    event.run(crate::policy::plan::cancel(sunday));
+    event.run(Service::SweepOrders);
+    let refunded = [passes, camping].map(|it| event.sale.case(it).unwrap().returned);
+    assert_eq!(
+        Vec::from_iter(preview.orders.iter().map(|it| it.refund)),
+        refunded
+    );
+}
+
+#[test]
 fn only_add_ons_skip_the_waiting_room() {
     let mut event = TestEvent::example("festival", SaleRules::default(), "2083-03-02T10:00Z");
     event.run(Command::OpenRoom(Box::new(room(event.now_ms, 2))));

@@ -46,7 +46,7 @@ pub struct SectionStatusChange {
     pub orders: usize,
     pub tickets: u64,
     pub holds: usize,
-    /// The total refund of a cancellation in minor units, without open leases and add-ons that were bought later.
+    /// The total refund of a cancellation in minor units, without open leases.
     pub refund: i64,
     pub decimals: u8,
     pub currency: String,
