@@ -29,8 +29,7 @@ test("members buy in a presale within their allowance, renew, and enter with the
   });
   const page = await tab(t, { node });
   const dialog = page.locator("dialog[open]");
-  const visitor = () =>
-    tab(t, { node, key: null, origins: [cluster.shop, cluster.provider.url] });
+  const visitor = () => tab(t, { node, key: null, origins: [cluster.shop, cluster.provider.url] });
   const tickets = `${cluster.shop}/en/e/${id}/tickets`;
 
   await go(page, "#/members");
@@ -46,9 +45,7 @@ test("members buy in a presale within their allowance, renew, and enter with the
   const buffer = Buffer.from(
     `Name,Email,Expires,Card number\nAda Byron,${EMAIL},${lastDay},88001\nBo Lee,,lifetime,88002\n`,
   );
-  await dialog
-    .locator("[type=file]")
-    .setInputFiles({ name: "members.csv", mimeType: "text/csv", buffer });
+  await dialog.locator("[type=file]").setInputFiles({ name: "members.csv", mimeType: "text/csv", buffer });
   await press(dialog, "Import 2 members");
   await dialog.getByRole("alert").getByRole("button").click();
   await page.getByRole("link", { name: "Ada Byron" }).waitFor();
@@ -57,14 +54,9 @@ test("members buy in a presale within their allowance, renew, and enter with the
   await go(page, `#/events/${id}/prices?tab=members`);
   await press(page, /Tickets for Friends/);
   await page.getByLabel("Hall, Member").fill("18");
-  await page
-    .getByLabel("Public sale opens")
-    .fill(soon(10 * 86400).slice(0, 16));
+  await page.getByLabel("Public sale opens").fill(soon(10 * 86400).slice(0, 16));
   await inspect(page, "members-prices");
-  await Promise.all([
-    page.waitForResponse((it) => it.request().method() === "PATCH"),
-    press(page, /^Save/),
-  ]);
+  await Promise.all([page.waitForResponse((it) => it.request().method() === "PATCH"), press(page, /^Save/)]);
 
   const [shop, guest] = [await visitor(), await visitor()];
   await guest.goto(`${tickets}?code=EARLY&quantity=1`);
@@ -94,9 +86,7 @@ test("members buy in a presale within their allowance, renew, and enter with the
   await press(page, "Find member");
   await dialog.locator("[name=q]").fill(EMAIL);
   await page.keyboard.press("Enter");
-  await dialog
-    .getByText("Member tickets available for this event: 1")
-    .waitFor();
+  await dialog.getByText("Member tickets available for this event: 1").waitFor();
   await inspect(page, "members-find");
   await press(dialog, "Sell to this member");
   await page.getByRole("button", { name: "Remove member" }).waitFor();
@@ -117,20 +107,13 @@ test("members buy in a presale within their allowance, renew, and enter with the
   await picture(shop, "members-card");
   assert.doesNotMatch(await shop.innerText("main"), /Return tickets|Exchange tickets|Give away/);
   const [plan] = (await node.call("GET", "/v1/membership-plans")).plans;
-  const [renewed] = (
-    await node.call("GET", `/v1/events/${plan.event_id}/members`)
-  ).members;
-  assert.ok(
-    Date.parse(renewed.valid_until) - Date.parse(lastDay) >= 365 * 86_400_000,
-  );
+  const [renewed] = (await node.call("GET", `/v1/events/${plan.event_id}/members`)).members;
+  assert.ok(Date.parse(renewed.valid_until) - Date.parse(lastDay) >= 365 * 86_400_000);
 
   // Once the public sale is open, seats beyond the new card's allowance cost the public price.
   await go(page, `#/events/${id}/prices?tab=members`);
   await page.getByLabel("Public sale opens").fill("");
-  await Promise.all([
-    page.waitForResponse((it) => it.request().method() === "PATCH"),
-    press(page, /^Save/),
-  ]);
+  await Promise.all([page.waitForResponse((it) => it.request().method() === "PATCH"), press(page, /^Save/)]);
   await shop.goto(`${tickets}?quantity=3`);
   await shop.click("#continue");
   await shop.locator("#pay", { hasText: /66\.00/ }).waitFor();

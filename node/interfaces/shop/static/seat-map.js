@@ -30,7 +30,7 @@ async function load(url, cache) {
   for (;;) {
     const signal = cache && AbortSignal.timeout?.(10_000);
     const bytes = await fetch(url, { cache, signal })
-      .then((response) => {
+      .then(async (response) => {
         // The availability of a revised plan does not fit this page's seats.
         if (Number(response.headers.get("plan-version")) > data.version) return location.reload();
         return response.ok ? response.arrayBuffer() : null;

@@ -22,7 +22,7 @@ const urgency = ({ obstacle, is_split, tickets }) =>
 /**
  * @param {Page} page
  * @param {string} hallId
- * @param {(parties: Api["AssignedParty"][]) => Promise<void>} onassign Must lead to a call of `show`.
+ * @param {(parties: Api["AssignedPartyInput"][]) => Promise<void>} onassign Must lead to a call of `show`.
  */
 export async function seating(page, hallId, onassign) {
   /** @type {Map<string, Party>} */

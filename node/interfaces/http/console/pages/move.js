@@ -41,10 +41,10 @@ export async function open(page) {
   const details = form(fields, [submit(t("move.propose")), toHalls], propose);
 
   async function propose() {
-    /** @type {Api["MoveToHall"]} */
+    /** @type {Api["MoveToHallInput"]} */
     let options = { hall_id: hall.value };
     /**
-     * @param {Api["MoveToHall"]} more
+     * @param {Api["MoveToHallInput"]} more
      * @param {string} [key]
      */
     const post = (more, key) => {
@@ -60,8 +60,8 @@ export async function open(page) {
 
     /**
      * Keeps the places of `parties`, and proposes all others again.
-     * @param {Api["AssignedParty"][]} parties
-     * @param {Api["MoveToHall"]} chosen
+     * @param {Api["AssignedPartyInput"][]} parties
+     * @param {Api["MoveToHallInput"]} chosen
      */
     async function update(parties, chosen = {}) {
       result.ariaBusy = "true";
@@ -132,7 +132,7 @@ function overview({ parties, capacity, warnings }) {
  * @param {Api["HallMove"]} proposal
  * @param {Api["Layout"]} current
  * @param {string[]} newSections
- * @param {(chosen: Api["MoveToHall"]) => unknown} onchosen
+ * @param {(chosen: Api["MoveToHallInput"]) => unknown} onchosen
  */
 function choiceForm({ categories, sections }, current, newSections, onchosen) {
   /**

@@ -26,7 +26,7 @@ function edit(page, listing, product) {
   // Only changed fields are sent, so that a colleague's edits of the others are kept.
   const initial = read(values(h("form", {}, fields)));
   formDialog(
-    t(isNew ? `products.add.${product.kind}` : "products.edit", { name: product.name }),
+    t(isNew ? `products.add.${product.kind}` : "products.edit", { name: product.name ?? "" }),
     [fields, passes.length > 0 && joined.element],
     async (form, key) => {
       const edited = read(form);

@@ -70,8 +70,8 @@ export function newEvent() {
         "li",
         {},
         h("div", { class: "grow" }, h("strong", {}, product.name), mutedText(kindText(product))),
-        iconButton("edit", t("products.edit", { name: product.name }), () => edit(product)),
-        iconButton("trash", t("products.remove", { name: product.name }), () =>
+        iconButton("edit", t("products.edit", { name: product.name ?? "" }), () => edit(product)),
+        iconButton("trash", t("products.remove", { name: product.name ?? "" }), () =>
           setExtras(extras.filter((it) => it !== product)),
         ),
       ),
@@ -82,7 +82,7 @@ export function newEvent() {
   /** @param {Product} product */
   function edit(product) {
     const { fields, read } = productForm(product, [...tickets(current()), ...extras], defaultTypes());
-    const title = t(product.name ? "products.edit" : `products.add.${product.kind}`, { name: product.name });
+    const title = t(product.name ? "products.edit" : `products.add.${product.kind}`, { name: product.name ?? "" });
     formDialog(
       title,
       fields,

@@ -10,7 +10,7 @@ import { addDates, showNotes } from "./performances.js";
 
 /**
  * @param {Page} page
- * @param {import("./performances.js").Performance[]} performances
+ * @param {Pick<Api["EventSummary"], "event_id" | "starts_at" | "time_zone" | "sale_opens_at">[]} performances
  * @param {string} [wording] See `dateFields`.
  */
 export function askForDates(page, performances, wording) {
