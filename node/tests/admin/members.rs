@@ -97,6 +97,13 @@ fn card_gives_limited_benefits_until_it_is_replaced_ended_or_refunded() {
     );
     assert_eq!(scan(node, node.add_event(CIRCUS), &code), "invalid");
     assert_eq!(scan(node, event, "1-1"), "invalid");
+    let lounge = node.add_event(OPERA);
+    node.put_on_sale(lounge);
+    node.put(
+        &format!("/v1/events/{lounge}/policy"),
+        "entry = [{ doors = 'south' }, { doors = 'north', types = 'adult' }]",
+    );
+    assert_eq!(scan(node, lounge, &code), "product");
     assert_eq!(
         [(); 2].map(|()| scan(node, event, &code)),
         ["", "already_redeemed"]

@@ -229,6 +229,9 @@ impl Admin {
             return Ok(None);
         }
         let row = self.member_card(plan, card)?;
+        let (replica, gate) = (self.replica(event_id)?, request.gate_name());
+        let is_general = self.read(&replica, move |sale, _| is_general_gate(sale, &gate));
+        let may_enter = is_general.await? && admits(plan, &found);
         let verdict = match card.status {
             CardStatus::Upcoming => Verdict::refusal(
                 Reason::InvalidTime,
@@ -240,7 +243,7 @@ impl Admin {
             ),
             CardStatus::Ended => Verdict::refusal(Reason::Canceled, void_card(Reason::Canceled)),
             CardStatus::Suspended => Verdict::refusal(Reason::Blocked, message!("gate.blocked")),
-            CardStatus::Active if !admits(plan, &found) => {
+            CardStatus::Active if !may_enter => {
                 Verdict::refusal(Reason::Product, message!("members.no_entry"))
             }
             CardStatus::Active => {
@@ -288,6 +291,16 @@ impl Admin {
             Err(refusal) => Err(refusal),
         }
     }
+}
+
+/// Returns false if the entry rules keep a gate for certain ticket types or sections.
+fn is_general_gate(sale: &domain::Sale, gate: &str) -> bool {
+    let rules = &sale.policy().entry.ways;
+    rules.is_empty()
+        || rules.iter().any(|it| {
+            it.doors.is_empty()
+                || it.types.is_empty() && it.sections.is_empty() && it.is_at_gate(gate)
+        })
 }
 
 fn void_card(reason: Reason) -> &'static str {

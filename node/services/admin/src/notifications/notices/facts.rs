@@ -469,7 +469,8 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
                 Arc::new(Terms {
                     is_pass: product.kind == ProductKind::Pass,
                     names,
-                    own_start_ms: product.starts_ms,
+                    // A membership card has a period, but is not an appointment.
+                    own_start_ms: product.starts_ms.filter(|_| period.is_none()),
                     entry_ms: product.periods,
                     refunds,
                     refunds_fees,
