@@ -14,7 +14,8 @@ pub fn reservation() -> Value {
 pub fn later_parking(node: &TestNode) -> pb::HoldAddOnsRequest {
     let plan = "[[section]]\nname = 'Front'\nplaces = 9\n[[section]]\nname = 'Back'\nplaces = 9";
     let path = format!("/v1/events?name=Fair&test_mode=true&organiser={OPERA}");
-    let event_id = node.post(&path, plan)["event_id"].as_u64().unwrap();
+    let plan = node.post("/v1/plans/convert", plan)["plan"].to_string();
+    let event_id = node.post(&path, &plan)["event_id"].as_u64().unwrap();
     let policy = "addition = { section = 'Back' }";
     node.put(&format!("/v1/events/{event_id}/policy"), policy);
     node.put_on_sale(event_id);
