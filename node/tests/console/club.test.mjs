@@ -191,6 +191,17 @@ test("a club is set up in 40 clicks, admits a season ticket to every match, and 
   await go(page, `#/events/${next[0]}/season`);
   await inspect(page, "club-season");
   assert.equal((await node.call("GET", `/v1/events/${next[0]}/season`)).renewals.renewed, 2);
+
+  await go(page, counterOrder);
+  await press(page, /^Refund/);
+  await dialog.locator("label:has([value=none])").click();
+  await dialog.locator("[name=reason]").fill("Stadium ban");
+  await press(dialog, /^Cancel 1/);
+  await dialog.waitFor({ state: "hidden" });
+  for (const id of matches) {
+    const order = await node.call("GET", `/v1/events/${id}/orders/${counterOrder.split("/").at(-1)}`);
+    assert.deepEqual(order.tickets, []);
+  }
 });
 
 test("an existing series gets a season ticket, and its imported holders keep their seats", async (t) => {
