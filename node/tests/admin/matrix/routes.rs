@@ -342,6 +342,7 @@ impl Route {
                 let prices = format!("{PRICES}{rule}");
                 node.put(&format!("/v1/events/{event}/prices"), &prices);
             }
+            "/badges" => drop(node.order(best_hold(event, 1))),
             "/series" | "/series/details" | "/series/edits" => {
                 let date = r#"{"starts_at": "2099-01-01"}"#;
                 node.call_ok("PATCH", &format!("/v1/events/{event}"), date);
