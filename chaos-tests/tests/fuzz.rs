@@ -45,6 +45,7 @@ fn every_request_type_has_a_fuzz_target() {
     let parts = [
         "Channel",
         "Span",
+        "CounterTrip",
         "PricedCategory",
         "QueueLane",
         "ReinstatedSeats",
