@@ -1,9 +1,18 @@
-//! Reads the cells of `csv` and `xlsx` files as text, in bounded time and memory. A file's content decides its format.
+//! Reads the cells of `csv`, `xlsx`, `xls` and `ods` files as text, in bounded time and memory. A file's content
+//! decides its format.
 //! A `table` finds the header, and gives access to cells by field.
 
+mod archive;
 mod csv;
 mod dates;
+mod merged;
+mod ods;
 mod table;
+#[cfg(test)]
+mod tests;
+mod totals;
+mod workbook;
+mod xls;
 mod xlsx;
 
 use std::io;
@@ -11,7 +20,8 @@ use std::sync::Arc;
 
 pub use self::csv::encoding;
 pub use self::dates::{from_serial, rounded as from_serial_rounded};
-pub use self::table::{Options, Row, TOTALS, Table};
+pub use self::table::{Options, Row, Table};
+pub use self::totals::TOTALS;
 
 /// The size of the largest file that is read.
 pub const BYTES_MAX: usize = 16 << 20;
@@ -48,18 +58,74 @@ pub fn read(file: &[u8]) -> io::Result<Vec<Sheet>> {
 
 /// Works like [`read`], but rounds a workbook's times to `step_s` seconds instead of a minute.
 pub fn read_rounded(file: &[u8], step_s: i64) -> io::Result<Vec<Sheet>> {
+    let sheets = read_sheets(file, step_s)?.into_iter();
+    Ok(sheets.map(|(sheet, _)| sheet).collect())
+}
+
+/// Works like [`read`] for a list of payments. It keeps seconds, and repeats a merged date or text in each row that has
+/// an amount of its own. A merged amount counts once.
+#[doc(hidden)]
+pub fn read_bookings(file: &[u8]) -> io::Result<Vec<Sheet>> {
+    let is_amount = |cell: &Cell| {
+        let number = cell.text.trim_matches(|it: char| !it.is_ascii_digit());
+        let is_date = cell.is_date
+            || number.contains(['/', '-'])
+            || (number.matches('.').count() == 2 && !number.contains(','));
+        !is_date && !number.is_empty() && cell.text.len() - number.len() <= " EUR CR".len()
+    };
+    let is_amount = |cell: &Cell| cell.text.len() < 40 && is_amount(cell);
+    let mut sheets = Vec::new();
+    let mut cells = 0;
+    for (mut sheet, merged) in read_sheets(file, 1)? {
+        merged::fill(
+            &mut sheet,
+            &merged,
+            |cell| !is_amount(cell),
+            |row| row.iter().any(is_amount),
+        )?;
+        cells += sheet.cells.len();
+        check_cell_count(cells)?;
+        sheets.push(sheet);
+    }
+    Ok(sheets)
+}
+
+/// Returns whether a member of this name makes a ZIP archive a workbook.
+#[doc(hidden)]
+pub fn is_workbook_part(name: &str) -> bool {
+    ["_rels/.rels", "xl/workbook.xml", "mimetype"].contains(&archive::part_key(name).as_str())
+}
+
+fn read_sheets(file: &[u8], step_s: i64) -> io::Result<Vec<(Sheet, Vec<merged::MergedRows>)>> {
     if file.len() > BYTES_MAX {
         return Err(too_large(&format!("{} MiB", BYTES_MAX >> 20)));
     }
-    let mut sheets = match file {
-        [b'P', b'K', 3, 4, ..] => xlsx::read(file, step_s)?,
-        [0xd0, 0xcf, 0x11, 0xe0, ..] => return Err(unsupported("an XLS or encrypted workbook")),
+    let mut book = workbook::Workbook::new(step_s);
+    match file {
+        [b'P', b'K', 3, 4, ..] => {
+            let mut archive = archive::Archive::open(file)?;
+            if archive.has(ods::CONTENT) {
+                ods::read(&mut archive, &mut book)?;
+            } else {
+                xlsx::read(&mut archive, &mut book)?;
+            }
+        }
+        [0xd0, 0xcf, 0x11, 0xe0, ..] => xls::read(file, &mut book)?,
         [0x1f, 0x8b, ..] => return Err(unsupported("compressed with gzip")),
         [b'%', b'P', b'D', b'F', ..] => return Err(unsupported("a PDF document")),
-        _ => vec![csv::read(file)?],
-    };
-    sheets.retain(|sheet| !sheet.cells.is_empty());
-    Ok(sheets)
+        _ => book.sheets.push((csv::read(file)?, Vec::new())),
+    }
+    book.sheets.retain(|(sheet, _)| !sheet.cells.is_empty());
+    book.sheets.iter_mut().for_each(|(sheet, _)| sheet.sort());
+    Ok(book.sheets)
+}
+
+impl Sheet {
+    /// Puts the cells in reading order, and keeps the first of any that share an address.
+    fn sort(&mut self) {
+        self.cells.sort_by_key(|cell| (cell.row, cell.column));
+        self.cells.dedup_by_key(|cell| (cell.row, cell.column));
+    }
 }
 
 /// Returns the number of the column with these letters: 28 for `AB`.
@@ -86,6 +152,10 @@ fn check_cell_count(count: usize) -> io::Result<()> {
 
 fn too_large(limit: &str) -> io::Error {
     io::Error::other(units::message!("import.large", limit))
+}
+
+fn damaged(cause: impl std::fmt::Display) -> io::Error {
+    io::Error::other(units::message!("import.damaged", cause))
 }
 
 fn unsupported(format: &str) -> io::Error {

@@ -1,21 +1,22 @@
 //! Finds the table in a file: its sheet, its header, the column of each field, and the rows that are data.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::ops::Range;
 
 use units::message;
 use units::text::fold;
 
-use crate::{Cell, Sheet};
+use crate::totals::Totals;
+use crate::{Cell, Sheet, merged};
 
 /// The header is looked for in this many rows that are not blank.
 const HEADER_ROWS_MAX: usize = 30;
 const HEADING_BYTES_MAX: usize = 100;
 const COLUMNS_MAX: usize = 500;
-/// The folded words that mark a row of totals, separated by spaces.
-pub const TOTALS: &str = "total totals subtotal grandtotal totalrows totalofrows summe zwischensumme gesamt gesamtsumme totale 合计 总计 小计";
+/// A cell that is merged over several rows could give these fields for each row, or for all together.
+const ADDITIVE_FIELDS: [&str; 5] = ["price", "balance", "quantity", "companions", "places"];
 
 /// Choices that override the detection.
 #[derive(Clone, Debug, Default)]
@@ -43,6 +44,8 @@ pub struct Table {
     header_width: u32,
     /// The median number of fields in its rows.
     typical_width: u32,
+    /// The row and column of each cell that is merged with one in another row of data.
+    merged: BTreeSet<(u32, u32)>,
 }
 
 #[derive(Clone, Copy)]
@@ -68,17 +71,20 @@ impl Table {
             let names = aliases.iter().chain([field]);
             headings.push((*field, names.map(|name| fold(name)).collect()));
         }
-        let sheets = crate::read(file)?;
-        let sheet_names: Vec<String> = sheets.iter().map(|sheet| sheet.name.clone()).collect();
-        let is_selected = |sheet: &Sheet| {
+        let sheets = crate::read_sheets(file, 60)?;
+        let sheet_names: Vec<String> = sheets.iter().map(|(sheet, _)| sheet.name.clone()).collect();
+        let is_selected = |(sheet, _): &(Sheet, _)| {
             let name = options.sheet.as_ref();
             name.is_none_or(|name| name.to_lowercase() == sheet.name.to_lowercase())
         };
         // Take the first sheet whose header matches the most fields.
-        let sheet = sheets.into_iter().filter(is_selected).min_by_key(|sheet| {
-            Reverse(match_columns(find_header(sheet, &headings), &headings).len())
-        });
-        let sheet = sheet.ok_or_else(|| {
+        let sheet = sheets
+            .into_iter()
+            .filter(is_selected)
+            .min_by_key(|(sheet, _)| {
+                Reverse(match_columns(find_header(sheet, &headings), &headings).len())
+            });
+        let (mut sheet, merged) = sheet.ok_or_else(|| {
             io::Error::other(if sheet_names.is_empty() {
                 message!("import.empty")
             } else {
@@ -102,9 +108,19 @@ impl Table {
                 .filter_map(|(field, _)| Some((*field, *options.columns.get(*field)?))),
         );
         columns.retain(|_, column| *column > 0);
-        let (data, skipped) = split_rows(&sheet, header_row, header);
+        let skipped = skipped_rows(&sheet, header_row, header);
+        let header_width = header.first().map(|cell| cell.row_width);
+        let is_data =
+            |cell: &Cell| cell.row > header_row && skipped.binary_search(&cell.row).is_err();
+        drop_zero_decimals(&mut sheet.cells, is_data);
+        let merged = merged::fill(&mut sheet, &merged, is_data, |row| is_data(&row[0]))?;
+        let (mut data, mut start) = (Vec::new(), 0);
+        for row in rows(&sheet) {
+            data.extend(is_data(&row[0]).then_some(start..start + row.len()));
+            start += row.len();
+        }
         let typical_width = median(data.iter().map(|cells| sheet.cells[cells.start].row_width));
-        let header_width = header.first().map_or(typical_width, |cell| cell.row_width);
+        let header_width = header_width.unwrap_or(typical_width);
         Ok(Table {
             sheet_names,
             sheet,
@@ -114,6 +130,7 @@ impl Table {
             data,
             header_width,
             typical_width,
+            merged,
         })
     }
 
@@ -179,6 +196,12 @@ impl<'a> Row<'a> {
         // Extra fields suggest an unquoted delimiter. Trailing blank ones are harmless if the typical row has them too.
         if header > 0 && (last.column > header || last.row_width > header.max(typical)) {
             return Some(message!("import.wide").into());
+        }
+        let mut amounts = ADDITIVE_FIELDS.iter().filter_map(|field| self.cell(field));
+        if let Some(Cell { text, .. }) =
+            amounts.find(|it| self.table.merged.contains(&(it.row, it.column)))
+        {
+            return Some(message!("import.merged_amount", text));
         }
         // A cell is inexact if its text may differ from what a spreadsheet shows. Only columns that are in use matter.
         let mut inexact = self.cells.iter().filter(|cell| !cell.is_exact);
@@ -284,8 +307,8 @@ fn follows_blank_row(rows: &[&[Cell]], at: usize) -> bool {
     rows[at - 1][0].row + 1 < rows[at][0].row
 }
 
-/// Returns the cells of each row of data, and the numbers of the other rows besides the header.
-fn split_rows(sheet: &Sheet, header_row: u32, header: &[Cell]) -> (Vec<Range<usize>>, Vec<u32>) {
+/// Returns the numbers of the rows that are neither data nor the header.
+fn skipped_rows(sheet: &Sheet, header_row: u32, header: &[Cell]) -> Vec<u32> {
     // A footer such as "Printed on 3 May" stands alone, below a blank row.
     let is_digit_or_colon = |it: char| it.is_numeric() || it == ':';
     let is_remark = |row: &[Cell]| match row {
@@ -299,28 +322,38 @@ fn split_rows(sheet: &Sheet, header_row: u32, header: &[Cell]) -> (Vec<Range<usi
     // `follows_blank_row` needs a previous row.
     let first_remark = (all.len() - remarks.count()).max(1);
     let footer = (first_remark..all.len()).find(|at| follows_blank_row(&all, *at));
-    let (mut data, mut skipped, mut start) = (Vec::new(), Vec::new(), 0);
+    let (mut skipped, mut totals) = (Vec::new(), Totals::default());
     for (at, row) in all.iter().enumerate() {
         let number = row[0].row;
         let texts = row.iter().map(|cell| &cell.text);
         let repeats_header = texts.eq(header.iter().map(|cell| &cell.text));
         let is_footer = footer.is_some_and(|first| at >= first);
-        if number > header_row && !repeats_header && !is_total(&row[0]) && !is_footer {
-            data.push(start..start + row.len());
-        } else if number != header_row {
+        let is_data = number > header_row && !repeats_header && !is_footer && !totals.is_total(row);
+        if !is_data && number != header_row {
             skipped.push(number);
         }
-        start += row.len();
     }
-    (data, skipped)
+    skipped
 }
 
-fn is_total(cell: &Cell) -> bool {
-    if cell.text.len() > HEADING_BYTES_MAX {
-        return false;
+/// Rewrites `12.0` as `12` in columns without fractions. Data tools save whole numbers like that.
+fn drop_zero_decimals(cells: &mut [Cell], is_data: impl Fn(&Cell) -> bool) {
+    fn decimal(cell: &Cell) -> Option<(&str, bool)> {
+        let text = Some(&cell.text).filter(|text| text.len() <= HEADING_BYTES_MAX)?;
+        let (whole, fraction) = text.split_once(['.', ','])?;
+        whole
+            .parse::<u64>()
+            .is_ok()
+            .then_some((whole, fraction == "0"))
     }
-    let words = cell.text.split([' ', ':', '：', '(', ')']);
-    let words = words.filter(|word| !word.starts_with(char::is_numeric));
-    let text = words.collect::<String>().to_lowercase();
-    TOTALS.split(' ').any(|word| word == text)
+    let has_fraction = |cell: &&Cell| matches!(decimal(cell), Some((_, false))) && is_data(cell);
+    let fractional = BTreeSet::from_iter(cells.iter().filter(has_fraction).map(|cell| cell.column));
+    for cell in cells
+        .iter_mut()
+        .filter(|cell| !fractional.contains(&cell.column))
+    {
+        if let Some((whole, true)) = decimal(cell) {
+            cell.text = whole.into();
+        }
+    }
 }
