@@ -45,6 +45,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .fold(tonic_prost_build::configure(), |builder, name| {
             builder.message_attribute(format!("onsale.channel.v1.{name}"), "#[derive(Eq, Hash)]")
         });
+    let hashable = HASHABLE_IN_LOG.iter().fold(hashable, |builder, name| {
+        builder.message_attribute(format!("onsale.log.v1.{name}"), "#[derive(Eq, Hash)]")
+    });
     hashable
         .bytes(".")
         // An enum, such as a session's call, is as large as its largest variant, so box the large fields.
@@ -73,6 +76,14 @@ const HASHABLE: &[&str] = &[
     "GiveTicketRequest",
     "JoinWaitlistRequest",
     "TicketActions",
+];
+
+const HASHABLE_IN_LOG: &[&str] = &[
+    "DescribeSale",
+    "ReserveSale",
+    "SaleDetails",
+    "PlacedSale",
+    "ScheduleSale",
 ];
 
 /// The length of `PARTNER_METHODS` is part of its released type, so these rpcs are only in `ALL_PARTNER_METHODS`.

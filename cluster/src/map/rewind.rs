@@ -267,7 +267,10 @@ impl RewindReport {
             organiser.clone_from(&later.organiser);
             self.note_kept("organiser of event", [*sale_id]);
         }
+        details.past.clone_from(&later.details.past);
         let pb::SaleDetails {
+            // Kept together with the organiser.
+            past: _,
             zone,
             address,
             ends_at_ms,

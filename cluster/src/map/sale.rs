@@ -64,6 +64,24 @@ impl SaleEntry {
         }
     }
 
+    /// Returns the organiser to which the money of a given log time belongs.
+    #[doc(hidden)]
+    pub fn organiser_at(&self, at_ms: u64) -> &str {
+        let period = self.details.past.iter().find(|it| at_ms < it.until_ms);
+        period.map_or(&self.organiser, |it| &it.organiser)
+    }
+
+    #[doc(hidden)]
+    pub fn has_belonged_to(&self, organiser: &str) -> bool {
+        self.organiser == organiser || self.details.past.iter().any(|it| it.organiser == organiser)
+    }
+
+    /// Returns the time until which the organiser and the time zone are fixed.
+    #[doc(hidden)]
+    pub fn past_until_ms(&self) -> u64 {
+        self.details.past.last().map_or(0, |it| it.until_ms)
+    }
+
     fn set_date_and_place(&mut self, venue: &str, starts_at_ms: i64, details: pb::SaleDetails) {
         venue.clone_into(&mut self.venue);
         self.starts_at_ms = starts_at_ms;
@@ -73,6 +91,7 @@ impl SaleEntry {
             file_zone: old.file_zone,
             // Only an upgrade sets this, so a description that was read before it must not clear it.
             open_ended: old.open_ended,
+            past: old.past,
             ..details
         };
     }
@@ -171,6 +190,11 @@ impl Map {
         sale.name.clone_from(name);
         let old_organiser = std::mem::replace(&mut sale.organiser, organiser.clone());
         let details = details.clone().unwrap_or_default();
+        for period in &details.past {
+            if period.until_ms > sale.past_until_ms() {
+                sale.details.past.push(period.clone());
+            }
+        }
         // A description without a time zone leaves the stored one unchanged.
         if !details.zone.is_empty() {
             sale.details.zone.clone_from(&details.zone);
