@@ -130,6 +130,9 @@ features! {
     // Release 0.4.
     4 LedgerDigest "Replica digests cover the ledger.";
     4 ProvisionalTime "Callers' idempotency keys are accepted while the clock awaits confirmation.";
+    4 PastPeriods "Past money keeps its organiser and time zone, and an event that records any cannot be deleted.";
+    4 PracticeTransfers "Bank transfers that were recorded in test mode are deleted when the event leaves it.";
+    4 DisputeSequence "A refund before a dispute is not its settlement, and a won dispute undoes a late reversal.";
     4 KeyRotation "The master key can be rotated, and the links that were derived from it can be revoked.";
     4 StableMessageIds "A message keeps its ID in a restore or a recovery, and the ID of a lost one is not reused.";
     4 ContactCorrections "Personal data follows a corrected email address, and the tickets get new codes.";

@@ -497,9 +497,10 @@ impl Orders {
     }
 
     /// Drops the payments made in test mode, unless their money may be real or a season ticket refers to them.
-    pub(crate) fn end_test_payments(&mut self, hash_seed: u64) {
+    pub(crate) fn end_test_payments(&mut self, hash_seed: u64, ends_transfers: bool) {
         let old = self.payments.take();
-        let remaining = old.map(|old| Box::new(old.retained_after_test_mode(hash_seed)));
+        let remaining =
+            old.map(|old| Box::new(old.retained_after_test_mode(hash_seed, ends_transfers)));
         self.payments = remaining.filter(|it| it.all().next().is_some());
     }
 

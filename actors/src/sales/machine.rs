@@ -356,6 +356,12 @@ impl GroupSales {
         let part = handle.loaded_part().await;
         let part = part.map_err(|_| MachineError::Stopped)?;
         if part.body.is_unused() {
+            if domain::Feature::PastPeriods.is_active_at(self.level.get()) {
+                let has_records = handle.read(|sale| sale.has_financial_records());
+                if has_records.await.map_err(|_| MachineError::Stopped)? {
+                    return Ok(());
+                }
+            }
             let audit_logs = handle.read(move |sale| sale.final_audit_log(at_ms, principal));
             let audit_logs = audit_logs.await.map_err(|_| MachineError::Stopped)?;
             registry.deleted.add(id, audit_logs);

@@ -7,6 +7,15 @@ use crate::sale::Sale;
 const PERIODS_MAX: usize = 10_000;
 
 impl Sale {
+    /// Returns whether deleting the event would lose a real balance, or the figures of a closed period.
+    #[doc(hidden)]
+    pub fn has_financial_records(&self) -> bool {
+        let closed_ms = self.after_sale_header().closed_ms.last();
+        let first = self.ledger().posting(0).zip(closed_ms);
+        let has_closed = first.is_some_and(|(posting, closed_ms)| posting.at_ms < *closed_ms);
+        !self.rules().test_mode && (has_closed || self.ledger().balances().next().is_some())
+    }
+
     /// An `until_ms` of 0 means now.
     pub(super) fn close_period(&mut self, until_ms: u64) -> SeatsResult {
         let until_ms = if until_ms == 0 { self.now_ms } else { until_ms };

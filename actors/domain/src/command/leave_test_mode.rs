@@ -5,6 +5,7 @@ use super::service::{SeatsResult, no_seats};
 use super::{Command, Request};
 use crate::after_sale::EventStatus;
 use crate::change::{Change, Fact};
+use crate::features::Feature;
 use crate::rejection::{Phase, Rejection};
 use crate::sale::Sale;
 
@@ -26,7 +27,9 @@ impl Sale {
         self.changing = true;
         self.withdraw_from_baskets();
         self.release_all_holds(request, changes);
-        self.orders.end_test_payments(self.hash_seed);
+        let ends_transfers = self.has(Feature::PracticeTransfers);
+        self.orders
+            .end_test_payments(self.hash_seed, ends_transfers);
         // Force a phase in which `reopen_sale` can reset the sale. The final phase is set below.
         self.phase = Phase::Open;
         let reset = self.reopen_sale(changes);

@@ -382,12 +382,13 @@ impl Payments {
 
     /// Returns the payments that outlast test mode, because their money may be real or a season ticket refers to them.
     /// None of them can become an order any more.
-    pub(super) fn retained_after_test_mode(&self, hash_seed: u64) -> Payments {
+    pub(super) fn retained_after_test_mode(&self, hash_seed: u64, ends_transfers: bool) -> Self {
         let mut remaining = Payments::new(hash_seed);
         let mut all = Vec::from_iter(self.all().cloned());
         all.sort_unstable_by_key(|payment| payment.order);
         for mut payment in all {
-            let is_simulated = payment.provider.is(Payment::TEST_PROVIDER)
+            let is_practice = ends_transfers && payment.provider.is(Payment::BANK_TRANSFER);
+            let is_simulated = (is_practice || payment.provider.is(Payment::TEST_PROVIDER))
                 && payment.charges.iter().all(|it| it.elsewhere.is_none());
             if !is_simulated || payment.is_for_season() {
                 payment.lapsed = None;

@@ -71,6 +71,20 @@ fn cancelled_section_ends_the_wait_for_a_transfer() {
     assert_eq!(last.what, topic);
 }
 
+#[test]
+fn practice_transfer_leaves_no_real_debt() {
+    for (amount, is_reset) in [(PRICE, false), (PRICE, true), (1, false), (99_000, false)] {
+        let (mut shop, _, order) = checkout(POLICY, TRANSFER);
+        receive(&mut shop, order, "line", euros(amount));
+        if is_reset {
+            shop.run(Command::ReopenSale);
+        }
+        shop.run(Service::LeaveTestMode { secret: [2; 32] });
+        assert!(shop.sale.payment(order).is_none());
+        assert_eq!(shop.sale.ledger().postings_len(), 0);
+    }
+}
+
 fn payment(shop: &Shop, order: OrderId) -> &Payment {
     shop.sale.payment(order).unwrap()
 }

@@ -37,6 +37,11 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
     let when = |affects: Affects| vec![(feature.description(), affects)];
     Some(match feature {
         KeyRotation => Vec::new(),
+        // They make a difference only in a later move, deletion or dispute.
+        PastPeriods | DisputeSequence => vec![],
+        PracticeTransfers => when(|sale, _| {
+            sale.rules().test_mode && sale.ledger().providers().iter().any(|it| it.is(domain::Payment::BANK_TRANSFER))
+        }),
         // Only new messages are affected, and their IDs are opaque.
         StableMessageIds => vec![],
         // It makes a difference only after the next change of date or policy.
