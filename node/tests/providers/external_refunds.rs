@@ -125,6 +125,27 @@ fn paypal_dispute_counts_once_and_a_further_refund_is_added() {
 }
 
 #[test]
+fn paypal_reversal_is_reported_with_the_outcome_of_its_dispute() {
+    for (quirk, state, remaining) in [
+        ("dispute RESOLVED_BUYER_FAVOUR", RefundState::Done, 8_000),
+        (
+            "dispute RESOLVED_SELLER_FAVOUR",
+            RefundState::Failed,
+            10_000,
+        ),
+    ] {
+        let (env, _) = paid_order("paypal");
+        env.server.store().quirk = quirk;
+        env.server.store().settled = Some(2_000);
+        let charge = charge_from(&env, &paypal_reversal(&env, 2_000));
+        assert_eq!(
+            (charge.outside[0].state, charge.remaining_amount()),
+            (state, remaining)
+        );
+    }
+}
+
+#[test]
 fn paypal_reversal_counts_if_the_api_confirms_it() {
     let (env, _) = paid_order("paypal");
     let webhook = paypal_reversal(&env, 10_000);

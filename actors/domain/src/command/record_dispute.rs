@@ -56,6 +56,9 @@ impl Sale {
         };
 
         self.changing = true;
+        if dispute.stage == DisputeStage::Open && self.has(Feature::DisputeSequence) {
+            self.change_charge(order, index, Charge::separate_earlier_refunds);
+        }
         // A premium is the amount paid above face value for a resold ticket.
         let (mut premium, mut premium_order) = (0, None);
         if settles_loss && pays {

@@ -9,9 +9,12 @@
 use super::service::{SeatsResult, check_len, check_texts, no_seats};
 use crate::after_sale::{FundSource, OutboxTopic, ReversalReason};
 use crate::change::Change;
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::Cause;
-use crate::orders::{Charge, ChargeDisposition, ChargeName, OutsideKind, OutsideRefund, Payment};
+use crate::orders::{
+    Charge, ChargeDisposition, ChargeName, DisputeStage, OutsideKind, OutsideRefund, Payment,
+};
 use crate::outcome::SeatRuns;
 use crate::purchase::SourceStatus;
 use crate::rejection::Rejection;
@@ -42,6 +45,14 @@ impl Sale {
             });
         }
 
+        // Winning a dispute undoes its reversal, whichever of the two is reported first.
+        let is_undone = refund.kind == OutsideKind::Reversal
+            && charge.dispute().map(|it| it.stage) == Some(DisputeStage::Won)
+            && self.has(Feature::DisputeSequence);
+        let refund = &OutsideRefund {
+            has_failed: refund.has_failed || is_undone,
+            ..refund.clone()
+        };
         let (now_ms, mut is_new) = (self.now_ms, false);
         self.change_charge(order, index, |charge| {
             is_new = charge.record_outside(refund, now_ms)

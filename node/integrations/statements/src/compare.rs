@@ -7,7 +7,7 @@
 use crate::coverage::{Coverage, Scope};
 use crate::join::Entry;
 use crate::time::DAY_MS;
-use crate::{DifferenceKind, Kind, Movement, Order, Row, money};
+use crate::{DifferenceKind, Kind, Movement, Order, Row, RowKind, money};
 
 /// The kind of a difference and its description.
 pub type Finding = (DifferenceKind, String);
@@ -39,17 +39,21 @@ pub fn compare<'a>(
         .partition(|entry| entry.row.is_failed_refund());
     let mut broken_rows = entries.len() - failed_refunds.len() - rows.len();
     rows.sort_by_key(|entry| entry.row.at_ms);
+    let mut holds = Vec::from_iter(rows.extract_if(.., |entry| is_dispute_hold(&entry.row)));
     // A refund and its failure cancel out, and we record neither.
     for failure in &failed_refunds {
         if take(&mut rows, |row| undoes(&failure.row, row)).is_some() {
             verdicts.push(Verdict::Matched);
         }
     }
-    // A refund of zero only marks money that was kept on purpose, so it has no row.
+    // A refund of zero only marks money that was kept on purpose, so it has no row. Nor has a dispute of zero,
+    // whose money is listed as a refund or a reversal.
     let mut unmatched: Vec<_> = order
         .movements
         .iter()
-        .filter(|movement| movement.kind != Kind::Refund || movement.amount != 0)
+        .filter(|movement| {
+            !matches!(movement.kind, Kind::Refund | Kind::Dispute) || movement.amount != 0
+        })
         .map(|movement| (movement, coverage.scope(movement.at_ms)))
         .collect();
     verdicts.extend(match_partly_won_dispute(&mut unmatched, &mut rows));
@@ -84,6 +88,9 @@ pub fn compare<'a>(
         };
         if !movement.is_done {
             verdicts.push(Verdict::Awaited);
+        } else if take(&mut holds, |row| row.matches_kind(movement.kind)).is_some() {
+            // A hold can be net of fees, or exceed the later settlement, so its amount is not compared.
+            verdicts.push(Verdict::Matched);
         } else if broken_rows > 0 && scope != Scope::Outside {
             // The broken row has been reported, and it explains the gap.
             broken_rows -= 1;
@@ -98,6 +105,20 @@ pub fn compare<'a>(
         }
     }
     verdicts.extend(failed_refunds.iter().map(|_| Verdict::Matched));
+    // The other holds gave way to a final transaction, unless money is still held for a dispute that we have missed.
+    let held: i128 = holds
+        .iter()
+        .map(|entry| -i128::from(entry.row.amount))
+        .sum();
+    if held > 0
+        && order
+            .movements
+            .iter()
+            .all(|it| it.kind != Kind::Dispute && it.amount >= 0)
+    {
+        rows.extend(take(&mut holds, |row| row.amount < 0));
+    }
+    verdicts.extend(holds.iter().map(|_| Verdict::Matched));
     for entry in rows {
         verdicts.push(Verdict::Extra(entry, explain_extra(order, &entry.row)));
     }
@@ -115,6 +136,11 @@ pub fn compare<'a>(
         verdicts.extend(check_tickets(order).map(Verdict::Tickets));
     }
     verdicts
+}
+
+/// Returns whether a row only sets money aside during a dispute, or releases it.
+pub fn is_dispute_hold(row: &Row) -> bool {
+    row.is_pending && matches!(row.kind, RowKind::Dispute | RowKind::DisputeWon)
 }
 
 /// For a dispute that is won in part, the provider lists the whole claim and the part that it gives back (-100 and

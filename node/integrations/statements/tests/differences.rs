@@ -288,3 +288,43 @@ fn partly_settled_dispute_matches_by_its_net_amount() {
         assert_eq!(diffs.is_empty(), is_right);
     }
 }
+
+#[test]
+fn dispute_hold_is_a_difference_only_if_the_dispute_is_unknown() {
+    let (hold, release) = (("dispute_hold", -4970), ("dispute_release", 4970));
+    let (opened, won) = ((Kind::Dispute, -5000), (Kind::DisputeWon, 5000));
+    for (ours, theirs, tickets, expected) in [
+        (vec![opened], vec![hold], 0, None),
+        (vec![opened, won], vec![hold, release], 2, None),
+        (
+            vec![opened],
+            vec![hold, release, ("dispute", -5000)],
+            0,
+            None,
+        ),
+        (
+            vec![(Kind::Refund, -1000)],
+            vec![hold, release, ("refund", -1000)],
+            2,
+            None,
+        ),
+        (vec![], vec![hold], 2, Some(AtProviderOnly)),
+    ] {
+        let (mut order, mut file) = (order("a", NOON), charge("a", NOON));
+        order.tickets = tickets;
+        for (kind, amount) in ours {
+            order.movements.push(Movement {
+                kind,
+                amount,
+                fee: None,
+                ..order.movements[0].clone()
+            });
+        }
+        for (kind, amount) in &theirs {
+            file += &format!("{NOON},{kind},a,ch_a/{kind},{amount},EUR,0\n");
+        }
+        let (differences, _) = run(&[file], &[order]);
+        let kinds = Vec::from_iter(differences.iter().map(|it| it.kind));
+        assert_eq!(kinds, Vec::from_iter(expected), "{theirs:?}");
+    }
+}

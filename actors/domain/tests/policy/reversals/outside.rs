@@ -202,6 +202,10 @@ fn claim_reported_as_dispute_and_refund_counts_once_in_any_order() {
             (Unspecified, TOTAL),
             (Unspecified, 2_000),
         ] {
+            // The dispute is open after this refund, so they are different money.
+            if (webhooks, kind) == ("rol", Unspecified) {
+                continue;
+            }
             let (mut shop, order) = paid_order();
             for webhook in webhooks.chars() {
                 match webhook {
@@ -218,6 +222,40 @@ fn claim_reported_as_dispute_and_refund_counts_once_in_any_order() {
                 "{webhooks} {kind:?}"
             );
         }
+    }
+}
+
+#[test]
+fn refund_before_a_dispute_is_not_its_equal_settlement() {
+    let (mut shop, order) = paid_order();
+    report_outside_refund(&mut shop, order, "re_1", 2_000, Unspecified, false);
+    record_dispute(&mut shop, order, DisputeStage::Open, 20_000);
+    lose_dispute(&mut shop, order, 2_000);
+    assert_eq!(tickets_balance_owed(&shop, order), (0, 18_000, 18_000));
+    report_outside_refund(&mut shop, order, "re_2", 2_000, Unspecified, false);
+    assert_eq!(tickets_balance_owed(&shop, order), (0, 18_000, 18_000));
+}
+
+#[test]
+fn refund_during_a_dispute_counts_beside_an_equal_settlement() {
+    for kind in [Unspecified, Reversal] {
+        let (mut shop, order) = paid_order();
+        dispute(&mut shop, order, DisputeStage::Open);
+        report_outside_refund(&mut shop, order, "re_1", 2_000, Unspecified, false);
+        lose_dispute(&mut shop, order, 2_000);
+        report_outside_refund(&mut shop, order, "re_2", 2_000, kind, false);
+        assert_eq!(tickets_balance_owed(&shop, order), (0, 18_000, 18_000));
+    }
+}
+
+#[test]
+fn reversal_first_reported_after_a_won_dispute_is_not_a_refund() {
+    let (mut shop, order) = paid_order();
+    dispute(&mut shop, order, DisputeStage::Won);
+    // The order's list of refunds repeats it without its kind.
+    for kind in [Reversal, Refund] {
+        report_outside_refund(&mut shop, order, "re_1", TOTAL, kind, false);
+        assert_eq!(tickets_balance_owed(&shop, order), (2, TOTAL, 0));
     }
 }
 

@@ -96,8 +96,11 @@ impl Format for Paypal {
         *fee_debits -= i128::from(fee.min(0));
         let code = cells.get("transaction_event_code").to_ascii_uppercase();
         // T00xx is a payment, T04xx a withdrawal, T1107 a refund, T1106 a reversal, and T1201/T1202 a chargeback and
-        // its reversal.
+        // its reversal. T1110 holds the money of a dispute, and T1111 releases it.
+        let is_hold = matches!(code.as_str(), "T1110" | "T1111");
         let kind = match code.as_str() {
+            _ if is_hold && amount > 0 => RowKind::DisputeWon,
+            _ if is_hold => RowKind::Dispute,
             "T1107" if amount > 0 => RowKind::RefundFailed,
             "T1107" => RowKind::Refund,
             "T1106" | "T1201" | "T1202" if amount > 0 => RowKind::DisputeWon,
@@ -118,6 +121,7 @@ impl Format for Paypal {
             amount: minor_units(amount, &currency)?,
             fee_milli: -minor_units(fee, &currency)? * 1000,
             currency,
+            is_pending: is_hold,
             ..Row::default()
         })
     }

@@ -18,8 +18,8 @@ impl Format for Sandbox {
             "charge" | "charge_pending" | "charge_failed" => RowKind::Charge,
             "refund" => RowKind::Refund,
             "refund_failed" => RowKind::RefundFailed,
-            "dispute" => RowKind::Dispute,
-            "dispute_won" => RowKind::DisputeWon,
+            "dispute" | "dispute_hold" => RowKind::Dispute,
+            "dispute_won" | "dispute_release" => RowKind::DisputeWon,
             other => return Err(format!("unknown transaction type {other:?}")),
         };
         // The time is in Unix milliseconds or a date. If a spreadsheet has rounded it, use the `time_utc` column.
@@ -43,7 +43,7 @@ impl Format for Sandbox {
             amount: cells.number("amount", Unit::Minor)?,
             fee_milli: cells.number_or_zero("fee", Unit::Minor)? * 1000,
             currency: money::parse_currency(cells.get("currency"))?,
-            is_pending: name == "charge_pending",
+            is_pending: ["charge_pending", "dispute_hold", "dispute_release"].contains(&&*name),
             ..Row::default()
         })
     }

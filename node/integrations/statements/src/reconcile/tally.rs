@@ -8,7 +8,7 @@ use std::mem::take;
 use std::path::PathBuf;
 
 use super::debits::Debits;
-use crate::compare::{Finding, Verdict, compare};
+use crate::compare::{Finding, Verdict, compare, is_dispute_hold};
 use crate::coverage::{Coverage, Scope};
 use crate::join::{Entry, Joined};
 use crate::proposals::{MatchKey, Proposals};
@@ -147,6 +147,7 @@ impl<'a> Tally<'a> {
             self.skip(row);
         } else if matches!(row.kind, RowKind::Payout | RowKind::Other)
             || (row.is_bank() && !has_prefix)
+            || is_dispute_hold(row)
             || self.debits.is_unpaid(row, None)
         {
             self.summary.unrelated += 1;

@@ -139,6 +139,16 @@ impl Charge {
         }
     }
 
+    /// Prepares for a new dispute that is still open, which the refunds reported so far therefore did not settle.
+    pub(crate) fn separate_earlier_refunds(&mut self) {
+        let outside = self.later.as_mut().and_then(|it| it.outside.as_deref_mut());
+        for (_, refund) in outside.into_iter().flat_map(|it| &mut it.refunds) {
+            if refund.kind == OutsideKind::Unspecified {
+                refund.kind = OutsideKind::Refund;
+            }
+        }
+    }
+
     pub(super) fn refunded_outside(&self) -> i64 {
         let outside = self.outside_refunds();
         let executed = outside.withdrawn.iter().filter(|it| it.is_done);

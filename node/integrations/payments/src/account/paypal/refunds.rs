@@ -33,43 +33,53 @@ impl Paypal {
             if let Some(refund) =
                 self.find(&format!("/v2/payments/refunds/{}", id(&listed["id"])?))?
             {
-                self.add_refund(charge, &refund, false)?;
+                self.add_refund(charge, &refund, false, &listed["create_time"])?;
             }
         }
         Ok(())
     }
 
     /// Adds a refund, or a reversal (money that PayPal took back itself), to a charge. One that Onsale did not request
-    /// goes into `charge.outside`.
+    /// goes into `charge.outside`. `reported_at` is a time at which it existed, for a refund without a timestamp.
     pub(super) fn add_refund(
         &self,
         charge: &mut Charge,
         refund: &Value,
         is_reversal: bool,
+        reported_at: &Value,
     ) -> Result<(), Failure> {
         if let Some(number) = refund_number(refund).filter(|_| !is_reversal) {
             return add_own_refund(charge, number, refund);
         }
         let (signed, _) = from_paypal(&refund["amount"])?;
         let (amount, is_reversal) = (signed.saturating_abs(), is_reversal || signed < 0);
+        let mut state = refund_state(refund);
         // Infer from dates and amounts whether this is the same money as a dispute, so that it is not counted twice.
         let overlaps_dispute = match self.latest_dispute(&charge.id) {
             Ok(None) => is_reversal,
             Ok(Some(case)) => {
                 let dispute = *charge.dispute.insert(parse_dispute(&case)?);
                 let seconds = |time: &Value| string(time).parse().ok().map(Timestamp::as_second);
-                let days_after = |field: &str| {
-                    let elapsed = seconds(&refund["create_time"])? - seconds(&case[field])?;
-                    Some(elapsed.div_euclid(86_400))
-                };
-                let is_after_last_update = days_after("update_time") > Some(0);
+                let times = [&refund["create_time"], &refund["update_time"], reported_at];
+                let is_before_dispute = (times.into_iter().find_map(seconds))
+                    .zip(seconds(&case["create_time"]))
+                    .is_some_and(|(made_s, opened_s)| made_s < opened_s);
+                let is_after_last_update = seconds(&refund["create_time"])
+                    .zip(seconds(&case["update_time"]))
+                    .is_some_and(|(made_s, updated_s)| made_s - updated_s >= 86_400);
                 match dispute.state {
                     // It came at least a day after the decision, so it is separate money.
                     DisputeState::Won | DisputeState::Lost if is_after_last_update => false,
+                    // The money has come back. Report that, so that the order's list of refunds cannot revive it.
+                    DisputeState::Won if is_reversal => {
+                        state = RefundState::Failed;
+                        true
+                    }
+                    // This is the settlement, which shows that a refund of the same amount was not.
+                    DisputeState::Lost if is_reversal && amount == dispute.amount => true,
                     // The dispute already accounts for the reversal, and restores the money if it is won.
                     _ if is_reversal => return Ok(()),
-                    // It was made before the dispute was opened.
-                    _ if days_after("create_time").is_some_and(i64::is_negative) => false,
+                    _ if is_before_dispute => false,
                     DisputeState::Open => true,
                     DisputeState::Won => false,
                     DisputeState::Lost => amount == dispute.amount,
@@ -82,7 +92,7 @@ impl Paypal {
         charge.outside.push(OutsideRefund {
             overlaps_dispute,
             is_reversal,
-            ..outside_refund(id(&refund["id"])?, refund_state(refund), amount)
+            ..outside_refund(id(&refund["id"])?, state, amount)
         });
         Ok(())
     }

@@ -51,14 +51,18 @@ fn search(paypal: &Paypal, first_s: u64, last_s: u64) -> Result<Vec<Value>, Fail
 }
 
 fn add(rows: &mut Rows, entry: &Value) -> Result<(), Failure> {
-    // Denied and pending transactions have moved no money.
-    if matches!(string(&entry["transaction_status"]), "D" | "P") {
+    // Denied and pending transactions have moved no money. A dispute's hold and its release can have either status.
+    let code = string(&entry["transaction_event_code"]);
+    let is_hold = matches!(code, "T1110" | "T1111");
+    if !is_hold && matches!(string(&entry["transaction_status"]), "D" | "P") {
         return Ok(());
     }
     let (amount, currency) = from_paypal(&entry["transaction_amount"])?;
     // PayPal's event codes: T00xx is a payment, T1107 a refund, T1106 a reversal, T1201 a chargeback, and T1202 a
     // reversed chargeback. A positive amount is money that the merchant receives.
-    let kind = match string(&entry["transaction_event_code"]) {
+    let kind = match code {
+        _ if is_hold && amount > 0 => "dispute_release",
+        _ if is_hold => "dispute_hold",
         "T1107" if amount > 0 => "refund_failed",
         "T1107" => "refund",
         "T1106" | "T1201" | "T1202" if amount > 0 => "dispute_won",
@@ -74,6 +78,7 @@ fn add(rows: &mut Rows, entry: &Value) -> Result<(), Failure> {
     let id = match kind {
         "charge" => own_id.to_owned(),
         "refund" | "refund_failed" => format!("{parent_id}/{number}"),
+        _ if is_hold => format!("{parent_id}/{own_id}"),
         _ => parent_id.to_owned(),
     };
     let at = string(&entry["transaction_initiation_date"]).parse::<Timestamp>();

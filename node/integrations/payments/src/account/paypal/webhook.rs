@@ -7,7 +7,7 @@ use super::{Paypal, capture_status, link, lock, refunds};
 use crate::account::text::{id, missing, safe_id, string};
 use crate::account::wire::{Message, Request};
 use crate::account::{Failure, WebhookEvent};
-use crate::sandbox::PaymentStatus;
+use crate::sandbox::{DisputeState, PaymentStatus};
 use crate::signature::paypal::{Headers, check};
 use crate::signature::{VerifyError, is_rsa_key};
 
@@ -33,10 +33,7 @@ pub fn handle(paypal: &Paypal, webhook: &Message) -> Result<WebhookEvent, Failur
             paypal,
             &paypal.get(&format!("/v2/payments/captures/{}", id(&resource["id"])?))?,
         )?,
-        "refund" => {
-            let is_reversal = event["event_type"] == "PAYMENT.CAPTURE.REVERSED";
-            handle_refund(paypal, resource, is_reversal)?
-        }
+        "refund" => handle_refund(paypal, &event)?,
         "dispute" => handle_dispute(paypal, id(&resource["dispute_id"])?)?,
         _ => None,
     };
@@ -92,11 +89,9 @@ fn payment_status(paypal: &Paypal, capture: &Value) -> Result<Option<PaymentStat
     }
 }
 
-fn handle_refund(
-    paypal: &Paypal,
-    resource: &Value,
-    is_reversal: bool,
-) -> Result<Option<PaymentStatus>, Failure> {
+fn handle_refund(paypal: &Paypal, event: &Value) -> Result<Option<PaymentStatus>, Failure> {
+    let resource = &event["resource"];
+    let is_reversal = event["event_type"] == "PAYMENT.CAPTURE.REVERSED";
     let fetched = paypal.find(&format!("/v2/payments/refunds/{}", id(&resource["id"])?))?;
     let refund = fetched.as_ref().unwrap_or(resource);
     let capture_id = link(refund, "up").and_then(|url| url.rsplit('/').next());
@@ -105,10 +100,17 @@ fn handle_refund(
     for charge in status.iter_mut().flat_map(|it| &mut it.charges) {
         // The refunds API may not know a reversal. The webhook's copy is then trusted only if the capture is no longer
         // `COMPLETED`.
-        if fetched.is_none() && (!is_reversal || capture["status"] == "COMPLETED") {
+        let is_intact = capture["status"] == "COMPLETED";
+        paypal.add_refund(charge, refund, is_reversal, &event["create_time"])?;
+        let is_won = charge
+            .dispute
+            .is_some_and(|it| it.state == DisputeState::Won);
+        if is_reversal && is_won && is_intact {
+            // The merchant has all the money, whatever the timestamps suggest.
+            charge.outside.clear();
+        } else if fetched.is_none() && (!is_reversal || is_intact) {
             return Err(missing("the refund"));
         }
-        paypal.add_refund(charge, refund, is_reversal)?;
     }
     Ok(status)
 }
