@@ -86,3 +86,16 @@ fn rejected_webhooks_are_counted_and_logged_once() {
         });
     }
 }
+
+#[test]
+fn webhook_for_an_unknown_account_counts_as_rejected() {
+    let venue = Venue::open("sandbox", 1);
+    let call = crate::admin::client::ApiCall::anonymous("POST", "/payments/misspelt/webhook");
+    let reply = call
+        .body("{}")
+        .send_to(&venue.local.nodes()[0].http_address);
+    assert_eq!(reply.status, 404);
+    wait_for("it is counted", || {
+        (venue.metric("onsale_provider_webhooks_total{outcome=\"rejected\"}") == 1).then_some(())
+    });
+}

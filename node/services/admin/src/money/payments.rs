@@ -33,6 +33,7 @@ impl Admin {
         body: &[u8],
     ) -> Result<(Arc<Provider>, PaymentStatus), Problem> {
         let Some(provider) = self.providers().get(name).filter(|_| !name.is_empty()) else {
+            self.providers().note_misaddressed_webhook(name);
             let reason = format!("there is no payment provider {name:?}");
             return Err(Problem::new(Reason::UnknownPath, reason));
         };

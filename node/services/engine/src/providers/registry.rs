@@ -16,6 +16,7 @@ use payments::account::wire::Message;
 use proto::log::v1::PutPaymentAccount;
 use tokio::time::Instant;
 
+use super::webhooks::Misaddressed;
 use super::{PaymentConfig, Provider, stored};
 use crate::privacy::MasterKeys;
 use crate::routing::{ClusterRouter, Router as _};
@@ -37,6 +38,7 @@ pub struct Providers {
     allow_private: Vec<String>,
     router: Arc<OnceLock<Weak<ClusterRouter>>>,
     opened: Arc<Mutex<BTreeMap<String, Opened>>>,
+    pub(super) misaddressed: Arc<Misaddressed>,
 }
 
 /// A stored account, which is opened at its first use and again after it or its platform has changed.
@@ -75,6 +77,12 @@ impl Providers {
             configured: configured.collect(),
             ..Providers::default()
         }
+    }
+
+    /// Counts a webhook for an unknown account as rejected.
+    #[doc(hidden)]
+    pub fn note_misaddressed_webhook(&self, name: &str) {
+        self.misaddressed.note(name);
     }
 
     /// Sets the private addresses that organisers' accounts may call.

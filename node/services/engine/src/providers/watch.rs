@@ -61,6 +61,7 @@ pub fn spawn(
                 accepted.inc_by(received.accepted);
                 rejected.inc_by(received.rejected);
             }
+            rejected.inc_by(providers.misaddressed.take());
             sleep(INTERVAL).await;
         }
     });

@@ -1,7 +1,7 @@
 //! Counts an account's webhooks, and warns of rejected ones. Sales work without webhooks, which hides a wrong secret.
 
 use std::fmt::Display;
-use std::sync::{MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -27,6 +27,44 @@ pub(super) struct Webhooks {
     warned: Option<Instant>,
 }
 
+impl Webhooks {
+    /// Counts a rejection, and returns whether to log it.
+    fn reject(&mut self) -> bool {
+        self.counts.rejected += 1;
+        let is_due = self.warned.is_none_or(|at| at.elapsed() >= WARN_EVERY);
+        if is_due {
+            self.warned = Some(Instant::now());
+        }
+        is_due
+    }
+}
+
+/// The webhooks whose address names no usable account.
+#[derive(Default)]
+pub(super) struct Misaddressed(Mutex<Webhooks>);
+
+impl Misaddressed {
+    pub(super) fn note(&self, name: &str) {
+        if self.lock().reject() {
+            tracing::warn!(
+                target: LOG_TARGET,
+                provider = String::from_iter(name.chars().take(64)),
+                "a payment webhook was rejected, because its address names no usable account. Correct the \
+                 webhook's address at the provider"
+            );
+        }
+    }
+
+    /// Returns the count since the last call.
+    pub(super) fn take(&self) -> u64 {
+        std::mem::take(&mut self.lock().counts.rejected)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Webhooks> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
 impl Provider {
     pub fn webhooks(&self) -> WebhookCounts {
         self.lock_webhooks().counts
@@ -38,9 +76,7 @@ impl Provider {
 
     pub fn note_rejected_webhook(&self, reason: &dyn Display) {
         let mut webhooks = self.lock_webhooks();
-        webhooks.counts.rejected += 1;
-        if webhooks.warned.is_none_or(|at| at.elapsed() >= WARN_EVERY) {
-            webhooks.warned = Some(Instant::now());
+        if webhooks.reject() {
             let WebhookCounts { accepted, rejected } = webhooks.counts;
             tracing::warn!(
                 target: LOG_TARGET,
