@@ -135,6 +135,7 @@ mod review_unusual;
 mod revise_plan;
 mod rewind_post;
 mod rewrap_envelopes;
+mod save_mapping;
 mod sell_at_counter;
 mod sell_season_at_counter;
 mod send_ticket;

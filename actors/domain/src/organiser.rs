@@ -18,6 +18,7 @@ macro_rules! stored_empty {
 
 pub mod customers;
 pub mod halls;
+pub mod mappings;
 pub mod offers;
 pub mod series;
 pub mod tills;
@@ -43,6 +44,7 @@ pub struct Organiser {
     pub name: String,
     pub tills: Arc<tills::Tills>,
     pub halls: Arc<halls::Halls>,
+    pub mappings: mappings::Mappings,
     pub offers: offers::Offers,
     pub series: Arc<series::SeriesTable>,
     /// Whether it has taken over the cash sessions and halls that an earlier release kept in the cluster map.
@@ -61,6 +63,7 @@ stored!(Organiser:
     is_migrated
     customers
     membership_plans
+    mappings
 );
 
 /// A read of an organiser. It is a value, so that a node without a replica can send it to another.
@@ -111,6 +114,7 @@ queries! {
     52 customers::GetMirrors,
     53 customers::GetChecksums,
     125 crate::memberships::ListPlans,
+    175 mappings::ListMappings,
 }
 
 pub struct IsMigrated;

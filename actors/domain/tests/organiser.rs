@@ -6,6 +6,7 @@ use domain::Sale;
 use domain::command::{Command, Request, Service};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
 use domain::organiser::halls::{self, Hall, ListHalls};
+use domain::organiser::mappings::{self, ListMappings};
 use domain::organiser::tills::{self, Action, ListSessions, Session, Step};
 use domain::organiser::{Organiser, Query as _};
 use domain::outcome::Outcome;
@@ -159,6 +160,21 @@ fn repeated_migration_neither_reopens_a_till_nor_restores_a_hall() {
     let before = actor.state().clone();
     actor.run(adopt(false)).unwrap();
     assert_eq!(*actor.state(), before);
+}
+
+#[test]
+fn saved_mappings_are_bounded_and_the_oldest_is_dropped() {
+    let mut actor = Actor::new();
+    let mut save = |layout: usize, bytes| {
+        let (layout, mapping) = (layout.to_string(), "x".repeat(bytes));
+        actor.run(Service::SaveMapping { layout, mapping })
+    };
+    for layout in (0..mappings::COUNT_MAX).chain([0, 1000]) {
+        save(layout, 2).unwrap();
+    }
+    save(0, mappings::BYTES_MAX).unwrap_err();
+    let saved = ListMappings.run(actor.state());
+    assert_eq!((saved.len(), &*saved[0].0), (mappings::COUNT_MAX, "2"));
 }
 
 #[test]

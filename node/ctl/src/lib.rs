@@ -25,6 +25,7 @@ mod hall_move;
 mod leases;
 mod ledger;
 mod listing;
+mod mapping;
 mod master_key;
 mod members;
 mod nodes;

@@ -531,6 +531,9 @@ commands! {
     213 EndOffer "end_offer" Operator Neither Repeated Other 4 =>
         { offer: Serial }
         seasons: Ok(()), apply: sale.end_offer(*offer);
+    218 SaveMapping "save_mapping" Operator Neither Repeated Other 4 =>
+        { layout: String, mapping: String }
+        seasons: Ok(()), apply: sale.save_mapping(layout, mapping);
     220 StageExchange "stage_exchange" Operator Neither Repeated Other 4 =>
         { exchange: Box<Exchange>, contact: Option<Arc<Envelope>>, holders: Vec<Option<Arc<Envelope>>> }
         seasons: Ok(()), apply: sale.stage_exchange(exchange, contact.as_ref(), holders);

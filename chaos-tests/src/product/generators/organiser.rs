@@ -21,6 +21,7 @@ pub const GENERATORS: &[Generator] = &[
     (3, change_offer),
     (4, use_till),
     (1, change_hall),
+    (1, save_mapping),
     (4, crate::product::customers::generate),
     (4, crate::product::members::generate),
     (5, run_admin_tasks),
@@ -151,6 +152,14 @@ fn use_till(d: &Draw<'_>) -> Option<()> {
         });
     }
     d.send(Service::AppendToTill { change })
+}
+
+fn save_mapping(d: &Draw<'_>) -> Option<()> {
+    let layout = if d.one_in(2) { "orders" } else { "statement" };
+    d.organiser()?.0.send(Service::SaveMapping {
+        layout: layout.into(),
+        mapping: "{}".into(),
+    })
 }
 
 fn change_hall(d: &Draw<'_>) -> Option<()> {

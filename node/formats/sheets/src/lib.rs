@@ -5,6 +5,8 @@
 mod archive;
 mod csv;
 mod dates;
+#[doc(hidden)]
+pub mod mapping;
 mod merged;
 mod ods;
 mod table;

@@ -22,6 +22,7 @@ mod documents;
 mod house_box_office;
 mod locks;
 pub mod logging;
+mod mappings;
 mod order_details;
 mod order_scope;
 mod organisers;

@@ -88,6 +88,8 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
         // `rewind_records` keeps the cash sessions, and undoes changes to halls.
         tills: _,
         halls: _,
+        // Kept, because they describe other systems' files, which a restore does not change.
+        mappings,
         // Undone, because the restored map has the records again.
         is_migrated: _,
         // Undone. The events restate their use of shared codes once their orders are reinstated.
@@ -100,6 +102,7 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
         membership_plans,
     } = base;
     *customers = Arc::clone(&last.customers);
+    *mappings = Arc::clone(&last.mappings);
     membership_plans.clone_from(&last.membership_plans);
     notes.extend(offers.changes_until(&last.offers));
     if series.all != last.series.all {
