@@ -15,11 +15,12 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use domain::command::{Command, Request};
+use domain::command::{Command, Request, Service};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use domain::ledger::holders::Holding;
 use domain::price::ShortString;
 use domain::sale::PaymentTask;
-use domain::{Money, Sale};
+use domain::{Feature, Money, Sale};
 use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
@@ -46,6 +47,12 @@ pub trait Providers: Send + Sync {
         due: &PaymentTask,
         terms: PaymentLookup,
     ) -> Option<Vec<Command<'static>>>;
+
+    /// Returns the holders of the accounts that a sale offers.
+    #[doc(hidden)]
+    fn holdings(&self, _sale: SaleId, _currency: &str) -> Vec<Holding> {
+        Vec::new()
+    }
 
     /// Returns whether any provider of this sale has a rate limit.
     fn has_limits(&self, _sale: SaleId) -> bool {
@@ -126,7 +133,11 @@ struct Lane {
 pub(crate) async fn run(sale: SaleHandle, providers: ProvidersSlot) {
     let (mut schedule, mut lanes) = (Schedule::default(), BTreeMap::new());
     let mut running = FuturesUnordered::new();
-    while let Some((updated, level)) = refill(&sale, schedule, &mut lanes).await {
+    loop {
+        record_holders(&sale, &providers).await;
+        let Some((updated, level)) = refill(&sale, schedule, &mut lanes).await else {
+            break;
+        };
         schedule = updated;
         let next_refill = Instant::now() + REFILL_INTERVAL;
         loop {
@@ -156,6 +167,22 @@ pub(crate) async fn run(sale: SaleHandle, providers: ProvidersSlot) {
         }
     }
     sale.shared.leader_tasks.mark_stopped(LeaderTask::Payments);
+}
+
+/// Tells the sale who holds its accounts, if it does not know or that has changed. Returns `None` if it cannot tell.
+async fn record_holders(sale: &SaleHandle, providers: &ProvidersSlot) -> Option<()> {
+    let read = sale.read_as_leader(|sale, _| {
+        let currency = sale.price_list()?.1.list.currency.clone();
+        let is_active = Feature::AccountHolders.is_active_at(sale.level());
+        is_active.then(|| (currency, Arc::clone(&sale.extensions().holders)))
+    });
+    let (currency, holders) = read.await.ok()???;
+    let mut holdings = providers.get()?.holdings(sale.id(), &currency);
+    holdings.retain(|it| holders.is_new(it));
+    if !holdings.is_empty() {
+        propose(sale, Service::RecordHolders { holdings }.into()).await;
+    }
+    Some(())
 }
 
 /// Fills the lanes with what is due. Returns the schedule and the sale's log level, or `None` if there is nothing to wait for.

@@ -102,6 +102,7 @@ mod record_charge;
 mod record_check;
 mod record_delivery;
 mod record_dispute;
+mod record_holders;
 mod record_manual_refund;
 mod record_outside_refund;
 mod record_receipt;

@@ -15,6 +15,7 @@ pub struct Extensions {
     pub protocol: Arc<Protocol>,
     pub exchange_requests: Arc<crate::exchange::ExchangeRequests>,
     pub purchases: Arc<crate::purchase::Purchases>,
+    pub holders: Arc<crate::ledger::holders::Holders>,
     /// The event's parts in its organiser's shared promo codes.
     pub shares: Shares,
     pub corrections: Arc<crate::corrections::Corrections>,
@@ -42,6 +43,7 @@ stored!(Extensions:
     protocol
     exchange_requests
     purchases
+    holders
     shares
     corrections
     waitlist

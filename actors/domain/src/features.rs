@@ -129,6 +129,7 @@ features! {
 
     // Release 0.4.
     4 LedgerDigest "Replica digests cover the ledger.";
+    4 AccountHolders "The ledger knows who holds each account, and posts the fee of Stripe Connect.";
     4 ProvisionalTime "Callers' idempotency keys are accepted while the clock awaits confirmation.";
     4 PastPeriods "Past money keeps its organiser and time zone, and an event that records any cannot be deleted.";
     4 PracticeTransfers "Bank transfers that were recorded in test mode are deleted when the event leaves it.";

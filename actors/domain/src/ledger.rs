@@ -5,8 +5,11 @@
 //!
 //! A *leg* is one account's amount in a posting.
 
+#[doc(hidden)]
+pub mod holders;
 mod net_price;
 mod posted;
+mod refund_payers;
 mod shares;
 
 pub use posted::PostedShares;
@@ -19,7 +22,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use crate::chunked_vec::ChunkedVec;
 use crate::digest::mix;
 use crate::ids::{OrderId, PartnerId};
-use crate::orders::{ChargeDisposition, DisputeStage, Payment};
+use crate::orders::{Charge, ChargeDisposition, DisputeStage, Payment};
 use crate::price::{ShortString, sum};
 
 #[doc(hidden)] // Former names, kept for compatibility.
@@ -125,6 +128,8 @@ pub struct Ledger {
     digest: u64,
     /// The legs of the posting under construction. Empty between commands.
     drafted: Vec<Leg>,
+    /// The legs of the posting that follows it; see `holders`.
+    derived: Vec<Leg>,
 }
 
 /// Returns the total of each currency. The legs must be sorted by currency.
@@ -281,7 +286,11 @@ impl Ledger {
 
     /// Drafts the current balances of a payment, multiplied by `sign`. The legs sum to the part that pays for tickets.
     pub(crate) fn draft_cash(&mut self, payment: &Payment, sign: i64) {
-        for charge in &payment.charges {
+        self.draft_charges(payment, &payment.charges, sign);
+    }
+
+    fn draft_charges(&mut self, payment: &Payment, charges: &[Charge], sign: i64) {
+        for charge in charges {
             let provider = self.provider(payment.provider_of(charge));
             // Each `leg` call drafts an account's debit, then its credit.
             let mut leg = |account, debit: i64, credit: i64| {

@@ -50,6 +50,8 @@ pub struct Purchase {
     pub parent: Option<Link>,
     /// The money that came from the parent.
     pub credit: i64,
+    /// Some of that money was paid by bank transfer.
+    pub has_borrowed_transfer: bool,
     /// How the buyer last paid at a counter, before the exchange.
     pub method: Option<Method>,
     /// After an exchange, a policy with only the return terms that the buyer accepted.
@@ -98,8 +100,9 @@ pub struct Claim {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SourceKind {
-    /// A card, a bank transfer or another provider's payment.
+    /// A card or another provider's payment.
     Provider,
+    BankTransfer,
     Voucher,
     /// Money that a partner or a counter collected. It can pay that back in any event, so there is no share.
     Seller,
@@ -117,11 +120,11 @@ pub enum SourceStatus {
 }
 
 stored!(Purchases: orders shares early_claims);
-stored!(Purchase: id parent credit method terms children loans parked);
+stored!(Purchase: id parent credit has_borrowed_transfer method terms children loans parked);
 stored!(Loan: id borrower source amount left claim on_hold);
 stored!(Share: lender order kind refund_due amount left status);
 stored!(Claim: status limit);
-stored!(SourceKind: 1 Provider, 2 Voucher, 3 Seller);
+stored!(SourceKind: 1 Provider, 2 Voucher, 3 Seller, 4 BankTransfer);
 stored!(SourceStatus: 1 Undisputed, 2 Disputed, 3 Won, 4 Refunded, 5 Lost);
 
 impl SourceStatus {

@@ -21,6 +21,7 @@ mod festival;
 mod gifts;
 mod groups;
 mod hall_move;
+mod holders;
 mod house_seats;
 mod memberships;
 mod month;

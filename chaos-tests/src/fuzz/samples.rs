@@ -349,6 +349,7 @@ fn samples_of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
                     .chain(services::waiting())
                     .chain(services::counter_refunds())
                     .chain(services::attendance())
+                    .chain(services::holders())
                     .chain(services::memberships())
                     .chain([domain::command::Service::LeaveTestMode { secret: [8; 32] }])
                     .chain(services::counter_sales())

@@ -8,6 +8,7 @@ use std::io::{self, BufRead as _};
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use onsale_api::ledger::SetAccountHolder;
 use onsale_api::requests::{BookTransfer, Collected, Period};
 use onsale_api::responses::EventList;
 use serde_json::{Value, json};
@@ -53,6 +54,13 @@ pub enum Money {
         event: u64,
         #[command(flatten)]
         transfer: BookTransfer,
+    },
+    /// State whether the platform or the organiser holds a payment account or an IBAN, for past and future payments.
+    SetHolder {
+        /// Event IDs or unique names, separated by commas, or `all`.
+        events: String,
+        #[command(flatten)]
+        request: SetAccountHolder,
     },
     /// Reconcile a provider's statements with orders and tickets. Fails if there are differences.
     Reconcile(Reconcile),
@@ -130,6 +138,20 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output
         Money::Book { event, transfer } => {
             client.call("POST", &path(event, "/transfers"), &transfer)?;
             run(client, Money::Balances { event }, as_json)?
+        }
+        Money::SetHolder { events, request } => {
+            let mut changed = Vec::new();
+            for event in event_ids(client, &events, true)? {
+                let path = format!("/v1/events/{event}/ledger/holders");
+                let result: Value = client.post(&path, &request)?;
+                changed.extend((result["is_used"] == true).then_some(event));
+            }
+            anyhow::ensure!(
+                !changed.is_empty(),
+                "none of these events uses the account {:?}. Check its name or IBAN",
+                request.account
+            );
+            report(json!({ "events": changed }), "events", &[])
         }
         Money::Debts(verb) => debts::run(client, verb)?,
         Money::Reconcile(args) => reconcile(client, args, as_json)?,

@@ -8,6 +8,8 @@ use crate::Output;
 /// The fields that hold money in minor units.
 const AMOUNTS: &[&str] = &[
     "counter_cash",
+    "in_own_accounts",
+    "transfer_refunds_total",
     "net",
     "kept",
     "refundable",

@@ -94,6 +94,29 @@ fn counter_cash_is_handed_in_or_kept() {
 }
 
 #[test]
+fn former_organiser_keeps_its_debt_until_it_pays_in() {
+    let counter = Counter::sell();
+    let advance = json!({ "kind": "organiser_paid", "amount": "10", "reference": "advance" });
+    counter.post("ledger/transfers", advance);
+    let moved = counter
+        .node
+        .call("PATCH", &counter.event, r#"{"organiser":"Jazz"}"#);
+    assert_eq!(moved.status, 200, "{}", moved.text());
+    let payouts = || -> Value {
+        let settlement = counter.get("ledger/settlement");
+        let rows = settlement["payouts"].as_array().unwrap().iter();
+        rows.map(|row| json!([row["organiser"], row["net"]]))
+            .collect()
+    };
+    assert_eq!(payouts(), json!([[OPERA, -1_000]]));
+    let mut paid = json!({ "kind": "organiser_paid_in", "amount": "10", "reference": "back", "organiser": "Zoo" });
+    counter.assert_error("ledger/transfers", paid.clone(), "no part in this event");
+    paid["organiser"] = OPERA.into();
+    counter.post("ledger/transfers", paid);
+    assert_eq!(payouts(), json!([[OPERA, 0]]));
+}
+
+#[test]
 fn goodwill_keeps_the_tickets_and_is_paid_once() {
     let counter = Counter::sell();
     let goodwill = |amount| json!({ "amount": amount, "reason": "late start" });

@@ -357,4 +357,19 @@ fn connected_account_pays_the_fee_that_the_operator_sets() {
         request.contains("application_fee_amount%5D=90"),
         "{request}"
     );
+
+    // The fee is posted, and the money stays the organiser's when the account is changed and deleted.
+    let no_fee = json!({ "settings": { "fee_percent": 0 } });
+    site.ok(&site.operator, SAVE_ACCOUNT, no_fee);
+    let delete = "DELETE /v1/payment-accounts/opera?force=true";
+    assert_eq!(site.ok(&site.operator, delete, Null)["is_deleted"], true);
+    let ledger = format!("/v1/events/{}/ledger", opera.event);
+    let payout = || {
+        let settlement = site.ok(&opera.key, &format!("GET {ledger}/settlement"), Null);
+        ["owed", "in_own_accounts", "net"].map(|field| settlement["payouts"][0][field].clone())
+    };
+    assert_eq!(payout(), [2_410, 2_410, 0]);
+    let holder = json!({ "account": "Opera", "holder": "platform" });
+    site.ok(&site.operator, &format!("POST {ledger}/holders"), holder);
+    assert_eq!(payout(), [2_410, 0, 2_410]);
 }

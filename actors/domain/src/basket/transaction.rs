@@ -15,6 +15,7 @@ use crate::ids::{HoldId, OrderId, PartnerId, SaleId};
 use crate::orders::{ChargeName, Payment};
 use crate::payment_reference::PaymentReference;
 use crate::protocol::{Context, Finding, Part, Plan, Status, Transaction, Work};
+use crate::purchase::SourceKind;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::season::Refusal;
@@ -253,7 +254,13 @@ impl BasketWork {
             let others = Vec::from_iter(basket.others().map(|it| ((it.event, order), it.total)));
             sale.sell_parked(held, link, &reference, &others, cx.changes);
         } else {
-            let payer = (basket.first(), order);
+            let provider = self.charge.as_ref().map(|it| it.provider);
+            let kind = if provider.is_some_and(|it| it.is(crate::Payment::BANK_TRANSFER)) {
+                SourceKind::BankTransfer
+            } else {
+                SourceKind::Provider
+            };
+            let payer = ((basket.first(), order), kind);
             sale.sell_for_share(held, (link, new), &reference, payer, own.total, cx.changes);
         }
         sale.put_basket(basket, own, shares_email);

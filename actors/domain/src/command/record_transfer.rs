@@ -36,10 +36,15 @@ pub enum Transfer {
         key: u128,
         provider: Option<ShortString>,
     },
+    /// The organiser pays this tax to the tax office itself. Since log level 4.
+    TaxPassedOn {
+        rate_ppm: u32,
+    },
 }
 
 stored!(Transfer: 1 ProviderFee { provider }, 2 ProviderPayout { provider }, 3 OrganiserPaid, 4 PartnerPaid { partner },
-    5 CommissionBack { partner }, 6 TaxPaid { rate_ppm }, 7 ResaleProfitPaid, 8 VoucherSold { key provider });
+    5 CommissionBack { partner }, 6 TaxPaid { rate_ppm }, 7 ResaleProfitPaid, 8 VoucherSold { key provider },
+    9 TaxPassedOn { rate_ppm });
 
 impl Sale {
     pub(super) fn record_transfer(
@@ -106,6 +111,7 @@ impl Sale {
                 (Account::Partner { partner }, Account::Organiser)
             }
             Transfer::TaxPaid { rate_ppm } => (Account::Tax { rate_ppm }, Account::Bank),
+            Transfer::TaxPassedOn { rate_ppm } => (Account::Tax { rate_ppm }, Account::Organiser),
             Transfer::ResaleProfitPaid => (Account::ResaleProfit, Account::Bank),
             Transfer::VoucherSold { key, provider } => {
                 after_sale
@@ -119,6 +125,8 @@ impl Sale {
         };
         self.draft(debit, amount);
         self.draft(credit, amount.saturating_neg());
+        let ledger = &mut self.after_sale.ledger;
+        ledger.derive_drafted_transfer(&self.extensions.holders, self.now_ms);
         self.post(Cause::Transfer, OrderId(0));
         no_seats()
     }

@@ -84,6 +84,7 @@ impl Sale {
             self.after_sale.ledger.draft_cash(payment, 1);
         }
         self.after_sale.ledger.draft_loss();
+        self.reset_holders();
         self.post(Cause::Opening, OrderId(0));
     }
 }

@@ -7,11 +7,13 @@ use std::collections::BTreeMap;
 
 use super::service::{SeatsResult, check_len, no_seats};
 use crate::after_sale::{Case, Creditor, DEBTS_MAX, Debt, EventStatus};
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
 use crate::price::sum;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::till::{Method, Purpose, Tender};
 
 impl Sale {
     /// Returns the open debts: those to buyers by order ID, resale profits, then vouchers in the order of their sale.
@@ -142,9 +144,19 @@ impl Sale {
                     self.post(Cause::Transfer, OrderId(0));
                 }
                 Creditor::Buyer { order } => {
-                    let mut money = self.money_of(order);
-                    money.unpaid = unpaid;
-                    self.put_money(order, money);
+                    let change = unpaid.saturating_sub(self.debt(creditor));
+                    self.set_unpaid(order, unpaid);
+                    // The order's partner was credited with this refund, but was not asked to pay it.
+                    if self.has(Feature::AccountHolders)
+                        && let Some(seller) = self.refunding_counter(order)
+                    {
+                        let tender = Tender {
+                            seller,
+                            method: Method::Other,
+                            ..Tender::default()
+                        };
+                        self.add_till_entry(&tender, Purpose::Payout, order, change);
+                    }
                 }
                 Creditor::Voucher { key } => {
                     let change = unpaid.saturating_sub(self.debt(creditor));

@@ -318,6 +318,9 @@ commands! {
     126 SetSectionStatus "set_section_status" Operator Frees Remembered Other 4 =>
         { sections: Vec<u16>, status: crate::plan::SectionStatus, keeps_passes: bool }
         seasons: Ok(()), apply: sale.set_section_status(sections, *status, *keeps_passes, changes);
+    127 RecordHolders "record_holders" Leader Neither Repeated Other 4 =>
+        { holdings: Vec<crate::ledger::holders::Holding> }
+        seasons: Ok(()), apply: sale.record_holders(holdings);
     129 SkipGap "skip_gap" Leader Frees Repeated Other 4 =>
         { since_ms: u64, to_ms: u64 }
         seasons: Ok(()), apply: sale.skip_gap(*since_ms, *to_ms, changes);

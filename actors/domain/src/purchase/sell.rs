@@ -86,13 +86,13 @@ impl Sale {
         held: CheckedHold,
         (own, new): (Link, NewOrder),
         reference: &PaymentReference,
-        payer: Link,
+        (payer, kind): (Link, SourceKind),
         amount: i64,
         changes: &mut Vec<Change>,
     ) -> SeatRuns {
         let order = own.1;
         let seats = self.place_order(held, (order, new), reference, changes);
-        let credit = (amount > 0).then_some((SourceKind::Provider, amount));
+        let credit = (amount > 0).then_some((kind, amount));
         let funds = self.borrow(own, payer, credit.as_slice());
         self.post_funded(order, funds, 0, Cause::Sale);
         self.apply_checkout(order);

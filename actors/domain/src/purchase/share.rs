@@ -30,6 +30,11 @@ impl Sale {
         match source {
             FundSource::Partner => SourceKind::Seller,
             FundSource::Voucher { .. } => SourceKind::Voucher,
+            FundSource::Payment { order }
+                if self.payment(order).and_then(|it| it.transfer()).is_some() =>
+            {
+                SourceKind::BankTransfer
+            }
             FundSource::Payment { .. } | FundSource::Season { .. } => self
                 .borrowed(source)
                 .map_or(SourceKind::Provider, |it| it.kind),
@@ -88,6 +93,7 @@ impl Sale {
         }
         let purchase = self.purchase_mut(order);
         (purchase.id, purchase.parent) = (Some(lender), Some(lender));
+        purchase.has_borrowed_transfer = credits.iter().any(|it| it.0 == SourceKind::BankTransfer);
         purchase.credit = Fund::total(&funds);
         funds
     }

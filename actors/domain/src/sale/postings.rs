@@ -228,7 +228,9 @@ impl Sale {
     /// Drafts the cash that an order's payment holds. A `sign` of 1 adds it, and -1 takes it out.
     pub(crate) fn draft_cash(&mut self, order: OrderId, sign: i64) {
         if let Some(payment) = self.orders.payments().and_then(|it| it.get(order)) {
-            self.after_sale.ledger.draft_cash(payment, sign);
+            let ledger = &mut self.after_sale.ledger;
+            ledger.draft_cash(payment, sign);
+            ledger.derive_payment(&self.extensions.holders, payment, sign);
         }
     }
 
@@ -270,6 +272,9 @@ impl Sale {
             }
             self.after_sale
                 .notify(self.level, self.now_ms, number, OutboxTopic::Posting);
+        }
+        if self.after_sale.ledger.draft_derived() {
+            self.post(Cause::Transfer, order);
         }
     }
 

@@ -75,8 +75,12 @@ impl Sale {
         let currency = self.currency();
         for number in numbers {
             if let Some(posting) = self.ledger().posting(number) {
+                // A provider's fee stays in the report when it passes to the account's holder.
+                let is_passed_on = self.ledger().moves_own_funds(posting);
                 read_posting(posting, |currency, item, amount| {
-                    add(posting.at_ms, currency, item, amount)
+                    if !is_passed_on || item != RevenueItem::ProviderFees {
+                        add(posting.at_ms, currency, item, amount);
+                    }
                 });
             }
             if let Some(order) = self.nth_order(number) {
@@ -175,6 +179,11 @@ fn read_posting(posting: &Posting, mut add: impl FnMut(Currency, RevenueItem, i6
         match leg.account {
             Account::Vouchers => add(leg.currency, Vouchers, credit),
             Account::ProviderCost => add(leg.currency, ProviderFees, debit),
+            // The fee of Stripe Connect comes out of the organiser's share.
+            Account::FeeIncome if posting.cause == Cause::Transfer => {
+                add(leg.currency, Fees, credit);
+                add(leg.currency, Organiser, debit);
+            }
             _ => {}
         }
         let Some(buyer_item) = buyer_item else {

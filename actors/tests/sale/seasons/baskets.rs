@@ -206,6 +206,15 @@ fn transfer_keeps_and_locks_every_hold_for_days() {
     sim.advance(TTL_MS);
     sim.finish();
     assert_eq!(sim.orders(), [Some(Paid); EVENTS]);
+
+    // Another event knows that its refund must be transferred back.
+    sim.apply_ok(1, Service::CancelEvent);
+    sim.apply_ok(1, Service::SweepOrders);
+    sim.finish();
+    let second = &sim.sales[1];
+    assert!(second.is_paid_by_transfer(ORDER));
+    let due = second.borrowed_transfers().map(|it| it.refund_due);
+    assert_eq!(Vec::from_iter(due), [PRICES[1]]);
 }
 
 #[test]

@@ -289,6 +289,14 @@ pub(super) fn memberships() -> [Service; 4] {
     ]
 }
 
+pub(super) fn holders() -> [Service; 1] {
+    let holdings = vec![domain::ledger::holders::Holding {
+        organiser: "Opera".into(),
+        ..Default::default()
+    }];
+    [Service::RecordHolders { holdings }]
+}
+
 pub(super) fn attendance() -> [Service; 2] {
     let (ticket, scan) = (TicketNumber { order: 1, place: 2 }, Some((7, "a".into())));
     [

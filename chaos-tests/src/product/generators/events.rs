@@ -2,6 +2,7 @@
 
 use domain::command::{Command, PlaceHold, Service, SetRoom};
 use domain::ids::{BuyerId, HoldId, SeatRef, VisitorId};
+use domain::ledger::holders::{Holding, PlatformFee};
 use domain::promo_codes::{Target, TargetKind};
 use domain::rejection::Phase;
 use domain::schedule::Schedule;
@@ -10,13 +11,14 @@ use domain::waiting_room::shuffle::Seed;
 use domain::waiting_room::{LaneRules, Plan, Token};
 
 use super::Generator;
-use crate::product::draw::{Draw, cart, standing};
+use crate::product::draw::{Draw, cart, provider, standing};
 use crate::product::fixture::{self, PARTNER, REHEARSAL, STARTS_MS};
 
 pub const GENERATORS: &[Generator] = &[
     (6, change_settings),
     (2, block_seat),
     (1, ask_question),
+    (2, record_holder),
     (2, change_phase),
     (8, |d| rehearse(&d.at(REHEARSAL)?)),
 ];
@@ -44,6 +46,21 @@ fn change_settings(d: &Draw<'_>) -> Option<()> {
         9 => d.send(Service::SetSchedule { schedule }),
         _ => d.send(Service::SkipGap { since_ms: d.now_ms - 1_000, to_ms: d.now_ms + 100 }),
     }
+}
+
+fn record_holder(d: &Draw<'_>) -> Option<()> {
+    let holdings = vec![Holding {
+        provider: provider(),
+        organiser: d.pick(["", "Opera", "Club"])?.into(),
+        fee: d.one_in(2).then_some(PlatformFee {
+            basis_points: 250,
+            fixed: 30,
+            step: 1,
+        }),
+        is_override: d.one_in(4),
+        ..Holding::default()
+    }];
+    d.send(Service::RecordHolders { holdings })
 }
 
 fn ask_question(d: &Draw<'_>) -> Option<()> {

@@ -16,7 +16,7 @@ use crate::{Output, tables};
 
 #[derive(Subcommand, Debug)]
 pub enum Debts {
-    /// List money owed to buyers: refunds that a seller must pay, vouchers of a cancelled event and resale profits.
+    /// List money owed to buyers: refunds by a seller or by bank transfer, vouchers of a cancelled event and resale profits.
     Owed {
         /// Event ID or unique name.
         event: u64,
@@ -71,7 +71,20 @@ pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Output> {
                 );
             }
             let columns = ("debts", "kind debt_id amount partner_id reference order_id");
-            Ok(report(owed, "total", &[columns]))
+            if rows(&owed["transfer_refunds"]).next().is_none() {
+                return Ok(report(owed, "total", &[columns]));
+            }
+            let transfers = ("transfer_refunds", "event_id order_id amount reference");
+            let mut output = report(owed.clone(), "transfer_refunds_total", &[transfers]);
+            output.table += "\nTransfer these back, and record each with `payments record-refund EVENT_ID ORDER_ID`.";
+            if owed["count"] != 0 {
+                output.table = format!(
+                    "{}\n\n{}",
+                    report(owed, "total", &[columns]).table,
+                    output.table
+                );
+            }
+            Ok(output)
         }
         Debts::MarkPaid {
             event,

@@ -20,7 +20,7 @@ pub fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
         "events": events,
         "accounts": accounts,
         "parties": total("parties", "account currency", SUMS),
-        "payouts": total("payouts", "organiser currency", "owed counter_cash net"),
+        "payouts": total("payouts", "organiser currency", "owed counter_cash in_own_accounts net"),
         "debts": total("debts", "organiser kind currency", "count amount"),
     });
     // Only the tables get a total per currency, and each event's title and local times.
@@ -51,8 +51,8 @@ pub fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
     for (list, columns, heading) in [
         (
             "payouts",
-            "organiser owed counter_cash net",
-            "Payouts, if each organiser keeps its counter cash:",
+            "organiser owed counter_cash in_own_accounts net",
+            "Payouts, if each organiser keeps what it holds. A negative net is due from the organiser:",
         ),
         (
             "debts",
@@ -63,6 +63,15 @@ pub fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
         if rows(&json[list]).next().is_some() {
             let part = report(json!({ list: json[list] }), "", &[(list, columns)]);
             table += &format!("\n\n{heading}\n{}", part.table);
+        }
+    }
+    for event in &events {
+        for account in rows(&event["unknown_holders"]) {
+            table += &format!(
+                "\nwarning: event {} counts the removed account {account} as the platform's. \
+                 Confirm or correct that with `money set-holder`",
+                event["event_id"]
+            );
         }
     }
     Output {
@@ -80,6 +89,7 @@ fn add_up(events: &[Value], list: &str, keys: &str, sums: &str) -> Vec<Value> {
         // A node of an earlier release reports only the parties.
         let is_missing = list == "accounts" && event[list].is_null();
         for row in rows(&event[if is_missing { "parties" } else { list }]) {
+            let organiser = row["organiser"].as_str().unwrap_or(organiser);
             let values = keys.split(' ').map(|key| match (key, row[key].as_str()) {
                 ("organiser", _) => organiser.to_owned(),
                 // These accounts have the same name in every event, but must not be summed across organisers. Partner 0

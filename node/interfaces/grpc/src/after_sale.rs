@@ -152,12 +152,7 @@ fn get_case(
     let case = sale.case(id).cloned().unwrap_or_default();
     Ok(pb::GetCaseResponse {
         returned: case.returned,
-        // `at_partner` lists money that the partner handles itself. Its negative amounts are refunds.
-        returned_by_partner: case
-            .at_partner
-            .iter()
-            .map(|(_, amount)| -amount.min(&0))
-            .sum(),
+        returned_by_partner: sale.refunded_by_partner(id),
         resale_profit: case.profit,
         is_disputed: sale.is_disputed(id),
         receipts: case.receipts.into_iter().collect(),

@@ -2,8 +2,8 @@
 
 use actix_web::HttpResponse;
 use domain::after_sale::Creditor;
-use domain::command::Service;
 use onsale_admin::logging::STAFF_ACTIONS_TARGET;
+use onsale_api::ledger::SetAccountHolder;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{
     self, BookTransfer, Collected, DebtPaid, DebtQuery, Period, RefundPaid,
@@ -13,7 +13,6 @@ use onsale_auth::role::Right::*;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::after_sale::apply_service;
 use crate::call::{Call, Handled, Response};
 use crate::policy::needs;
 use crate::route_table::RouteTable;
@@ -27,7 +26,7 @@ pub fn routes(routes: &mut RouteTable) {
         .query::<Page>().response::<responses::PostingList>()
         .summary("Lists ledger postings, up to 1,000 at a time.");
     routes.get("/v1/events/{event_id}/books/settlement", needs(ReadMoney), settlement)
-        .query::<Period>().response::<responses::Settlement>()
+        .query::<Period>().response::<responses::settlement::Settlement>()
         .summary("Returns every account for a period, with the amount owed to each party.");
     routes.get("/v1/events/{event_id}/books/movements", needs(ReadMoney), movements)
         .query::<Collected>().file_response("application/x-ndjson")
@@ -38,8 +37,11 @@ pub fn routes(routes: &mut RouteTable) {
     routes.post("/v1/events/{event_id}/books/close", needs(KeepBooks), close)
         .body::<Period>().response::<Applied>()
         .summary("Closes a settlement period.");
+    routes.post("/v1/events/{event_id}/ledger/holders", needs(KeepBooks), set_holder)
+        .body::<SetAccountHolder>().response::<responses::settlement::HolderChange>()
+        .summary("States whether the platform or the organiser holds a payment account or an IBAN.");
     routes.get("/v1/events/{event_id}/debts", needs(ReadMoney), debts)
-        .query::<DebtQuery>().response::<responses::DebtList>()
+        .query::<DebtQuery>().response::<responses::settlement::DebtList>()
         .summary("Lists unpaid refunds, vouchers and resale profits, up to 1,000 at a time.");
     routes.post("/v1/events/{event_id}/debts/{debt_id}/paid", needs(KeepBooks), debt_paid)
         .body::<DebtPaid>().response::<Applied>()
@@ -124,6 +126,13 @@ async fn close(call: Call) -> Response {
              ends",
         ));
     };
-    let until_ms = until_ms.unwrap_or(0);
-    apply_service(&call, Service::ClosePeriod { until_ms }).await
+    let (event_id, key, until_ms) = (call.event_id()?, call.key, until_ms.unwrap_or(0));
+    call.reply(move |admin| async move { admin.close_period(event_id, key, until_ms).await })
+        .await
+}
+
+async fn set_holder(call: Call) -> Response {
+    let (event_id, key, request) = (call.event_id()?, call.key, call.json()?);
+    call.reply(move |admin| async move { admin.set_account_holder(event_id, key, request).await })
+        .await
 }

@@ -3,19 +3,23 @@
 //! A *posting* is one balanced double-entry record, and a *leg* is its amount on one account. Partner 0 is the
 //! organiser's own counter, so its account is cash that the organiser already holds.
 
+mod settlement;
+
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use domain::after_sale::Creditor;
 use domain::ids::OrderId;
 use domain::ledger::{Account, Cause, Ledger, Leg};
-use domain::till::{HOUSE_BOX_OFFICE, counter_of};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::text::id_text;
 use crate::timestamp;
+
+#[doc(hidden)]
+pub use self::settlement::Parties;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::format_amount as shown;
@@ -66,6 +70,29 @@ impl DebtKind {
             DebtKind::ResaleProfit => Creditor::Reseller { order: OrderId(id) },
         }
     }
+}
+
+/// Names the holder of an account for all of an event's payments.
+#[doc(hidden)]
+#[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SetAccountHolder {
+    /// The name of a payment account, or an IBAN.
+    pub account: String,
+    /// Who receives the money that is paid into it.
+    pub holder: AccountHolder,
+}
+
+#[doc(hidden)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, clap::ValueEnum,
+)]
+#[serde(rename_all = "snake_case")]
+pub enum AccountHolder {
+    #[value(help = "The operator of the platform")]
+    Platform,
+    #[value(help = "The event's organiser")]
+    Organiser,
 }
 
 /// Formats an amount for display, such as `12.50 EUR`.
@@ -142,113 +169,21 @@ pub fn posting(ledger: &Ledger, number: u32) -> Option<Value> {
     }))
 }
 
-/// Returns an account's display name, for readers who do not know the ledger.
-fn account_title(ledger: &Ledger, account: Account, partners: &BTreeMap<u32, String>) -> String {
-    let name = account_name(ledger, account);
-    let (_, suffix) = name.split_once(':').unwrap_or_default();
-    match account {
-        Account::Provider { .. } => format!("Held by {suffix}"),
-        Account::Disputed { .. } => format!("Disputed at {suffix}"),
-        Account::RefundsDue { .. } => format!("Refunds pending at {suffix}"),
-        Account::Unmatched { .. } => format!("Unmatched payments at {suffix}"),
-        Account::Partner { partner } if partner.0 == 0 => "Counter cash".into(),
-        Account::Partner { partner } => partners.get(&partner.0).unwrap_or(&name).clone(),
-        Account::Tax { .. } => format!("VAT {suffix}%"),
-        Account::Bank => "Platform bank account".into(),
-        Account::Organiser => "Organiser".into(),
-        Account::Vouchers => "Unspent vouchers".into(),
-        Account::Seasons => "Clearing between events".into(),
-        Account::ResaleProfit => "Resale sellers".into(),
-        Account::FeeIncome => "Platform fee income".into(),
-        Account::ProviderCost => "Provider fees".into(),
-        Account::PromotionCost => "Platform-funded discounts".into(),
-    }
-}
-
 /// Returns what the organiser, each partner and the tax office are owed for a period. A negative amount is owed by them.
 pub fn settlement(ledger: &Ledger, period_ms: Range<u64>) -> Value {
     full_settlement(ledger, period_ms, &BTreeMap::new())["parties"].take()
 }
 
-/// Returns whether the account belongs to somebody with whom the platform settles.
-fn is_party(account: Account) -> bool {
-    matches!(
-        account,
-        Account::Organiser | Account::Partner { .. } | Account::Tax { .. } | Account::ResaleProfit
-    )
-}
-
-/// What an account is owed: from before a period, and from each kind of posting within it.
-#[derive(Default)]
-struct PeriodSums {
-    before: i64,
-    sold: i64,
-    returned: i64,
-    transferred: i64,
-}
-
-/// Returns the `accounts`, `parties` and `payouts` of a `responses::Settlement`. `partners` has the partners' names.
+/// Returns the `accounts`, `parties` and `payouts` of a `responses::Settlement`, if the platform holds every provider's
+/// account. `partners` has the partners' names.
 pub fn full_settlement(
     ledger: &Ledger,
     period_ms: Range<u64>,
     partners: &BTreeMap<u32, String>,
 ) -> Value {
-    // The organiser also holds the cash of its clerks, so both are settled as one account.
-    let has_clerks = partners
-        .get(&HOUSE_BOX_OFFICE.0)
-        .is_some_and(|name| name == HOUSE_BOX_OFFICE_NAME);
-    let mut owed: BTreeMap<_, PeriodSums> = BTreeMap::new();
-    for posting in ledger.postings().take_while(|it| it.at_ms < period_ms.end) {
-        for leg in posting.legs.iter() {
-            let account = match leg.account {
-                Account::Partner { partner } if has_clerks => Account::Partner {
-                    partner: counter_of(partner),
-                },
-                other => other,
-            };
-            // Within a currency, parties sort first.
-            let key = (leg.currency, !is_party(account), account);
-            let sums = owed.entry(key).or_default();
-            let sum = match posting.cause {
-                _ if posting.at_ms < period_ms.start => &mut sums.before,
-                Cause::Return | Cause::Refund | Cause::Dispute => &mut sums.returned,
-                Cause::Transfer => &mut sums.transferred,
-                _ => &mut sums.sold,
-            };
-            // A credit is negative in the ledger, so subtracting gives what is owed.
-            *sum = sum.wrapping_sub(leg.amount);
-        }
-    }
-    let (mut accounts, mut parties) = (Vec::new(), Vec::new());
-    // For each currency: what the organiser is owed, and the counter cash that is deducted from it.
-    let mut payouts: BTreeMap<_, (i64, i64)> = BTreeMap::new();
-    for ((currency, _, account), sums) in owed {
-        let columns = [sums.before, sums.sold, sums.returned, sums.transferred];
-        let owed = columns.into_iter().fold(0, i64::wrapping_add);
-        match account {
-            Account::Organiser => payouts.entry(currency).or_default().0 = owed,
-            Account::Partner { partner } if partner.0 == 0 => {
-                payouts.entry(currency).or_default().1 = owed.wrapping_neg();
-            }
-            _ => {}
-        }
-        let row = json!({
-            "account": account_name(ledger, account),
-            "name": account_title(ledger, account, partners),
-            "currency": currency_name(currency),
-            "before": sums.before,
-            "sold": sums.sold,
-            "returned": sums.returned,
-            "transferred": sums.transferred,
-            "owed": owed,
-        });
-        if is_party(account) {
-            parties.push(row.clone());
-        }
-        accounts.push(row);
-    }
-    let payouts = payouts.into_iter().map(|(currency, (owed, cash))| {
-        json!({ "currency": currency_name(currency), "owed": owed, "counter_cash": cash, "net": owed.wrapping_sub(cash) })
-    });
-    json!({ "accounts": accounts, "parties": parties, "payouts": payouts.collect::<Value>() })
+    let parties = Parties {
+        partners: partners.clone(),
+        ..Parties::default()
+    };
+    parties.settle(ledger, period_ms)
 }

@@ -22,6 +22,8 @@ mod promo_codes;
 mod reinstate;
 mod search;
 mod seats;
+#[doc(hidden)]
+pub mod settlement;
 mod shedding;
 mod standby;
 mod tickets;

@@ -145,6 +145,9 @@ impl Recording {
         }
         // The payment of a basket or an exchange is valid only with a purchase record. `reinstate` fills it in below.
         let mut extensions = current.extensions.clone();
+        if !plan.report.changes_nothing() {
+            Arc::make_mut(&mut extensions.holders).reinstate(&self.recorded.extensions.holders);
+        }
         for order in &plan.report.changed {
             if self
                 .recorded

@@ -23,6 +23,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use domain::command::{Command, PaymentReference, Service};
 use domain::ids::{OrderId, SaleId};
+use domain::ledger::holders::Holding;
 use domain::price::ShortString;
 use domain::sale::PaymentTask;
 use domain::{ChargeName, Dispute, DisputeStage, Money};
@@ -402,6 +403,13 @@ impl ProviderClient {
 
 #[async_trait]
 impl payment_worker::Providers for ProviderClient {
+    fn holdings(&self, sale: SaleId, currency: &str) -> Vec<Holding> {
+        let offered = self.providers.of_event(sale).into_iter();
+        offered
+            .filter_map(|it| self.providers.holding(sale, it.name.as_str(), currency))
+            .collect()
+    }
+
     fn has_limits(&self, sale: SaleId) -> bool {
         let providers = self.providers.of_event(sale);
         providers.iter().any(|it| it.budget.is_limited())

@@ -496,6 +496,7 @@ impl Route {
                 json!({ "name": "Phone", "events": [node.add_event(OPERA)] })
             }
             (_, "/gate/scans") => json!({ "scans": [] }),
+            (_, "/ledger/holders") => json!({ "account": "sandbox", "holder": "platform" }),
             (_, "/books/close") => json!({}),
             (_, "/books/transfers") => {
                 json!({ "kind": "organiser_paid", "amount": "1", "reference": "r" })

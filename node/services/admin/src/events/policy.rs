@@ -76,6 +76,14 @@ impl Admin {
             Service::SetPolicy { policy }
         };
         let mut applied = self.run_service(event_id, key, command).await?;
+        // A further IBAN may have another holder than the first, so its money must be kept apart from the start.
+        let has_iban = self.read(&replica, |sale, _| {
+            let mut holdings = sale.extensions().holders.records.iter();
+            holdings.any(|it| !it.iban.is_empty())
+        });
+        if has_iban.await? {
+            Box::pin(self.record_holders(event_id)).await?;
+        }
         applied.warnings.extend(warnings);
         Ok(self.with_file_warnings(applied).await)
     }

@@ -87,6 +87,7 @@ impl Admin {
         let mut changed = self.change_locked(caller, event_id, key, change).await?;
         if is_transfer {
             warnings.extend(Box::pin(self.share_saved_codes(event_id)).await?);
+            warnings.extend(Box::pin(self.iban_warning(event_id)).await);
         }
         // A retry also waits until the new organiser's limits apply.
         if sets_owner {

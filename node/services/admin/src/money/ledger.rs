@@ -2,6 +2,7 @@
 //! the sale's actor.
 
 mod debts;
+mod holders;
 mod movements;
 
 use std::sync::Arc;
@@ -63,26 +64,47 @@ impl Admin {
     /// Returns the settlement of a period. By default, it starts at the end of the previous closed period.
     pub async fn settlement(&self, event_id: u64, period: Period) -> Answer<Value> {
         let (from_ms, until_ms) = period.bounds()?;
+        let unknown_holders = self.record_holders(event_id).await?;
         let (ledger, closed_ms) = self.read_ledger(event_id).await?;
+        let holders = self
+            .query(event_id, |sale, _| Arc::clone(&sale.extensions().holders))
+            .await?;
         let end_ms = until_ms.unwrap_or(u64::MAX);
         let from_ms = from_ms.or(closed_ms.iter().copied().rfind(|closed| *closed < end_ms));
-        let map = self.map();
-        let partners = map.partners.values().map(|it| (it.id, it.name.clone()));
-        let (partners, period_ms) = (partners.collect(), from_ms.unwrap_or(0)..end_ms);
-        let mut settlement =
-            blocking(move || ledger::full_settlement(&ledger, period_ms, &partners)).await?;
+        let (map, event) = (self.map(), self.event_entry(event_id)?);
+        let mut organisers = Vec::from_iter(
+            event
+                .details
+                .past
+                .iter()
+                .map(|it| (it.until_ms, it.organiser.clone())),
+        );
+        organisers.push((u64::MAX, event.organiser.clone()));
+        let parties = ledger::Parties {
+            partners: map
+                .partners
+                .values()
+                .map(|it| (it.id, it.name.clone()))
+                .collect(),
+            organisers,
+            holders,
+        };
+        let period_ms = from_ms.unwrap_or(0)..end_ms;
+        let mut settlement = blocking(move || parties.settle(&ledger, period_ms)).await?;
         // Only the current debts are known, so they are left out of a period with an end, whose report must not change.
         let debts = match until_ms {
             Some(_) => json!([]),
             None => {
-                self.query(event_id, |sale, _| DebtTotals::read(sale).json())
-                    .await?
+                self.query(event_id, |sale, _| {
+                    DebtTotals::read(sale).with_transfers(sale).json()
+                })
+                .await?
             }
         };
         let show = |at_ms: Option<u64>| at_ms.map(|at_ms| timestamp::format(at_ms as i64));
         Ok(json!({
             "event_id": event_id,
-            "organiser": self.event_entry(event_id)?.organiser,
+            "organiser": event.organiser_at(end_ms - 1),
             "from": show(from_ms),
             "until": show(until_ms),
             "is_closed": closed_ms.last().is_some_and(|closed| end_ms <= *closed),
@@ -90,7 +112,21 @@ impl Admin {
             "parties": settlement["parties"].take(),
             "payouts": settlement["payouts"].take(),
             "debts": debts,
+            "unknown_holders": unknown_holders,
         }))
+    }
+
+    /// Closes a settlement period. An `until_ms` of 0 means now.
+    #[doc(hidden)]
+    pub async fn close_period(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        until_ms: u64,
+    ) -> Answer<responses::Applied> {
+        self.record_holders(event_id).await?;
+        self.run_service(event_id, key, Service::ClosePeriod { until_ms })
+            .await
     }
 
     async fn event_currency(&self, event_id: u64) -> Answer<prices::Currency> {
@@ -194,12 +230,35 @@ impl Admin {
         request: BookTransfer,
     ) -> Answer<responses::Applied> {
         let currency = self.event_currency(event_id).await?;
-        let provider = request.provider.as_deref();
-        let provider = provider.map(|it| self.provider(event_id, it)).transpose()?;
+        self.record_holders(event_id).await?;
+        let holders = self
+            .query(event_id, |sale, _| Arc::clone(&sale.extensions().holders))
+            .await?;
+        // The last fees and payouts of an account arrive after it was deleted.
+        let provider = request.provider.as_deref().map(|name| {
+            let known = holders
+                .records
+                .iter()
+                .find(|it| it.iban.is_empty() && it.provider.is(name));
+            known.map_or_else(|| self.provider(event_id, name), |it| Ok(it.provider))
+        });
+        let provider = provider.transpose()?;
+        let organiser = request.organiser.clone();
         let partner = request.partner_id.map(|id| self.partner_id(id));
         let partner = partner.transpose()?;
         let code = request.code.clone().unwrap_or_default();
         let mut service = request.into_service(&currency, provider, partner)?;
+        if let Some(organiser) = organiser {
+            self.direct_payout(event_id, &mut service, organiser.trim())
+                .await?;
+        }
+        if let Service::RecordTransfer {
+            transfer: Transfer::TaxPassedOn { .. },
+            ..
+        } = service
+        {
+            self.require_feature(domain::Feature::AccountHolders)?;
+        }
         // A voucher is identified by a key that is derived from its code, which needs the sale's state.
         if let Service::RecordTransfer {
             transfer: Transfer::VoucherSold { key: voucher, .. },
@@ -222,7 +281,10 @@ impl Admin {
                 .run_explaining_amount(event_id, key, service, amount, limit)
                 .await;
         }
-        self.run_service(event_id, key, service).await
+        let applied = self.run_service(event_id, key, service).await?;
+        // The account may be new to this event.
+        self.record_holders(event_id).await?;
+        Ok(applied)
     }
 
     /// Finds a provider that serves the event. An empty name selects the event's default.

@@ -33,7 +33,8 @@ pub struct Draft {
     entry: OutboxEntry,
     order: Option<OrderId>,
     subject: Subject,
-    reversal: Option<Reversal>,
+    /// With the part of its refund that a counter pays in place of the order's partner.
+    reversal: Option<(Reversal, i64)>,
     /// Set for an email that confirms a whole basket, or concerns its payment.
     pub(super) basket: Option<Arc<Basket>>,
     /// The recipient. Empty until `decrypt`.
@@ -164,7 +165,10 @@ impl Draft {
             entry,
             order,
             subject,
-            reversal,
+            reversal: reversal.zip(order).map(|(reversal, order)| {
+                let by_counter = sale.refunded_by_counter(order, &reversal);
+                (reversal, by_counter)
+            }),
             to: Person::default(),
         })
     }
@@ -272,8 +276,12 @@ impl Draft {
         {
             (data["amount"], data["credit"]) = (amount.into(), credit.into());
         }
-        if let Some(reversal) = &self.reversal {
+        if let Some((reversal, by_counter)) = &self.reversal {
             reversals::describe(&mut data, reversal);
+            if *by_counter > 0 {
+                data["refund"]["seller"] = (reversal.by_partner - by_counter).into();
+                data["refund"]["counter"] = (*by_counter).into();
+            }
         }
         let id_suffix = if self.has_stable_id {
             fingerprint(self.entry, self.order)

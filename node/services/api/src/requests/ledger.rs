@@ -19,8 +19,8 @@ const VOUCHER_LEN_MIN: usize = 12;
 #[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BookTransfer {
-    /// provider_fee, provider_payout, organiser_paid, partner_paid, commission_back, tax_paid, resale_profit_paid,
-    /// counter_cash_kept or voucher_sold.
+    /// provider_fee, provider_payout, organiser_paid, organiser_paid_in, partner_paid, commission_back, tax_paid,
+    /// tax_passed_on, resale_profit_paid, counter_cash_kept or voucher_sold.
     pub kind: String,
     /// A decimal amount, such as 12.50. A negative amount reverses the direction.
     #[arg(allow_hyphen_values = true)]
@@ -40,6 +40,10 @@ pub struct BookTransfer {
     /// The voucher's code: at least 12 letters and digits.
     #[arg(long)]
     pub code: Option<String>,
+    /// The organiser that was paid or has paid in, if the event has since moved to another.
+    #[arg(long)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub organiser: Option<String>,
 }
 
 #[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
@@ -128,6 +132,13 @@ impl BookTransfer {
                 Transfer::ProviderPayout { provider }
             }
             ("organiser_paid", None, None, None, None) => Transfer::OrganiserPaid,
+            ("organiser_paid_in", None, None, None, None) => {
+                direction = -1;
+                Transfer::OrganiserPaid
+            }
+            ("tax_passed_on", None, None, Some(rate_ppm), None) => {
+                Transfer::TaxPassedOn { rate_ppm }
+            }
             ("resale_profit_paid", None, None, None, None) => Transfer::ResaleProfitPaid,
             ("partner_paid", None, Some(partner), None, None) => Transfer::PartnerPaid { partner },
             ("commission_back", None, Some(partner), None, None) => {
@@ -152,10 +163,10 @@ impl BookTransfer {
             }
             _ => {
                 return Err(Problem::bad_request(
-                    "kind: must be organiser_paid, counter_cash_kept or resale_profit_paid alone, \
+                    "kind: must be organiser_paid, organiser_paid_in, counter_cash_kept or resale_profit_paid alone, \
                      provider_fee or provider_payout with a \
-                     provider, partner_paid or commission_back with a partner, tax_paid with a rate, or voucher_sold with a \
-                     code of at least 12 letters and digits",
+                     provider, partner_paid or commission_back with a partner, tax_paid or tax_passed_on with a rate, \
+                     or voucher_sold with a code of at least 12 letters and digits",
                 ));
             }
         };

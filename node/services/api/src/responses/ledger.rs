@@ -60,7 +60,7 @@ pub struct Payout {
     pub owed: i64,
     /// Counter takings, less refunds, that have not been settled.
     pub counter_cash: i64,
-    /// `owed` less `counter_cash`. A negative amount is due from the organiser.
+    /// `owed` less `counter_cash` and `in_own_accounts`. A negative amount is due from the organiser.
     pub net: i64,
 }
 

@@ -19,6 +19,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
     let Extensions {
         // Open transactions are ended by `converge`, and later ones are reinstated.
         protocol: _,
+        // Undone with the ledger, and reinstated with it. Only those that an operator named are not recorded again.
+        holders,
         // Undone with their orders, and reinstated with them.
         purchases: _,
         // Undone, and reinstated with their orders and payments.
@@ -53,6 +55,9 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         // Undone. At worst, a person who was erased later can buy up to a limit again.
         erased_buyers: _,
     } = base;
+    let mut later_holders = last.holders.records.iter().skip(holders.records.len());
+    let has_override = later_holders.any(|it| it.is_override);
+    undone.record_if_changed("holders of accounts", has_override);
     undone.list_and_pause("seating plan", plan.revisions != last.plan.revisions);
     let cancelled = |plan: &PlanState| plan.sections(SectionStatus::Cancelled).count();
     let has_more = cancelled(&last.plan) > cancelled(plan);
@@ -127,6 +132,7 @@ pub fn remove_opening_time(extensions: &mut Extensions) {
 pub fn settings_of(last: Extensions) -> Extensions {
     Extensions {
         protocol: Arc::default(),
+        holders: last.holders,
         purchases: Arc::default(),
         baskets: Arc::default(),
         add_ons: None,
@@ -161,6 +167,8 @@ pub fn reinstate(
 ) {
     let Extensions {
         protocol,
+        // `reapply` has merged them.
+        holders: _,
         // `reinstate_purchases` takes those of the changed orders.
         purchases: _,
         checkout_terms,

@@ -68,6 +68,13 @@ impl LiveAccount {
         })
     }
 
+    pub(super) fn connect(&self) -> Option<&payments::account::Connect> {
+        match &self.settings {
+            AccountConfig::Stripe { connect, .. } => connect.as_ref(),
+            _ => None,
+        }
+    }
+
     pub(super) fn kind(&self) -> &'static str {
         self.settings.kind()
     }

@@ -11,7 +11,9 @@ use std::time::Duration;
 
 use cluster::map::Map;
 use domain::ids::SaleId;
+use domain::ledger::holders::{Holding, PlatformFee};
 use onsale_auth::breaker::{Breaker, Breakers, Kind};
+use payments::account::Connect;
 use payments::account::wire::Message;
 use proto::log::v1::PutPaymentAccount;
 use tokio::time::Instant;
@@ -186,6 +188,31 @@ impl Providers {
     pub fn for_event(&self, sale: SaleId, name: &str) -> Option<Arc<Provider>> {
         self.get(name)
             .filter(|provider| self.serves(provider, sale))
+    }
+
+    /// Returns who holds one of an event's accounts today, and the platform's fee for payments in `currency`.
+    #[doc(hidden)]
+    pub fn holding(&self, sale: SaleId, name: &str, currency: &str) -> Option<Holding> {
+        let (provider, map) = (self.for_event(sale, name)?, self.map());
+        let (organiser, from_ms) = match map.payment_accounts.get(provider.name.as_str()) {
+            Some(account) => (account.organiser.clone(), account.changed_at_ms),
+            None => {
+                let (_, owner) = self.configured.iter().find(|it| it.0.name.is(name))?;
+                (owner.clone().unwrap_or_default(), 0)
+            }
+        };
+        let connect = provider.live_account().and_then(|it| it.connect());
+        Some(Holding {
+            provider: provider.name,
+            organiser,
+            fee: connect.map(|it| PlatformFee {
+                basis_points: it.fee_basis_points,
+                fixed: it.fee_fixed,
+                step: Connect::fee_step(currency),
+            }),
+            from_ms,
+            ..Holding::default()
+        })
     }
 
     /// Returns whether an account may hold an event's payments. Configured accounts are always trusted.

@@ -20,6 +20,12 @@ pub struct Connect {
 }
 
 impl Connect {
+    /// Returns the unit of which a fee must be a multiple.
+    #[doc(hidden)]
+    pub fn fee_step(currency: &str) -> i64 {
+        step(currency)
+    }
+
     /// Returns the platform's fee, rounded down to an amount that Stripe accepts. It never exceeds the payment.
     pub fn fee(&self, terms: &PaymentTerms) -> i64 {
         let share = terms.amount.saturating_mul(self.fee_basis_points.into()) / 10_000;

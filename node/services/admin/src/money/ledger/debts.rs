@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use domain::Sale;
 use domain::after_sale::Debt;
+use domain::ids::PartnerId;
+use domain::{Money, Payment, Sale};
 use onsale_api::ledger::DebtKind;
 use onsale_api::operation::Answer;
 use onsale_api::requests::{self, DebtQuery};
@@ -43,6 +44,15 @@ impl DebtTotals {
         }
     }
 
+    /// Adds the bank transfers to this event that must be paid back, to the refunds.
+    pub(super) fn with_transfers(mut self, sale: &Sale) -> DebtTotals {
+        for (_, money) in owed_transfers(sale).filter(|(_, it)| it.currency() == self.currency) {
+            let (count, sum) = self.kinds.entry(DebtKind::Refund).or_default();
+            (*count, *sum) = (*count + 1, sum.saturating_add(money.amount));
+        }
+        self
+    }
+
     pub(crate) fn count(&self, kind: DebtKind) -> u64 {
         self.kinds.get(&kind).map_or(0, |(count, _)| *count)
     }
@@ -60,31 +70,107 @@ impl Admin {
         let id = query.debt_id.as_deref();
         let id = id.map(|id| requests::id("debt_id", id)).transpose()?;
         let partner = query.partner_id.map(|id| self.partner_id(id)).transpose()?;
-        let is_wanted = move |debt: &Debt| {
+        let is_wanted = move |sale: &Sale, debt: &Debt| {
             id.is_none_or(|id| id == DebtKind::of(debt.creditor).1)
-                && (partner.is_none() || partner == debt.partner)
+                && (partner.is_none() || partner == payer(sale, debt))
         };
         let list = self.query(event_id, move |sale, _| {
             let (mut rows, mut count, mut total) = (Vec::new(), 0, 0_i64);
-            for debt in sale.debts().filter(is_wanted) {
+            for debt in sale.debts().filter(|debt| is_wanted(sale, debt)) {
                 (count, total) = (count + 1, total.saturating_add(debt.amount));
                 // `count` and `total` cover all matching debts. Only `rows` is limited to the requested page.
                 if count > query.offset && rows.len() < ROWS_MAX {
                     rows.push(row(sale, debt));
                 }
             }
-            let DebtTotals { currency, unassigned, .. } = DebtTotals::read(sale);
+            let DebtTotals {
+                currency,
+                unassigned,
+                ..
+            } = DebtTotals::read(sale);
             // Unassigned payouts belong to no particular debt, so they reduce only the unfiltered total.
             if id.is_none() && partner.is_none() {
                 total -= unassigned;
             }
-            json!({ "currency": currency, "count": count, "total": total, "unassigned": unassigned, "debts": rows })
+            let mut transfers = if partner.is_none() {
+                transfer_rows(sale, event_id, id)
+            } else {
+                Vec::new()
+            };
+            let amounts = transfers.iter().filter(|row| row["currency"] == currency);
+            let amounts = amounts.filter_map(|row| row["amount"].as_i64());
+            let transfers_total = amounts.fold(0, i64::saturating_add);
+            transfers.truncate(ROWS_MAX);
+            json!({
+                "currency": currency,
+                "count": count,
+                "total": total,
+                "unassigned": unassigned,
+                "debts": rows,
+                "transfer_refunds": transfers,
+                "transfer_refunds_total": transfers_total,
+            })
         });
         list.await
     }
 }
 
+/// Returns the partner or counter that must pay a debt, or `None` for the platform.
+fn payer(sale: &Sale, debt: &Debt) -> Option<PartnerId> {
+    let (order, partner) = debt.order.zip(debt.partner)?;
+    Some(sale.refunding_counter(order).unwrap_or(partner))
+}
+
+/// Returns what must be paid back of each bank transfer to this event.
+fn owed_transfers(sale: &Sale) -> impl Iterator<Item = (&Payment, Money)> {
+    sale.owing_payments().flat_map(|payment| {
+        payment.charges.iter().filter_map(move |charge| {
+            let (amount, provider) = (charge.owed(), payment.provider_of(charge));
+            (amount > 0 && provider.is(Payment::BANK_TRANSFER)).then_some((
+                payment,
+                Money {
+                    amount,
+                    ..charge.money
+                },
+            ))
+        })
+    })
+}
+
+/// Lists the refunds by bank transfer, including those for which another event has the payment.
+fn transfer_rows(sale: &Sale, event_id: u64, order: Option<u128>) -> Vec<Value> {
+    let row = |event_id: u64, order: u128, money: Money, reference: &str| {
+        json!({
+            "event_id": event_id,
+            "order_id": id_text(order),
+            "amount": money.amount,
+            "currency": money.currency(),
+            "reference": reference,
+        })
+    };
+    let is_wanted = |id: u128| order.is_none_or(|order| order == id);
+    let (mut rows, currency) = (Vec::new(), crate::money::currency(sale).0);
+    for (payment, money) in owed_transfers(sale).filter(|(it, _)| is_wanted(it.order.0)) {
+        let reference = payment.transfer().map_or("", |it| &it.reference);
+        rows.push(row(event_id, payment.order.0, money, reference));
+    }
+    for share in sale
+        .borrowed_transfers()
+        .filter(|it| it.refund_due > 0 && is_wanted(it.order.0))
+    {
+        let (event, order) = share.lender;
+        rows.push(row(
+            event.0,
+            order.0,
+            Money::new(&currency, share.refund_due),
+            "",
+        ));
+    }
+    rows
+}
+
 fn row(sale: &Sale, debt: Debt) -> Value {
+    let payer = payer(sale, &debt);
     let (kind, id) = DebtKind::of(debt.creditor);
     // Show the order's payment reference if there is one, except for a voucher, which keeps its own reference.
     let order = debt.order.filter(|_| kind != DebtKind::Voucher);
@@ -97,7 +183,7 @@ fn row(sale: &Sale, debt: Debt) -> Value {
         "kind": kind,
         "debt_id": id_text(id),
         "amount": debt.amount,
-        "partner_id": debt.partner.map(|partner| partner.0),
+        "partner_id": payer.map(|partner| partner.0),
         "order_id": debt.order.map(|order| id_text(order.0)),
         "reference": reference,
     })

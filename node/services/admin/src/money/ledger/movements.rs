@@ -5,7 +5,7 @@ use std::collections::HashMap;
 
 use domain::after_sale::FundSource;
 use domain::ids::{OrderId, PartnerId};
-use domain::ledger::{Account, Ledger};
+use domain::ledger::{Account, Cause, Ledger};
 use domain::season::SeasonStatus;
 use domain::{ChargeDisposition, DisputeStage, Payment, Sale};
 use payments::PaymentId;
@@ -23,7 +23,7 @@ pub type PostingTimes = HashMap<OrderId, Vec<(i64, u64)>>;
 
 pub fn posting_times(ledger: &Ledger) -> PostingTimes {
     let mut times = PostingTimes::new();
-    for posting in ledger.postings() {
+    for posting in ledger.postings().filter(|it| it.cause != Cause::Transfer) {
         let legs = posting.legs.iter();
         let at_provider = legs.filter(|leg| matches!(leg.account, Account::Provider { .. }));
         for leg in at_provider {

@@ -92,11 +92,10 @@ pub async fn of_event(admin: &Admin, caller: &Operator, event_id: u64) -> Answer
     let select = move |sale: &Sale, _: u64| {
         let sees_only_own_orders = scope.is_some_and(|scope| scope.is_confined(sale));
         collect_refunds(sale, |order, partner| {
-            // The counter refunds the orders that the venue's own counter (partner 0) sold, that were imported, for
-            // which another partner's counter collected money, or whose money passed through a till.
+            // The counter refunds the orders that the venue's own counter (partner 0) sold, that were imported, or
+            // whose money passed through a till.
             let is_refunded_at_counter = counter_of(partner) == PartnerId(0)
                 || sale.is_imported(order)
-                || sale.collected_by_other_counters(order) > 0
                 || sale.till_entries(order).next().is_some();
             // Clerks always see their own partner's debts. They see other counter refunds unless they are limited to
             // their own orders, but never another partner's lease (seats assigned to it for offline sale).

@@ -413,9 +413,7 @@ impl Facts {
         }
         self.is_rotating_only = sale.is_rotating_only(order.id);
         self.has_new_seats = sale.moved_ticket_numbers(order.id).is_some();
-        self.is_bank_transfer = sale
-            .payment(order.id)
-            .is_some_and(|it| it.transfer().is_some());
+        self.is_bank_transfer = sale.is_paid_by_transfer(order.id);
         self.tickets = tickets;
         Some(())
     }

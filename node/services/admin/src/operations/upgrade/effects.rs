@@ -46,6 +46,8 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         StableMessageIds => vec![],
         // It makes a difference only after the next change of date or policy.
         AwaitedBuyers => vec![],
+        // It changes settlements, and nothing that a buyer or a partner sees.
+        AccountHolders => vec![],
         // Only new requests use it.
         CounterSections => vec![],
         CounterGroups => when(|sale, _| sale.policy().groups.is_some()),

@@ -1,0 +1,271 @@
+//! Records who holds each account into which buyers pay, and drafts the legs that follow from it.
+//!
+//! A command posts as if the platform held every account. A second, *derived* posting then corrects that. It is a pure
+//! function of a payment and the holders, so it does not matter whether they are recorded before or after the money.
+//!
+//! A ledger account keeps its first holder for good. The money of any other holder moves to an account of its own.
+
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::{Account, Cause, Currency, Ledger, Leg, Posting};
+use crate::orders::{Charge, Payment};
+use crate::price::{ShortString, prorate, sum};
+use crate::sale::Sale;
+
+// The released `Account` cannot grow, so these two are numbered like providers. No provider's name has an underscore.
+/// What an organiser has received in its own bank account, or spent on its own providers' fees.
+pub const OWN_FUNDS: &str = "organiser_funds";
+/// The unspent value of gift cards, which the organiser has been credited with in advance.
+pub const GIFT_CARD_COVER: &str = "gift_card_cover";
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Holders {
+    /// Oldest first.
+    pub records: Vec<Holding>,
+    /// The end of the periods that were closed before the first record. They keep the payouts that they had.
+    pub closed_ms: u64,
+}
+
+/// The holder of one account.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Holding {
+    pub provider: ShortString,
+    /// Empty unless the provider is `Payment::BANK_TRANSFER`.
+    pub iban: String,
+    /// Empty for the platform.
+    pub organiser: String,
+    pub fee: Option<PlatformFee>,
+    /// It applies to the payments that start from this time on.
+    pub from_ms: u64,
+    /// An operator has named the holder of all the account's payments. Their fees stay.
+    pub is_override: bool,
+}
+
+/// The part of each charge that the provider passes to the platform, as Stripe Connect does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PlatformFee {
+    pub basis_points: u32,
+    pub fixed: i64,
+    /// The fee is rounded down to a multiple of this.
+    pub step: i64,
+}
+
+stored!(Holders: records closed_ms);
+stored!(Holding: provider iban organiser fee from_ms is_override);
+stored!(PlatformFee: basis_points fixed step);
+
+/// Returns the name of the account that has one holder's part of another.
+pub fn sub_account(name: &str, organiser: &str) -> ShortString {
+    let hash = xxh3_64(organiser.as_bytes()) as u32;
+    ShortString::new(&format!("{name:.38}#{hash:08x}")).unwrap_or_default()
+}
+
+impl PlatformFee {
+    /// Returns what the platform keeps of a charge. Only the refunds that Onsale requests return a part of the fee.
+    fn kept(self, charge: &Charge) -> i64 {
+        let amount = charge.money.amount;
+        let share = amount
+            .saturating_mul(self.basis_points.into())
+            .saturating_div(10_000);
+        let fee = share.saturating_add(self.fixed).min(amount).max(0);
+        let fee = fee.saturating_sub(fee.checked_rem(self.step).unwrap_or(0));
+        let refunds = charge.refunds().filter(|refund| refund.is_done);
+        let refunded = sum(refunds.map(|refund| refund.amount));
+        fee.saturating_sub(prorate(fee, refunded, amount))
+    }
+}
+
+impl Holders {
+    /// Returns the organiser that holds a ledger account, an empty name for the platform, or `None` if it is unknown.
+    pub fn holder(&self, account: ShortString) -> Option<&str> {
+        let first = self.records.iter().find(|it| it.provider == account);
+        let is_part = |it: &&Holding| {
+            [it.provider.as_str(), OWN_FUNDS]
+                .iter()
+                .any(|name| sub_account(name, &it.organiser) == account)
+        };
+        let found = first.or_else(|| self.records.iter().find(is_part));
+        found.map(|it| it.organiser.as_str())
+    }
+
+    /// Returns the record that applies to a payment which starts at `at_ms`.
+    pub(crate) fn find(
+        &self,
+        provider: ShortString,
+        iban: &str,
+        is_override: bool,
+        at_ms: u64,
+    ) -> Option<&Holding> {
+        self.records.iter().rfind(|it| {
+            it.provider == provider
+                && it.iban == iban
+                && it.is_override == is_override
+                && it.from_ms <= at_ms
+        })
+    }
+
+    /// Returns whether a holding would change anything. Only an operator changes the holder of an IBAN.
+    pub fn is_new(&self, new: &Holding) -> bool {
+        let last = self.find(new.provider, &new.iban, new.is_override, u64::MAX);
+        last.is_none_or(|last| {
+            (new.iban.is_empty() || new.is_override)
+                && (&last.organiser, last.fee) != (&new.organiser, new.fee)
+        })
+    }
+
+    fn holding(&self, provider: ShortString, iban: &str, at_ms: u64) -> Option<&Holding> {
+        let find = |is_override| self.find(provider, iban, is_override, at_ms);
+        find(true).or_else(|| find(false))
+    }
+
+    /// Adds what a restore has undone. The accounts that were recorded differently since then stay as they are.
+    pub fn reinstate(&mut self, recorded: &Holders) {
+        if recorded.records.starts_with(&self.records) {
+            return self.clone_from(recorded);
+        }
+        let is_lost = |it: &&Holding| {
+            self.find(it.provider, &it.iban, it.is_override, u64::MAX)
+                .is_none()
+        };
+        let lost = Vec::from_iter(recorded.records.iter().filter(is_lost).cloned());
+        self.records.extend(lost);
+    }
+}
+
+impl Ledger {
+    /// Returns the name of the provider to which an account belongs.
+    #[doc(hidden)]
+    pub fn provider_name(&self, account: Account) -> Option<ShortString> {
+        self.providers.get(account.provider()? as usize).copied()
+    }
+
+    /// Returns whether a posting moves costs or payouts to or from an organiser's own funds.
+    pub(crate) fn moves_own_funds(&self, posting: &Posting) -> bool {
+        let mut names = posting
+            .legs
+            .iter()
+            .filter_map(|leg| self.provider_name(leg.account));
+        posting.cause == Cause::Transfer && names.any(|name| name.as_str().starts_with(OWN_FUNDS))
+    }
+
+    /// Drafts the derived legs of a payment, multiplied by `sign`.
+    pub(crate) fn derive_payment(&mut self, holders: &Holders, payment: &Payment, sign: i64) {
+        if holders
+            .records
+            .iter()
+            .all(|it| it.organiser.is_empty() && it.fee.is_none())
+        {
+            return;
+        }
+        for charge in &payment.charges {
+            let (name, at_ms) = (payment.provider_of(charge), payment.asked_at_ms);
+            let transfer = payment.transfer().filter(|_| name == payment.provider);
+            let iban = transfer.map_or("", |it| it.account.iban.as_str());
+            let Some(holding) = holders.holding(name, iban, at_ms) else {
+                continue;
+            };
+            let outer = core::mem::take(&mut self.drafted);
+            self.draft_charges(payment, core::slice::from_ref(charge), 1);
+            let legs = core::mem::replace(&mut self.drafted, outer);
+            let provider = self.derive_legs(holders, holding, &legs, sign);
+            if let Some(fee) = holders.find(name, iban, false, at_ms).and_then(|it| it.fee) {
+                let (currency, fee) = (charge.money.currency, fee.kept(charge).wrapping_mul(sign));
+                self.derive(Account::Organiser, Account::FeeIncome, currency, fee);
+                self.derive(Account::Bank, Account::Provider { provider }, currency, fee);
+            }
+        }
+    }
+
+    /// Drafts the derived legs of a provider's fee, payout or voucher that an operator has recorded, if these are one.
+    pub(crate) fn derive_transfer(
+        &mut self,
+        holders: &Holders,
+        legs: &[Leg],
+        at_ms: u64,
+        sign: i64,
+    ) {
+        if let [first, second] = legs
+            && let Some(name) = self
+                .provider_name(first.account)
+                .xor(self.provider_name(second.account))
+            && let Some(holding) = holders.holding(name, "", at_ms)
+        {
+            self.derive_legs(holders, holding, legs, sign);
+        }
+    }
+
+    /// Works like `derive_transfer` for the current draft.
+    pub(crate) fn derive_drafted_transfer(&mut self, holders: &Holders, now_ms: u64) {
+        let legs = self.drafted.clone();
+        self.derive_transfer(holders, &legs, now_ms, 1);
+    }
+
+    /// Moves legs to their holder's accounts. Returns the holder's number as a provider.
+    fn derive_legs(
+        &mut self,
+        holders: &Holders,
+        holding: &Holding,
+        legs: &[Leg],
+        sign: i64,
+    ) -> u32 {
+        let (name, organiser) = (holding.provider, holding.organiser.as_str());
+        let provider = if holders.holder(name) == Some(organiser) {
+            self.provider(name)
+        } else {
+            self.provider(sub_account(name.as_str(), organiser))
+        };
+        for leg in legs {
+            let own = match leg.account {
+                Account::Provider { .. } => Account::Provider { provider },
+                Account::Disputed { .. } => Account::Disputed { provider },
+                Account::RefundsDue { .. } => Account::RefundsDue { provider },
+                Account::Unmatched { .. } => Account::Unmatched { provider },
+                Account::Bank | Account::ProviderCost if !organiser.is_empty() => {
+                    Account::Provider {
+                        provider: self.provider(sub_account(OWN_FUNDS, organiser)),
+                    }
+                }
+                other => other,
+            };
+            self.derive(
+                own,
+                leg.account,
+                leg.currency,
+                leg.amount.wrapping_mul(sign),
+            );
+        }
+        provider
+    }
+
+    fn derive(&mut self, debit: Account, credit: Account, currency: Currency, amount: i64) {
+        if debit != credit && amount != 0 {
+            core::mem::swap(&mut self.drafted, &mut self.derived);
+            self.draft(debit, currency, amount);
+            self.draft(credit, currency, amount.wrapping_neg());
+            core::mem::swap(&mut self.drafted, &mut self.derived);
+        }
+    }
+
+    /// Moves the derived legs into the empty draft. Returns whether there are any.
+    pub(crate) fn draft_derived(&mut self) -> bool {
+        self.drafted.append(&mut self.derived);
+        !self.drafted.is_empty()
+    }
+}
+
+impl Sale {
+    /// Credits the organiser with a change in the unspent value of its gift cards, after the next posting.
+    pub(crate) fn draft_gift_card_cover(&mut self, amount: i64) {
+        if amount != 0 {
+            let currency = self.currency();
+            let ledger = &mut self.after_sale.ledger;
+            let provider = ledger.provider(ShortString::new(GIFT_CARD_COVER).unwrap_or_default());
+            ledger.derive(
+                Account::Provider { provider },
+                Account::Organiser,
+                currency,
+                amount,
+            );
+        }
+    }
+}

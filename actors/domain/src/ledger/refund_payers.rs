@@ -1,0 +1,97 @@
+//! Decides who pays the refunds that no provider pays: the order's partner, another counter, or a bank account's holder.
+
+use crate::after_sale::{Creditor, FundSource, Reversal};
+use crate::ids::{OrderId, PartnerId};
+use crate::orders::{Payment, Payments};
+use crate::price::sum;
+use crate::purchase::{Share, SourceKind};
+use crate::sale::Sale;
+use crate::till::{TillEntry, counter_of};
+
+impl Sale {
+    /// Returns an order's entries in the tills of others than its partner.
+    fn other_till_entries(&self, order: OrderId) -> impl DoubleEndedIterator<Item = &TillEntry> {
+        let own = self.orders.get(order).map(|it| counter_of(it.partner));
+        self.till_entries(order)
+            .filter(move |it| Some(counter_of(it.tender.seller)) != own)
+    }
+
+    /// Returns the counter that pays an order's owed refunds in place of its partner, because it has handled its money.
+    #[doc(hidden)]
+    pub fn refunding_counter(&self, order: OrderId) -> Option<PartnerId> {
+        let last = self.other_till_entries(order).next_back()?;
+        self.lease(order)
+            .is_err()
+            .then(|| counter_of(last.tender.seller))
+    }
+
+    /// Returns the total of an order's refunds that its partner pays itself.
+    #[doc(hidden)]
+    pub fn refunded_by_partner(&self, order: OrderId) -> i64 {
+        let flows = self.partner_cash_flows(order).into_iter();
+        let refunds = paid_out(flows.map(|(_, amount)| amount));
+        let by_others = paid_out(self.other_till_entries(order).map(|it| it.amount));
+        let owed = self
+            .refunding_counter(order)
+            .map_or(0, |_| self.debt(Creditor::Buyer { order }));
+        refunds
+            .saturating_sub(by_others)
+            .saturating_sub(owed)
+            .max(0)
+    }
+
+    /// Returns the part of a reversal's `by_partner` that another counter pays.
+    #[doc(hidden)]
+    pub fn refunded_by_counter(&self, order: OrderId, reversal: &Reversal) -> i64 {
+        let not_paid_at_once = |it: &Reversal| {
+            let entries = self
+                .other_till_entries(order)
+                .filter(|entry| entry.at_ms == it.at_ms);
+            it.by_partner
+                .saturating_sub(paid_out(entries.map(|entry| entry.amount)))
+                .max(0)
+        };
+        // A counter takes over only what is still owed, so the partner's total covers the oldest refunds.
+        let earlier = self
+            .reversals(order)
+            .iter()
+            .take_while(|it| *it != reversal);
+        let left = self
+            .refunded_by_partner(order)
+            .saturating_sub(sum(earlier.map(not_paid_at_once)));
+        reversal
+            .by_partner
+            .saturating_sub(not_paid_at_once(reversal).min(left).max(0))
+    }
+
+    /// Returns the payments with a refund that is due or stopped.
+    #[doc(hidden)]
+    pub fn owing_payments(&self) -> impl Iterator<Item = &Payment> {
+        self.orders.payments().into_iter().flat_map(Payments::owing)
+    }
+
+    /// Returns the shares in other events' bank transfers.
+    #[doc(hidden)]
+    pub fn borrowed_transfers(&self) -> impl Iterator<Item = &Share> {
+        let shares = self.extensions.purchases.shares.values();
+        shares.filter(|it| it.kind == SourceKind::BankTransfer)
+    }
+
+    /// Returns whether an order, or the purchase that it descends from, was paid by bank transfer to any event.
+    #[doc(hidden)]
+    pub fn is_paid_by_transfer(&self, order: OrderId) -> bool {
+        let first = self.first_order(order);
+        let is_transfer = |source| self.source_kind(source) == SourceKind::BankTransfer;
+        [order, first]
+            .into_iter()
+            .any(|order| is_transfer(FundSource::Payment { order }))
+            || self
+                .purchase(first)
+                .is_some_and(|it| it.has_borrowed_transfer)
+    }
+}
+
+/// Adds up the negative amounts, as a positive number.
+fn paid_out(amounts: impl Iterator<Item = i64>) -> i64 {
+    sum(amounts.map(|amount| amount.min(0))).saturating_neg()
+}

@@ -1,0 +1,179 @@
+//! Tells an event who holds its accounts. The payment worker does so for providers as payments start; this covers bank
+//! accounts, the payments of earlier releases, and an operator's corrections.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use domain::command::{Service, Transfer};
+use domain::ids::{IdempotencyKey, SaleId};
+use domain::ledger::holders::{Holders, Holding, OWN_FUNDS, sub_account};
+use domain::price::ShortString;
+use domain::{Feature, Payment, Sale};
+use onsale_api::ledger::{AccountHolder, SetAccountHolder};
+use onsale_api::operation::Answer;
+use onsale_api::problem::Problem;
+use serde_json::{Value, json};
+
+use crate::Admin;
+
+/// The accounts that an event uses.
+struct Accounts {
+    holders: Arc<Holders>,
+    currency: String,
+    providers: Vec<ShortString>,
+    /// The IBANs that buyers were given.
+    ibans: BTreeSet<String>,
+    next_iban: Option<String>,
+}
+
+impl Accounts {
+    fn read(sale: &Sale, _: u64) -> Accounts {
+        let payments = (0..sale.payment_slot_count()).filter_map(|index| sale.payment_at(index));
+        let ibans =
+            BTreeSet::from_iter(payments.filter_map(|it| Some(&it.transfer()?.account.iban)));
+        let mut providers = sale.ledger().providers().to_vec();
+        // Only the ledger's own names have these characters.
+        providers.retain(|it| !it.as_str().contains(['_', '#']) && !it.is(Payment::TEST_PROVIDER));
+        let terms = sale.policy().bank_transfer.as_ref();
+        Accounts {
+            holders: Arc::clone(&sale.extensions().holders),
+            currency: crate::money::currency(sale).0,
+            providers,
+            ibans: ibans.into_iter().cloned().collect(),
+            next_iban: terms.map(|it| it.account.iban.clone()),
+        }
+    }
+}
+
+fn bank_account(iban: String, organiser: &str) -> Holding {
+    Holding {
+        provider: ShortString::new(Payment::BANK_TRANSFER).unwrap_or_default(),
+        iban,
+        organiser: organiser.to_owned(),
+        ..Holding::default()
+    }
+}
+
+impl Admin {
+    /// Records the holders that an event lacks. Returns the payment accounts whose holder nobody knows any more.
+    pub(crate) async fn record_holders(&self, event_id: u64) -> Answer<Vec<String>> {
+        if self.require_feature(Feature::AccountHolders).is_err() {
+            return Ok(Vec::new());
+        }
+        let used = self.query(event_id, Accounts::read).await?;
+        let organiser = self.event_entry(event_id)?.organiser;
+        // An event without an organiser may have been prepared for one, with that organiser's IBAN.
+        let next = used.next_iban.filter(|_| !organiser.is_empty());
+        let ibans = used.ibans.into_iter().chain(next);
+        let mut holdings = Vec::from_iter(ibans.map(|iban| bank_account(iban, &organiser)));
+        let mut unknown = Vec::new();
+        for name in used.providers {
+            match self
+                .providers()
+                .holding(SaleId(event_id), name.as_str(), &used.currency)
+            {
+                Some(holding) => holdings.push(holding),
+                None if used.holders.holder(name).is_none() => {
+                    unknown.push(name.as_str().to_owned())
+                }
+                None => {}
+            }
+        }
+        holdings.retain(|it| used.holders.is_new(it));
+        if !holdings.is_empty() {
+            self.run_service(
+                event_id,
+                IdempotencyKey(0),
+                Service::RecordHolders { holdings },
+            )
+            .await?;
+        }
+        Ok(unknown)
+    }
+
+    /// Returns a warning if buyers are asked to pay into an IBAN that is not the organiser's.
+    pub(crate) async fn iban_warning(&self, event_id: u64) -> Option<String> {
+        let used = self.query(event_id, Accounts::read).await.ok()?;
+        let iban = used.next_iban?;
+        let records = used.holders.records.iter().filter(|it| it.iban == iban);
+        let holder = &records.max_by_key(|it| it.is_override)?.organiser;
+        (*holder != self.event_entry(event_id).ok()?.organiser).then(|| {
+            let holder = if holder.is_empty() { "the platform" } else { holder };
+            format!(
+                "buyers still pay into {iban}, which belongs to {holder}. Change the IBAN in the policy, or its \
+                 holder with `onsale ctl money set-holder`"
+            )
+        })
+    }
+
+    #[doc(hidden)]
+    pub async fn set_account_holder(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        request: SetAccountHolder,
+    ) -> Answer<Value> {
+        self.require_feature(Feature::AccountHolders)?;
+        let mut used = self.query(event_id, Accounts::read).await?;
+        let offered = self.providers().of_event(SaleId(event_id));
+        used.providers.extend(offered.iter().map(|it| it.name));
+        used.ibans.extend(used.next_iban);
+        let organiser = match request.holder {
+            AccountHolder::Platform => String::new(),
+            AccountHolder::Organiser => self.event_entry(event_id)?.organiser,
+        };
+        let name = request.account.trim();
+        let iban = name
+            .replace(|it: char| !it.is_alphanumeric(), "")
+            .to_uppercase();
+        let mut holding = match used.providers.into_iter().find(|it| it.is(name)) {
+            Some(provider) => Holding {
+                provider,
+                organiser,
+                ..Holding::default()
+            },
+            None if used.ibans.contains(&iban) => bank_account(iban, &organiser),
+            None => return Ok(json!({ "is_used": false })),
+        };
+        holding.is_override = true;
+        let holdings = vec![holding];
+        self.run_service(event_id, key, Service::RecordHolders { holdings })
+            .await?;
+        Ok(json!({ "is_used": true }))
+    }
+
+    /// Makes a payout go to the named organiser. The account `organiser` is the current one's, so a former organiser is
+    /// paid into its own funds.
+    pub(super) async fn direct_payout(
+        &self,
+        event_id: u64,
+        service: &mut Service,
+        organiser: &str,
+    ) -> Answer<()> {
+        let Service::RecordTransfer {
+            transfer: transfer @ Transfer::OrganiserPaid,
+            amount,
+            ..
+        } = service
+        else {
+            let reason = "organiser: applies only to organiser_paid and organiser_paid_in";
+            return Err(Problem::bad_request(reason).into());
+        };
+        let event = self.event_entry(event_id)?;
+        let holders = self
+            .query(event_id, |sale, _| Arc::clone(&sale.extensions().holders))
+            .await?;
+        let is_holder =
+            !organiser.is_empty() && holders.records.iter().any(|it| it.organiser == organiser);
+        if !event.has_belonged_to(organiser) && !is_holder {
+            let reason =
+                "organiser: has no part in this event. Use the name that the settlement shows";
+            return Err(Problem::bad_request(reason).into());
+        }
+        if organiser != event.organiser {
+            let provider = sub_account(OWN_FUNDS, organiser);
+            (*transfer, *amount) = (Transfer::ProviderPayout { provider }, -*amount);
+        }
+        Ok(())
+    }
+}

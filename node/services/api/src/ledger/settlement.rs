@@ -1,0 +1,170 @@
+//! Derives who owes whom from a ledger's balances and the holders of its accounts. Amounts are in minor units.
+//!
+//! Everybody settles with the platform. An organiser is paid its share, less what it already holds.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
+
+use domain::ledger::holders::{GIFT_CARD_COVER, Holders, OWN_FUNDS, sub_account};
+use domain::ledger::{Account, Cause, Ledger};
+use domain::till::{HOUSE_BOX_OFFICE, counter_of};
+use serde_json::{Value, json};
+
+use super::{HOUSE_BOX_OFFICE_NAME, account_name, currency_name};
+
+/// Everybody who can hold an event's money.
+#[derive(Default)]
+pub struct Parties {
+    /// The partners' names.
+    pub partners: BTreeMap<u32, String>,
+    /// The event's organisers, each with the time until which it owns the postings. Oldest first.
+    pub organisers: Vec<(u64, String)>,
+    pub holders: Arc<Holders>,
+}
+
+/// What an account is owed: from before a period, and from each kind of posting within it.
+#[derive(Default)]
+struct PeriodSums {
+    before: i64,
+    sold: i64,
+    returned: i64,
+    transferred: i64,
+}
+
+impl Parties {
+    /// Returns the `accounts`, `parties` and `payouts` of a `responses::Settlement`.
+    pub fn settle(&self, ledger: &Ledger, period_ms: Range<u64>) -> Value {
+        // The organiser also holds the cash of its clerks, so both are settled as one account.
+        let has_clerks = self
+            .partners
+            .get(&HOUSE_BOX_OFFICE.0)
+            .is_some_and(|name| name == HOUSE_BOX_OFFICE_NAME);
+        let holders = self.provider_holders(ledger, period_ms.end);
+        let mut owed: BTreeMap<_, PeriodSums> = BTreeMap::new();
+        for posting in ledger.postings().take_while(|it| it.at_ms < period_ms.end) {
+            let owner = self
+                .organisers
+                .iter()
+                .find(|(until_ms, _)| posting.at_ms < *until_ms);
+            let owner = owner.map_or("", |(_, name)| name.as_str());
+            for leg in posting.legs.iter() {
+                let account = match leg.account {
+                    Account::Partner { partner } if has_clerks => Account::Partner {
+                        partner: counter_of(partner),
+                    },
+                    other => other,
+                };
+                let organiser = match account {
+                    Account::Organiser => Some(owner),
+                    Account::Partner { partner } if partner.0 == 0 => Some(owner),
+                    _ => account.provider().and_then(|at| *holders.get(at as usize)?),
+                };
+                // Within a currency, parties sort first.
+                let key = (leg.currency, !is_party(account), account, organiser);
+                let sums = owed.entry(key).or_default();
+                let sum = match posting.cause {
+                    _ if posting.at_ms < period_ms.start => &mut sums.before,
+                    Cause::Return | Cause::Refund | Cause::Dispute => &mut sums.returned,
+                    Cause::Transfer => &mut sums.transferred,
+                    _ => &mut sums.sold,
+                };
+                // A credit is negative in the ledger, so subtracting gives what is owed.
+                *sum = sum.wrapping_sub(leg.amount);
+            }
+        }
+        let (mut accounts, mut parties) = (Vec::new(), Vec::new());
+        // What each organiser is owed, and what it holds at its counter and in its own accounts.
+        let mut payouts: BTreeMap<_, [i64; 3]> = BTreeMap::new();
+        for ((currency, _, account, organiser), sums) in owed {
+            let columns = [sums.before, sums.sold, sums.returned, sums.transferred];
+            let owed = columns.into_iter().fold(0, i64::wrapping_add);
+            if let Some(organiser) = organiser {
+                let [share, cash, held] = payouts.entry((currency, organiser)).or_default();
+                match account {
+                    Account::Organiser => *share = owed,
+                    Account::Partner { .. } => *cash = owed.wrapping_neg(),
+                    // Refunds that are due and unmatched money are credits, so the holder keeps enough to pay them.
+                    _ => *held = held.wrapping_sub(owed),
+                }
+            }
+            let row = json!({
+                "account": account_name(ledger, account),
+                "name": account_title(ledger, account, &self.partners),
+                "organiser": organiser,
+                "currency": currency_name(currency),
+                "before": sums.before,
+                "sold": sums.sold,
+                "returned": sums.returned,
+                "transferred": sums.transferred,
+                "owed": owed,
+            });
+            if is_party(account) {
+                parties.push(row.clone());
+            }
+            accounts.push(row);
+        }
+        let payouts = payouts
+            .into_iter()
+            .map(|((currency, organiser), [owed, cash, held])| {
+                json!({
+                    "organiser": organiser,
+                    "currency": currency_name(currency),
+                    "owed": owed,
+                    "decimals": units::currency::exponent(&currency_name(currency)).unwrap_or(0),
+                    "counter_cash": cash,
+                    "in_own_accounts": held,
+                    "net": owed.wrapping_sub(cash).wrapping_sub(held),
+                })
+            });
+        json!({ "accounts": accounts, "parties": parties, "payouts": payouts.collect::<Value>() })
+    }
+
+    /// Returns the organiser that holds each of the ledger's providers, or `None` for the platform.
+    fn provider_holders(&self, ledger: &Ledger, end_ms: u64) -> Vec<Option<&str>> {
+        let is_recorded = end_ms > self.holders.closed_ms;
+        let holders = ledger.providers().iter().map(|&account| {
+            let mut organisers = self.organisers.iter().map(|(_, name)| name.as_str());
+            let owner = organisers.find(|name| sub_account(OWN_FUNDS, name) == account);
+            owner.or(self
+                .holders
+                .holder(account)
+                .filter(|name| is_recorded && !name.is_empty()))
+        });
+        holders.collect()
+    }
+}
+
+/// Returns whether the account belongs to somebody with whom the platform settles.
+fn is_party(account: Account) -> bool {
+    matches!(
+        account,
+        Account::Organiser | Account::Partner { .. } | Account::Tax { .. } | Account::ResaleProfit
+    )
+}
+
+/// Returns an account's display name, for readers who do not know the ledger.
+fn account_title(ledger: &Ledger, account: Account, partners: &BTreeMap<u32, String>) -> String {
+    let name = account_name(ledger, account);
+    let (_, suffix) = name.split_once(':').unwrap_or_default();
+    let suffix = suffix.split('#').next().unwrap_or_default();
+    match account {
+        _ if suffix == OWN_FUNDS => "Organiser's own funds".into(),
+        _ if suffix == GIFT_CARD_COVER => "Gift card money credited to the organiser".into(),
+        Account::Provider { .. } => format!("Held by {suffix}"),
+        Account::Disputed { .. } => format!("Disputed at {suffix}"),
+        Account::RefundsDue { .. } => format!("Refunds pending at {suffix}"),
+        Account::Unmatched { .. } => format!("Unmatched payments at {suffix}"),
+        Account::Partner { partner } if partner.0 == 0 => "Counter cash".into(),
+        Account::Partner { partner } => partners.get(&partner.0).unwrap_or(&name).clone(),
+        Account::Tax { .. } => format!("VAT {suffix}%"),
+        Account::Bank => "Platform bank account".into(),
+        Account::Organiser => "Organiser".into(),
+        Account::Vouchers => "Unspent vouchers".into(),
+        Account::Seasons => "Clearing between events".into(),
+        Account::ResaleProfit => "Resale sellers".into(),
+        Account::FeeIncome => "Platform fee income".into(),
+        Account::ProviderCost => "Provider fees".into(),
+        Account::PromotionCost => "Platform-funded discounts".into(),
+    }
+}

@@ -1,0 +1,72 @@
+//! The ledger's responses for the OpenAPI document, with the fields that the released types cannot take.
+
+use schemars::JsonSchema;
+
+use super::DebtTotal;
+
+#[derive(JsonSchema)]
+pub struct Settlement {
+    pub event_id: u64,
+    pub organiser: String,
+    pub from: Option<String>,
+    pub until: Option<String>,
+    pub is_closed: bool,
+    /// Every account. In each currency, each column sums to zero.
+    pub accounts: Vec<Party>,
+    /// The accounts of the organiser, partners, tax offices and resale sellers.
+    pub parties: Vec<Party>,
+    pub payouts: Vec<Payout>,
+    /// Money that is owed to buyers now. The accounts already include it. Empty if `until` is set.
+    pub debts: Vec<DebtTotal>,
+    /// Payment accounts that were removed before their holder was recorded. They count as the platform's.
+    pub unknown_holders: Vec<String>,
+}
+
+/// What the platform must pay an organiser, which keeps the money that it holds.
+#[derive(JsonSchema)]
+pub struct Payout {
+    pub organiser: String,
+    #[serde(flatten)]
+    pub amounts: super::Payout,
+    /// The currency's number of decimals.
+    pub decimals: u32,
+    /// What buyers have paid into the organiser's own accounts, less refunds and what the platform has taken from them.
+    pub in_own_accounts: i64,
+}
+
+/// The amount owed to one party. A negative amount is due from that party.
+#[derive(JsonSchema)]
+pub struct Party {
+    /// The organiser that owns or holds the account, if any.
+    pub organiser: Option<String>,
+    #[serde(flatten)]
+    pub account: super::Party,
+}
+
+#[derive(JsonSchema)]
+pub struct DebtList {
+    #[serde(flatten)]
+    pub debts: super::DebtList,
+    /// The first 1,000 bank transfers that must be paid back by hand. `count` and `total` do not include them.
+    pub transfer_refunds: Vec<TransferRefund>,
+    /// The sum of all of them.
+    pub transfer_refunds_total: i64,
+}
+
+#[derive(JsonSchema)]
+pub struct TransferRefund {
+    /// The event that has the payment, which lists the refund too. Record it there.
+    pub event_id: u64,
+    /// The order in that event.
+    pub order_id: String,
+    pub amount: i64,
+    pub currency: String,
+    /// The payment's reference, if this event has the payment.
+    pub reference: String,
+}
+
+#[derive(JsonSchema)]
+pub struct HolderChange {
+    /// False if the event does not use the account, so that nothing has changed.
+    pub is_used: bool,
+}
