@@ -13,6 +13,7 @@ mod customers;
 pub(crate) mod draw;
 pub(crate) mod fixture;
 pub mod generators;
+mod gift_cards;
 mod inventory;
 mod members;
 pub mod memory;

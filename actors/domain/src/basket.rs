@@ -40,7 +40,7 @@ pub struct Basket {
 pub struct BasketPart {
     pub event: SaleId,
     pub hold: HoldId,
-    /// The price that the buyer was shown, in minor units.
+    /// The price that the buyer was shown, less what a gift card pays, in minor units.
     pub total: i64,
 }
 
@@ -258,13 +258,21 @@ impl Sale {
         {
             return Err(Rejection::GroupOpen);
         }
+        self.basket_credit(basket, own)?;
+        Ok(held)
+    }
+
+    /// Returns what a gift card pays for this event's part, which must be the rest of its price.
+    pub(crate) fn basket_credit(&self, basket: &Basket, own: BasketPart) -> Result<i64, Rejection> {
         let price = self.orders.owed_for(own.hold).ok_or(Rejection::NoPrices)?;
         if price.currency != basket.currency {
             return Err(Rejection::AnotherCurrency);
         }
-        if price.amount != own.total {
+        let credit = price.amount.saturating_sub(own.total);
+        let reserved = self.reserved_gift_card(own.hold, basket.order);
+        if credit != 0 && reserved.is_none_or(|(_, amount)| amount != credit) {
             return Err(Rejection::SeasonPriceDiffers);
         }
-        Ok(held)
+        Ok(credit)
     }
 }

@@ -28,6 +28,8 @@ pub struct Extensions {
     /// `None` unless the event is a membership plan, or a member has used it.
     pub memberships: Option<Arc<crate::memberships::Memberships>>,
     pub series: Arc<SeriesInbox>,
+    /// `None` until the event issues or accepts a gift card.
+    pub gift_cards: Option<Arc<crate::gift_cards::GiftCards>>,
     pub season_cards: Arc<crate::season::card::SeasonCards>,
     pub renewals: crate::season::renewal::Renewals,
     pub baskets: Arc<crate::basket::Baskets>,
@@ -53,6 +55,7 @@ stored!(Extensions:
     memberships
     plan
     series
+    gift_cards
     season_cards
     renewals
     baskets

@@ -43,6 +43,7 @@ pub fn check(sale: &Sale) -> Vec<Violation> {
     sale.check_moved_orders(&mut claim);
     sale.check_waitlist(&mut claim);
     sale.check_memberships(&mut claim);
+    sale.check_gift_cards(&mut claim);
     if let Some(organiser) = sale.organiser() {
         organiser.customers.check(&mut claim);
     }

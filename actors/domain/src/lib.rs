@@ -81,6 +81,8 @@ pub mod exchange;
 #[doc(hidden)]
 pub mod extensions;
 mod features;
+#[doc(hidden)]
+pub mod gift_cards;
 pub mod hold;
 mod hold_request;
 mod id_table;
@@ -130,6 +132,7 @@ pub mod series_inbox;
 #[doc(hidden)]
 pub mod shared_codes;
 mod sizes;
+mod sorted_table;
 pub mod state;
 mod tag_index;
 mod ticket;

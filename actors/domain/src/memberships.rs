@@ -19,6 +19,7 @@ use crate::ids::{HoldId, OrderId, SaleId};
 use crate::organiser::{Organiser, Query};
 use crate::price::ShortString;
 use crate::sale::Sale;
+use crate::sorted_table::Table;
 use crate::stored::Stored;
 use crate::violation::InvariantReporter;
 
@@ -69,56 +70,6 @@ pub struct Memberships {
 stored!(Plan: class term tickets_per_event entry offsets);
 stored!(MembershipChange: 1 Plan { plan }, 2 Cards { cards });
 stored!(Memberships: plan cards last_day classes claims holds_by_card cards_by_hold visits);
-
-/// A map that is cheap to clone. An entry's flag is always false; true marks the end of a key's range.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Table<K: Copy + Ord, V: Copy + Ord>(ChunkedSet<((K, bool), Option<V>)>);
-
-impl<K: Copy + Ord, V: Copy + Ord> Default for Table<K, V> {
-    fn default() -> Self {
-        Table(ChunkedSet::default())
-    }
-}
-
-impl<K: Copy + Ord, V: Copy + Ord> Table<K, V> {
-    fn get(&self, key: K) -> Option<V> {
-        self.0
-            .range(((key, false), None)..=((key, true), None))
-            .next()?
-            .1
-    }
-
-    fn remove(&mut self, key: K) {
-        self.0.remove(&((key, false), self.get(key)));
-    }
-
-    fn set(&mut self, key: K, value: V) {
-        self.remove(key);
-        self.0.insert(((key, false), Some(value)));
-    }
-
-    fn iter(&self) -> impl Iterator<Item = (K, V)> {
-        self.0
-            .iter()
-            .filter_map(|((key, _), value)| Some((key, value?)))
-    }
-}
-
-impl<K: Copy + Ord + Stored, V: Copy + Ord + Stored> Stored for Table<K, V> {
-    fn put(&self, out: &mut Vec<u8>) {
-        Vec::from_iter(self.iter()).put(out);
-    }
-
-    fn take(bytes: &mut &[u8]) -> Option<Self> {
-        let entries = Vec::<(K, V)>::take(bytes).filter(|it| it.is_sorted_by(|a, b| a.0 < b.0))?;
-        Some(Table(
-            entries
-                .into_iter()
-                .map(|(key, value)| ((key, false), Some(value)))
-                .collect(),
-        ))
-    }
-}
 
 impl Plan {
     pub(crate) fn is_valid(&self) -> bool {

@@ -46,6 +46,7 @@ pub struct Organiser {
     pub halls: Arc<halls::Halls>,
     pub mappings: mappings::Mappings,
     pub offers: offers::Offers,
+    pub gift_cards: Arc<crate::gift_cards::Books>,
     pub series: Arc<series::SeriesTable>,
     /// Whether it has taken over the cash sessions and halls that an earlier release kept in the cluster map.
     pub is_migrated: bool,
@@ -59,6 +60,7 @@ stored!(Organiser:
     tills
     halls
     offers
+    gift_cards
     series
     is_migrated
     customers
@@ -107,6 +109,8 @@ queries! {
     40 offers::ListOffers,
     41 offers::GetAllowance,
     42 offers::GetOfferCodes,
+    155 crate::gift_cards::FindCards,
+    156 crate::gift_cards::ListCards,
     20 series::GetSeries,
     21 series::GetReports,
     50 customers::FindCustomers,

@@ -333,7 +333,7 @@ rejections! {
              soon, or it is a season ticket, an exchange or a resale. Choose another payment method";
     /// Unless `wait_ms` is 0, the organiser has that long to answer, and the same request can still succeed.
     127 CodeUnconfirmed { wait_ms: u64 => a }
-        Conflict Later "the promo code is shared with other events, and cannot be checked right now. Try again \
+        Conflict Later "the code is shared with other events, and cannot be checked right now. Try again \
              shortly, or continue without it";
     128 AddressUnverified
         Conflict Never "the buyer must verify this email address before they can continue";
@@ -348,6 +348,11 @@ rejections! {
         Conflict Never "the event's plan, prices or policy changed in the meantime. Review the change again";
     133 MemberLimit { left: u32 => a }
         Conflict Never "the membership does not cover this many member tickets for the event. Choose fewer";
+    134 GiftCardSpent
+        Conflict Never "the gift card has been used, or is reserved for an order, so its purchase cannot be refunded";
+    135 NotForGiftCards
+        Conflict Never "this is not possible with a gift card. Cards carry no tax, cannot buy other cards, and are \
+             refunded only by staff, each in full. A refund to a card needs a payment in the same event";
 }
 
 impl Rejection {

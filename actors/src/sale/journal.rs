@@ -47,6 +47,13 @@ impl StateImage {
         if state.extensions.organiser.is_some() || !state.extensions.protocol.is_idle() {
             return false;
         }
+        let gift_cards = state.extensions.gift_cards.iter();
+        if gift_cards
+            .flat_map(|it| it.entries())
+            .any(|(_, it)| it.net() != 0 || it.written_off != 0)
+        {
+            return false;
+        }
         let is_on_sale = matches!(state.phase, Phase::Open | Phase::Paused);
         let mut payments = state.payments.iter();
         // `office` is the after-sale state.

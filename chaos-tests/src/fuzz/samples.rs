@@ -353,6 +353,7 @@ fn samples_of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
                     .chain(services::memberships())
                     .chain([domain::command::Service::LeaveTestMode { secret: [8; 32] }])
                     .chain(services::counter_sales())
+                    .chain(services::gift_cards())
                     .chain(services::plan())
                     .chain(services::payments()),
             );

@@ -68,6 +68,9 @@ fn simulate(seed: u64) -> Result<Report, String> {
     for step in 0..STEPS {
         if step == upgrade_at {
             sim.upgrade(seed);
+            if seed % 8 == 5 {
+                sim.run_now(super::gift_cards::start_selling);
+            }
         }
         sim.step()?;
         for (cuts, backup) in &mut backups {

@@ -248,6 +248,7 @@ impl BasketWork {
             Some(held) => held,
             None => sale.check_basket_hold(basket, own)?,
         };
+        sale.basket_credit(basket, own)?;
         let (link, new) = ((own.event, order), sale.orders.check_unplaced(order)?);
         if cx.is_coordinator() {
             self.check_commit(sale, cx)?;

@@ -9,6 +9,7 @@ use crate::sale::Sale;
 
 impl Sale {
     pub(super) fn cancel_event(&mut self, changes: &mut Vec<Change>) -> SeatsResult {
+        self.check_not_gift_cards()?;
         self.changing = true;
         let header = &mut self.after_sale.header;
         // `fate` is the event's status. Resetting `swept` makes `SweepOrders` start again at the first order.

@@ -30,6 +30,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         self.check_on_sale(SaleAction::Purchase, [], self.now_ms)?;
+        self.check_not_gift_cards()?;
         let seller = self.policy().seller(request.partner);
         if seller.is_none_or(|seller| seller.kind != SellerKind::PointOfSale) {
             return Err(Rejection::NoPointOfSale);

@@ -106,6 +106,7 @@ impl Sale {
             currency: self.currency(),
             amount: checked.due,
         };
+        self.release_gift_card(cmd.hold, Some(cmd.order));
         let deal = Some(Box::new(cmd.deal.clone()));
         self.orders
             .await_payment(new, &checked.owner, provider, money, deal, self.now_ms);
@@ -177,6 +178,10 @@ impl Sale {
         // Set by an exchange: the old order with its goodwill refunds, and the premium that it carried.
         let (mut exchanged, mut moved_premium) = (None, None);
         let (cause, mut funds) = match trade {
+            Redemption::GiftCard { credit } => {
+                let fund = self.spend_gift_card(owner.id, order, credit);
+                (Cause::Sale, Vec::from_iter(fund))
+            }
             Redemption::Voucher { key, credit } => {
                 self.credit_voucher(key, credit.saturating_neg());
                 let (source, amount) = (FundSource::Voucher { key }, credit);

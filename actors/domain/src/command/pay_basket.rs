@@ -53,6 +53,8 @@ impl Sale {
         } else {
             None
         };
+        let has_gift_card = self.basket_credit(basket, own)? > 0;
+        self.release_gift_card(own.hold, has_gift_card.then_some(order));
         if event != basket.first() {
             return no_seats();
         }

@@ -169,6 +169,7 @@ impl Sale {
                     payments.schedule_refund(order, amount, false, now_ms);
                 }
             });
+            self.withdraw_refund_cards(order, amount);
             self.after_sale.ledger.draft_loss();
             self.post(Cause::Refund, order);
         }

@@ -38,6 +38,10 @@ impl Sale {
 
     pub(super) fn refund_amount(&mut self, order: OrderId, amount: i64) -> SeatsResult {
         let max = self.refundable(order)?;
+        // After a void, staff can pay back the unspent part of a gift card.
+        if amount > self.retained_amount(order) {
+            self.check_not_gift_cards()?;
+        }
         let is_on_step = amount == max || self.round_down_to_step(order, amount) == amount;
         if !self.has(Feature::GoodwillRefunds) || !(1..=max).contains(&amount) || !is_on_step {
             return Err(Rejection::AmountNotAllowed {

@@ -71,7 +71,9 @@ impl Sale {
             }
             RefundTerms::Void => {
                 let plan = self.check_staff_refund(order, places)?;
-                self.check_unused(order, &plan.tickets)?;
+                if !self.sells_gift_cards() {
+                    self.check_unused(order, &plan.tickets)?;
+                }
                 // An order from an exchange has no `Sale` entry in the till, so it cannot be voided, which would bypass
                 // the refund policy.
                 let sold = self
@@ -95,6 +97,7 @@ impl Sale {
         let plan = self.check_counter_refund(cmd.order, &cmd.places, cmd.terms, self.now_ms)?;
         let quote = self.counter_quote(&plan, 0);
         quote.check(cmd.difference)?;
+        self.reserve_refunded_cards(&plan)?;
         let purpose = if cmd.terms == RefundTerms::Void {
             Purpose::Void
         } else {

@@ -21,6 +21,7 @@ impl Sale {
         self.orders.check_paid(order, request.partner)?;
         let ticket = self.ticket_of(order, place)?;
         self.check_unleased(order)?;
+        self.check_not_gift_cards()?;
         self.check_reissue(&ticket)?;
 
         self.changing = true;

@@ -29,6 +29,7 @@ impl Sale {
         self.extensions.memberships = self.memberships().and_then(|it| it.without_orders());
         self.extensions.corrections = Default::default();
         self.clear_waitlist();
+        self.reset_gift_cards();
         self.extensions.moved = Default::default();
         self.recheck_add_ons();
         self.extensions.checkout_terms = Default::default();

@@ -28,10 +28,14 @@ impl Sale {
         if self.orders.is_current_list(list) {
             return Ok(true);
         }
+        if !list.list.suits_gift_cards() {
+            self.check_not_gift_cards()?;
+        }
         let prices = self.orders.prices().filter(|prices| {
             prices.are_used()
                 || self.after_sale.transfers.len() > 0
                 || self.after_sale.vouchers.len() > 0
+                || self.gift_entries().next().is_some()
         });
         if let Some(current) = prices.and_then(|prices| prices.list(prices.version())) {
             // Earnings in two currencies cannot be added up.

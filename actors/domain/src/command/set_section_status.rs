@@ -62,6 +62,7 @@ impl Sale {
         let mut changed = BTreeMap::from_iter(named.iter().map(|it| (*it, status)));
         if status == Cancelled {
             self.check_no_import()?;
+            self.check_not_gift_cards()?;
             let remains = |day: &u16| !named.contains(day) && self.section_status(*day) < Cancelled;
             let is_lost = |day: &u16| named.contains(day) && self.section_status(*day) < Cancelled;
             for pass in self

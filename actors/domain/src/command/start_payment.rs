@@ -47,6 +47,7 @@ impl Sale {
         let slow = self.check_slow_payment((order, held.hold()), provider, None)?;
 
         self.changing = true;
+        self.release_gift_card(id, None);
         let hold = held.hold();
         let (deadline_ms, seats) = (hold.deadline_ms, hold.seats.clone());
         self.orders

@@ -437,6 +437,16 @@ commands! {
     166 HoldRenewal "hold_renewal" Partner Frees Remembered Other 4 =>
         { hold: HoldId, buyer: crate::ids::BuyerId, code: u128, cart: Box<CounterCart> }
         seasons: Ok(()), apply: sale.hold_renewal(request, (*hold, *buyer), *code, cart, changes);
+    167 ReserveGiftCard "reserve_gift_card" Partner Neither Repeated Other 4 =>
+        { hold: HoldId, order: OrderId, organiser: SaleId, card: u128, amount_max: i64 }
+        // The command runs the season checks itself, because a retry must pass.
+        seasons: Ok(()), apply: sale.reserve_gift_card((partner, *hold), *organiser, (*order, *card), *amount_max);
+    168 IssueGiftCards "issue_gift_cards" Operator Neither Repeated Other 4 =>
+        { organiser: SaleId, secret: [u8; 32], issue: crate::gift_cards::Issue }
+        seasons: Ok(()), apply: sale.issue_gift_cards(*organiser, *secret, issue);
+    169 RefundToGiftCard "refund_to_gift_card" Operator Frees Remembered Other 4 =>
+        { order: OrderId, places: Vec<u16> }
+        seasons: sale.check_unpinned_order(*order), apply: sale.refund_to_gift_card(*order, places, changes);
     170 NotePayment "note_payment" Provider Neither Repeated Other 3 =>
         { order: OrderId, provider: ShortString, note: PaymentNote }
         seasons: Ok(()), apply: sale.note_payment(*order, *provider, note, changes);
@@ -522,6 +532,9 @@ commands! {
     204 ListMembershipPlan "list_membership_plan" Operator Neither Repeated Other 4 =>
         { event: SaleId }
         seasons: Ok(()), apply: sale.list_membership_plan(*event);
+    205 BlockGiftCard "block_gift_card" Operator Neither Remembered Other 4 =>
+        { is_test: bool, number: u32, is_blocked: bool }
+        seasons: Ok(()), apply: sale.block_gift_card(*is_test, *number, *is_blocked);
     210 ListOfferEvents "list_offer_events" Leader Neither Repeated Other 4 =>
         { map_version: u64, events: crate::organiser::offers::Events }
         seasons: Ok(()), apply: sale.list_offer_events(*map_version, events);

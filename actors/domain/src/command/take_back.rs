@@ -56,6 +56,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         let plan = self.check_staff_refund(order, places)?;
+        self.reserve_refunded_cards(&plan)?;
         Ok(self.refund(plan, changes))
     }
 }

@@ -112,6 +112,7 @@ impl Sale {
         let balances = self.ledger().balances();
         let booked = balances.filter(|leg| leg.account == Account::Vouchers);
         let difference = sum(left().chain(booked.map(|leg| leg.amount)));
+        let difference = difference.saturating_add(self.gift_card_balance());
         (difference != 0 || left().any(|left| left < 0)).then(|| difference.to_string())
     }
 }

@@ -93,6 +93,16 @@ pub enum Message {
         basket: std::sync::Arc<crate::basket::Basket>,
         update: crate::basket::BasketUpdate,
     },
+    /// From an event to its organiser.
+    GiftCardReport {
+        report: crate::gift_cards::Report,
+    },
+    GiftCardReply {
+        id: crate::gift_cards::EntryId,
+        reply: crate::gift_cards::Reply,
+    },
+    /// Asks an event for a complete report, after a loss of data.
+    GiftCardRecount,
     OfferUse {
         offer: Serial,
         body: ToOrganiser,
@@ -119,6 +129,9 @@ stored!(Message:
     62 RefundExchangeFee { order child },
     30 Offer { offer body },
     31 OfferUse { offer body },
+    155 GiftCardReport { report },
+    156 GiftCardReply { id reply },
+    157 GiftCardRecount,
     70 ExchangeRequest { exchange email_changes },
     71 ExchangeRefusal { order why },
     72 PayBy { order until_ms },
@@ -148,6 +161,9 @@ impl Sale {
                 self.receive_basket_update(to, &basket, update, changes);
             }
             Message::DirectoryEntry { .. } => {}
+            Message::GiftCardReport { report } => self.receive_gift_report(from, &report),
+            Message::GiftCardReply { id, reply } => self.receive_gift_reply(id, reply),
+            Message::GiftCardRecount => self.recount_gift_cards(from),
             Message::ExchangeRequest {
                 exchange,
                 email_changes,
@@ -195,6 +211,7 @@ impl Sale {
         self.restate_baskets();
         self.restate_shares();
         self.restate_offers();
+        self.restate_gift_cards();
         self.restate_exchange_requests();
         self.send_basket_deadlines();
     }
@@ -206,6 +223,7 @@ impl Sale {
         self.abandon_shares(peer);
         self.forget_card_peer(peer);
         self.forget_offer_event(peer);
+        self.forget_gift_event(peer);
         self.abandon_exchange_requests(peer);
     }
 }

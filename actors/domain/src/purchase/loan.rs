@@ -120,7 +120,7 @@ impl Sale {
         loan.left = loan.left.saturating_sub(amount);
         self.put_loan(order, *loan);
         let partner = self.orders.get(order).map_or(PartnerId(0), |it| it.partner);
-        self.repay(partner, fund);
+        self.repay_order(order, partner, fund);
         self.draft(Account::Seasons, amount);
         self.post(Cause::Return, order);
         self.mark_order_changed(order);

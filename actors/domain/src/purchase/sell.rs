@@ -6,7 +6,7 @@
 use super::{Link, SourceKind, SourceStatus};
 use crate::after_sale::{Fund, FundSource, SlowPaymentStage};
 use crate::change::Change;
-use crate::ids::{OrderId, PartnerId};
+use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::ledger::{Account, Cause};
 use crate::orders::NewOrder;
 use crate::outcome::SeatRuns;
@@ -68,13 +68,14 @@ impl Sale {
             return SeatRuns::default();
         };
         let source = FundSource::Payment { order };
+        let credit = self.gift_card_part(&held, order);
         for &(borrower, amount) in others {
             let fund = (amount > 0).then_some(Fund { source, amount });
             self.lend(own, borrower, fund.as_slice(), 0);
         }
         let seats = self.place_order(held, (order, new), reference, changes);
         let fund = self.unpark(order, self.lent(source));
-        self.post_funded(order, Vec::from_iter(fund), 0, Cause::Sale);
+        self.post_basket_part(order, Vec::from_iter(fund), credit);
         self.apply_checkout(order);
         self.catch_up_with_sources(order, changes);
         seats
@@ -91,13 +92,37 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> SeatRuns {
         let order = own.1;
+        let by_card = self.gift_card_part(&held, order);
         let seats = self.place_order(held, (order, new), reference, changes);
         let credit = (amount > 0).then_some((kind, amount));
         let funds = self.borrow(own, payer, credit.as_slice());
-        self.post_funded(order, funds, 0, Cause::Sale);
+        self.post_basket_part(order, funds, by_card);
         self.apply_checkout(order);
         self.catch_up_with_sources(order, changes);
         seats
+    }
+
+    /// Returns what a gift card pays for a basket's hold. `PayBasket` has ended any reservation that it does not use.
+    fn gift_card_part(&self, held: &CheckedHold, order: OrderId) -> (HoldId, i64) {
+        let hold = held.hold().id;
+        (
+            hold,
+            self.reserved_gift_card(hold, order).map_or(0, |it| it.1),
+        )
+    }
+
+    /// The card comes first, so that refunds go to the payment before it.
+    fn post_basket_part(
+        &mut self,
+        order: OrderId,
+        paid: Vec<Fund>,
+        (hold, reserved): (HoldId, i64),
+    ) {
+        let price = self.orders.price_of(order).map_or(0, |it| it.total);
+        let credit = price.saturating_sub(Fund::total(&paid)).min(reserved);
+        let mut funds = Vec::from_iter(self.spend_gift_card(hold, order, credit));
+        funds.extend(paid);
+        self.post_funded(order, funds, 0, Cause::Sale);
     }
 
     /// Posts a new order whose funds are drafted. `goodwill` is the part of its price that the buyer need not pay.

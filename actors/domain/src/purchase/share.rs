@@ -174,6 +174,7 @@ impl Sale {
         if is_affected {
             self.mark_order_changed(order);
             self.notify(order, OutboxTopic::PaymentChanged);
+            self.update_issued_cards(Cause::Dispute, order);
         }
         if status == SourceStatus::Lost {
             // The chargeback replaces the refunds that were waiting for the dispute to end.

@@ -50,6 +50,9 @@ impl Sale {
         if !self.after_sale.to_invoice.is_empty() {
             self.issue_invoices();
         }
+        if self.extensions.gift_cards.is_some() {
+            self.release_gift_cards(first_change, changes);
+        }
         if !self.extensions.shares.is_empty() {
             self.settle_shares(&request.command, &outcome);
         }
@@ -79,6 +82,9 @@ impl Sale {
         if !self.extensions.waitlist.is_empty() {
             self.serve_waitlist(changes);
         }
+        if self.extensions.gift_cards.is_some() {
+            self.release_gift_cards(first_change, changes);
+        }
         self.changing = false;
     }
 
@@ -90,6 +96,7 @@ impl Sale {
         let due_ms = due_ms.min(self.extensions.shares.due_ms.unwrap_or(u64::MAX));
         let due_ms = due_ms.min(self.extensions.waitlist.due_ms.unwrap_or(u64::MAX));
         let due_ms = due_ms.min(self.extensions.renewals.due_ms.unwrap_or(u64::MAX));
+        let due_ms = due_ms.min(self.gift_cards_due_ms());
         match &self.room {
             None => due_ms,
             Some(room) => due_ms.min(room.next_event_ms().unwrap_or(u64::MAX)),

@@ -191,6 +191,7 @@ impl Sale {
     #[inline]
     fn cached_legs(&self, order: OrderId, seller: (PartnerId, ChannelId)) -> Option<Arc<[Leg]>> {
         if self.after_sale.ledger.has_draft()
+            || self.sells_gift_cards()
             || self.payment(order).is_some()
             || self.case(order).is_some()
         {
@@ -264,6 +265,9 @@ impl Sale {
 
     /// Posts the drafted legs as one ledger entry, and announces it in the outbox.
     pub(crate) fn post(&mut self, cause: Cause, order: OrderId) {
+        if self.extensions.gift_cards.is_some() {
+            self.update_issued_cards(cause, order);
+        }
         if let Some(number) = self.after_sale.ledger.post(self.now_ms, cause, order) {
             // Version 2 of the replicated log's rules keeps no refund records, so index the order's ledger entries
             // instead.

@@ -192,6 +192,7 @@ impl Sale {
 
     /// Rejects tickets that the buyer may not give up because they are used, disputed or leased to a box office.
     pub(crate) fn check_unused(&self, order: OrderId, tickets: &[Ticket]) -> Result<(), Rejection> {
+        self.check_not_gift_cards()?;
         self.check_unleased(order)?;
         self.check_credited(order)?;
         // These are about to be refunded in full.

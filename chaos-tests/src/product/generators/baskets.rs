@@ -13,6 +13,7 @@ use super::Generator;
 use super::transactions::some_dates;
 use crate::product::draw::{Draw, provider, reference, word};
 use crate::product::fixture::{PARTNER, cost};
+use crate::product::gift_cards;
 use crate::product::oracle::Intent;
 
 pub const GENERATORS: &[Generator] = &[(12, buy_basket)];
@@ -46,10 +47,13 @@ fn buy_basket(d: &Draw<'_>) -> Option<()> {
             holders: Vec::new(),
             group: 0,
         })?;
+        let by_card = d
+            .one_in(3)
+            .then(|| gift_cards::reserve(&date, hold, order, 500));
         parts.push(BasketPart {
             event,
             hold,
-            total: cost(date.sale, seats)?,
+            total: cost(date.sale, seats)? - by_card.flatten().map_or(0, |_| 500),
         });
     }
     let basket = Arc::new(Basket {

@@ -160,6 +160,16 @@ impl Recording {
                 purchases.orders.entry(*order).or_default();
             }
         }
+        if let Some(recorded) = &self.recorded.extensions.gift_cards
+            && !plan.report.changes_nothing()
+        {
+            let cases = plan.records.values().filter_map(|it| it.case.as_ref());
+            let originals = cases.filter_map(|it| it.lineage.as_ref()?.first);
+            let orders = plan.records.keys().copied().chain(originals).collect();
+            let base = self.base.extensions.gift_cards.as_deref();
+            Arc::make_mut(extensions.gift_cards.get_or_insert_default())
+                .reinstate(base, recorded, &orders);
+        }
         let mut state = ActorState {
             sale: state,
             extensions,

@@ -44,6 +44,9 @@ pub(super) enum Redemption {
         /// The goodwill refunds that move to the new order.
         goodwill: i64,
     },
+    GiftCard {
+        credit: i64,
+    },
     Voucher {
         key: u128,
         credit: i64,
@@ -83,6 +86,7 @@ impl Sale {
         let held = self.seating.check_hold(owner.id, owner.partner);
         let now_ms = at_ms.max(self.now_ms);
         let held = held.and_then(|held| self.check_checkout_at(held.hold(), now_ms).map(|()| held));
+        let gift_card = self.reserved_gift_card(owner.id, order);
         let (credit, trade) = match deal {
             Deal::Resale { ticket, price } => {
                 return self.check_resale(*ticket, *price, order, owner, now_ms);
@@ -96,6 +100,10 @@ impl Sale {
             Deal::Season { parts } => {
                 let first_event_id = parts.first().map_or(0, |(event, _)| event.0);
                 return Err(Rejection::PartOfSeason { first_event_id });
+            }
+            Deal::Voucher { .. } if gift_card.is_some() => {
+                let credit = gift_card.map_or(0, |(_, reserved)| reserved.min(total));
+                (credit, Redemption::GiftCard { credit })
             }
             Deal::Voucher { key } => {
                 let left = self

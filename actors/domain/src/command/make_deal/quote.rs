@@ -45,7 +45,9 @@ impl CheckedDeal {
     pub(super) fn refund(&self) -> i64 {
         match &self.trade {
             Redemption::Tickets { old, credit, .. } => old.refund().saturating_sub(*credit),
-            Redemption::Voucher { .. } | Redemption::Resold { .. } => 0,
+            Redemption::Voucher { .. }
+            | Redemption::GiftCard { .. }
+            | Redemption::Resold { .. } => 0,
         }
     }
 }
@@ -66,7 +68,7 @@ impl Sale {
         let checked = self.check_deal(deal, OrderId(0), owner, now_ms.max(self.now_ms))?;
         let (credit, kept, premium) = match &checked.trade {
             Redemption::Tickets { old, credit, .. } => (*credit, old.retained(), 0),
-            Redemption::Voucher { credit, .. } => (*credit, 0, 0),
+            Redemption::Voucher { credit, .. } | Redemption::GiftCard { credit } => (*credit, 0, 0),
             Redemption::Resold { profit, .. } => (0, 0, *profit),
         };
         Ok(DealQuote {

@@ -308,7 +308,7 @@ impl Sale {
         let partner = stored.map_or(PartnerId(0), |stored| stored.partner);
         for fund in repaid {
             self.record_repayment(order, fund, &mut record);
-            self.repay(partner, fund);
+            self.repay_order(order, partner, fund);
         }
         // A shop that requests a refund pays the buyer as part of that call. The refund stays owed if the seller is the
         // in-house counter (partner 0), another system or counter collected the money, or it was not requested.

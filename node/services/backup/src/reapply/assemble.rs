@@ -267,7 +267,9 @@ fn put_ledger(
     let mut legs = missing.iter().flat_map(|(_, posting)| posting.legs.iter());
     // Voucher transfers and all orders that use vouchers are reinstated together or not at all. If one of them is in
     // the plan, the recorded voucher state therefore applies as a whole.
-    if plan.records.contains_key(&TRANSFERS) || legs.any(|leg| leg.account == Account::Vouchers) {
+    if plan.records.contains_key(&TRANSFERS)
+        || !recorded.vouchers.is_empty() && legs.any(|leg| leg.account == Account::Vouchers)
+    {
         merged.vouchers.clone_from(&recorded.vouchers);
         merged.voucher_labels.clone_from(&recorded.voucher_labels);
         merged.transfers.clone_from(&recorded.transfers);

@@ -30,11 +30,20 @@ pub fn all(versions: &Versions<'_>) -> Vec<Vec<OrderId>> {
     // Collect the links of every order that has changed since the restore point. Only changes in the backup start a
     // family, but orders that were changed after the restore can join one.
     let (mut certain, mut possible, mut starts) = (Vec::new(), Vec::new(), Vec::new());
+    // Gift cards use the same account, but each order has its own entries.
+    let mut after_sale = [&versions.recorded, &versions.current]
+        .into_iter()
+        .flat_map(|it| &it.state.office);
+    let has_vouchers = after_sale.any(|it| !it.vouchers.is_empty());
     for (side, is_recorded) in [(&versions.recorded, true), (&versions.current, false)] {
         for (&id, record) in &side.records {
             let [base, ..] = versions.get(id);
             if record != base {
-                certain.extend(links(record, base).into_iter().map(|link| (id, link)));
+                certain.extend(
+                    links(record, base, has_vouchers)
+                        .into_iter()
+                        .map(|link| (id, link)),
+                );
                 possible.extend(possible_links(record, base).map(|link| (id, link)));
                 starts.extend(is_recorded.then_some((record.number(), id)));
             }
@@ -69,12 +78,12 @@ pub fn all(versions: &Versions<'_>) -> Vec<Vec<OrderId>> {
 }
 
 /// Returns the links that an order certainly has. All orders that use vouchers link to the pseudo-order `TRANSFERS`.
-fn links(record: &Record, base: &Record) -> Vec<Link> {
+fn links(record: &Record, base: &Record, has_vouchers: bool) -> Vec<Link> {
     let mut links = Vec::new();
     for (_, posting) in record.postings_missing_from(base) {
         links.extend((posting.cause == Cause::Resale).then_some(Link::Resale));
         let mut legs = posting.legs.iter();
-        let has_voucher = legs.any(|leg| leg.account == Account::Vouchers);
+        let has_voucher = has_vouchers && legs.any(|leg| leg.account == Account::Vouchers);
         links.extend(has_voucher.then_some(Link::Order(TRANSFERS)));
     }
     let holds = record.hold.iter().chain(&base.hold);

@@ -28,6 +28,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         add_ons: _,
         // Changes to cards and visits are kept. The plan and the claims of holds are undone.
         memberships,
+        // The entries are undone, and reinstated with their orders. The secret of the codes is kept.
+        gift_cards,
         // Undone, with the contacts that they describe.
         corrections: _,
         organiser,
@@ -68,6 +70,9 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         own.keep_later(later);
         undone.list_and_pause("membership terms", own.plan != later.plan);
     }
+    if let Some(later) = &last.gift_cards {
+        Arc::make_mut(gift_cards.get_or_insert_default()).keep_later(later);
+    }
     let has_new_period = renewals.offers.period != last.renewals.offers.period;
     undone.list_and_pause("season ticket renewals", has_new_period);
     match (organiser, &last.organiser) {
@@ -103,10 +108,13 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
         // Kept, so that IDs stay, erased keys do not return, and a separated address does not regain access. The feed
         // then matches the contacts to the restored events.
         customers,
+        // Kept, so that nothing is spent twice. The resolver removes the credits that the events have lost.
+        gift_cards,
         // Kept, because their events are.
         membership_plans,
     } = base;
     *customers = Arc::clone(&last.customers);
+    *gift_cards = Arc::clone(&last.gift_cards);
     *mappings = Arc::clone(&last.mappings);
     membership_plans.clone_from(&last.membership_plans);
     notes.extend(offers.changes_until(&last.offers));
@@ -139,6 +147,7 @@ pub fn settings_of(last: Extensions) -> Extensions {
         corrections: Arc::default(),
         organiser: None,
         memberships: last.memberships.and_then(|it| it.without_orders()),
+        gift_cards: last.gift_cards.map(|it| it.without_orders()),
         moved: Default::default(),
         waitlist: Default::default(),
         shares: last.shares,
@@ -185,6 +194,8 @@ pub fn reinstate(
         renewals,
         // `reapply::revision` has merged it.
         plan: _,
+        // `reapply` has merged them, with the postings.
+        gift_cards: _,
         // Only events are reinstated.
         organiser: _,
         // The current settings are kept, and the resolver counts the uses of shared codes again.

@@ -2,6 +2,7 @@
 //! and then order 3 of event 3. While an exchange is open, another buyer takes the new event's next order number.
 
 mod baskets;
+mod gift_cards;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

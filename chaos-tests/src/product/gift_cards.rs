@@ -1,0 +1,146 @@
+//! Generates the issue and use of gift cards, and compares the organiser's balances with the events' entries.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use domain::after_sale::Deal;
+use domain::command::{Command, MakeDeal, Payer, Service, Transfer};
+use domain::gift_cards::{CardKey, CardView, EntryKind, FindCards, Issue, ListCards};
+use domain::ids::{BuyerId, HoldId, OrderId, SaleId};
+use domain::organiser::Query as _;
+use domain::price::PurchaseOptions;
+use domain::{Money, PriceList, Sale};
+
+use super::draw::{Draw, provider, reference};
+use super::fixture::{self, DATES};
+
+const LIST: ListCards = ListCards {
+    is_test: false,
+    up_to: u32::MAX,
+};
+
+/// Makes one date sell cards, so that the other generators buy, refund and dispute them.
+pub fn start_selling(d: &Draw<'_>) -> Option<()> {
+    let (d, mut prices) = (d.at(DATES[1])?, PriceList::clone(&fixture::prices(1)));
+    prices.list.types.iter_mut().for_each(|it| it.tax_ppm = 0);
+    d.send(Command::SetPrices(Arc::new(prices)))?;
+    issue(&d, Issue::Sell)
+}
+
+#[rustfmt::skip] // A table.
+pub fn generate(d: &Draw<'_>) -> Option<()> {
+    let (organiser, _) = d.organiser()?;
+    match (d.below(8), card(d)) {
+        (0, _) | (_, None) => {
+            // The same code may turn up in two events.
+            let key = if d.one_in(4) { 1 } else { d.id() };
+            let transfer = Transfer::VoucherSold { key, provider: None };
+            d.send(Service::RecordTransfer { reference: format!("{:x}", d.id()), transfer, amount: 4_000 })?;
+            issue(d, Issue::Convert { vouchers: vec![key] })
+        }
+        (1, _) => {
+            issue(d, Issue::Prepare)?;
+            d.send(Service::RefundToGiftCard { order: d.order()?, places: d.places() })
+        }
+        (2, Some(card)) => organiser.send(Service::BlockGiftCard { is_test: false, number: card.number, is_blocked: d.one_in(2) }),
+        _ => spend(d),
+    }
+}
+
+fn issue(d: &Draw<'_>, issue: Issue) -> Option<()> {
+    let (organiser, secret) = (fixture::organiser(), [d.event.0 as u8; 32]);
+    d.send(Service::IssueGiftCards {
+        organiser,
+        secret,
+        issue,
+    })
+}
+
+/// Picks one of the newest cards, so that buyers compete for a balance.
+fn card(d: &Draw<'_>) -> Option<CardView> {
+    d.pick(LIST.run(d.organiser()?.1).cards.into_iter().take(3))
+}
+
+pub fn reserve(d: &Draw<'_>, hold: HoldId, order: OrderId, amount_max: i64) -> Option<CardKey> {
+    let (organiser, card) = (fixture::organiser(), card(d)?.key);
+    d.send(Service::ReserveGiftCard {
+        hold,
+        order,
+        organiser,
+        card,
+        amount_max,
+    })?;
+    Some(card)
+}
+
+fn spend(d: &Draw<'_>) -> Option<()> {
+    let (hold, order, seats) = (HoldId(d.id()), OrderId(d.id()), d.seats());
+    let (amount, is_online) = (d.pick([1_500, 3_000])?, d.one_in(2));
+    d.hold_seats(hold, seats, &PurchaseOptions::default())?;
+    let key = reserve(d, hold, order, amount)?;
+    let payer = if is_online {
+        Payer::Provider {
+            provider: provider(),
+        }
+    } else {
+        Payer::Partner {
+            reference: reference(),
+            most: 100_000,
+        }
+    };
+    let ask = MakeDeal {
+        order,
+        hold,
+        buyer: BuyerId(hold.0),
+        deal: Deal::Voucher { key },
+        payer,
+    };
+    d.send(Service::MakeDeal { ask })?;
+    // Some buyers never pay the rest.
+    let due = fixture::cost(d.sale, seats)? - amount;
+    (is_online && due > 0 && !d.one_in(4)).then_some(())?;
+    d.record_charge(order, Money::new("EUR", due))
+}
+
+/// After a loss of data, a card may have less than the events say, but never more.
+pub fn check(actors: &BTreeMap<SaleId, Sale>, has_lost_data: bool) -> Option<String> {
+    let organiser = actors.get(&fixture::organiser())?.organiser()?;
+    let mut posted = BTreeMap::<CardKey, i64>::new();
+    let live = actors.values().filter(|it| !it.rules().test_mode);
+    for ((_, key), entry) in live
+        .flat_map(|it| &it.extensions().gift_cards)
+        .flat_map(|it| it.entries())
+    {
+        *posted.entry(key).or_default() += entry.net() + entry.written_off;
+    }
+    let (keys, mut total) = (posted.keys().copied().collect(), 0);
+    let cards = FindCards {
+        is_test: false,
+        keys,
+    }
+    .run(organiser);
+    for (posted, card) in posted.into_values().zip(cards) {
+        let balance = card.as_ref().map_or(0, |it| it.balance);
+        let is_right = balance == posted || has_lost_data && balance <= posted.max(0);
+        if !is_right {
+            return Some(format!("the events have {posted} for {card:?}"));
+        }
+        total += balance;
+    }
+    let page = LIST.run(organiser);
+    for card in &page.cards {
+        let holds = actors
+            .iter()
+            .flat_map(|(id, sale)| sale.holds().map(|it| card.reserved_for(*id, Some(it.id))));
+        let is_refunding = card
+            .entries
+            .iter()
+            .any(|(_, it)| it.kind == EntryKind::Sale);
+        if !is_refunding && holds.sum::<i64>() != card.reserved() {
+            return Some(format!("a reservation has outlived its hold: {card:?}"));
+        }
+    }
+    let liability: i64 = page.liability.values().sum();
+    (liability != total)
+        .then(|| format!("the liability is {liability}, but the cards have {total}"))
+}

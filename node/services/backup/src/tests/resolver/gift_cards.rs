@@ -1,0 +1,314 @@
+//! Tests gift cards across actors and restores. Event 1 sells a card worth 50, and tickets of events 2 and 3 cost 30.
+
+use domain::after_sale::{Deal, voucher_key};
+use domain::command::{MakeDeal, Payer, PaymentReference};
+use domain::gift_cards::{FindCards, Issue};
+use domain::ids::BuyerId;
+use domain::ledger::Account;
+use domain::organiser::Query as _;
+use domain::price::{List, ShortString};
+use domain::rejection::Rejection;
+use domain::{ChargeName, Dispute, DisputeStage, Money, PriceList};
+
+use super::*;
+
+/// Each event's hold and order have the event's number as their ID.
+#[derive(Clone)]
+struct Theatre {
+    sales: Sales,
+    card: u128,
+}
+
+fn organiser() -> SaleId {
+    SaleId::of_organiser("Opera", 0)
+}
+
+fn charge() -> Box<ChargeName> {
+    Box::new(ChargeName {
+        provider: ShortString::new("card").unwrap(),
+        reference: PaymentReference::new(b"charge").unwrap(),
+    })
+}
+
+impl Theatre {
+    fn new() -> Theatre {
+        let mut theatre = Theatre {
+            sales: open_sales(),
+            card: 0,
+        };
+        let mut actor = Sale::named_organiser("Opera", 1).unwrap();
+        advance_clock(&mut actor, START_MS);
+        theatre.sales.insert(organiser(), actor);
+        for (event, price) in [(1, 50), (2, 30), (3, 30)] {
+            let (list, source) = (List::plain(&[price]), String::new());
+            theatre
+                .send(
+                    event,
+                    Command::SetPrices(Arc::new(PriceList { list, source })),
+                )
+                .unwrap();
+        }
+        let sell = Service::IssueGiftCards {
+            organiser: organiser(),
+            secret: [1; 32],
+            issue: Issue::Sell,
+        };
+        theatre.send(1, sell).unwrap();
+        theatre
+    }
+
+    fn with_card() -> Theatre {
+        let mut theatre = Theatre::new();
+        let (order, provider) = (OrderId(1), charge().provider);
+        theatre.send(1, hold(1, 0)).unwrap();
+        theatre
+            .send(
+                1,
+                Command::StartPayment {
+                    hold: HoldId(1),
+                    order,
+                    provider,
+                },
+            )
+            .unwrap();
+        theatre.pay(1, 50);
+        let seller = &theatre.sales[&SaleId(1)];
+        let (code, _) = seller
+            .sold_gift_card(&seller.tickets(order).unwrap()[0])
+            .unwrap();
+        theatre.card = voucher_key(&code);
+        theatre
+    }
+
+    /// Repeats a command while it is pending.
+    fn send<'a>(&mut self, event: u64, command: impl Into<Command<'a>>) -> Result<(), Rejection> {
+        let command = command.into();
+        for _ in 0..3 {
+            let outcome = apply(
+                self.sales.get_mut(&SaleId(event)).unwrap(),
+                PartnerId(0),
+                command.clone(),
+            );
+            deliver_all(&mut self.sales);
+            match outcome {
+                Outcome::Rejected(rejection) if rejection.is_pending() => {}
+                Outcome::Rejected(rejection) => return Err(rejection),
+                Outcome::Done(_) => return Ok(()),
+            }
+        }
+        panic!("the organiser does not answer");
+    }
+
+    /// Starts an order for which the card pays `amount_max`, and a provider any rest.
+    fn spend(&mut self, event: u64, amount_max: i64) -> Result<(), Rejection> {
+        let _exists = self.send(event, hold(event.into(), 0));
+        let (hold, order, card) = (HoldId(event.into()), OrderId(event.into()), self.card);
+        self.send(
+            event,
+            Service::ReserveGiftCard {
+                hold,
+                order,
+                organiser: organiser(),
+                card,
+                amount_max,
+            },
+        )?;
+        let payer = Payer::Provider {
+            provider: charge().provider,
+        };
+        let ask = MakeDeal {
+            order,
+            hold,
+            buyer: BuyerId(0),
+            deal: Deal::Voucher { key: card },
+            payer,
+        };
+        self.send(event, Service::MakeDeal { ask })
+    }
+
+    fn pay(&mut self, event: u64, amount: i64) {
+        let (order, money) = (OrderId(event.into()), Money::new("EUR", amount));
+        self.send(
+            event,
+            Command::RecordCharge {
+                order,
+                charge: charge(),
+                money,
+                is_open: false,
+            },
+        )
+        .unwrap();
+    }
+
+    fn refund(&mut self, event: u64) -> Result<(), Rejection> {
+        self.send(
+            event,
+            Service::TakeBack {
+                order: OrderId(event.into()),
+                places: Vec::new(),
+            },
+        )
+    }
+
+    fn available(&self) -> i64 {
+        let query = FindCards {
+            is_test: false,
+            keys: vec![self.card],
+        };
+        let cards = query.run(self.sales[&organiser()].organiser().unwrap());
+        cards[0].as_ref().map_or(0, |it| it.available())
+    }
+
+    /// Returns the credit of the voucher account in all events, after checking the invariants.
+    fn liability(&self) -> i64 {
+        paid(&self.sales);
+        let legs = self.sales.values().flat_map(|it| it.ledger().balances());
+        legs.filter(|it| it.account == Account::Vouchers)
+            .map(|it| -it.amount)
+            .sum()
+    }
+}
+
+#[test]
+fn reservation_keeps_others_out_until_its_hold_expires() {
+    let mut theatre = Theatre::with_card();
+    theatre.spend(2, 25).unwrap();
+    assert_eq!(theatre.spend(3, 30), Err(Rejection::UnknownVoucher));
+    assert_eq!(theatre.refund(1), Err(Rejection::GiftCardSpent));
+    advance_clock(
+        theatre.sales.get_mut(&SaleId(2)).unwrap(),
+        START_MS + 86_400_000,
+    );
+    theatre.send(2, Command::ExpireHolds).unwrap();
+    theatre.spend(3, 30).unwrap();
+    theatre.pay(2, 5);
+    assert_eq!(paid(&theatre.sales), [1, 3]);
+    assert_eq!((theatre.available(), theatre.liability()), (20, 20));
+}
+
+#[test]
+fn chargeback_of_a_spent_card_is_written_off_and_later_refunds_do_not_revive_it() {
+    let mut theatre = Theatre::with_card();
+    theatre.spend(2, 30).unwrap();
+    for stage in [DisputeStage::Open, DisputeStage::Lost] {
+        let dispute = Dispute {
+            stage,
+            amount: 50,
+            fee: 0,
+        };
+        theatre
+            .send(
+                1,
+                Service::RecordDispute {
+                    order: OrderId(1),
+                    charge: *charge(),
+                    dispute,
+                },
+            )
+            .unwrap();
+        assert_eq!(theatre.spend(3, 10), Err(Rejection::UnknownVoucher));
+    }
+    assert_eq!((theatre.available(), theatre.liability()), (0, 0));
+    theatre.refund(2).unwrap();
+    assert_eq!((theatre.available(), theatre.liability()), (0, 0));
+}
+
+#[test]
+fn chargeback_takes_back_the_card_of_a_refund() {
+    let mut theatre = Theatre::with_card();
+    theatre.spend(2, 10).unwrap();
+    theatre.pay(2, 20);
+    let (order, issue) = (OrderId(2), Issue::Prepare);
+    theatre
+        .send(
+            2,
+            Service::IssueGiftCards {
+                organiser: organiser(),
+                secret: [2; 32],
+                issue,
+            },
+        )
+        .unwrap();
+    theatre
+        .send(
+            2,
+            Service::RefundToGiftCard {
+                order,
+                places: Vec::new(),
+            },
+        )
+        .unwrap();
+    assert_eq!((theatre.available(), theatre.liability()), (50, 70));
+    let dispute = Dispute {
+        stage: DisputeStage::Lost,
+        amount: 20,
+        fee: 0,
+    };
+    theatre
+        .send(
+            2,
+            Service::RecordDispute {
+                order,
+                charge: *charge(),
+                dispute,
+            },
+        )
+        .unwrap();
+    assert_eq!((theatre.available(), theatre.liability()), (50, 50));
+}
+
+#[test]
+fn spent_money_stays_spent_whichever_log_loses_it() {
+    let before = Theatre::with_card();
+    for lost in [SaleId(2), organiser()] {
+        let mut theatre = before.clone();
+        theatre.spend(2, 30).unwrap();
+        theatre.sales.insert(lost, before.sales[&lost].clone());
+        resolve_sales(&mut theatre.sales, START_MS, NOW_MS).unwrap();
+        assert_eq!(theatre.available(), 20, "{lost:?}");
+    }
+}
+
+#[test]
+fn restore_offers_no_spent_money_and_reinstating_brings_the_balance_back() {
+    let mut last = Theatre::with_card();
+    let mut points = vec![Theatre::new(), last.clone()];
+    last.spend(2, 30).unwrap();
+    points.push(last.clone());
+    last.refund(2).unwrap();
+    last.spend(3, 25).unwrap();
+    for (point, available) in points.into_iter().zip([0, 50, 20]) {
+        let (base, mut theatre) = (
+            pack(&point.sales),
+            Theatre {
+                card: last.card,
+                ..point
+            },
+        );
+        theatre
+            .sales
+            .insert(organiser(), last.sales[&organiser()].clone());
+        resolve_sales(&mut theatre.sales, 0, NOW_MS).unwrap();
+        assert_eq!(theatre.available(), available);
+        reinstate(
+            &mut theatre.sales,
+            &base,
+            &pack(&last.sales),
+            &[1, 2, 3, 1, 2, 3],
+        );
+        for event in 1..=3 {
+            theatre
+                .send(
+                    event,
+                    Service::Resolve {
+                        epoch: 2 * NOW_MS,
+                        since_ms: 0,
+                    },
+                )
+                .unwrap();
+        }
+        assert_eq!(theatre.liability(), 50);
+        theatre.pay(3, 5);
+        assert_eq!(theatre.available(), theatre.liability());
+    }
+}
