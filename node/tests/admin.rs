@@ -18,6 +18,7 @@ mod counter_refunds;
 mod customers;
 mod examples;
 mod forwarding;
+mod gift_cards;
 mod hall_move;
 mod halls;
 mod imports;

@@ -140,6 +140,9 @@ pub enum Noun {
     /// List, import and change memberships.
     #[command(subcommand)]
     Members(super::members::Verb),
+    /// List, find and block gift cards.
+    #[command(subcommand)]
+    GiftCards(super::gift_cards::Verb),
     /// Check and rotate the master key, and revoke links after a leak.
     #[command(subcommand)]
     MasterKey(super::master_key::Verb),

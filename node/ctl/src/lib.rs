@@ -21,6 +21,7 @@ mod event_names;
 mod events;
 mod feature_flags;
 mod files;
+mod gift_cards;
 mod hall_move;
 mod leases;
 mod ledger;
@@ -156,6 +157,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Holds { verb } => operations::holds(&client, verb, json)?,
         args::Noun::MasterKey(verb) => master_key::run(&client, verb)?,
         args::Noun::Customers(verb) => customers::run(&client, verb)?,
+        args::Noun::GiftCards(args) => gift_cards::run(&client, args)?,
         args::Noun::Members(verb) => members::run(&client, verb)?,
         args::Noun::Privacy(verb) => privacy::run(&client, verb)?,
         args::Noun::Queue { verb } => waiting_room::run(&client, verb)?,

@@ -12,6 +12,11 @@ prices = { Front = { adult = 30, member = 18 }, Middle = { adult = 30, member = 
 
 /// Returns the ID of a new plan that is on sale.
 pub fn add_plan(node: &TestNode) -> u64 {
+    add_undated(node, "membership-plan", TERMS)
+}
+
+/// Creates an event whose tickets cost 50, puts `body` to its `setting`, and opens it.
+pub fn add_undated(node: &TestNode, setting: &str, body: &str) -> u64 {
     let position = json!({ "x": 0, "y": 0 });
     let size = json!({ "width": 600, "height": 400 });
     let text = json!({ "position": position, "text": "Card [standing 100: Card]" });
@@ -28,7 +33,7 @@ pub fn add_plan(node: &TestNode) -> u64 {
         "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Card = 50 }",
     );
     node.put(&format!("{path}/policy"), "[returns]");
-    node.put(&format!("{path}/membership-plan"), TERMS);
+    node.put(&format!("{path}/{setting}"), body);
     node.post(&format!("{path}/open"), "");
     created["event_id"].as_u64().unwrap()
 }

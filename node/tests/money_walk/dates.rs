@@ -31,7 +31,11 @@ impl Walk<'_> {
                 contact: Some(Box::new(self.contact("buyer", self.paid.len()))),
                 ..self.checkout(event, hold)
             });
-            requests.push(pb::BasketPart { payment, total });
+            requests.push(pb::BasketPart {
+                payment,
+                total,
+                ..Default::default()
+            });
             parts.push((event, party.iter().sum()));
         }
         let total: i64 = requests.iter().map(|part| part.total).sum();

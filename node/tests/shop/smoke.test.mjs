@@ -29,7 +29,7 @@ const submit = (page) => follow(page, "main form[method=post] .button.primary");
 
 async function browse(page, { cluster, url }, id) {
   for (const path of ["", "/search", "/embed", `/embed/${id}`, "/legal/terms"]) await open(page, url(path));
-  for (const path of ["", "/waitlist", "/tickets?view=list", "/tickets?view=map"]) {
+  for (const path of ["", "/waitlist", "/gift-card", "/tickets?view=list", "/tickets?view=map"]) {
     await open(page, url(`/e/${id}${path}`));
   }
   await page.waitForSelector("#map:not([aria-busy])");

@@ -191,13 +191,9 @@ impl AfterSaleService for AfterSale {
         &self,
         request: Request<pb::QuoteDealRequest>,
     ) -> RpcResult<pb::QuoteDealResponse> {
-        self.read(
-            request.get_ref().event_id,
-            request,
-            quotes::deal,
-            |mut leader, request| async move { leader.quote_deal(request).await },
-        )
-        .await
+        Box::pin(quotes::deal_or_gift_card(&self.port, request))
+            .await
+            .map(Response::new)
     }
 
     async fn quote_date_exchange(
@@ -306,6 +302,13 @@ impl AfterSaleService for AfterSale {
         let page = page.transpose().map_err(status::bad_request)?;
         if let Some(order) = &request.get_ref().order {
             contacts::store_for_payment(&self.port, &request, "order.", order).await?;
+            if let Some(pb::make_deal_request::Deal::Voucher(code)) = &request.get_ref().deal {
+                let call = Call::new(&request);
+                Box::pin(crate::gift_cards::reserve(
+                    &self.port, &call, order, code, None,
+                ))
+                .await?;
+            }
         }
         let result = self.sales.execute(request).await?;
         let seats = output::runs(&result.done.seats);

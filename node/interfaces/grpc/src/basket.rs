@@ -49,8 +49,10 @@ impl BasketService for Baskets {
             return Err(status::upgrade_unfinished(level));
         }
         let call = Call::new(&request);
+        let parts = request.get_ref().parts.iter();
+        let cards = Vec::from_iter(parts.map(|it| (it.gift_card.clone(), it.gift_card_amount)));
         let (basket, payments) = read_request(request.into_inner(), reader.partner)?;
-        let started = timeout_at(deadline, self.start(&call, basket, payments)).await;
+        let started = timeout_at(deadline, self.start(&call, basket, payments, &cards)).await;
         let payment = Some(started.map_err(|_| status::unknown_outcome())??);
         Ok(Response::new(pb::StartBasketPaymentResponse { payment }))
     }
@@ -97,12 +99,13 @@ impl Baskets {
         }
     }
 
-    /// `payments` has one request for each of the basket's parts.
+    /// `payments` and `gift_cards` have one item for each of the basket's parts.
     async fn start(
         &self,
         call: &Call,
         mut basket: Basket,
         mut payments: Vec<pb::StartPaymentRequest>,
+        gift_cards: &[(String, i64)],
     ) -> Result<pb::Payment, Status> {
         let partners = self.port.partners()?;
         let offers = Vec::from_iter(
@@ -130,6 +133,15 @@ impl Baskets {
             payment.provider.clone_from(&provider);
         }
 
+        for (payment, (code, amount)) in payments.iter().zip(gift_cards) {
+            if *amount > 0 && !code.is_empty() {
+                let reserved =
+                    crate::gift_cards::reserve(&self.port, call, payment, code, Some(*amount));
+                Box::pin(reserved)
+                    .await
+                    .map_err(|error| with_event_id(payment.event_id, error))?;
+            }
+        }
         // The first event comes last, so that a payment starts only if every part can be sold.
         let basket = Arc::new(basket);
         let others = payments.iter().enumerate().skip(1);
@@ -282,6 +294,13 @@ fn read_request(
             );
         }
         let hold = HoldId(violations.uuid(&field("payment.hold_id"), &payment.hold_id));
+        if !(0..=total.max(0)).contains(&part.gift_card_amount) {
+            violations.add(
+                &field("gift_card_amount"),
+                "must be between 0 and the part's total",
+            );
+        }
+        let total = total.saturating_sub(part.gift_card_amount);
         basket.parts.push(BasketPart { event, hold, total });
         (payment.idempotency_key, payment.order_id) =
             (first.idempotency_key.clone(), order_id.clone());

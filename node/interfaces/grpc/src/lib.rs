@@ -16,6 +16,7 @@ mod direct;
 mod error_details;
 mod feature_flags;
 mod feed_position;
+mod gift_cards;
 mod guard;
 mod inventory;
 mod listener;

@@ -159,6 +159,7 @@ fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
         real_names: privacy.real_names,
         member_classes: Vec::from_iter(sale.member_classes()),
         membership: crate::members::terms(sale),
+        sells_gift_cards: sale.sells_gift_cards(),
         questions: crate::answers::question_messages(sale),
         contact_use: data_use(&privacy.contact),
         holder_use: data_use(&privacy.admission),

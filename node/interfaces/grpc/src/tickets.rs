@@ -66,6 +66,8 @@ impl OrderTickets {
         let draft = |ticket: domain::Ticket| {
             let section = ticket.place.section;
             let product = sale.product_of_ticket(&ticket);
+            let (gift_card_code, gift_card_value) =
+                sale.sold_gift_card(&ticket).unwrap_or_default();
             Draft {
                 record: sale
                     .ticket_record(ticket.number)
@@ -77,6 +79,8 @@ impl OrderTickets {
                     slot_starts_ms: product.slot.map_or(0, |slot| slot.starts_ms),
                     departs_ms: sale.departs_ms(section).unwrap_or(0),
                     entry: entry_period(&product),
+                    gift_card_code,
+                    gift_card_value,
                     starts_ms: Some(product.starts_ms.unwrap_or(0)),
                     season_code: sale.shown_season_code(&ticket).unwrap_or_default(),
                     ..Ticket::default()

@@ -28,7 +28,7 @@ pub fn routes(routes: &mut RouteTable) {
              ID is the idempotency key.");
     routes.post("/v1/events/{event_id}/counter/voucher", needs(SellAtCounter), voucher)
         .body::<VoucherCode>().response::<VoucherBalance>()
-        .summary("Returns the balance of a voucher.");
+        .summary("Returns the balance of a voucher, or what a gift card can pay in this event.");
     routes.put("/v1/events/{event_id}/holds/{hold_id}/reservation", needs(SellAtCounter), reserve)
         .body::<Reserve>()
         .summary("Keeps a counter hold under a name until it is collected, or changes its name and \

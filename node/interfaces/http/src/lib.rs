@@ -27,6 +27,7 @@ mod emails;
 mod events;
 mod feature_flags;
 mod forecast;
+mod gift_cards;
 mod hall_move;
 mod halls;
 mod health;

@@ -154,7 +154,8 @@ fn parameters(route: &Endpoint, inputs: &mut SchemaGenerator) -> Vec<Value> {
         .filter_map(|segment| segment.strip_prefix('{')?.strip_suffix('}'));
     let in_path = in_path.map(|name| {
         let schema = match name {
-            "event_id" | "actor_id" | "node_id" | "group_id" | "index" | "place" | "sequence" => {
+            "event_id" | "actor_id" | "node_id" | "group_id" | "index" | "card_number"
+            | "place" | "sequence" => {
                 json!({ "type": "integer", "minimum": 0 })
             }
             "order_id" | "hold_id" | "debt_id" | "hall_id" | "till_id" | "customer_id" => {

@@ -77,6 +77,7 @@ pub(crate) fn table() -> RouteTable {
     table.add("Money", payments::routes);
     table.add("Money", crate::bank_transfers::routes);
     table.add("Money", crate::payment_accounts::routes);
+    table.add("Money", crate::gift_cards::routes);
     table.add("Audit", audit::routes);
     table.add("Access", partners::routes);
     table.add("Access", login::routes);

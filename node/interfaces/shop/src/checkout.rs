@@ -240,7 +240,7 @@ async fn perform_action(
                 held
             };
             // A voucher pays only for its own event, whose tickets then need a basket of their own.
-            if !basket.others.is_empty() && held.parts().any(|part| part.credit > 0) {
+            if !basket.others.is_empty() && held.parts().any(HeldBasket::has_own_voucher) {
                 return Ok(Some(
                     holding::finish(cx, basket.clone()).await? + "?note=changed",
                 ));

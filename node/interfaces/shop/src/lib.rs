@@ -27,6 +27,7 @@ mod error;
 mod error_page;
 mod form;
 mod format;
+mod gift_cards;
 mod health;
 mod kinds;
 mod language;
@@ -79,6 +80,7 @@ fn all_routes(routes: &mut routes::Routes) {
     after_sale::routes(routes);
     browse::routes(routes);
     checkout::routes(routes);
+    gift_cards::routes(routes);
     kinds::routes(routes);
     legal::routes(routes);
     orders::routes(routes);

@@ -18,6 +18,19 @@ pub async fn quote(
     Ok(cx.call(request).await?)
 }
 
+/// Returns the key of the text that says why a gift card cannot pay.
+pub fn obstacle(card: &api::GiftCard) -> &'static str {
+    if card.is_blocked {
+        "gift_card.blocked"
+    } else if card.balance == 0 {
+        "gift_card.empty"
+    } else if card.reserved >= card.balance {
+        "gift_card.in_use"
+    } else {
+        "gift_card.not_here"
+    }
+}
+
 /// Starts a payment of at most `due`. Returns `None` if the voucher has paid for the whole order.
 pub async fn pay(
     cx: &Context,

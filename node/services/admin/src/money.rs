@@ -4,6 +4,7 @@ mod accounting;
 pub mod bank_statements;
 pub mod bank_transfers;
 pub(crate) mod checkout;
+mod gift_cards;
 pub(crate) mod ledger;
 pub mod payment_accounts;
 pub mod payment_list;

@@ -50,6 +50,7 @@ pub struct WholeTicket {
     /// Whether the buyer may see its barcode, because it is neither transferred nor offered for resale.
     pub is_buyers: bool,
     season_code: Option<String>,
+    pub(crate) gift_card_code: Option<String>,
 }
 
 impl WholeTicket {
@@ -71,6 +72,7 @@ impl WholeOrder {
             ticket,
             listed: Listed::of(sale, &ticket),
             season_code: sale.shown_season_code(&ticket),
+            gift_card_code: sale.sold_gift_card(&ticket).map(|(code, _)| code),
             holder: sale.holder(ticket.number).cloned(),
             is_buyers: sale
                 .ticket_record(ticket.number)

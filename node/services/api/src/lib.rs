@@ -14,6 +14,8 @@ pub mod feature_flags;
 pub mod forecast;
 pub mod gap;
 #[doc(hidden)]
+pub mod gift_cards;
+#[doc(hidden)]
 pub mod hall_move;
 pub mod halls;
 pub mod invitation;

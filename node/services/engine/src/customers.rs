@@ -390,7 +390,7 @@ impl Customers {
             .boxed()
     }
 
-    async fn query<Q: NumberedQuery>(
+    pub async fn query<Q: NumberedQuery>(
         &self,
         organiser: &str,
         query: &Q,

@@ -92,6 +92,7 @@ impl Row for Route {
             (_, "/v1/profile" | "/v1/uploads" | "/v1/unused-uploads") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/tills/") => Some("404 UNKNOWN_TILL"),
             (_, path) if path.starts_with("/v1/halls/") => Some("404 UNKNOWN_HALL"),
+            (_, path) if path.starts_with("/v1/gift-cards") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/customers/") => Some("404 UNKNOWN_CUSTOMER"),
             (_, "/v1/mail-server" | "/v1/mail-server/test") => Some("403 FORBIDDEN"),
             ("PUT", "/v1/payment-accounts/{account}") => Some("403 FORBIDDEN"),
@@ -275,6 +276,7 @@ impl Route {
             "{sequence}" => send_order_email(node, *event),
             "{discrepancy_id}" => format!("{}-0-0", node.add_event(OPERA)),
             "{index}" => "0".into(),
+            "{card_number}" => crate::admin::gift_cards::add_card(node).number.to_string(),
             "{report}" => "sections".into(),
             "{account}" => {
                 let mut form = crate::providers::accounts::sample();
@@ -299,6 +301,7 @@ impl Route {
             ("POST", "/codes/import") => "?rule=guests",
             (_, "/v1/mail-server" | "/v1/mail-server/test") => "?organiser=Opera",
             ("GET", "/changes") => "?from=0",
+            (_, path) if path.starts_with("/v1/gift-cards") => "?organiser=Opera&test_mode=true",
             (_, "/v1/identity-provider") => "?organiser=Opera",
             (_, "/v1/profile" | "/v1/uploads" | "/v1/unused-uploads") => "?organiser=Opera",
             _ => "",
@@ -308,6 +311,9 @@ impl Route {
 
     /// Creates an event in the state that the request needs.
     fn prepare_event(&self, node: &TestNode) -> u64 {
+        if self.tail() == "/gift-card-sales" {
+            return crate::admin::gift_cards::add_seller(node);
+        }
         if self.path.contains("/members") {
             return crate::admin::members::add_plan(node);
         }
@@ -448,6 +454,11 @@ impl Route {
             (_, "/codes/generate") => json!({ "rule": "guests", "count": 2 }),
             (_, "/membership-plan") => return crate::admin::members::TERMS.into(),
             (_, "/members/import") => return "Name\nAda Byron\n".into(),
+            (_, "/v1/gift-cards/lookup") => {
+                json!({ "code": crate::admin::gift_cards::add_card(node).code })
+            }
+            (_, "/v1/gift-cards/{card_number}/status") => json!({ "is_blocked": true }),
+            (_, "/orders/{order_id}/gift-card-refund") => json!({ "reason": "ill" }),
             (_, "/counter/members") => json!({ "q": "Ada" }),
             (_, tail) if tail.ends_with("/membership") => json!({ "is_ended": true }),
             (_, "/imports" | "/imports/check") => return "Name\nAda Byron\n".into(),

@@ -393,6 +393,8 @@ fn basket_sample<'a>(node: &'a TestNode, label: &'static str, event_id: u64) -> 
         });
         pb::BasketPart {
             total: held.price.unwrap().total,
+            gift_card: String::new(),
+            gift_card_amount: 0,
             payment: Some(pb::StartPaymentRequest {
                 event_id,
                 idempotency_key: order_id.clone(),

@@ -211,7 +211,17 @@ fn instructions(notice: &Notice) -> String {
         0 => String::new(),
         count => language.fill("ticket.more", &[("count", &count.to_string())]),
     };
-    language.paragraph(&[more.as_str(), language.text("ticket.attached")])
+    // Only a gift card spells its code out.
+    let is_gift_card = notice
+        .tickets()
+        .iter()
+        .any(|it| it.details.iter().any(|(_, value)| *value == it.code));
+    let attached = if is_gift_card {
+        "gift_card.attached"
+    } else {
+        "ticket.attached"
+    };
+    language.paragraph(&[more.as_str(), language.text(attached)])
 }
 
 fn small_print(notice: &Notice) -> Vec<String> {

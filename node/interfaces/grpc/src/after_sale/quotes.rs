@@ -5,21 +5,55 @@
 
 use domain::Sale;
 use domain::after_sale::Deal;
-use domain::ids::{BuyerId, HoldId, OrderId};
+use domain::ids::{BuyerId, HoldId, OrderId, SaleId};
 use domain::rejection::Rejection;
 use onsale_api::prices::price_message;
 use onsale_api::voucher;
 use onsale_engine::input::Violations;
-use onsale_engine::routing::peer::ReaderIdentity;
+use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with, peer_request};
 use proto::channel::v1 as pb;
+use proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use proto::channel::v1::make_deal_request::Deal as Made;
 use proto::channel::v1::quote_deal_request::Deal as Quoted;
-use tonic::Status;
+use tonic::{Request, Status};
 
 use crate::orders::with_premium;
-use crate::status;
+use crate::reads::{self, Consistency, Location};
+use crate::{CallCategory, Port, gift_cards, status};
 
-pub(super) fn deal(
+/// Quotes a deal on the event's leader. A code that is none of the event's vouchers may be a gift card.
+pub(super) async fn deal_or_gift_card(
+    port: &Port,
+    request: Request<pb::QuoteDealRequest>,
+) -> Result<pb::QuoteDealResponse, Status> {
+    let (reader, deadline) = reads::admit(port, CallCategory::Selling, &request)?;
+    let message = request.into_inner();
+    let event = SaleId(message.event_id);
+    let replica =
+        match reads::find_replica(port, reader, event, Consistency::Leader, deadline).await? {
+            Location::Local(replica) => replica,
+            Location::Remote(channel) => {
+                let mut leader = AfterSaleServiceClient::new(channel);
+                let call = leader.quote_deal(peer_request(message, reader, Some(deadline)));
+                return Ok(reads::await_peer(deadline, call).await?.into_inner());
+            }
+        };
+    reads::await_local(deadline, replica.read_barrier()).await?;
+    let copy = message.clone();
+    let read = replica.read_now(move |sale, now_ms| deal(sale, copy, reader, now_ms));
+    let result = reads::await_local(deadline, read).await?;
+    if let (Some(Quoted::Voucher(code)), Err(error)) = (&message.deal, &result)
+        && is_rejected_with(error, Rejection::UnknownVoucher)
+        && let Some((_, card)) = gift_cards::find(port, event, code).await
+    {
+        let message = message.clone();
+        let read = replica.read(move |sale| gift_cards::quote(sale, &message, reader, &card));
+        return reads::await_local(deadline, read).await?;
+    }
+    result
+}
+
+fn deal(
     sale: &Sale,
     message: pb::QuoteDealRequest,
     reader: ReaderIdentity,
@@ -61,6 +95,7 @@ pub(super) fn deal(
         kept: quote.kept,
         price: price.map(|price| with_premium(price, quote.premium)),
         voucher_balance,
+        gift_card: None,
     })
 }
 

@@ -162,7 +162,9 @@ pub(super) fn attach_author(call: &Call) -> Result<(), Problem> {
 fn safe_id<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
     let (text, admin) = (call.param(name), &call.app.admin);
     let is_id = match name {
-        "event_id" | "group_id" | "node_id" | "index" | "place" => text.parse::<u64>().is_ok(),
+        "event_id" | "group_id" | "node_id" | "index" | "card_number" | "place" => {
+            text.parse::<u64>().is_ok()
+        }
         "hold_id" | "order_id" | "debt_id" | "upload_id" | "hall_id" | "till_id" => {
             requests::id("id", text).is_ok()
         }

@@ -60,6 +60,11 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
         @if is_preview { (ui::notice(Tone::Warning, cx.t("browse.notice.preview"))) }
         (hero(&cx, &sale, action, !dates.0.is_empty()))
         (notices(&cx, &sale))
+        @if sale.offer.sells_gift_cards {
+            (ui::notice(Tone::Info, html! {
+                (cx.t("gift_card.use")) " " a href=(link(&cx, event, "gift-card")) { (cx.t("gift_card.check")) }
+            }))
+        }
         @if !is_over { (crate::members::notices(&cx, &sale)) }
         div.split {
             div.stack.loose {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use futures::future::join_all;
 
 use super::basket::{Basket, Ticket};
-use super::state::{HeldBasket, voucher_credit};
+use super::state::{HeldBasket, voucher_quote};
 use super::{answers, limits};
 use crate::prelude::*;
 
@@ -153,7 +153,10 @@ fn edited(cx: &Context, basket: &Basket) -> Basket {
 
 /// One field takes both vouchers and promo codes, because buyers do not tell them apart.
 async fn enter_code(cx: &Context, basket: &mut Basket, code: &str) -> Result<(), Error> {
-    if voucher_credit(cx, basket, code).await?.is_some() {
+    if let Some(quote) = voucher_quote(cx, basket, code).await? {
+        if let Some(card) = quote.gift_card.filter(|_| quote.voucher_balance == 0) {
+            return Err(Error::Invalid(cx.t(crate::voucher::obstacle(&card)).into()));
+        }
         basket.voucher = code.into();
     } else if basket.codes.len() >= CODES_MAX {
         return Err(Error::Invalid(

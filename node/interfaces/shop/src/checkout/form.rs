@@ -293,11 +293,19 @@ impl Form<'_> {
                 }
             }
         };
+        let voucher = match &held.gift_card {
+            Some((_, card)) => Some(cx.tf(
+                "gift_card.applied",
+                &[("amount", &held.money(cx, card.balance))],
+            )),
+            None => (held.credit > 0).then(|| cx.t("checkout.voucher").to_owned()),
+        };
+        let voucher = voucher.filter(|_| !basket.voucher.is_empty());
         html! {
-            @if !basket.codes.is_empty() || held.credit > 0 {
+            @if !basket.codes.is_empty() || voucher.is_some() {
                 ul class="list basket" {
                     @for code in &basket.codes { (entry(code, &self.code_status(code), "remove_code")) }
-                    @if held.credit > 0 { (entry(&basket.voucher, cx.t("checkout.voucher"), "remove_voucher")) }
+                    @if let Some(effect) = &voucher { (entry(&basket.voucher, effect, "remove_voucher")) }
                 }
             }
             details id=(basket.field("codes")) open[!cx.value(&basket.field("code")).is_empty()] {
@@ -537,7 +545,7 @@ impl Form<'_> {
                 button id="pay" class="button primary wide" name="do" value="pay" {
                     @if held.due() > 0 {
                         (ui::icon("lock")) (cx.tf("checkout.pay", &[("total", &held.money(cx, held.due()))]))
-                    } @else if held.credit > 0 {
+                    } @else if held.parts().any(|it| it.credit > 0) {
                         (cx.t("checkout.pay_by_voucher"))
                     } @else {
                         (cx.t("checkout.get_free"))

@@ -127,7 +127,7 @@ fn conflict(one: &[Part], other: &[Part]) -> Option<&'static str> {
             any(&|it| it.hold.open_payment.is_some()),
             "basket.apart.paying",
         ),
-        (any(&|it| it.credit > 0), "basket.apart.voucher"),
+        (any(&HeldBasket::has_own_voucher), "basket.apart.voucher"),
         (
             any(&|it| it.due() > 0) && state::common_providers(&held).is_empty(),
             "basket.apart.account",

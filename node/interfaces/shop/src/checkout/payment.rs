@@ -247,6 +247,12 @@ fn basket_request(
     held: &HeldBasket,
     first: api::StartPaymentRequest,
 ) -> api::StartBasketPaymentRequest {
+    let part_request = |payment, held: &HeldBasket| api::BasketPart {
+        payment: Some(payment),
+        total: held.price.total,
+        gift_card: held.gift_card.clone().unwrap_or_default().0,
+        gift_card_amount: held.credit,
+    };
     let mut parts = Vec::new();
     for (part, held) in basket.others.iter().zip(&held.others) {
         let mut payment = api::StartPaymentRequest {
@@ -258,18 +264,9 @@ fn basket_request(
         if first.contact.is_some() {
             add_details(cx, part, held, &mut payment);
         }
-        parts.push(api::BasketPart {
-            payment: Some(payment),
-            total: held.price.total,
-        });
+        parts.push(part_request(payment, held));
     }
-    parts.insert(
-        0,
-        api::BasketPart {
-            payment: Some(first),
-            total: held.price.total,
-        },
-    );
+    parts.insert(0, part_request(first, held));
     api::StartBasketPaymentRequest { parts }
 }
 

@@ -1,6 +1,8 @@
 //! Reads a basket's current state from the engine. It keeps working while the engine sheds browsing requests under
 //! load.
 
+use std::collections::BTreeMap;
+
 use futures::future::join_all;
 
 use super::basket::{Basket, BasketId};
@@ -39,6 +41,8 @@ pub struct HeldBasket {
     pub totals: Vec<i64>,
     /// The amount that the buyer's voucher covers.
     pub credit: i64,
+    /// The code and the state of that voucher, if it is a gift card and no payment is open.
+    pub gift_card: Option<(String, api::GiftCard)>,
     pub sale: Arc<Sale>,
     /// The event with the time of the held day, slot or departure.
     pub dated_event: api::Event,
@@ -56,7 +60,42 @@ impl HeldBasket {
         for part in &basket.others {
             held.others.push(HeldBasket::read_part(cx, part).await?);
         }
+        if !held.others.is_empty() && held.hold.basket.is_none() {
+            Box::pin(held.share_gift_cards(cx, basket)).await?;
+        }
         Ok(held)
+    }
+
+    /// Lets a gift card pay for the parts that have no voucher of their own too, as far as its balance goes.
+    async fn share_gift_cards(&mut self, cx: &Context, basket: &Basket) -> Result<(), Error> {
+        let Some((code, _)) = self.parts().find_map(|it| it.gift_card.clone()) else {
+            return Ok(());
+        };
+        let (mut others, mut unreserved) = (std::mem::take(&mut self.others), BTreeMap::new());
+        let parts = Vec::from_iter(
+            basket
+                .parts()
+                .zip(std::iter::once(&mut *self).chain(&mut others)),
+        );
+        for (part, held) in parts {
+            if held.credit == 0 {
+                held.gift_card = apply_voucher(cx, part, &code).await?.1;
+            }
+            if let Some((_, card)) = &held.gift_card {
+                let left = unreserved
+                    .entry(card.number)
+                    .or_insert(card.balance - card.reserved);
+                let available = (*left + card.reserved_for_hold).max(0);
+                held.credit = if available < held.price.total {
+                    available - available % card.step.max(1)
+                } else {
+                    held.price.total
+                };
+                *left -= (held.credit - card.reserved_for_hold).max(0);
+            }
+        }
+        self.others = others;
+        Ok(())
     }
 
     pub async fn read_part(cx: &Context, basket: &Basket) -> Result<HeldBasket, Error> {
@@ -80,13 +119,15 @@ impl HeldBasket {
             totals.push(part.total);
             add_price(&mut price, &part);
         }
-        let credit = match &hold.open_payment {
-            _ if hold.basket.is_some() => 0,
-            Some(payment) => price.total - payment.amount,
-            None if basket.voucher.is_empty() => 0,
-            None => voucher_credit(cx, basket, &basket.voucher)
-                .await?
-                .unwrap_or(0),
+        let parts = hold.basket.as_ref().map_or(&[][..], |it| &it.parts);
+        let part = parts
+            .iter()
+            .find(|it| it.event_id == id.event_id)
+            .map(|it| it.total);
+        let (credit, gift_card) = match part.or(hold.open_payment.as_ref().map(|it| it.amount)) {
+            Some(due) => ((price.total - due).max(0), None),
+            None if basket.voucher.is_empty() => (0, None),
+            None => apply_voucher(cx, basket, &basket.voucher).await?,
         };
         let sale = offer::load(cx, id.event_id).await?;
         let sale = Box::pin(crate::members::on_sale(cx, sale, id.hold_id())).await?;
@@ -107,6 +148,7 @@ impl HeldBasket {
             price,
             totals,
             credit,
+            gift_card,
             sale,
             trip,
             plan,
@@ -143,6 +185,11 @@ impl HeldBasket {
         let mut providers = common_providers(&Vec::from_iter(self.parts()));
         providers.retain(|it| it.name != BANK_TRANSFER || !basket.id.is_season());
         providers
+    }
+
+    /// Returns whether a voucher pays that is valid only in this event.
+    pub fn has_own_voucher(&self) -> bool {
+        self.credit > 0 && self.gift_card.is_none() && self.hold.basket.is_none()
     }
 
     /// Returns the amount to pay for all parts.
@@ -241,14 +288,25 @@ pub fn add_parts(sums: &mut Vec<api::PricePart>, parts: &[api::PricePart]) {
     }
 }
 
-/// Returns what a voucher would pay, or `None` if the code is not a usable voucher.
-pub async fn voucher_credit(
+/// Returns the `credit` and the `gift_card` of a hold with this code.
+async fn apply_voucher(
     cx: &Context,
     basket: &Basket,
     code: &str,
-) -> Result<Option<i64>, Error> {
+) -> Result<(i64, Option<(String, api::GiftCard)>), Error> {
+    let quote = voucher_quote(cx, basket, code).await?.unwrap_or_default();
+    let card = quote.gift_card.filter(|_| quote.voucher_balance > 0);
+    Ok((quote.credit, card.map(|card| (code.to_owned(), card))))
+}
+
+/// Returns what a voucher would pay, or `None` if the code is neither a usable voucher nor a gift card.
+pub async fn voucher_quote(
+    cx: &Context,
+    basket: &Basket,
+    code: &str,
+) -> Result<Option<api::QuoteDealResponse>, Error> {
     match voucher::quote(cx, basket.id.event_id, &basket.id.hold, code).await {
-        Ok(quote) => Ok(Some(quote.credit)),
+        Ok(quote) => Ok(Some(quote)),
         Err(Error::Refused(refusal)) if !refusal.is_unavailable() => Ok(None),
         Err(error) => Err(error),
     }

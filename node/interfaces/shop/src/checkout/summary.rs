@@ -181,7 +181,7 @@ fn items(cx: &Context, basket: &Basket, held: &HeldBasket, total: &Markup) -> Ma
                 (row(cx.name(&sale.event, &fee.name), fee.amount))
             }
             @if added_tax > 0 { (row(cx.t("checkout.tax"), added_tax)) }
-            @if held.credit > 0 { (row(cx.t("checkout.voucher"), -held.credit)) }
+            @if held.credit > 0 { (row(cx.t(if held.gift_card.is_some() { "gift_card.name" } else { "checkout.voucher" }), -held.credit)) }
             (total)
         }
         @if price.tax > added_tax {

@@ -46,6 +46,9 @@ pub async fn page(cx: Context) -> Reply {
     let is_new = has_tickets && cx.value("done") == "paid";
     let title = match no_tickets_texts(&cx, &order.order) {
         Some([label, _]) => label,
+        None if order.tickets.iter().any(|it| !it.gift_card_code.is_empty()) => {
+            cx.t("gift_card.yours")
+        }
         None if is_new => cx.t("orders.thanks"),
         None => cx.t("orders.your_tickets"),
     };
@@ -305,6 +308,10 @@ impl View<'_> {
 
     fn ticket(&self, ticket: &api::Ticket) -> Markup {
         let (cx, order) = (self.cx, self.order);
+        if !ticket.gift_card_code.is_empty() {
+            let value = order.money(cx, ticket.gift_card_value);
+            return ticket_card::gift_card(cx, self.event, ticket, &value);
+        }
         let actions = order.actions(ticket_position(ticket));
         let own_page = cx.url(order.link.ticket(ticket).path(cx));
         let code = if ticket.code.is_empty() {

@@ -54,6 +54,34 @@ pub fn card(
     }
 }
 
+/// Renders a ticket that is a gift card worth `value`.
+pub fn gift_card(cx: &Context, event: &api::Event, ticket: &api::Ticket, value: &str) -> Markup {
+    let (code, path) = (
+        &ticket.gift_card_code,
+        format!("/e/{}/gift-card", event.event_id),
+    );
+    html! {
+        article.ticket {
+            header {
+                p { b { (event.organiser) } }
+                h2 { (cx.tf("gift_card.value", &[("amount", &value)])) }
+            }
+            div.qr { (qr::static_code(code, cx.t("gift_card.code")).unwrap_or_default()) }
+            footer {
+                @if event.test_mode { p { (ui::badge(Tone::Warning, cx.t("gift_card.test"))) } }
+                p.center { b.code { (code) } }
+                p.small { (cx.t("gift_card.use")) }
+                p.small.print-only { (cx.t("gift_card.title")) br; (cx.absolute_url(&path)) }
+                div.no-print {
+                    (cx.form(cx.url(&path), html! {
+                        button.button.wide name="code" value=(code) { (cx.t("gift_card.check")) }
+                    }))
+                }
+            }
+        }
+    }
+}
+
 pub fn static_code(cx: &Context, ticket: &api::Ticket) -> Markup {
     let code = Some(&ticket.season_code).filter(|code| !code.is_empty());
     html! { div.qr { (qr::static_code(code.unwrap_or(&ticket.code), cx.t("orders.ticket.code")).unwrap_or_default()) } }

@@ -100,6 +100,15 @@ pub async fn hold(
         })
         .await??;
     let is_in_house = is_in_house(admin, caller, event_id).await?;
+    if is_complimentary
+        && !caller.role.may(onsale_auth::role::Right::Refund)
+        && admin
+            .read(&replica, |sale, _| sale.sells_gift_cards())
+            .await?
+    {
+        let reason = units::message!("sell.free_gift_card");
+        return Err(Problem::new(Reason::Forbidden, reason).into());
+    }
     // House seats are kept off public sale. Only the venue's own staff may sell them or give free tickets.
     let needs_in_house = takes_house_seats || is_complimentary;
     if needs_in_house && !is_in_house {
@@ -220,6 +229,7 @@ pub async fn sell(
     admin
         .check_in_scope(caller, event_id, Subject::Hold(hold))
         .await?;
+    let mut gift_card = None;
     let voucher = match (code, expected_total) {
         (None, _) => None,
         (Some(_), None) => {
@@ -227,13 +237,15 @@ pub async fn sell(
             return Err(Problem::bad_request(reason).into());
         }
         (Some(code), Some(left_to_pay)) => {
+            gift_card = Box::pin(admin.gift_card_for(event_id, &code)).await?;
             let voucher = admin.read(&replica, move |sale, _| voucher_key(sale, &code));
             Some((voucher.await?, left_to_pay))
         }
     };
+    let card = gift_card.clone();
     // On a retry the hold is gone. The checks are skipped, and the sale repeats its first answer.
     let check = move |sale: &Sale, _| {
-        sale.hold(hold).map_or(Ok(()), |held| {
+        sale.hold(hold).map_or(Ok(0), |held| {
             if last_answered.is_some_and(|it| it > sale.primary_places(&held.seats).seats()) {
                 return Err(Problem::rejected(Rejection::UnknownTicket));
             }
@@ -241,11 +253,14 @@ pub async fn sell(
             check_group(sale, held)?;
             let total = sale.price_of_hold(hold).map_or(0, |it| it.price.total);
             // A voucher pays at most the total. With a total of 5,000 and a balance of 2,000, the clerk collects 3,000.
-            let credit = voucher.map_or(0, |(key, _)| sale.spendable(key).min(total));
-            check_amounts(total - credit, expected_total, tendered)
+            let credit = match &card {
+                Some((_, card)) => card_balance(sale, event_id, card, Some(hold)).min(total),
+                None => voucher.map_or(0, |(key, _)| sale.spendable(key).min(total)),
+            };
+            check_amounts(total - credit, expected_total, tendered).map(|()| credit)
         })
     };
-    admin.read(&replica, check).await??;
+    let credit = admin.read(&replica, check).await??;
     admin.add_house_box_office(caller).await?;
     let contact = if contact == Person::default() {
         None
@@ -265,6 +280,16 @@ pub async fn sell(
         }
     }
 
+    if let Some((organiser, card)) = gift_card {
+        let reserve = Service::ReserveGiftCard {
+            hold,
+            order,
+            organiser,
+            card: card.key,
+            amount_max: credit,
+        };
+        Box::pin(admin.command_as(seller(caller), event_id, key, reserve.into())).await?;
+    }
     if voucher.is_some() || has_counter_commands(admin) {
         let tender = Tender {
             tendered: tendered.unwrap_or(0),
@@ -331,10 +356,25 @@ fn voucher_key(sale: &Sale, code: &str) -> u128 {
     onsale_api::voucher::key_in(sale, code, CommandKind::SellAtCounter.about().level)
 }
 
+/// Returns the most that a gift card can pay, rounded down like a voucher's balance.
+fn card_balance(
+    sale: &Sale,
+    event_id: u64,
+    card: &domain::gift_cards::CardView,
+    hold: Option<HoldId>,
+) -> i64 {
+    let balance = card.spendable(sale, domain::ids::SaleId(event_id), hold);
+    balance - balance % sale.price_step(None).max(1)
+}
+
 pub async fn voucher_balance(admin: &Admin, event_id: u64, code: String) -> Answer<VoucherBalance> {
+    let gift_card = admin.gift_card_for(event_id, &code).await?;
     admin
         .query(event_id, move |sale, _| VoucherBalance {
-            balance: sale.spendable(voucher_key(sale, &code)),
+            balance: match &gift_card {
+                Some((_, card)) => card_balance(sale, event_id, card, None),
+                None => sale.spendable(voucher_key(sale, &code)),
+            },
         })
         .await
 }

@@ -17,6 +17,8 @@ use crate::Admin;
 use crate::commands::retry_unless_gone;
 use crate::type_erased::blocking;
 
+const GIFT_CARD_PRINTABLE_MS: u64 = 30 * 60 * 1_000;
+
 impl Admin {
     /// Returns the event's ticket types and their prices.
     pub async fn tariff(&self, event_id: u64) -> Answer<Tariff> {
@@ -98,13 +100,22 @@ impl Admin {
         let first = first.ok_or_else(|| Problem::rejected(Rejection::OrderCancelled))?;
         let number = first.ticket.number.order + 1;
         let venue = self.venue(&self.leading_replica(event_id)?, key).await?;
+        // A gift card's code is money, so the counter shows it only just after selling it.
+        let sold_at_ms = stored.case.till.first().map_or(0, |it| it.at_ms);
+        let shows_gift_cards = self.now_ms() < sold_at_ms + GIFT_CARD_PRINTABLE_MS;
         let print = move || {
             let tickets = stored.tickets.iter().map(|item| {
-                let code = item.is_printable().then(|| item.code(&venue.key));
+                let gift_card = item.gift_card_code.clone().filter(|_| shows_gift_cards);
+                let is_printable = item.is_printable() && item.gift_card_code.is_none();
+                let code = gift_card
+                    .clone()
+                    .or_else(|| is_printable.then(|| item.code(&venue.key)));
                 let ticket = &item.ticket;
                 PrintedTicket {
                     number: TicketId::short(ticket.number),
-                    typed_number: TicketId::display_number(event_id, ticket.number, ticket.order),
+                    typed_number: gift_card.unwrap_or_else(|| {
+                        TicketId::display_number(event_id, ticket.number, ticket.order)
+                    }),
                     ticket_type: item.listed.kind.clone(),
                     place: ticket_seat_name(&venue.map, ticket.place, ticket.last_section),
                     holder: item.listed.holder.clone(),

@@ -134,6 +134,12 @@ impl Writer<'_> {
             },
             Occasion::GiftCancelled => self.phrased("section_cancelled_gift", &[]),
             Occasion::Reversal(ref reversal, status) => {
+                // A gift card stays usable when the event is cancelled.
+                let status = if self.facts.refunds_to_gift_card {
+                    EventStatus::default()
+                } else {
+                    status
+                };
                 let mut about = reversals::notice(reversal, self.currency(), status);
                 // The sale records a bank transfer as a provider's payment, but the buyer needs its real name.
                 if self.facts.is_bank_transfer
@@ -307,6 +313,14 @@ impl Writer<'_> {
         }
         let purchase = facts.purchase.as_ref();
         let has_codes = facts.occasion.has_codes();
+        if let (Occasion::Reversal(reversal, _), Some(code)) = (&facts.occasion, &facts.refund_card)
+            && reversal.to_voucher > 0
+        {
+            remarks.push(language.fill("gift_card.refund", &[("code", code)]));
+            remarks.push(language.text("gift_card.use").to_owned());
+        } else if has_codes && !facts.gift_cards.is_empty() {
+            remarks.push(language.text("gift_card.use").to_owned());
+        }
         if let Some(until_ms) = facts.gift_refund_until_ms.filter(|_| has_codes) {
             let key = if purchase.is_some() {
                 "remark.giver_refund"

@@ -109,6 +109,7 @@ impl Admin {
         let permit = Arc::clone(&self.previews).try_acquire_owned();
         let permit = permit.map_err(|_| Problem::new(Reason::Busy, busy))?;
         let scope = self.order_scope(caller);
+        let sees_gift_cards = caller.role.may(onsale_auth::role::Right::Refund);
         let read = self.read(&replica, move |sale, _| {
             entries.end = entries.end.min(sale.outbox_len());
             let drafts: Vec<Draft> = (entries.by_ref().rev().take(PAGE_ENTRIES_MAX))
@@ -118,6 +119,11 @@ impl Admin {
                     !scope
                         .zip(draft.order())
                         .is_some_and(|(scope, id)| scope.hides_lease(sale, id))
+                })
+                .filter(|draft| {
+                    let has_card =
+                        |id| sale.sells_gift_cards() || sale.refund_gift_card(id).is_some();
+                    sees_gift_cards || !draft.order().is_some_and(has_card)
                 })
                 .take(PAGE_EMAILS_MAX)
                 .collect();

@@ -105,7 +105,7 @@ pub struct PrintedOrder {
 pub struct PrintedTicket {
     /// The ticket number, such as 1042-3.
     pub number: String,
-    /// The number to print and to type, such as 1042-3-KQFMB. Other events refuse it.
+    /// The number to print and to type, such as 1042-3-KQFMB. Other events refuse it. For a gift card, its code.
     pub typed_number: String,
     pub ticket_type: String,
     pub place: String,

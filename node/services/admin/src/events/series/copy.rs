@@ -251,6 +251,13 @@ impl Admin {
             .await
             .map_err(|failure| self.read_failed(failure))?;
         let series_id = self.map().series_of(event_id).unwrap_or(event_id);
+        // A copy would sell tickets that look like gift cards, but are worth nothing.
+        if self
+            .read(&replica, |sale, _| sale.sells_gift_cards())
+            .await?
+        {
+            return Err(Problem::rejected(domain::rejection::Rejection::NotForGiftCards).into());
+        }
         // A copy starts without the retired seats and sections, so its indices may differ.
         let map = self.whole_map(&replica).await?;
         let mut blocked = blocked_by_purpose(&seats, purposes);

@@ -41,6 +41,12 @@ pub struct Facts {
     /// Whether a refund or a cancellation is due to cancelled sections, while the event goes ahead.
     pub is_section_cancelled: bool,
     pub season: SeasonFacts,
+    /// The code and value of each ticket that is a gift card.
+    pub gift_cards: BTreeMap<TicketNumber, (String, i64)>,
+    /// Whether what is refunded to a voucher can be spent in other events.
+    pub refunds_to_gift_card: bool,
+    /// The code of the card that was issued for the order's refunds.
+    pub refund_card: Option<String>,
     /// Whether the order has moved to another hall.
     pub has_new_seats: bool,
     /// The deadline of a full refund, if the message concerns a ticket that was given away.
@@ -364,6 +370,13 @@ impl Facts {
             .own_starts_ms
             .iter()
             .any(|(section, _)| has_slot(*section));
+        let card = |it: &TicketFacts| Some((it.ticket.number, sale.sold_gift_card(&it.ticket)?));
+        self.gift_cards = tickets.iter().filter_map(card).collect();
+        self.refunds_to_gift_card = sale.uses_gift_card(order.id);
+        self.refund_card = sale
+            .refund_gift_card(order.id)
+            .filter(|_| is_buyer)
+            .map(|it| it.0);
         let all_count = tickets.len();
         let mut gifts = tickets.iter().filter_map(|it| sale.gift(it.ticket.number));
         if let EventStatus::Postponed {

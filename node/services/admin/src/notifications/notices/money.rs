@@ -66,7 +66,9 @@ impl Writer<'_> {
 
     /// Describes the refund terms: once if all tickets share them, or else for each ticket type and date.
     pub(super) fn refund_terms(&self) -> Vec<String> {
-        let bill = self.bill().filter(|bill| bill.total > 0);
+        let bill = self
+            .bill()
+            .filter(|bill| bill.total > 0 && self.facts.gift_cards.is_empty());
         let (Some(purchase), Some(bill)) = (&self.facts.purchase, bill) else {
             return Vec::new();
         };

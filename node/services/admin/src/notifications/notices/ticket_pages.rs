@@ -30,6 +30,16 @@ impl Writer<'_> {
 
     fn ticket(&self, item: &TicketFacts) -> NoticeTicket {
         let (context, ticket) = (self.context, &item.ticket);
+        if let Some((code, value)) = self.facts.gift_cards.get(&ticket.number) {
+            return NoticeTicket {
+                place: self
+                    .language
+                    .fill("gift_card.value", &[("amount", &self.amount(*value))]),
+                code: code.clone(),
+                details: vec![self.detail("gift_card.code", code.clone())],
+                ..NoticeTicket::default()
+            };
+        }
         // A ticket that is valid only as a rotating code gets no printed one.
         let code = context
             .key
@@ -94,7 +104,8 @@ impl Writer<'_> {
         let performance = &self.context.performance;
         let count = self.facts.tickets.len().to_string();
         let season = self.season_name();
-        let has_prices = self.bill().is_some() && season.is_none();
+        let is_gift_card = !self.facts.gift_cards.is_empty();
+        let has_prices = self.bill().is_some() && season.is_none() && !is_gift_card;
         let first_date = match season {
             Some(_) => language.text("ticket.season").to_owned(),
             None => self.dates().into_iter().next().unwrap_or_default(),
@@ -121,13 +132,20 @@ impl Writer<'_> {
                 code: ticket.code,
                 number: ticket.number,
                 caption: language.fill(
-                    "ticket.caption",
+                    if is_gift_card {
+                        "gift_card.caption"
+                    } else {
+                        "ticket.caption"
+                    },
                     &[("number", &(index + 1).to_string()), ("count", &count)],
                 ),
             }
         });
         let (message, printer) = (profile.message(self.tag), &self.context.resources.printer);
         let mut notes = Vec::new();
+        if is_gift_card {
+            notes.push(language.text("gift_card.use").to_owned());
+        }
         if self.context.test_mode {
             notes.push(language.text("remark.test_mode").to_owned());
         }

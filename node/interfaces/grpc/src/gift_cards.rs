@@ -1,0 +1,112 @@
+//! Finds, quotes and reserves gift cards, for the calls that take a voucher's code.
+
+use std::time::Duration;
+
+use domain::Sale;
+use domain::command::Service;
+use domain::gift_cards::{CardView, FindCards};
+use domain::ids::{HoldId, OrderId, SaleId};
+use domain::rejection::Rejection;
+use onsale_api::prices::price_message;
+use onsale_api::voucher;
+use onsale_engine::customers::Customers;
+use onsale_engine::input::EncryptedCommand;
+use onsale_engine::routing::peer::ReaderIdentity;
+use proto::channel::v1 as pb;
+use tonic::Status;
+
+use crate::call::Call;
+use crate::sales::{Sales, id_or_key, parse_id};
+use crate::{Port, status};
+
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Returns the event's organiser and its card. An organiser that does not answer counts as having none, because the
+/// code may be the event's own voucher or a promo code.
+pub(crate) async fn find(port: &Port, event: SaleId, code: &str) -> Option<(SaleId, CardView)> {
+    let router = port.router().as_ref();
+    let (entry, client) = (router.event(event)?, Customers::of(router)?);
+    let query = FindCards {
+        is_test: entry.test_mode,
+        keys: voucher::keys(code),
+    };
+    let found = tokio::time::timeout(
+        LOOKUP_TIMEOUT,
+        Box::pin(client.query(&entry.organiser, &query)),
+    );
+    let card = found.await.ok()?.ok()?.into_iter().flatten().next()?;
+    Some((SaleId::of_organiser(&entry.organiser, 0), card))
+}
+
+pub(crate) fn quote(
+    sale: &Sale,
+    message: &pb::QuoteDealRequest,
+    reader: ReaderIdentity,
+    card: &CardView,
+) -> Result<pb::QuoteDealResponse, Status> {
+    let id = Some(&message.hold_id).filter(|it| !it.is_empty());
+    let hold = id
+        .map(|id| parse_id("hold_id", id).map(HoldId))
+        .transpose()?;
+    let event = SaleId(message.event_id);
+    let mut response = pb::QuoteDealResponse {
+        voucher_balance: card.spendable(sale, event, hold),
+        gift_card: Some(pb::GiftCard {
+            number: card.number,
+            currency: String::from_utf8_lossy(&card.unit.0).into(),
+            decimals: card.unit.1.into(),
+            balance: card.balance,
+            reserved: card.reserved(),
+            reserved_for_hold: card.reserved_for(event, hold),
+            is_blocked: card.is_blocked || card.is_disputed(),
+            step: sale.price_step(None),
+        }),
+        ..Default::default()
+    };
+    if let Some(hold) = hold {
+        let credit = sale.quote_gift_card(hold, reader.partner, response.voucher_balance);
+        response.credit = credit.map_err(|reason| status::rejected(reason, 0))?;
+        response.price = sale
+            .price_of_hold(hold)
+            .map(|it| price_message(&it, reader.channel));
+        response.due = response.price.as_ref().map_or(0, |it| it.total) - response.credit;
+    }
+    Ok(response)
+}
+
+/// Reserves `amount` for a payment. Without an amount, it reserves as much as it can, if the code is a gift card.
+pub(crate) async fn reserve(
+    port: &Port,
+    call: &Call,
+    payment: &pb::StartPaymentRequest,
+    code: &str,
+    amount: Option<i64>,
+) -> Result<(), Status> {
+    let order = id_or_key(payment.order_id.clone(), payment.idempotency_key.clone());
+    // The call that follows reports invalid IDs under their own field names.
+    let (Ok(hold), Ok(order)) = (
+        parse_id("hold_id", &payment.hold_id),
+        parse_id("order_id", &order),
+    ) else {
+        return Ok(());
+    };
+    let (event, hold, order) = (SaleId(payment.event_id), HoldId(hold), OrderId(order));
+    let Some((organiser, card)) = find(port, event, code).await else {
+        return amount.map_or(Ok(()), |_| {
+            Err(status::rejected(Rejection::UnknownVoucher, 0))
+        });
+    };
+    let amount_max = amount.unwrap_or_else(|| card.available_to(event, Some(hold)));
+    let request = call.new_request(EncryptedCommand {
+        event_id: event.0,
+        key: None,
+        service: Service::ReserveGiftCard {
+            hold,
+            order,
+            organiser,
+            card: card.key,
+            amount_max,
+        },
+    });
+    Sales::new(port.clone()).execute(request).await.map(drop)
+}

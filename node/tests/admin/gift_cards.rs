@@ -1,0 +1,111 @@
+//! Gift cards at the counter, through the HTTP API. A card is worth 50, and a ticket costs 30.
+
+use serde_json::{Value, json};
+
+use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode};
+use crate::admin::members::{add_undated, join};
+
+const OWNER: &str = "organiser=Opera&test_mode=true";
+
+pub struct Card {
+    pub code: String,
+    pub number: u64,
+    /// The path of the order that bought it.
+    order: String,
+}
+
+pub fn add_seller(node: &TestNode) -> u64 {
+    add_undated(node, "gift-card-sales", "")
+}
+
+pub fn add_card(node: &TestNode) -> Card {
+    let seller = add_seller(node);
+    let (order, code) = join(node, seller);
+    Card {
+        number: await_balance(node, &code, 5_000)["number"]
+            .as_u64()
+            .unwrap(),
+        order: format!("/v1/events/{seller}/orders/{order}"),
+        code,
+    }
+}
+
+fn await_balance(node: &TestNode, code: &str, balance: i64) -> Value {
+    let (path, body) = (
+        format!("/v1/gift-cards/lookup?{OWNER}"),
+        json!({ "code": code }).to_string(),
+    );
+    let card = || node.call("POST", &path, &body).json();
+    crate::admin::client::until("the card has its balance", || {
+        Some(card()).filter(|it| it["balance"] == balance)
+    })
+}
+
+fn add_show(node: &TestNode, organiser: &str, currency: &str) -> String {
+    let path = format!("/v1/events/{}", node.add_event(organiser));
+    let prices = format!(
+        "currency = '{currency}'\ntype = {{ id = 'adult' }}\nprices = {{ Front = 30, Middle = 30, Back = 30 }}"
+    );
+    node.put(&format!("{path}/prices"), &prices);
+    node.post(&format!("{path}/open"), "");
+    path
+}
+
+/// Sells a ticket for the card and `cash`. Returns the order's path, or `None` if the sale is refused.
+fn spend(node: &TestNode, event: &str, code: &str, cash: i64) -> Option<String> {
+    let hold = node.post(
+        &format!("{event}/counter/holds"),
+        r#"{"lines": [{"quantity": 1}]}"#,
+    );
+    let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "voucher": code, "total": cash });
+    let sold = node
+        .call(
+            "POST",
+            &format!("{event}/counter/orders"),
+            &order.to_string(),
+        )
+        .json();
+    Some(format!("{event}/orders/{}", sold["order_id"].as_str()?))
+}
+
+#[test]
+fn card_pays_in_parts_and_is_refunded_only_unspent() {
+    let node = &TestNode::start();
+    let Card {
+        code,
+        number,
+        order,
+    } = &add_card(node);
+    let [first, second] = [(); 2].map(|()| add_show(node, OPERA, "EUR"));
+    let refund = |order: &str, how: &str| {
+        node.call("POST", &format!("{order}/{how}"), r#"{"reason": "ill"}"#)
+            .json()
+    };
+    let block = |is_blocked: bool| {
+        node.put(
+            &format!("/v1/gift-cards/{number}/status?{OWNER}"),
+            &json!({ "is_blocked": is_blocked }).to_string(),
+        );
+    };
+
+    assert_eq!(spend(node, &add_show(node, CIRCUS, "EUR"), code, 0), None);
+    assert_eq!(spend(node, &add_show(node, OPERA, "CZK"), code, 0), None);
+    block(true);
+    assert_eq!(spend(node, &first, code, 0), None);
+    block(false);
+    let whole = spend(node, &first, &code.to_lowercase(), 0).unwrap();
+    assert_eq!(spend(node, &second, code, 0), None);
+    let partly = spend(node, &second, code, 1_000).unwrap();
+    assert_eq!(refund(order, "take-back")["reason"], "GIFT_CARD_SPENT");
+
+    refund(&whole, "take-back");
+    let new = refund(&partly, "gift-card-refund");
+    await_balance(node, new["code"].as_str().unwrap(), 1_000);
+    await_balance(node, code, 5_000);
+    refund(order, "take-back");
+    await_balance(node, code, 0);
+    assert_eq!(
+        node.get(&format!("/v1/gift-cards?{OWNER}"))["liability"][0]["amount"],
+        1_000
+    );
+}
