@@ -91,6 +91,8 @@ pub struct Reconcile {
     /// Currency of a bank's CSV statement that names none.
     #[arg(long)]
     currency: Option<String>,
+    #[command(flatten)]
+    map: crate::mapping::MapArgs,
 }
 
 pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output> {
@@ -248,9 +250,19 @@ fn reconcile(client: &Client, args: Reconcile, as_json: bool) -> anyhow::Result<
         let line = if as_json { json.to_string() } else { text };
         drop(crate::terminal::print(&line, as_json))
     };
-    let summary = statements::reconcile(&args.files, orders, &options, |difference| {
-        print(json!(difference), difference.to_string())
-    })?;
+    let mappings = sheets::mapping::Mappings {
+        given: args.map.mapping()?,
+        ..Default::default()
+    };
+    let (summary, readings) =
+        statements::reconcile_mapped(&args.files, orders, &options, &mappings, |difference| {
+            print(json!(difference), difference.to_string())
+        })?;
+    for (file, reading) in args.files.iter().zip(readings).filter(|_| !as_json) {
+        for line in reading.lines() {
+            print(Value::Null, format!("{}: {line}", file.display()));
+        }
+    }
     match summary.differences.values().sum::<u64>() {
         0 => Output::new(&summary, summary.to_string()),
         differences => {

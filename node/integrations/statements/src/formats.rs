@@ -1,5 +1,5 @@
 //! Reads a payment provider's CSV statement: recognises the format by its header, and passes each record to that
-//! format's reader.
+//! format's reader. Any other table goes to `bank`.
 
 mod alipay;
 mod bank;
@@ -11,10 +11,13 @@ pub mod unionpay;
 mod wechat;
 mod xml;
 
+use std::collections::HashSet;
 use std::io::{self, BufRead};
 
 use jiff::tz::TimeZone;
+use sheets::mapping::Mappings;
 
+use crate::statement::{BalanceCheck, Booking, LINES_MAX, Reading, Skip};
 use crate::table::{Cells, Splitter, Table, normalize_column};
 use crate::{DateOrder, Item, Options, Row, money, time};
 
@@ -29,11 +32,6 @@ trait Format {
     }
 
     fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String>;
-
-    /// Returns whether a column can show the order of day and month. Text that a payer has typed cannot.
-    fn may_hold_date(&self, _column: usize) -> bool {
-        true
-    }
 
     /// Checks whether the file may end here.
     fn is_complete(&self) -> bool {
@@ -50,13 +48,24 @@ pub struct Context<'a> {
     pub has_broken_rows: bool,
     pub bytes_left: u64,
     date_order: Option<DateOrder>,
+    mappings: &'a Mappings,
+    /// If this is set, a bank's bookings are collected here instead of being emitted.
+    pub bookings: Option<Vec<Booking>>,
+    pub reading: Reading,
+    /// In an archive, the digests of the current member's bookings.
+    in_member: Option<Vec<u128>>,
+    in_earlier_members: HashSet<u128>,
 }
 
 /// Reads the table in `text`. `start` is a copy of its beginning, in which the header is sought. Returns false if no
 /// header is known.
 pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> io::Result<bool> {
-    let Some(layout) = detect(start)? else {
-        return Ok(false);
+    let layout = match detect(start) {
+        Ok(Some(layout)) => layout,
+        _ if bank::read(start, text, context)? => return Ok(true),
+        // An upload is meant to be a bank's, so its likeness to a provider's format is no help.
+        Err(near_miss) if context.bookings.is_none() => return Err(near_miss),
+        _ => return Ok(false),
     };
     let (mut format, delimiter, header) = (layout.format, layout.delimiter, layout.header);
     // Unless it is configured, infer whether the day or the month comes first from the dates at the start of the file.
@@ -64,9 +73,7 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
         let mut splitter = Splitter::new(delimiter);
         let lines = start.split(['\r', '\n']);
         let rows = lines.filter_map(|line| splitter.split(line));
-        let cells = rows.flat_map(|row| row.into_iter().enumerate());
-        let dates = cells.filter(|(index, _)| format.may_hold_date(*index));
-        DateOrder::infer(&Vec::from_iter(dates.map(|(_, cell)| cell)))
+        DateOrder::infer(&Vec::from_iter(rows.flatten()))
     });
     let mut table = Table::new(text, delimiter, header.len());
     let mut is_below_header = false;
@@ -108,6 +115,15 @@ fn expand_reference(text: String) -> String {
     payments::PaymentId::from_short(&text).map_or(text, |id| id.to_string())
 }
 
+/// Returns the ID of a batch's transfer that has none of its own.
+fn part_id(batch: &str, number: u32) -> String {
+    if batch.is_empty() {
+        String::new()
+    } else {
+        format!("{batch}/{number}")
+    }
+}
+
 struct Layout {
     format: Box<dyn Format>,
     delimiter: u8,
@@ -131,8 +147,7 @@ fn detect(start: &str) -> io::Result<Option<Layout>> {
                 Box::<wechat::Wechat>::default(),
                 Box::<paypal::Paypal>::default(),
             ];
-            let bank = bank::Bank::new(&header).map(|bank| Box::new(bank) as Box<dyn Format>);
-            for format in formats.into_iter().chain(bank) {
+            for format in formats {
                 let columns = format.columns();
                 let is_missing = |names: &&str| !names.split('|').any(|name| count(name) == 1);
                 let missing: Vec<_> = columns.iter().copied().filter(is_missing).collect();
@@ -161,7 +176,7 @@ impl<'a> Context<'a> {
     pub fn new(
         zone: TimeZone,
         options: &'a Options,
-        bytes_left: u64,
+        mappings: &'a Mappings,
         emit: &'a mut dyn FnMut(Item),
     ) -> Self {
         Self {
@@ -170,9 +185,84 @@ impl<'a> Context<'a> {
             emit,
             line: 0,
             has_broken_rows: false,
-            bytes_left,
+            bytes_left: u64::MAX,
             date_order: options.date_order,
+            mappings,
+            bookings: None,
+            reading: Reading::default(),
+            in_member: None,
+            in_earlier_members: HashSet::new(),
         }
+    }
+
+    /// Starts the next member of an archive. The bookings that earlier members had are skipped.
+    pub fn begin_member(&mut self) {
+        let finished = self.in_member.replace(Vec::new());
+        self.in_earlier_members.extend(finished.unwrap_or_default());
+        self.has_broken_rows = false;
+    }
+
+    fn skip(&mut self, reason: Skip) {
+        let count = self.reading.skipped.entry(reason).or_default();
+        *count = count.saturating_add(1);
+    }
+
+    fn emit_booking(&mut self, mut booking: Booking) {
+        let Booking {
+            row, id, account, ..
+        } = &mut booking;
+        if let Some(digests) = &mut self.in_member {
+            // A notification and a statement describe one booking in different words.
+            let words = id
+                .is_empty()
+                .then_some((&row.reference, &row.hints, row.at_ms));
+            let day = time::local_day(row.at_ms, row.offset_s);
+            let identity = format!(
+                "{:?}",
+                (
+                    &account,
+                    &id,
+                    day,
+                    row.amount,
+                    &row.currency,
+                    row.kind,
+                    words
+                )
+            );
+            let digest = xxhash_rust::xxh3::xxh3_128(identity.as_bytes());
+            if self.in_earlier_members.contains(&digest) {
+                return self.skip(Skip::Repeated);
+            }
+            digests.push(digest);
+        }
+        match &mut self.bookings {
+            None => (self.emit)(Item::Row(booking.row)),
+            Some(_) if row.amount == 0 => self.skip(Skip::Zero),
+            // One booking beyond the limit shows that it was exceeded.
+            Some(bookings) if bookings.len() <= LINES_MAX => {
+                (row.hints, row.theirs) = (format!("{:.1000}", row.hints), String::new());
+                (*id, *account) = (format!("{id:.100}"), format!("{account:.34}"));
+                bookings.push(booking);
+            }
+            Some(_) => {}
+        }
+    }
+
+    /// Compares a bank's balance with the one that its bookings give.
+    fn check_balance(&mut self, name: &str, stated: i64, sum: i128, decimals: usize) {
+        let check = if self.has_broken_rows {
+            BalanceCheck::Unchecked
+        } else if i128::from(stated) == sum {
+            BalanceCheck::Match
+        } else {
+            let [stated, sum] =
+                [stated.into(), sum].map(|value| money::format_decimal(value, decimals));
+            self.emit_wrong_total(format!(
+                "the file gives {stated} as {name}, and its rows give {sum}"
+            ));
+            BalanceCheck::Differ
+        };
+        self.reading.balances = self.reading.balances.max(check);
     }
 
     /// Parses a time into Unix milliseconds and a UTC offset in seconds.

@@ -23,6 +23,8 @@ mod reconcile;
 mod row;
 mod source;
 mod spill;
+#[doc(hidden)]
+pub mod statement;
 mod summary;
 mod table;
 mod time;
@@ -31,6 +33,8 @@ mod workbook;
 
 pub use difference::{Difference, DifferenceKind};
 pub use order::{Kind, Movement, Order};
+#[doc(hidden)]
+pub use reconcile::reconcile_mapped;
 pub use reconcile::{Error, Options, reconcile};
 pub use row::{Item, Row, RowKind};
 pub use source::read;

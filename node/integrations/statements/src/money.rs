@@ -104,6 +104,49 @@ pub fn parse(text: &str, decimals: usize) -> Result<i64, String> {
     Ok(sign * value)
 }
 
+/// Returns the decimal mark of a column, if some of its numbers show it and none contradicts them.
+pub fn decimal_mark(numbers: &[&str]) -> Option<char> {
+    let mut marks = numbers.iter().filter_map(|text| {
+        let digits = text.trim_matches(|it: char| !it.is_ascii_digit());
+        let (whole, fraction) = digits.rsplit_once(['.', ','])?;
+        let is_clear = fraction.len() != 3 || whole.starts_with('0') || starts_ungrouped(whole);
+        digits[whole.len()..].chars().next().filter(|_| is_clear)
+    });
+    let first = marks.next()?;
+    marks.all(|mark| mark == first).then_some(first)
+}
+
+/// Works like [`parse`] if the decimal mark is known, so that `1.000` is not ambiguous.
+pub fn parse_with_mark(text: &str, mark: char, decimals: usize) -> Option<i64> {
+    let (whole, fraction) = text.split_once(mark).unwrap_or((text, ""));
+    let is_number =
+        text.contains(char::is_numeric) && fraction.bytes().all(|it| it.is_ascii_digit());
+    let zero = if matches!(whole, "" | "+" | "-") {
+        "0"
+    } else {
+        ""
+    };
+    // Four digits after a mark cannot be a group of thousands.
+    parse(&format!("{whole}{zero}{mark}{fraction}0000"), decimals)
+        .ok()
+        .filter(|_| is_number)
+}
+
+/// Reads an XML Schema decimal that is not negative.
+pub fn parse_xml(text: &str, decimals: usize) -> Result<i64, String> {
+    let digits = text.strip_prefix('+').unwrap_or(text);
+    let is_decimal = digits.bytes().all(|it| it.is_ascii_digit() || it == b'.');
+    // A decimal comma is not valid XML, but has only one meaning if `parse` accepts it.
+    let number = if is_decimal {
+        parse_with_mark(digits, '.', decimals)
+    } else {
+        parse(text, decimals).ok()
+    };
+    number.filter(|it| *it >= 0).ok_or_else(|| {
+        format!("{text:?} is not a positive number with at most {decimals} decimals")
+    })
+}
+
 /// Returns whether a number starts with more than three digits, so that no thousands separator can follow.
 fn starts_ungrouped(number: &str) -> bool {
     number.bytes().take_while(u8::is_ascii_digit).count() > 3

@@ -6,8 +6,11 @@ mod tally;
 use std::io;
 use std::path::PathBuf;
 
+use sheets::mapping::Mappings;
+
 use crate::coverage::{Coverage, Days};
 use crate::join::{Entry, Join};
+use crate::statement::Reading;
 use crate::transfers::references::Text;
 use crate::{Difference, DifferenceKind, Item, Order, Row, Summary};
 use tally::Tally;
@@ -72,8 +75,20 @@ pub fn reconcile(
     files: &[PathBuf],
     orders: impl Iterator<Item = io::Result<Order>>,
     options: &Options,
-    mut report: impl FnMut(Difference),
+    report: impl FnMut(Difference),
 ) -> Result<Summary, Error> {
+    reconcile_mapped(files, orders, options, &Mappings::default(), report)
+        .map(|(summary, _)| summary)
+}
+
+/// Works like [`reconcile()`], with a mapping for banks' tables. Also returns how each file was read.
+pub fn reconcile_mapped(
+    files: &[PathBuf],
+    orders: impl Iterator<Item = io::Result<Order>>,
+    options: &Options,
+    mappings: &Mappings,
+    mut report: impl FnMut(Difference),
+) -> Result<(Summary, Vec<Reading>), Error> {
     let from_ms = options.from_ms.unwrap_or(0);
     if options.until_ms.is_some_and(|until_ms| until_ms <= from_ms) {
         return Err(Error::Options("the period must end after it begins".into()));
@@ -92,18 +107,20 @@ pub fn reconcile(
         }
         join.add_order(&order).map_err(Error::Temporary)?;
     }
-    let coverage = read_all(files, options, &mut join, &mut tally)?;
+    let (coverage, readings) = read_all(files, options, mappings, &mut join, &mut tally)?;
     join.run(&mut |joined| tally.add(joined, &coverage))
         .map_err(Error::Temporary)?;
-    Ok(tally.finish(&coverage))
+    Ok((tally.finish(&coverage), readings))
 }
 
 fn read_all(
     files: &[PathBuf],
     options: &Options,
+    mappings: &Mappings,
     join: &mut Join,
     tally: &mut Tally<'_>,
-) -> Result<Coverage, Error> {
+) -> Result<(Coverage, Vec<Reading>), Error> {
+    let mut readings = Vec::new();
     let (mut provider_days, mut bank_days) = (Days::default(), Days::default());
     for (file, path) in files.iter().enumerate() {
         let (mut has_period, mut has_wrong_total, mut written) = (false, false, Ok(()));
@@ -116,7 +133,7 @@ fn read_all(
                 });
             }
         };
-        crate::read(path, options, |item| match item {
+        let reading = crate::source::read_mapped(path, options, mappings, |item| match item {
             Item::Row(mut row) => {
                 // If the payer's text contains one of our transfer references, prefer it, and keep the bank's own as a
                 // hint.
@@ -161,10 +178,11 @@ fn read_all(
             }
         })?;
         written.map_err(Error::Temporary)?;
+        readings.push(reading);
     }
     // A bank statement does not stand in for the provider's statement of that day.
     if provider_days.is_empty() {
-        return Ok(Coverage::new(bank_days, options));
+        return Ok((Coverage::new(bank_days, options), readings));
     }
-    Ok(Coverage::new(provider_days, options))
+    Ok((Coverage::new(provider_days, options), readings))
 }

@@ -1,65 +1,76 @@
 //! Unpacks and decodes a file, and passes the text to the reader for its format, which is detected from the content.
 
-use std::collections::HashSet;
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, Cursor, Read, Seek};
+use std::io::{self, BufRead, BufReader, Read, Seek};
 use std::path::Path;
 
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use jiff::tz::TimeZone;
 use sheets::encoding;
+use sheets::mapping::Mappings;
 
 use crate::formats::{self, Context, camt, unionpay};
-use crate::{Error, Item, Options, Row, workbook};
+use crate::statement::Reading;
+use crate::{Error, Item, Options, workbook};
 
 const UNKNOWN: &str = "unknown format: expected a Stripe, Alipay, WeChat Pay, PayPal or sandbox statement with \
      its header line, a UnionPay ZM file, camt.053, or a bank's table with the columns Date, Amount and Reference";
-const UPLOAD_UNPACKED_BYTES_MAX: u64 = 64 << 20;
 
 /// Reads one statement as a stream and passes each finding to `emit`.
 ///
 /// Fails if the file as a whole cannot be read. A broken row is an [`Item`], and reading goes on.
-pub fn read(path: &Path, options: &Options, mut emit: impl FnMut(Item)) -> Result<(), Error> {
+pub fn read(path: &Path, options: &Options, emit: impl FnMut(Item)) -> Result<(), Error> {
+    read_mapped(path, options, &Mappings::default(), emit).map(drop)
+}
+
+pub fn read_mapped(
+    path: &Path,
+    options: &Options,
+    mappings: &Mappings,
+    mut emit: impl FnMut(Item),
+) -> Result<Reading, Error> {
     let zone = match &options.time_zone {
         Some(name) => TimeZone::get(name).map_err(|_| {
             Error::Options(format!("{name:?} is not a time zone like Europe/Berlin"))
         })?,
         None => TimeZone::UTC,
     };
-    let mut context = Context::new(zone, options, u64::MAX, &mut emit);
-    File::open(path)
-        .and_then(|file| unpack(BufReader::new(file), &mut context))
-        .map_err(|cause| Error::Statement {
-            file: path.into(),
-            cause,
-        })
+    let mut context = Context::new(zone, options, mappings, &mut emit);
+    let cause = match File::open(path).and_then(|file| unpack(BufReader::new(file), &mut context)) {
+        Ok(true) => return Ok(context.reading),
+        Ok(false) => io::Error::other(match context.reading.refusal() {
+            Some(refusal) => format!("unknown format. If this is a bank's table, {refusal}"),
+            None => UNKNOWN.into(),
+        }),
+        Err(cause) => cause,
+    };
+    Err(Error::Statement {
+        file: path.into(),
+        cause,
+    })
 }
 
-/// Works like [`read`] for an uploaded file, whose unpacked size is limited.
-pub fn read_upload(file: &[u8], options: &Options, mut emit: impl FnMut(Item)) -> io::Result<()> {
-    let mut context = Context::new(TimeZone::UTC, options, UPLOAD_UNPACKED_BYTES_MAX, &mut emit);
-    unpack(Cursor::new(file), &mut context)
-}
-
-fn unpack(mut file: impl BufRead + Seek, context: &mut Context<'_>) -> io::Result<()> {
+/// Returns false if the format is unknown, as do the functions below.
+pub fn unpack(mut file: impl BufRead + Seek, context: &mut Context<'_>) -> io::Result<bool> {
     // The magic numbers are those of gzip, ZIP, XLS and PDF.
     match file.fill_buf()? {
         [] => Err(io::Error::other(units::message!("import.empty"))),
         [0x1f, 0x8b, ..] => decode(&mut flate2::bufread::MultiGzDecoder::new(file), context),
         [b'P', b'K', 3, 4, ..] => unzip(file, context),
-        [0xd0, 0xcf, 0x11, 0xe0, ..] | [b'%', b'P', b'D', b'F', ..] => Err(io::Error::other(
-            "XLS and PDF files are not supported. Export the statement as CSV, XLSX or camt.053",
+        [0xd0, 0xcf, 0x11, 0xe0, ..] => read_workbook(file, context),
+        [b'%', b'P', b'D', b'F', ..] => Err(io::Error::other(
+            "PDF files are not supported. Export the statement as CSV, XLSX or camt.053",
         )),
         _ => decode(&mut file, context),
     }
 }
 
-fn unzip(file: impl Read + Seek, context: &mut Context<'_>) -> io::Result<()> {
+fn unzip(file: impl Read + Seek, context: &mut Context<'_>) -> io::Result<bool> {
     let mut archive = zip::ZipArchive::new(file)?;
-    if archive.index_for_name("xl/workbook.xml").is_some() {
+    if archive.file_names().any(sheets::is_workbook_part) {
         let mut file = archive.into_inner();
         file.rewind()?;
-        return read_workbook(&units::file::read_from(file, sheets::BYTES_MAX)?, context);
+        return read_workbook(file, context);
     }
     let mut statements = Vec::new();
     let mut unionpay_files = Vec::new();
@@ -89,10 +100,13 @@ fn unzip(file: impl Read + Seek, context: &mut Context<'_>) -> io::Result<()> {
         [index] => decode(&mut archive.by_index(index)?, context),
         // Banks pack one camt file for each day.
         [_, ..] if are_xml => {
-            let mut earlier = HashSet::new();
-            statements.iter().try_for_each(|index| {
-                decode_new_rows(&mut archive.by_index(*index)?, &mut earlier, context)
-            })
+            for index in statements {
+                context.begin_member();
+                if !decode(&mut archive.by_index(index)?, context)? {
+                    return Err(io::Error::other(UNKNOWN));
+                }
+            }
+            Ok(true)
         }
         _ => Err(io::Error::other(format!(
             "the archive holds {} files besides summaries. Unpack it and pass each \
@@ -103,11 +117,11 @@ fn unzip(file: impl Read + Seek, context: &mut Context<'_>) -> io::Result<()> {
 }
 
 /// Reads the one sheet that holds a statement.
-fn read_workbook(file: &[u8], context: &mut Context<'_>) -> io::Result<()> {
+fn read_workbook(file: impl Read, context: &mut Context<'_>) -> io::Result<bool> {
     let mut is_known = false;
-    for sheet in sheets::read_rounded(file, 1)? {
+    for sheet in sheets::read_bookings(&units::file::read_from(file, sheets::BYTES_MAX)?)? {
         let text = workbook::to_csv(&sheet)?;
-        let is_statement = try_decode(&mut text.as_bytes(), context)?;
+        let is_statement = decode(&mut text.as_bytes(), context)?;
         if is_statement && is_known {
             return Err(io::Error::other(
                 "the workbook has several statements. Save each sheet as a separate file",
@@ -115,49 +129,10 @@ fn read_workbook(file: &[u8], context: &mut Context<'_>) -> io::Result<()> {
         }
         is_known |= is_statement;
     }
-    is_known
-        .then_some(())
-        .ok_or_else(|| io::Error::other(UNKNOWN))
+    Ok(is_known)
 }
 
-/// Reads a member of an archive, without the rows that earlier members had.
-fn decode_new_rows(
-    bytes: &mut dyn Read,
-    earlier: &mut HashSet<Row>,
-    context: &mut Context<'_>,
-) -> io::Result<()> {
-    let mut rows = Vec::new();
-    let mut emit = |item: Item| {
-        if let Item::Row(row) = &item {
-            let row = Row {
-                line: 0,
-                ..row.clone()
-            };
-            if earlier.contains(&row) {
-                return;
-            }
-            rows.push(row);
-        }
-        (context.emit)(item);
-    };
-    let zone = context.zone.clone();
-    let mut member = Context::new(zone, context.options, context.bytes_left, &mut emit);
-    decode(bytes, &mut member)?;
-    context.bytes_left = member.bytes_left;
-    drop(member);
-    earlier.extend(rows);
-    Ok(())
-}
-
-fn decode(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<()> {
-    let is_known = try_decode(bytes, context)?;
-    is_known
-        .then_some(())
-        .ok_or_else(|| io::Error::other(UNKNOWN))
-}
-
-/// Returns false if the format is unknown.
-fn try_decode(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<bool> {
+fn decode(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<bool> {
     let mut bytes = bytes.take(context.bytes_left);
     let is_known = read_text(&mut bytes, context);
     context.bytes_left = bytes.limit();
@@ -183,4 +158,13 @@ fn read_text(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<bool
         return camt::read(&mut text, context);
     }
     Ok(unionpay::read(&start, &mut text, context)? || formats::read(&start, &mut text, context)?)
+}
+
+/// Works like [`read`] for an uploaded file, whose unpacked size is limited.
+pub fn read_upload(file: &[u8], options: &Options, mut emit: impl FnMut(Item)) -> io::Result<()> {
+    let mappings = Mappings::default();
+    let mut context = Context::new(TimeZone::UTC, options, &mappings, &mut emit);
+    context.bytes_left = 64 << 20;
+    let is_known = unpack(io::Cursor::new(file), &mut context)?;
+    is_known.then_some(()).ok_or(io::Error::other(UNKNOWN))
 }

@@ -8,7 +8,7 @@ use csv_core::{ReadFieldResult, Reader, ReaderBuilder};
 use crate::money;
 
 const LINE_BYTES_MAX: usize = 1 << 16;
-const CELL_LINES_MAX: usize = 32;
+const CELL_LINES_MAX: usize = 100;
 
 /// The records of a text. A quote that never closes spoils only its own line.
 pub struct Table<'a> {
@@ -39,7 +39,7 @@ impl<'a> Table<'a> {
 
     pub fn next_record(&mut self) -> io::Result<Option<Record>> {
         self.look_ahead(1)?;
-        let Some(text) = self.ahead.pop_front() else {
+        let Some(mut text) = self.ahead.pop_front() else {
             return Ok(None);
         };
         self.line += 1;
@@ -49,28 +49,43 @@ impl<'a> Table<'a> {
         } else if let Some(cells) = self.splitter.split(&text) {
             Ok(cells)
         } else {
-            self.join_quoted_lines(text.clone())?
+            self.join_quoted_lines(&mut text)?
                 .ok_or_else(|| "a quote is not closed".into())
         };
         Ok(Some(Record { line, text, cells }))
     }
 
-    /// Joins the following lines to an open quote, unless one of them is a whole row itself.
-    fn join_quoted_lines(&mut self, mut text: String) -> io::Result<Option<Vec<String>>> {
+    /// Joins the following lines to an open quote. A line that looks like a whole row is joined only if the quote
+    /// closes as RFC 4180 requires, at the end of a cell.
+    fn join_quoted_lines(&mut self, text: &mut String) -> io::Result<Option<Vec<String>>> {
         self.look_ahead(CELL_LINES_MAX)?;
-        for (index, next) in self.ahead.iter().enumerate() {
-            let cells = self.splitter.split(next);
-            if cells.is_some_and(|cells| cells.len() >= self.column_count) {
-                break;
-            }
-            text.extend(["\n", next]);
-            if let Some(cells) = self.splitter.split(&text) {
-                self.ahead.drain(..=index);
-                self.line += index as u64 + 1;
-                return Ok(Some(cells));
-            }
+        let splitter = &mut self.splitter;
+        let ends_record =
+            |line: &String| line.contains('"') && splitter.split(&format!("\" {line}")).is_some();
+        let Some(last) = self.ahead.iter().position(ends_record) else {
+            return Ok(None);
+        };
+        let (lines, delimiter) = (|| self.ahead.range(..=last), splitter.delimiter);
+        let is_valid = lines().all(|line| {
+            let line = line.replace("\"\"", "");
+            let rest = line
+                .split_once('"')
+                .map_or("", |(_, rest)| rest.trim_start_matches(' '));
+            rest.is_empty() || rest.starts_with(delimiter)
+        });
+        let is_row = |line: &String| {
+            splitter
+                .split(line)
+                .is_some_and(|cells| cells.len() >= self.column_count)
+        };
+        if !is_valid && lines().any(is_row) {
+            return Ok(None);
         }
-        Ok(None)
+        for line in self.ahead.drain(..=last) {
+            text.extend(["\n", &line]);
+            self.line += 1;
+        }
+        Ok(splitter.split(text))
     }
 
     /// Buffers up to `lines` lines, which may end in CR, LF or both. Overlong lines are truncated.
@@ -116,7 +131,7 @@ impl Splitter {
 
     /// Returns `None` if the text ends inside quotes.
     pub fn split(&mut self, text: &str) -> Option<Vec<String>> {
-        let delimiter = self.delimiter;
+        let (text, delimiter) = (text.trim_start_matches(' '), self.delimiter);
         if text.is_empty() {
             return Some(Vec::new());
         }

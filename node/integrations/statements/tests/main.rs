@@ -2,6 +2,7 @@
 //!
 //! All modules share one binary, because Cargo links each test binary separately and runs them one at a time.
 
+mod banks;
 mod differences;
 mod formats;
 mod transfers;

@@ -1,169 +1,303 @@
-//! Reads the table that a bank exports. There is no standard, so columns are found by their usual headings.
+//! Reads the table that a bank exports. There is no standard, so `header` finds the table, `columns` gives each column a
+//! field, and `cells` reads a row. This file sorts the rows into bookings, their continuations, balances and remarks.
 
-use units::text::fold;
+mod balances;
+mod cells;
+mod columns;
+mod header;
+mod words;
 
-use super::{Context, Format};
-use crate::money::Unit;
-use crate::table::Cells;
-use crate::{Row, RowKind, money};
+use std::io::{self, BufRead};
 
-// Known headings, without case, accents or punctuation (see `fold`), in order of preference.
-const DATE: &str = "bookingdate bookedon postingdate postdate posteddate completeddate datecompleted buchungstag buchungsdatum \
-    buchung boekdatum datecomptable datacontabile 记账日期 入账日期 date transactiondate datum dateoperation datedoperation \
-    transactiedatum fecha fechaoperacion data 交易日期 交易时间 日期 valuedate valutadatum wertstellung";
-const AMOUNT: &str = "amount transactionamount betrag umsatz bedrag transactiebedrag montant importe importo 交易金额 金额 value";
-const CREDIT: &str = "credit credits creditamount paidin moneyin deposit deposits haben gutschrift eingang 收入 收入金额 贷方金额 贷方发生额";
-const DEBIT: &str = "debit debits debitamount paidout moneyout withdrawal withdrawals soll belastung lastschrift ausgang \
-    支出 支出金额 借方金额 借方发生额";
-const CURRENCY: &str = "currency ccy wahrung waehrung munt devise moneda divisa 币种";
-const DIRECTION: &str = "sollhaben sollhabenkennzeichen sh debitcredit creditdebit creditdebitindicator dc cd drcr crdr direction sens";
-/// Parts of the headings of columns that hold the payer's text.
-const TEXT: &str = "verwendungszweck remittance purpose referen description memo narrative details message text \
-    mitteilung beschreibung omschrijving mededeling libelle communication concepto causale descrizione 附言 用途 摘要 备注";
-// Known cell values, folded in the same way.
-const OUTGOING: &str = "debit dbit soll af ausgang belastung 支出 借";
-const NOT_BOOKED: &str =
-    "pending pdng declined failed reverted cancelled vorgemerkt umsatzvorgemerkt offen";
-const BALANCES: &str = "balance openingbalance closingbalance kontostand alterkontostand neuerkontostand anfangssaldo endsaldo";
+use units::message;
 
-/// The indexes of the recognised columns.
-pub struct Bank {
-    date: usize,
-    /// The signed amount, or the credit if debits have their own column.
-    amount: usize,
-    debit: Option<usize>,
-    direction: Option<usize>,
-    currency: Option<usize>,
-    /// The currency in a heading such as `Amount (EUR)`.
-    heading_currency: Option<String>,
-    texts: Vec<usize>,
+use self::balances::Balances;
+use self::cells::Reader;
+use self::columns::DATES;
+use self::columns::Field::*;
+use self::header::{Sample, is_date, is_number, unwrapped};
+use self::words::is_among;
+use super::Context;
+use crate::statement::{Booking, LINES_MAX, Skip};
+use crate::table::{Cells, Table};
+use crate::{Row, RowKind};
+
+const TEXT_BYTES_MAX: usize = 4_000;
+
+/// Reads the table in `text`, whose beginning is `start`. Returns false if there is none, or it lacks a required column.
+pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> io::Result<bool> {
+    let Some(sample) = Sample::find(start) else {
+        return Ok(false);
+    };
+    let mut reader = Reader::new(&sample, context).map_err(io::Error::other)?;
+    if !reader.proposal.missing.is_empty() {
+        sample.rows.iter().for_each(|row| reader.observe(row));
+        context.reading.mapping.get_or_insert(reader.proposal);
+        return Ok(false);
+    }
+    let mut bank = Bank {
+        reader,
+        account: sample.account().unwrap_or_default(),
+        balances: Balances::default(),
+        open: None,
+        parts: Vec::new(),
+        assumed_currency: None,
+    };
+    let mut table = Table::new(text, sample.delimiter, sample.width());
+    while let Some(record) = table.next_record()? {
+        context.line = record.line;
+        let outcome = record.cells.map(unwrapped).and_then(|row| {
+            let is_header = !sample.header.is_empty() && row.starts_with(&sample.header);
+            if row.iter().all(String::is_empty) || (is_header && record.line == sample.first_line) {
+                Ok(None)
+            } else if is_header {
+                Ok(Some(Skip::Remark))
+            } else if record.line < sample.first_line && !bank.has_date_and_amount(&row) {
+                Ok(Some(
+                    bank.read_balance(&row, record.line).unwrap_or(Skip::Remark),
+                ))
+            } else {
+                bank.read_row(&row, context)
+            }
+        });
+        match outcome {
+            Ok(None) => {}
+            Ok(Some(reason)) => context.skip(reason),
+            Err(cause) => {
+                bank.close_booking(context);
+                context.emit_broken_row(cause, record.text);
+            }
+        }
+    }
+    bank.close_booking(context);
+    context.reading.notes = bank.notes();
+    bank.balances.check(context);
+    context.reading.mapping = Some(bank.reader.proposal);
+    Ok(true)
+}
+
+struct Bank {
+    reader: Reader,
+    /// The IBAN above the table, or empty.
+    account: String,
+    balances: Balances,
+    /// The latest booking, which the next rows may continue.
+    open: Option<Booking>,
+    /// The transfers that are listed below it.
+    parts: Vec<Row>,
+    assumed_currency: Option<String>,
 }
 
 impl Bank {
-    pub fn new(header: &[String]) -> Option<Self> {
-        let (names, mut currencies): (Vec<_>, Vec<_>) =
-            header.iter().map(|name| heading(name)).unzip();
-        let find = |headings: &str| {
-            let mut headings = headings.split(' ');
-            headings.find_map(|heading| names.iter().position(|name| name == heading))
-        };
-        let pair = find(CREDIT).zip(find(DEBIT));
-        let paired_credit = pair.map(|(credit, _)| credit);
-        let amount = paired_credit.or(find(AMOUNT)).or(find(CREDIT))?;
-        let is_text = |index: &usize| TEXT.split(' ').any(|part| names[*index].contains(part));
-        let texts = Vec::from_iter((0..names.len()).filter(is_text));
-        (!texts.is_empty()).then_some(Self {
-            date: find(DATE)?,
-            amount,
-            debit: pair.map(|(_, debit)| debit),
-            direction: find(DIRECTION),
-            currency: find(CURRENCY),
-            heading_currency: currencies.swap_remove(amount),
-            texts,
-        })
+    fn amount_text<'a>(&self, row: &'a [String]) -> &'a str {
+        self.reader
+            .get(row, &[Amount, AmountInverted, Credit, Debit])
     }
 
-    /// Returns the cells besides the payer's text.
-    fn non_text_cells<'a>(&self, cells: Cells<'a>) -> impl Iterator<Item = &'a str> {
-        let indexes = (0..cells.values.len()).filter(|index| !self.texts.contains(index));
-        indexes.map(move |index| cells.at(index))
+    /// Recognises a booking above the header, where sorting a sheet can put it.
+    fn has_date_and_amount(&self, row: &[String]) -> bool {
+        is_date(self.reader.get(row, DATES)) && is_number(self.amount_text(row))
     }
 
-    fn signed_amount(&self, cells: Cells<'_>, currency: &str) -> Result<i64, String> {
-        let read = |text: &str| {
-            let unit = Unit::Major(currency, money::decimals(currency));
-            match text.rsplit_once(' ') {
-                // German banks mark a debit with S (Soll) and a credit with H (Haben).
-                Some((number, "S" | "DR")) => unit.parse(number).map(|amount| -amount.abs()),
-                Some((number, "H" | "CR")) => unit.parse(number),
-                _ if self.debit.is_some() && matches!(text, "" | "-") => Ok(0),
-                _ => unit.parse(text),
-            }
-        };
-        let debit = self.debit.map_or(Ok(0), |index| read(cells.at(index)))?;
-        let amount = read(cells.at(self.amount))? - debit.abs();
-        // A single letter counts only in the direction column. A whole word counts anywhere outside the payer's text.
-        let direction = self.direction.map(|index| cells.at(index));
-        let mut others = self.non_text_cells(cells);
-        let is_outgoing = direction.is_some_and(|cell| is_among(cell, "s d dr out"))
-            || others.any(|cell| cell == "DR" || is_among(cell, OUTGOING));
-        Ok(if is_outgoing { -amount.abs() } else { amount })
-    }
-}
-
-impl Format for Bank {
-    /// `Bank::new` has already found the required columns.
-    fn columns(&self) -> &'static [&'static str] {
-        &[]
-    }
-
-    fn may_hold_date(&self, column: usize) -> bool {
-        column == self.date
-    }
-
-    /// Skips balances, and transactions that have not been booked.
-    fn read_metadata(&mut self, cells: Cells<'_>, _: &mut Context<'_>) -> Result<bool, String> {
-        Ok(self
-            .non_text_cells(cells)
-            .any(|cell| is_among(cell, NOT_BOOKED) || is_among(cell, BALANCES)))
-    }
-
-    fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String> {
-        let stated = self.currency.map(|index| cells.at(index));
-        let stated = stated.filter(|cell| !cell.is_empty());
-        let currency = stated
-            .or(self.heading_currency.as_deref())
-            .or(context.options.currency.as_deref())
-            .ok_or("the row names no currency. Add a Currency column, or set the currency")?;
-        let currency =
-            currency_code(currency).map_or_else(|| money::parse_currency(currency), Ok)?;
-        let (at_ms, offset_s) = context.parse_time(cells.at(self.date))?;
-        // The other cells have the payer's name, and may have the reference under an unusual heading.
-        let others = self
-            .non_text_cells(cells)
-            .filter(|cell| cell.len() > 3 && cell.contains(char::is_alphabetic));
-        let texts = self.texts.iter().map(|at| cells.at(*at)).chain(others);
-        Ok(Row {
-            kind: RowKind::Bank,
-            hints: Vec::from_iter(texts.flat_map(str::split_whitespace)).join(" "),
-            at_ms,
-            offset_s,
-            amount: self.signed_amount(cells, &currency)?,
-            currency,
-            ..Row::default()
-        })
-    }
-}
-
-/// Splits a column's name into its folded heading and its currency.
-fn heading(name: &str) -> (String, Option<String>) {
-    let (start, last) = name
-        .trim_end_matches(')')
-        .rsplit_once(['(', '_'])
-        .unwrap_or((name, ""));
-    match currency_code(last) {
-        Some(code) => {
-            // Drop the "in" of "Amount in EUR", but not that of "Paid in" or "Money in".
-            let stem = start.strip_suffix("_in");
-            let stem = stem.filter(|rest| !is_among(rest, "paid money"));
-            (fold(stem.unwrap_or(start)), Some(code))
+    /// Returns why a row is skipped, if it is.
+    fn read_row(
+        &mut self,
+        row: &[String],
+        context: &mut Context<'_>,
+    ) -> Result<Option<Skip>, String> {
+        if let Some(reason) = self.read_balance(row, context.line) {
+            self.close_booking(context);
+            return Ok(Some(reason));
         }
-        None => (fold(name.split('(').next().unwrap_or(name)), None),
+        let has_amount = !self.amount_text(row).is_empty();
+        if !has_amount && self.continue_booking(row, context.line) {
+            return Ok(Some(Skip::Continuation));
+        }
+        self.close_booking(context);
+        let has = |field| !self.reader.get(row, &[field]).is_empty();
+        let date = self.reader.get(row, DATES);
+        if !date.contains(char::is_numeric) || (!has_amount && !is_date(date)) {
+            let is_total = Cells {
+                header: &[],
+                values: row,
+            }
+            .is_remark()
+                || (has(Credit) && has(Debit) && !has(Text));
+            if (is_total && has_amount) || (has(Balance) && !has_amount) {
+                return Ok(Some(Skip::Balance));
+            }
+            // A booking that was saved with another delimiter is one long cell, which starts with its date.
+            let is_damaged = date
+                .split([',', ';', '\t', '|'])
+                .next()
+                .is_some_and(is_date);
+            if !is_damaged && !self.amount_text(row).contains(char::is_numeric) {
+                return Ok(Some(Skip::Remark));
+            }
+        }
+        self.read_booking(row, context.line)
     }
-}
 
-fn currency_code(text: &str) -> Option<String> {
-    let text = text.to_uppercase();
-    let code = match text.as_str() {
-        "€" | "EURO" | "EUROS" => "EUR",
-        "£" => "GBP",
-        "元" | "人民币" | "RMB" => "CNY",
-        other => other,
-    };
-    units::currency::exponent(code).map(|_| code.into())
-}
+    fn read_booking(&mut self, row: &[String], line: u64) -> Result<Option<Skip>, String> {
+        self.reader.observe(row);
+        let status = self.reader.status(row)?;
+        let date = self.reader.get(row, DATES);
+        let is_booked = status != "not_booked"
+            && words::status(&words::value(date)) != Some("not_booked")
+            && (!date.is_empty() || self.reader.get(row, &[ValueDate]).is_empty());
+        let balance = self.reader.get(row, &[Balance]);
+        if !is_booked && (balance.is_empty() || !date.is_empty()) {
+            return Ok(Some(Skip::NotBooked));
+        }
+        let currency = self.reader.currency(row)?;
+        let amount = self.reader.amount(row, &currency);
+        self.reader
+            .check(row, amount.as_ref().is_ok_and(|it| *it > 0))?;
+        let amount = amount?;
+        let account =
+            words::iban(self.reader.get(row, &[Account])).unwrap_or_else(|| self.account.clone());
+        let stated = self
+            .reader
+            .number(balance, &currency)
+            .ok()
+            .map(|it| (it, line));
+        // A card payment can be in the balance before it has a booking date.
+        self.balances.add(&account, &currency, amount, stated);
+        if !is_booked {
+            return Ok(Some(Skip::NotBooked));
+        }
+        let (at_ms, offset_s) = self.reader.time(row).inspect_err(|_| {
+            // The order of day and month is unknown.
+            if let Some(at) = self.reader.columns.find(&[Date]).filter(|_| is_date(date)) {
+                self.reader.proposal.columns[at].field = None;
+            }
+        })?;
+        if self.reader.file_currency.is_none() && self.reader.get(row, &[Currency]).is_empty() {
+            self.assumed_currency = Some(currency.clone());
+        }
+        self.open = Some(Booking {
+            id: self.reader.id(row).into(),
+            account,
+            camt: 0,
+            row: Row {
+                line,
+                kind: if status == "reversed" {
+                    RowKind::Returned
+                } else {
+                    RowKind::Bank
+                },
+                hints: self.reader.text(row),
+                at_ms,
+                offset_s,
+                amount,
+                currency,
+                ..Row::default()
+            },
+        });
+        Ok(None)
+    }
 
-fn is_among(cell: &str, words: &str) -> bool {
-    let cell = fold(cell);
-    words.split(' ').any(|word| word == cell)
+    /// Reads a row such as "Opening balance". Returns `None` for any other.
+    fn read_balance(&mut self, row: &[String], line: u64) -> Option<Skip> {
+        let (reader, label) = (&self.reader, self.reader.balance_label(row)?);
+        let currency = reader.currency(row).unwrap_or_default();
+        let beside = row.iter().skip_while(|it| words::value(it) != label).nth(1);
+        let amount = (reader.number(reader.get(row, &[Balance]), &currency).ok())
+            .or_else(|| {
+                reader
+                    .amount(row, &currency)
+                    .ok()
+                    .filter(|_| !self.amount_text(row).is_empty())
+            })
+            .or_else(|| reader.number(beside?, &currency).ok());
+        for (labels, stated) in [
+            (words::OPENING, &mut self.balances.opening),
+            (words::CLOSING, &mut self.balances.closing),
+        ] {
+            // A second one shows that the file has several periods.
+            if is_among(&label, labels) && stated.len() < 2 {
+                stated.extend(amount.map(|it| (it, line)));
+            }
+        }
+        Some(Skip::Balance)
+    }
+
+    /// Adds a row without an amount to the booking above, if it has that booking's ID or no date.
+    fn continue_booking(&mut self, row: &[String], line: u64) -> bool {
+        let (reader, Some(open)) = (&self.reader, &mut self.open) else {
+            return false;
+        };
+        let (date, id, mut text) = (reader.get(row, DATES), reader.id(row), reader.text(row));
+        if date.is_empty() || (!id.is_empty() && id == open.id) {
+            if reader.get(row, &[Text, Part]).is_empty() && !row[0].is_empty() {
+                return false;
+            }
+        } else if row[0].is_empty() && text.is_empty() && !is_date(date) {
+            // The text is indented, and so stands in the date's column.
+            text = date.into();
+        } else {
+            return false;
+        }
+        if let Ok(amount) = reader.number(reader.get(row, &[Part]), &open.row.currency)
+            && self.parts.len() < LINES_MAX
+        {
+            self.parts.push(Row {
+                line,
+                amount,
+                hints: String::new(),
+                ..open.row.clone()
+            });
+        }
+        for row in self.parts.last_mut().into_iter().chain([&mut open.row]) {
+            if row.hints.len() < TEXT_BYTES_MAX {
+                row.hints = format!("{} {text}", row.hints).trim().into();
+            }
+        }
+        true
+    }
+
+    /// Emits the open booking. A batch of credits becomes its transfers, if they add up to it.
+    fn close_booking(&mut self, context: &mut Context<'_>) {
+        let parts = std::mem::take(&mut self.parts);
+        let Some(booking) = self.open.take() else {
+            return;
+        };
+        let sum: i128 = parts.iter().map(|it| i128::from(it.amount)).sum();
+        if parts.len() < 2
+            || sum != i128::from(booking.row.amount)
+            || parts.iter().any(|it| it.amount <= 0)
+        {
+            return context.emit_booking(booking);
+        }
+        for (row, number) in parts.into_iter().zip(1..) {
+            let (id, account) = (super::part_id(&booking.id, number), booking.account.clone());
+            context.emit_booking(Booking {
+                row,
+                id,
+                account,
+                camt: 0,
+            });
+        }
+    }
+
+    fn notes(&self) -> Vec<String> {
+        let (columns, proposal) = (&self.reader.columns, &self.reader.proposal);
+        let unknown = columns.each(&[Other]).filter(|at| {
+            let (column, shown) = (&columns.all[*at], &proposal.columns[*at]);
+            !column.is_mapped
+                && !column.is_party()
+                && shown.field.is_some()
+                && !shown.examples.is_empty()
+        });
+        let unknown = Vec::from_iter(unknown.map(|at| self.reader.name(at))).join(", ");
+        let notes = [
+            (!unknown.is_empty()).then(|| message!("statement.other", unknown)),
+            self.assumed_currency
+                .as_ref()
+                .map(|currency| message!("statement.currency", currency)),
+            (columns.lacks_direction() && proposal.is_complete())
+                .then(|| message!("statement.unsigned").into()),
+        ];
+        notes.into_iter().flatten().collect()
+    }
 }

@@ -9,22 +9,25 @@ use std::io::{self, BufRead};
 use std::mem::take;
 
 use super::{Context, xml};
+use crate::statement::{Booking, Skip};
 use crate::{Row, RowKind, money};
 
-const ROOTS: [&str; 3] = [
-    "/BkToCstmrStmt/Stmt",
-    "/BkToCstmrAcctRpt/Rpt",
-    "/BkToCstmrDbtCdtNtfctn/Ntfctn",
+const ROOTS: [(u8, &str); 3] = [
+    (53, "/BkToCstmrStmt/Stmt"),
+    (52, "/BkToCstmrAcctRpt/Rpt"),
+    (54, "/BkToCstmrDbtCdtNtfctn/Ntfctn"),
 ];
 
 /// Reads all statements of a document. Returns false if it has none.
 pub fn read(text: &mut dyn BufRead, context: &mut Context<'_>) -> io::Result<bool> {
     let (mut statement, mut is_known) = (Statement::default(), false);
     xml::walk(text, |path, text, line| {
-        let Some((_, path)) = ROOTS.iter().find_map(|root| path.split_once(root)) else {
+        let below = |(camt, root): (u8, &str)| Some((camt, path.split_once(root)?.1));
+        let Some((camt, path)) = ROOTS.into_iter().find_map(below) else {
             return;
         };
         is_known = true;
+        statement.entry.camt = camt;
         context.line = line;
         statement.close_element(path, text, context);
     })?;
@@ -33,6 +36,7 @@ pub fn read(text: &mut dyn BufRead, context: &mut Context<'_>) -> io::Result<boo
 
 #[derive(Default)]
 struct Statement {
+    account: String,
     opening: Option<i64>,
     closing: Option<i64>,
     decimals: usize,
@@ -51,12 +55,19 @@ struct Entry {
     last: Option<Fields>,
     /// The sum of the transactions that became rows.
     batch_sum: Option<i128>,
+    /// The number of those transactions.
+    batch_count: u32,
+    camt: u8,
+    account: String,
 }
 
 impl Statement {
     fn close_element(&mut self, path: &str, text: &str, context: &mut Context<'_>) {
         match path {
             "" => take(self).check(context),
+            "/Acct/Id/IBAN" => {
+                self.account = format!("{:.34}", text.replace(' ', "").to_uppercase())
+            }
             "/Bal" => {
                 if let Err(cause) = self.balance() {
                     context.emit_broken_row(cause, String::new());
@@ -76,6 +87,7 @@ impl Statement {
                 {
                     self.current.add(name, text);
                 } else if let Some(name) = path.strip_prefix("/Ntry/") {
+                    self.entry.account.clone_from(&self.account);
                     self.entry.fields.add(name, text);
                 }
             }
@@ -98,25 +110,52 @@ impl Statement {
     fn check(self, context: &mut Context<'_>) {
         if let Some((opening, closing)) = self.opening.zip(self.closing) {
             let sum = i128::from(opening) + self.booked;
-            check_total("the closing balance", closing, sum, self.decimals, context);
+            context.check_balance("the closing balance", closing, sum, self.decimals);
         }
     }
 }
 
-fn check_total(name: &str, stated: i64, sum: i128, decimals: usize, context: &mut Context<'_>) {
-    if i128::from(stated) != sum && !context.has_broken_rows {
-        let [stated, sum] =
-            [stated.into(), sum].map(|value| money::format_decimal(value, decimals));
-        context.emit_wrong_total(format!(
-            "the file gives {stated} as {name}, and its rows give {sum}"
-        ));
+/// Reads an XML Schema date or time. Unlike in ISO 8601, a date alone can have an offset.
+fn parse_date(text: &str, context: &Context<'_>) -> Result<(u64, i32), String> {
+    match text.split_at_checked("2026-09-01".len()) {
+        Some((day, offset)) if offset.starts_with(['Z', '+', '-']) => {
+            context.parse_time(&format!("{day}T00:00{offset}"))
+        }
+        // The end of a day is still that banking day.
+        _ => context.parse_time(&text.replace("T24:00:00", "T23:59:59")),
     }
 }
 
 impl Entry {
+    fn status(&self) -> &str {
+        self.fields.get("Sts/Cd|Sts/Prtry|Sts")
+    }
+
+    /// Returns the bank's ID of a transaction.
+    fn id(&self, transaction: &Fields) -> String {
+        let is_placeholder = |id: &str| {
+            matches!(
+                id.trim_matches('0'),
+                "" | "NOTPROVIDED" | "NONREF" | "N/A" | "-"
+            )
+        };
+        let [entry, own] = [
+            self.fields.get("AcctSvcrRef"),
+            transaction.get("Refs/AcctSvcrRef"),
+        ]
+        .map(|id| if is_placeholder(id) { "" } else { id });
+        if self.batch_count == 0 {
+            if entry.is_empty() { own } else { entry }.into()
+        } else if own.is_empty() || own == entry {
+            super::part_id(entry, self.batch_count)
+        } else {
+            own.into()
+        }
+    }
+
     /// Returns false for an entry that is pending, informational or dated in the future.
     fn is_booked(&self) -> bool {
-        !matches!(self.fields.get("Sts/Cd|Sts"), "PDNG" | "INFO" | "FUTR")
+        !matches!(self.status(), "PDNG" | "INFO" | "FUTR")
     }
 
     /// Emits the last row and returns the booked amount.
@@ -130,7 +169,9 @@ impl Entry {
         match self.fields.amount(&self.fields) {
             Ok((amount, currency)) => {
                 let (sum, decimals) = (self.batch_sum.unwrap_or(0), money::decimals(&currency));
-                check_total("the sum of a batch", amount, sum, decimals, context);
+                if sum != i128::from(amount) {
+                    context.check_balance("the sum of a batch", amount, sum, decimals);
+                }
                 amount.into()
             }
             Err(cause) => {
@@ -143,6 +184,7 @@ impl Entry {
     fn emit_batch_row(&mut self, transaction: &Fields, context: &mut Context<'_>) {
         if self.is_booked() {
             context.line = transaction.line;
+            self.batch_count += 1;
             // Drop the entry's free text: it may quote any transaction of the batch, and so suggest the wrong order.
             self.fields.texts.remove("AddtlNtryInf");
             let amount = self.emit_row(transaction, transaction, context);
@@ -158,6 +200,7 @@ impl Entry {
         context: &mut Context<'_>,
     ) -> i128 {
         if !self.is_booked() {
+            context.skip(Skip::NotBooked);
             return 0;
         }
         let reference = match transaction.get("Refs/EndToEndId") {
@@ -175,10 +218,19 @@ impl Entry {
         .join(" ");
         let is_returned = matches!(self.fields.get("RvslInd"), "true" | "1")
             || !transaction.get("RtrInf/Rsn/Cd|RtrInf/Rsn/Prtry").is_empty();
-        let date = self.fields.get("BookgDt/Dt|BookgDt/DtTm|ValDt/Dt");
-        match (amount_source.amount(&self.fields), context.parse_time(date)) {
+        let date = self
+            .fields
+            .get("BookgDt/Dt|BookgDt/DtTm|ValDt/Dt|ValDt/DtTm");
+        let amount = match self.status() {
+            "" | "BOOK" => amount_source.amount(&self.fields),
+            other => Err(format!(
+                "the status (Sts) is {other:?}, not BOOK. Ask the bank whether the money has arrived"
+            )),
+        };
+        match (amount, parse_date(date, context)) {
             (Ok((amount, currency)), Ok((at_ms, offset_s))) => {
-                context.emit_row(Row {
+                let row = Row {
+                    line: context.line,
                     kind: if is_returned {
                         RowKind::Returned
                     } else {
@@ -192,6 +244,13 @@ impl Entry {
                     amount,
                     currency,
                     ..Row::default()
+                };
+                let (id, account) = (self.id(transaction), self.account.clone());
+                context.emit_booking(Booking {
+                    row,
+                    id,
+                    account,
+                    camt: self.camt,
                 });
                 amount.into()
             }
@@ -230,7 +289,7 @@ impl Fields {
     fn amount(&self, entry: &Fields) -> Result<(i64, String), String> {
         let currency = money::parse_currency(self.get("Amt/Ccy|AmtDtls/TxAmt/Amt/Ccy"))?;
         let decimals = money::decimals(&currency);
-        let amount = money::parse(self.get("Amt|AmtDtls/TxAmt/Amt"), decimals)?;
+        let amount = money::parse_xml(self.get("Amt|AmtDtls/TxAmt/Amt"), decimals)?;
         match (self.get("CdtDbtInd"), entry.get("CdtDbtInd")) {
             ("CRDT", _) | ("", "CRDT") => Ok((amount, currency)),
             ("DBIT", _) | ("", "DBIT") => Ok((-amount, currency)),
