@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { go, inspect, picture, press, rig, tab } from "./browser.mjs";
-import { pair, scan } from "./door.mjs";
+import { offline, pair, scan } from "./door.mjs";
 import { control } from "./terms.mjs";
 
 const CLICKS_MAX = 40;
@@ -88,6 +88,9 @@ test("a festival is set up in 40 clicks, admits its first buyer, and changes whi
   assert.match(await scan(phone, numbers["3-day pass"]), /✓ Enter.*3-day pass · Adult/s);
   await picture(phone, "festival-door");
   assert.doesNotMatch(await scan(phone, numbers[weekday(1)]), /✓ Enter/);
+  assert.match(await scan(phone, numbers.Camping), /go to Camping/i);
+  await offline(phone);
+  assert.match(await scan(phone, numbers.Camping), /go to Camping/i);
 
   await go(page, `#/events/${id}/products`);
   await press(page, `Edit ${weekday(1)}`);

@@ -153,6 +153,12 @@ async function editLine(page, part) {
     });
     const passengers = line.passengers.filter(({ percent }, at) => percent !== before.passengers[at].percent);
     const edit = lineEdit({ ...own, passengers, ...(part === "route" ? { stops: line.stops } : { vehicles }) });
+    // Other departures take just as long between the stops.
+    const { starts_at } = await get(`/v1/events/${eventId}`);
+    if (starts_at && edit.times?.length) {
+      const shift = minutesOf(toLocalTime(starts_at, page.zone).slice(11)) - minutesOf(edit.times[0]);
+      edit.times = edit.times.map((time) => clockOf(minutesOf(time) + shift));
+    }
     const body = { line: edit, preview, plan_version: eventId === event.event_id ? version : plan_version };
     return send("POST", `/v1/events/${eventId}/products`, body, key);
   }

@@ -12,7 +12,7 @@ use units::message;
 use units::text::same_in_order;
 
 use super::draft::{Draft, as_list, items, remove_key, strings};
-use super::entry::Validity;
+use super::entry::{Validity, door_name};
 use super::{EntryLimit, Kind, Product, hours, line};
 use crate::operation::NewEvent;
 use crate::problem::{Problem, Reason};
@@ -64,6 +64,7 @@ struct ProductEdit {
     from: Option<String>,
     until: Option<String>,
     entry: Option<EntryLimit>,
+    /// An add-on without any gets a door with its own name.
     doors: Option<Vec<String>>,
     includes: Option<Vec<String>>,
     requires: Option<Vec<String>>,
@@ -113,6 +114,9 @@ impl EventFromProducts {
         let Some(zone) = Zone::find(&event.time_zone) else {
             return invalid("time_zone: use a name like Europe/Berlin");
         };
+        if let Some((line, start)) = edits.line.as_ref().zip(event.starts_at.as_ref()) {
+            line.check_departure(&zone, zone.parse_time(start).unwrap_or(0), &Value::Null)?;
+        }
         let saved = Saved {
             zone,
             ..Saved::default()
@@ -164,6 +168,7 @@ impl ProductEdits {
         let mut draft = Draft::new(saved, now_ms);
         let added_types = self.start_price_list(&mut draft);
         if let Some(edit) = &self.line {
+            edit.check_departure(&draft.zone, saved.starts_at_ms, &draft.policy)?;
             line::apply(&mut draft, edit)?;
         }
         let mut steps = self.steps(before, saved.map.version)?;
@@ -204,7 +209,11 @@ impl ProductEdits {
                 as_list(&mut draft.prices["type"]).retain(|kind| kind["id"] != id);
             }
         }
-        let (prices, policy) = draft.texts(saved);
+        let (prices, mut policy) = draft.texts(saved);
+        // New products have their own entry rules, but new vehicles do not.
+        if self.products.is_empty() {
+            policy = crate::revision::admit_new_sections(&policy, &saved.map, &draft.map);
+        }
         Ok(Edited {
             map: draft.map,
             prices,
@@ -447,10 +456,16 @@ impl<'a> Step<'a> {
     /// Writes the entry rules, and returns whether they changed.
     fn schedule(&self, draft: &mut Draft) -> Result<bool, Problem> {
         let (edit, name) = (&self.edit, self.name.as_str());
+        // Without a door of its own, an add-on's code would open the main gate.
+        let doors = edit.doors.as_ref().or(self.old.map(|old| &old.doors));
+        let needs_door = self.kind == Kind::AddOn
+            && (edit.kind.is_some() || edit.doors.is_some())
+            && doors.is_none_or(Vec::is_empty);
+        let own_door = needs_door.then(|| vec![door_name(name)]);
         let mut validity = Validity {
             periods: None,
             limit: edit.entry,
-            doors: edit.doors.as_deref(),
+            doors: own_door.as_deref().or(edit.doors.as_deref()),
         };
         let mut follows_days = self.old.is_none_or(|old| old.follows_days);
         if edit.from.is_some() || edit.until.is_some() {

@@ -181,6 +181,16 @@ impl Draft {
     }
 }
 
+/// Turns a product's name into that of a door, which is shorter and cannot contain the separators of a list.
+pub(super) fn door_name(product: &str) -> String {
+    let plain = product.replace([',', ';', '|', '，', '；', '、', '،'], " ");
+    let mut name = Vec::from_iter(plain.split_whitespace()).join(" ");
+    while name.len() > domain::price::ID_MAX || name.ends_with(' ') {
+        name.pop();
+    }
+    name
+}
+
 fn set_conditions(rule: &mut Value, validity: &Validity<'_>) {
     if let Some(limit) = validity.limit.filter(|it| *it != EntryLimit::Custom) {
         *rule = without(rule, &["times", "times_a_day", "pause", "in_and_out"]);

@@ -15,8 +15,9 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use units::message;
 
-use super::draft::Draft;
+use super::draft::{Draft, items, strings};
 use crate::problem::Problem;
+use crate::time_zone::Zone;
 
 /// The whole line of a ferry, coach or train.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -24,7 +25,7 @@ use crate::problem::Problem;
 pub struct LineEdit {
     /// In the order of travel. Once tickets are sold, stops can only be renamed.
     pub stops: Vec<String>,
-    /// The time at each stop, such as `06:24`. The first one stands for the event's start.
+    /// The time at each stop, such as `06:24`. The first one must be the event's start, or stay as it is saved.
     #[serde(default)]
     pub times: Vec<String>,
     /// For each stop but the last, the fare to each later stop, for the first ticket type in the first vehicle's class.
@@ -52,6 +53,31 @@ pub struct VehicleEdit {
     pub class: Option<String>,
     /// The percentage of the fare that its class costs. By default, the class keeps its share.
     pub percent: Option<u16>,
+}
+
+impl LineEdit {
+    /// Refuses a new time at the first stop. Later times count from the event's start, so they would move instead.
+    pub(super) fn check_departure(
+        &self,
+        zone: &Zone,
+        start_ms: i64,
+        policy: &Value,
+    ) -> Result<(), Problem> {
+        let clock = |text: &str| {
+            let mut parts = text.trim().split([':', '.']).map(str::parse::<u8>);
+            parts.next()?.ok().zip(parts.next()?.ok())
+        };
+        let start = zone.civil(start_ms).strftime("%H:%M").to_string();
+        let saved = items(&policy["line"]).find_map(|line| strings(&line["times"]).next());
+        let first = self.times.first().and_then(|it| clock(it));
+        if start_ms == 0 || [None, clock(&start), saved.and_then(clock)].contains(&first) {
+            Ok(())
+        } else {
+            Err(Problem::bad_request(format!(
+                "times: the first stop's time must be that of the departure, {start}. To move the departure, change the event's date"
+            )))
+        }
+    }
 }
 
 pub(super) fn apply(draft: &mut Draft, line: &LineEdit) -> Result<(), Problem> {

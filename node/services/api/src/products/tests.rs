@@ -64,7 +64,6 @@ fn pass_admits_once_on_each_of_its_nights() {
         day("Friday", "09T18:00", "10T07:30"),
         day("Saturday", "10T18:00", "11T02:00"),
         day("Sunday", "11T12:00", "12T02:00"),
-        json!({ "name": "Parking", "kind": "add_on", "capacity": 1 }),
     ])
     .unwrap();
     let times = [
@@ -72,7 +71,50 @@ fn pass_admits_once_on_each_of_its_nights() {
     ];
     assert_eq!(admitted(&policy, 0, &times), ["09T23:00", "11T13:00"]);
     assert_eq!(admitted(&policy, 2, &times), ["10T19:00"]);
-    assert_eq!(admitted(&policy, 4, &times), ["09T17:59"]);
+}
+
+#[test]
+fn add_on_admits_only_at_its_own_door() {
+    for (name, doors, gate) in [
+        ("Parking", json!(null), "parking-2"),
+        ("Wine, cheese", json!([]), "Wine cheese"),
+        ("Camping", json!(["field"]), "field"),
+        (
+            "陶".repeat(40).as_str(),
+            json!([]),
+            "陶".repeat(15).as_str(),
+        ),
+    ] {
+        let add_on = json!({ "name": name, "kind": "add_on", "capacity": 1, "doors": doors });
+        let rules = build(&[add_on, json!({ "name": "Day", "capacity": 1 })])
+            .unwrap()
+            .entry
+            .ways;
+        let admits = |section: u16, gate: &str| {
+            rules
+                .iter()
+                .any(|it| it.sections.contains(&section) && it.is_at_gate(gate))
+        };
+        assert_eq!(
+            [admits(0, gate), admits(0, "main"), admits(1, "main")],
+            [true, false, true],
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn line_must_leave_its_first_stop_at_the_start_of_the_event() {
+    for (first, is_accepted) in [("9.00", true), ("09:30", false)] {
+        let vehicle = json!({ "name": "Deck", "capacity": 1 });
+        let line = json!({ "stops": ["A", "B"], "times": [first, "10:00"], "fares": [["5"]], "vehicles": [vehicle] });
+        let body = json!({
+            "event": { "name": "Ferry", "time_zone": "Europe/Berlin", "starts_at": "2083-07-09T07:00:00Z" },
+            "edits": { "currency": "EUR", "types": [{ "id": "adult" }], "line": line },
+        });
+        let request: EventFromProducts = serde_json::from_value(body).unwrap();
+        assert_eq!(request.build(IdempotencyKey(0)).is_ok(), is_accepted);
+    }
 }
 
 #[test]

@@ -44,21 +44,38 @@ pub fn without_retired(text: &str, map: &SeatMap) -> String {
     })
 }
 
-/// Adds new seated sections to the entry rules that name every seated section so far. No gate would admit them otherwise.
+/// Adds new sections to the entry rules that name all sections apart from add-ons, and new seated ones to those that
+/// name every seated section. No gate would admit them otherwise.
 pub fn admit_new_sections(policy: &str, before: &SeatMap, after: &SeatMap) -> String {
-    fn seated(sections: &[Section]) -> Vec<&str> {
-        let seated = sections
+    let Ok(file) = policy.parse::<DocumentMut>() else {
+        return policy.into();
+    };
+    let policy = admit_alike(policy, [before, after], &|it| !it.rows.is_empty());
+    let Some(rows) = file.get("addition").and_then(Item::as_array_of_tables) else {
+        return policy;
+    };
+    let add_ons = Names::new(rows.iter().filter_map(|row| row.get("section")?.as_str()));
+    admit_alike(&policy, [before, after], &|it| {
+        add_ons.find(&it.name).is_none()
+    })
+}
+
+/// Adds the new sections of a kind to the entry rules that name all earlier ones of that kind.
+fn admit_alike(
+    policy: &str,
+    [before, after]: [&SeatMap; 2],
+    is_of_kind: &dyn Fn(&Section) -> bool,
+) -> String {
+    let added = after
+        .sections
+        .get(before.sections.len()..)
+        .unwrap_or_default();
+    let [old, new] = [before.sections.as_slice(), added].map(|sections| {
+        let alike = sections
             .iter()
-            .filter(|it| !it.retired && !it.rows.is_empty() && it.slot.is_none());
-        seated.map(|it| it.name.as_str()).collect()
-    }
-    let old = seated(&before.sections);
-    let new = seated(
-        after
-            .sections
-            .get(before.sections.len()..)
-            .unwrap_or_default(),
-    );
+            .filter(|it| !it.retired && it.slot.is_none() && is_of_kind(it));
+        Vec::from_iter(alike.map(|it| it.name.as_str()))
+    });
     let file = policy.parse::<DocumentMut>().ok();
     let Some(mut file) = file.filter(|_| !old.is_empty() && !new.is_empty()) else {
         return policy.into();
@@ -71,7 +88,11 @@ pub fn admit_new_sections(policy: &str, before: &SeatMap, after: &SeatMap) -> St
     for list in rules.filter_map(|rule| rule.get_mut("sections")?.as_array_mut()) {
         let listed = Names::new(list.iter().filter_map(Value::as_str));
         if old.iter().all(|name| listed.find(name).is_some()) {
-            list.extend(new.iter().copied().filter(|name| !old.contains(name)));
+            list.extend(
+                new.iter()
+                    .copied()
+                    .filter(|name| listed.find(name).is_none()),
+            );
         }
     }
     file.to_string()
