@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::admin::client::until;
-use crate::admin::matrix::fixture::{OPERA, TestNode, now_ms, rfc3339};
+use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, now_ms, rfc3339};
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -175,4 +175,80 @@ fn closed_period_survives_a_refund_and_archiving() {
     );
     assert_both_periods();
     assert!(is_archived());
+}
+
+/// Closes the period after everything so far, and returns its end.
+fn close_period(node: &TestNode, path: &str) -> String {
+    let end_ms = now_ms() + 1;
+    until("the period is over", || (now_ms() > end_ms).then_some(()));
+    let end = rfc3339(end_ms);
+    node.post(
+        &format!("{path}/books/close"),
+        &json!({ "until": end }).to_string(),
+    );
+    end
+}
+
+#[test]
+fn closed_period_keeps_its_time_zone_and_organiser() {
+    let node = TestNode::start();
+    // The two offsets are a day apart, so they never have the same date.
+    let (east, west) = ("2083-07-09T20:00+13:00", "2083-07-09T20:00-11:00");
+    for (method, route, body) in [
+        (
+            "PATCH",
+            "",
+            json!({ "time_zone": "Pacific/Niue" }).to_string(),
+        ),
+        ("PATCH", "", json!({ "starts_at": west }).to_string()),
+        (
+            "PUT",
+            "/listing",
+            json!({ "zone": "Pacific/Niue" }).to_string(),
+        ),
+        ("PUT", "/policy", "time_zone = 'Pacific/Niue'".into()),
+        ("PATCH", "", json!({ "organiser": CIRCUS }).to_string()),
+    ] {
+        let (id, path, _) = sell(&node, EUROS, now_ms() + 30 * DAY_MS, false);
+        node.call("PATCH", &path, &json!({ "starts_at": east }).to_string());
+        let end = close_period(&node, &path);
+        let rows = |by: &str| {
+            let query = format!("organiser={OPERA}&events={id}&until={end}&by={by}");
+            node.get(&format!("/v1/reports/accounting?{query}"))["rows"].take()
+        };
+        let days = rows("day");
+        let reply = node.call(method, &format!("{path}{route}"), &body);
+        assert!(reply.status < 300, "{body}: {}", reply.text());
+        assert_eq!(rows("day"), days, "{body}");
+        assert_eq!(rows("event")[0][2], "+13:00", "{body}");
+    }
+    assert!(report(&node, &format!("organiser={CIRCUS}"), "gross").is_empty());
+}
+
+#[test]
+fn event_with_a_balance_or_a_closed_period_cannot_be_deleted() {
+    let node = TestNode::start();
+    let plan = String::from_utf8(tools::load::venue::plan("Hall", 1, 600)).unwrap();
+    for (amounts, closes, is_kept) in [
+        (&["10"][..], false, true),
+        (&["10", "-10"], true, true),
+        (&["10", "-10"], false, false),
+        (&[], true, false),
+    ] {
+        let path = format!(
+            "/v1/events/{}",
+            node.post("/v1/events?name=Aida", &plan)["event_id"]
+        );
+        node.put(&format!("{path}/prices"), EUROS);
+        for amount in amounts {
+            let advance =
+                json!({ "kind": "organiser_paid", "amount": amount, "reference": amount });
+            node.post(&format!("{path}/books/transfers"), &advance.to_string());
+        }
+        if closes {
+            close_period(&node, &path);
+        }
+        let statuses = ["DELETE", "GET"].map(|method| node.call(method, &path, "").status);
+        assert_eq!(statuses == [409, 200], is_kept, "{amounts:?}: {statuses:?}");
+    }
 }

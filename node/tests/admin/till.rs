@@ -135,6 +135,29 @@ fn totals(report: &Value) -> Vec<String> {
 }
 
 #[test]
+fn former_organiser_keeps_its_takings_and_sees_no_later_ones() {
+    let node = TestNode::start();
+    let [old, new] = [OPERA, CIRCUS]
+        .map(|name| Staff::new(&node, json!({ "role": "organiser", "organiser": name })));
+    let (event, till) = (open_event(&node), old.open_till(open_request()));
+    let path = format!("/v1/events/{event}");
+    old.sell(event, "cash", "");
+    let routes = [till.as_str(), "/v1/takings", &format!("{path}/revenue")];
+    let before = routes.map(|route| old.get(route));
+    node.call("PATCH", &path, &json!({ "organiser": CIRCUS }).to_string());
+    new.sell(event, "cash", "");
+    assert_eq!(routes.map(|route| old.get(route)), before);
+    assert_eq!(totals(&new.get("/v1/takings")).len(), 1);
+    assert_eq!(old.send("GET", &path, "", &id()).status, 404);
+    let settlement = old.get(&format!("{path}/ledger/settlement")).to_string();
+    assert!(settlement.contains(OPERA) && !settlement.contains(CIRCUS));
+
+    old.post(&format!("{till}/close"), json!({ "counted": 0 }));
+    node.post(&format!("{path}/leave-test-mode"), "");
+    assert_eq!(old.get(&till)["expected"], 12_050);
+}
+
+#[test]
 fn session_counts_the_cash_of_its_clerks_across_events() {
     let node = TestNode::start();
     let [ann, bob] = ["Ann", "Bob"].map(|name| invite_staff(&node, "box-office", name));

@@ -9,6 +9,8 @@ use onsale_api::accounting::{AccountingQuery, DailyRevenue, LocalPeriod};
 use onsale_api::operation::Refusal;
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::role::Right::ReadMoney;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
 use crate::call::{Call, Response};
 use crate::policy::needs;
@@ -24,15 +26,35 @@ pub fn routes(routes: &mut RouteTable) {
         .query::<AccountingQuery>()
         .summary("Returns sales, refunds, tax by rate, net revenue, fees and discounts for any period and events.");
     routes.get("/v1/events/{event_id}/revenue", needs(ReadMoney), event_revenue)
-        .query::<LocalPeriod>().response::<DailyRevenue>()
+        .query::<RevenueQuery>().response::<DailyRevenue>()
         .summary("Returns the event's part of the accounting report, by day and in minor units.");
 }
 
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct RevenueQuery {
+    /// The start of the period (inclusive), such as 2027-01-01. Without an offset, it is the venue's local time.
+    from: Option<String>,
+    /// The end of the period (exclusive).
+    until: Option<String>,
+    /// Only the times at which the event belonged to this organiser. An organiser's key always gets its own.
+    organiser: Option<String>,
+}
+
 async fn event_revenue(call: Call) -> Response {
-    let (event_id, period) = (call.event_id()?, call.query::<LocalPeriod>()?);
+    let (event_id, query) = (call.event_id()?, call.query::<RevenueQuery>()?);
+    let organiser = call.caller()?.organiser.or(query.organiser.map(Arc::from));
+    let period = LocalPeriod {
+        from: query.from,
+        until: query.until,
+    };
     let _permit = report_permit(&call)?;
-    call.reply(move |admin| async move { admin.daily_revenue(event_id, &period).await })
-        .await
+    call.reply(move |admin| async move {
+        admin
+            .daily_revenue_of(event_id, &period, organiser.as_deref())
+            .await
+    })
+    .await
 }
 
 async fn report(call: Call) -> Response {
@@ -40,8 +62,10 @@ async fn report(call: Call) -> Response {
     let (app, credentials, format) = (Arc::clone(&call.app), call.credentials(), query.format);
     let build = async move {
         let (mut report, events, period) = app.admin.begin_accounting(&caller, &query)?;
+        let organiser = caller.organiser.as_deref().or(query.organiser.as_deref());
         for event in events {
-            let revenue = fetch_revenue(&app, &credentials, event.event_id, &period).await;
+            let revenue =
+                fetch_revenue(&app, &credentials, event.event_id, &period, organiser).await;
             let revenue = revenue.map_err(|mut problem| {
                 problem.detail = format!("cannot report on {:?}: {}", event.name, problem.detail);
                 problem.with("event_id", event.event_id)
@@ -58,13 +82,26 @@ async fn fetch_revenue(
     credentials: &(String, String),
     event_id: u64,
     period: &LocalPeriod,
+    organiser: Option<&str>,
 ) -> Result<DailyRevenue, Problem> {
-    let (node, address) = match app.admin.daily_revenue(event_id, period).await {
+    let (node, address) = match app
+        .admin
+        .daily_revenue_of(event_id, period, organiser)
+        .await
+    {
         Ok(revenue) => return Ok(revenue),
         Err(Refusal::Problem(problem)) => return Err(problem),
         Err(Refusal::Elsewhere { node, address }) => (node, address),
     };
-    let query = serde_urlencoded::to_string(period)
+    // Only an event with a past needs the parameter, which a node of release 0.3 refuses.
+    let has_past = app.admin.event_entry(event_id)?.past_until_ms() > 0;
+    let organiser = organiser.filter(|_| has_past);
+    let query = RevenueQuery {
+        from: period.from.clone(),
+        until: period.until.clone(),
+        organiser: organiser.map(str::to_owned),
+    };
+    let query = serde_urlencoded::to_string(query)
         .map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
     let path = format!("/v1/events/{event_id}/revenue?{query}");
     let revenue = app

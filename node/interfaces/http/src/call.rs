@@ -208,6 +208,9 @@ impl Call {
         if let Some(organiser) = &operator.organiser {
             let event = self.request.match_info().get("event_id");
             match event.map(str::parse) {
+                Some(Ok(event_id)) if crate::policy::admits_former_organisers(&self.request) => {
+                    self.app.admin.check_past_owner(event_id, organiser)?;
+                }
                 Some(Ok(event_id)) => self.app.admin.check_event_owner(event_id, organiser)?,
                 // The handler reports the malformed ID.
                 Some(Err(_)) => {}

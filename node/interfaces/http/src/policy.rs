@@ -80,6 +80,16 @@ impl Policy {
     }
 }
 
+/// Returns whether an event's former organisers may use the route. Its handler must hide what came after them.
+pub(crate) fn admits_former_organisers(request: &HttpRequest) -> bool {
+    let pattern = request.match_pattern().unwrap_or_default();
+    let route = pattern.strip_prefix("/v1/events/{event_id}/");
+    matches!(
+        route,
+        Some("revenue" | "takings" | "books/settlement" | "ledger/settlement")
+    )
+}
+
 /// The policies of one path, by method.
 pub(crate) struct Policies(pub Vec<(Method, Option<Policy>)>);
 

@@ -11,6 +11,7 @@ mod halls;
 mod imports;
 mod legacy;
 mod moves;
+mod past;
 mod policy;
 mod price_preview;
 mod prices;

@@ -13,7 +13,9 @@ use onsale_api::time_zone::Zone;
 const DAY_MS: i64 = 86_400_000;
 
 pub struct RevenueWalk {
-    zone: Zone,
+    /// The times to report, oldest first, each with its time zone.
+    parts: Vec<(Range<u64>, Zone)>,
+    /// Contains all parts.
     period_ms: Range<u64>,
     /// The range of revenue records that are still to be read, and the number of ledger postings at the first step.
     progress: Option<(Range<u32>, u32)>,
@@ -27,9 +29,15 @@ pub fn overlaps(period_ms: &Range<u64>, active_ms: &RangeInclusive<u64>) -> bool
 
 impl RevenueWalk {
     pub fn new(zone: Zone, period_ms: Range<u64>) -> RevenueWalk {
+        RevenueWalk::of_parts(vec![(period_ms, zone)])
+    }
+
+    #[doc(hidden)]
+    pub fn of_parts(parts: Vec<(Range<u64>, Zone)>) -> RevenueWalk {
+        let ends = parts.first().zip(parts.last());
         RevenueWalk {
-            zone,
-            period_ms,
+            period_ms: ends.map_or(0..0, |((first, _), (last, _))| first.start..last.end),
+            parts,
             progress: None,
             days: BTreeMap::new(),
         }
@@ -61,10 +69,11 @@ impl RevenueWalk {
     }
 
     fn add(&mut self, line: RevenueLine) {
-        if !self.period_ms.contains(&line.at_ms) {
+        let part = self.parts.iter().find(|(it, _)| it.contains(&line.at_ms));
+        let Some((_, zone)) = part.filter(|_| line.at_ms < self.period_ms.end) else {
             return;
-        }
-        let local = self.zone.local(line.at_ms as i64);
+        };
+        let local = zone.local(line.at_ms as i64);
         let day = local.clock_ms().div_euclid(DAY_MS);
         let revenue = self.days.entry((day, line.currency)).or_default();
         let sum = match line.item {

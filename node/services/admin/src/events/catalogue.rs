@@ -75,6 +75,8 @@ impl Admin {
             put.zone = listed
                 .filter(|zone| zone != "UTC" && entry.details.zone.is_empty())
                 .unwrap_or_default();
+        } else {
+            Box::pin(self.fix_closed_periods(entry.sale_id)).await?;
         }
         self.change_map(Change::PutListing(put)).await?;
         self.read_listing(entry.sale_id)

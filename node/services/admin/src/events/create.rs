@@ -218,6 +218,7 @@ impl Admin {
         details.zone.clone_from(&stored.zone);
         details.file_zone.clone_from(&stored.file_zone);
         details.offset.clone_from(&stored.offset);
+        details.past.clone_from(&stored.past);
         (details.open_ended, details.version) = (stored.open_ended, stored.version);
         if entry.to_reserve_change() != wanted.to_reserve_change() {
             let difference = "with a different name, venue, organiser, time or mode";

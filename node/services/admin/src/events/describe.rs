@@ -28,6 +28,7 @@ impl Admin {
         mut entry: SaleEntry,
         sets_zone: bool,
     ) -> Answer<()> {
+        Box::pin(self.add_past_period(&mut entry)).await?;
         if !sets_zone {
             entry.details.zone.clear();
         }
@@ -39,7 +40,7 @@ impl Admin {
     pub async fn delete(&self, event_id: u64) -> Answer<()> {
         self.require_feature(Feature::EventEditing)?;
         let (cluster, sales) = (&self.parts.cluster, &self.router().sales);
-        self.event_entry(event_id)?;
+        let entry = self.event_entry(event_id)?;
         let assignment = cluster.map().assignment(event_id);
         let assignment = assignment.ok_or_else(|| Problem::unknown_event(event_id))?;
         let group = assignment.group;
@@ -57,6 +58,20 @@ impl Admin {
                 && let Ok(false) = handle.read(|sale| sale.protocol().is_idle()).await
             {
                 sleep(DELIVERY_WAIT / 100).await;
+            }
+            // The sale refuses this too, but only from `Feature::PastPeriods` on, and it does not know its organisers,
+            // whose balances can add up to zero.
+            let was_moved = entry
+                .details
+                .past
+                .iter()
+                .any(|it| it.organiser != entry.organiser);
+            let has_records = handle.read(move |sale| {
+                let has_postings = !sale.rules().test_mode && sale.ledger().postings_len() > 0;
+                sale.has_financial_records() || was_moved && has_postings
+            });
+            if let Ok(true) = has_records.await {
+                return Err(self.explain_refusal(event_id).await?.into());
             }
             match sales.delete(&handle).await {
                 // The sale decides when it applies the entry. If it still exists afterwards, it has refused.
@@ -124,7 +139,8 @@ impl Admin {
             "cannot delete the event yet: it has unfinished work with another event or its organiser. Try again shortly"
         } else if holds == 0 {
             "cannot delete the event: buyers still have money at a payment provider or on \
-             vouchers. See `onsale ctl payments list` and `onsale ctl money balances`"
+             vouchers, or its ledger has a balance or a closed period. See `onsale ctl payments list` and \
+             `onsale ctl money balances`"
         } else {
             units::message!("event.holds")
         };

@@ -84,8 +84,14 @@ impl Admin {
         if is_transfer {
             warnings = Box::pin(self.check_transfer(event_id)).await?;
         }
+        let fixed_ms = self.event_entry(event_id)?.past_until_ms();
         let mut changed = self.change_locked(caller, event_id, key, change).await?;
         if is_transfer {
+            if self.event_entry(event_id)?.past_until_ms() > fixed_ms {
+                let text = "earlier revenue and debts stay with the former organiser. Later refunds count against \
+                            the new one";
+                warnings.push(text.into());
+            }
             warnings.extend(Box::pin(self.share_saved_codes(event_id)).await?);
             warnings.extend(Box::pin(self.iban_warning(event_id)).await);
         }

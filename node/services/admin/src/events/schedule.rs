@@ -45,6 +45,7 @@ pub(super) fn new_schedule(entry: &SaleEntry, stored_version: u64) -> NewSchedul
         starts_at_ms: entry.starts_at_ms,
         details: Some(SaleDetails {
             version: 0,
+            past: Vec::new(),
             ..entry.details.clone()
         }),
         ..ScheduleSale::default()
@@ -93,6 +94,10 @@ impl Admin {
         key: IdempotencyKey,
     ) -> Answer<()> {
         let event_id = entry.sale_id;
+        // Without a named time zone, the event follows the UTC offset of its start.
+        if !self.has_same_zone(entry) {
+            self.fix_closed_periods(event_id).await?;
+        }
         let stored = || {
             self.query(event_id, |sale, _| {
                 sale.extensions()

@@ -24,7 +24,10 @@ impl Admin {
         caller: &Operator,
         query: &AccountingQuery,
     ) -> Answer<(Accounting, Vec<EventFacts>, LocalPeriod)> {
-        let (mut entries, mut period) = (self.events_visible_to(caller), query.period());
+        let (mut entries, mut period) = (
+            self.events_ever_of(caller.organiser.as_deref()),
+            query.period(),
+        );
         // Reject an invalid period even if no event is selected.
         period.at(&Zone::default())?;
         let selected = query.events()?;
@@ -49,8 +52,10 @@ impl Admin {
         }
         entries.retain(|entry| entry.test_mode == query.test_mode);
         if let Some(organiser) = &query.organiser {
-            entries.retain(|entry| entry.organiser == *organiser);
+            entries
+                .retain(|entry| caller.can_access(organiser) && entry.has_belonged_to(organiser));
         }
+        let organiser = caller.organiser.as_deref().or(query.organiser.as_deref());
 
         // On a performance basis, the period selects events by their start, and all of their revenue counts.
         let start_period = (query.basis == Some(AccountingBasis::Performance))
@@ -59,9 +64,12 @@ impl Admin {
         // An event without a start time (0) cannot be placed before the end of a period.
         entries.retain(|entry| entry.starts_at_ms != 0 || start_period.until.is_none());
         for entry in entries {
-            let zone = self.zone(entry.sale_id);
             let start_ms = entry.starts_at_ms.max(0) as u64;
-            if start_period.at(&zone)?.contains(&start_ms) {
+            let starts = self.period_parts(&entry, &start_period, None)?;
+            let parts = self.period_parts(&entry, &period, organiser)?;
+            if starts.iter().any(|(part, _)| part.contains(&start_ms))
+                && let Some((_, zone)) = parts.into_iter().next()
+            {
                 events.push(EventFacts {
                     event_id: entry.sale_id,
                     name: entry.name,
@@ -83,17 +91,31 @@ impl Admin {
     /// Sums an event's revenue by day, a page at a time. An archived event stays archived: it is loaded for a single
     /// unpaged read, and only if it was active in the period.
     pub async fn daily_revenue(&self, event_id: u64, period: &LocalPeriod) -> Answer<DailyRevenue> {
-        let (replica, zone) = (self.replica(event_id)?, self.zone(event_id));
-        let period_ms = period.at(&zone)?;
-        let mut walk = RevenueWalk::new(zone, period_ms.clone());
+        self.daily_revenue_of(event_id, period, None).await
+    }
+
+    /// Works like `daily_revenue`. With an `organiser`, it counts only the times at which the event was theirs.
+    #[doc(hidden)]
+    pub async fn daily_revenue_of(
+        &self,
+        event_id: u64,
+        period: &LocalPeriod,
+        organiser: Option<&str>,
+    ) -> Answer<DailyRevenue> {
+        let replica = self.replica(event_id)?;
+        let parts = self.period_parts(&self.event_entry(event_id)?, period, organiser)?;
+        let mut walk = RevenueWalk::of_parts(parts.clone());
         loop {
             // For an archived event, `if_archived` runs before `step`. It returns `Some(None)` to skip an event that
             // had no revenue in the period. Otherwise `step` reads the whole event as one page.
             let page_size = Arc::new(AtomicU32::new(PAGE_SIZE));
-            let (archived_size, period_ms) = (Arc::clone(&page_size), period_ms.clone());
+            let (archived_size, parts) = (Arc::clone(&page_size), parts.clone());
             let if_archived = move |summary: &ArchiveSummary| {
                 archived_size.store(u32::MAX, Ordering::Relaxed);
-                (!overlaps(&period_ms, &summary.revenue_period_ms)).then_some(None)
+                let is_active = parts
+                    .iter()
+                    .any(|(part, _)| overlaps(part, &summary.revenue_period_ms));
+                (!is_active).then_some(None)
             };
             let step = move |sale: &Sale, _: u64| {
                 Some((walk.step(sale, page_size.load(Ordering::Relaxed)), walk))

@@ -267,6 +267,11 @@ pub async fn report(caller: &Caller, id: u128) -> Answer<TillReport> {
     let moved: i64 = session.movements.iter().map(|it| it.amount).sum();
     // The float is the cash at opening. With a float of 100, 50 removed, 300 taken and 20 refunded, expect 330.
     let expected = session.opening.amount + moved + cash_taken - cash_paid_out;
+    // A reset deletes test payments, but a closed session keeps the amount with which it was closed.
+    let expected = match (&session.closing, session.difference) {
+        (Some(closing), Some(difference)) if session.test_mode => closing.amount - difference,
+        _ => expected,
+    };
     Ok(TillReport {
         session,
         cash_taken,

@@ -21,7 +21,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::events::{Caller, TillEvent, read};
-use super::{PaymentMethod, clerk_name, covers, find, find_from};
+use super::{PaymentMethod, clerk_name, find, find_from};
 use crate::Admin;
 use crate::money::currency;
 
@@ -116,11 +116,11 @@ impl TakingsQuery {
 pub async fn of_all(caller: &Caller, query: &TakingsQuery) -> Answer<Takings> {
     let (admin, user) = (&*caller.admin, &caller.by);
     query.period().at(&Zone::default())?;
-    let mut events = admin.events_visible_to(user);
+    let mut events = admin.events_ever_of(user.organiser.as_deref());
     let mut session = None;
     if let Some(id) = query.session()? {
         let till = find(admin, user, id).await?;
-        events.retain(|event| covers(&till.organiser, &event.organiser));
+        events.retain(|event| till.organiser.is_empty() || event.has_belonged_to(&till.organiser));
         session = Some(till.session);
     }
     let session = session.as_deref();
@@ -160,9 +160,14 @@ async fn of_session(
     query: &TakingsQuery,
     till: Option<&Session>,
 ) -> Answer<EventTakings> {
-    let (session, period) = (query.session()?, query.period().at(&admin.zone(event_id))?);
+    let (session, event) = (query.session()?, admin.event_entry(event_id)?);
+    let organiser = caller.organiser.clone();
+    // A session's entries are its own, even if the event has moved since.
+    let owner = organiser.as_deref().filter(|_| session.is_none());
+    let parts = admin.period_parts(&event, &query.period(), owner)?;
     // These bounds only decide whether to load an archived event. `is_wanted` selects the entries.
-    let (mut from_ms, mut until_ms) = (period.start, period.end);
+    let mut from_ms = parts.first().map_or(0, |(part, _)| part.start);
+    let mut until_ms = parts.last().map_or(0, |(part, _)| part.end);
     if let Some(till) = till {
         let opened_ms = till.steps.first().map_or(0, |step| step.at_ms);
         from_ms = opened_ms.saturating_sub(SLACK_MS);
@@ -175,7 +180,7 @@ async fn of_session(
         (session.is_none() && !caller.role.may(Right::ReadMoney)).then(|| caller.key_id.clone());
     let is_wanted = move |entry: &TillEntry| {
         entry.amount != 0
-            && period.contains(&entry.at_ms)
+            && parts.iter().any(|(part, _)| part.contains(&entry.at_ms))
             && session.is_none_or(|id| id == entry.tender.session)
             && only_clerk
                 .as_ref()
@@ -187,7 +192,12 @@ async fn of_session(
             .till_period_ms
             .is_some_and(|(first, last)| from_ms <= last && first < until_ms)
     };
-    let sum = move |sale: &Sale, _| add_up(sale, is_wanted);
+    let is_visible = move |at_ms| {
+        organiser
+            .as_deref()
+            .is_none_or(|name| name == event.organiser_at(at_ms))
+    };
+    let sum = move |sale: &Sale, _| add_up(sale, is_wanted, is_visible);
     let mut takings = read(admin, event_id, is_relevant, sum).await?;
     takings.event = TillEvent::load(admin, event_id)?;
     for total in &mut takings.totals {
@@ -200,7 +210,11 @@ async fn of_session(
 }
 
 /// Totals the wanted entries. Each payment's `clerk` is still a key ID, which the caller replaces with a name.
-fn add_up(sale: &Sale, is_wanted: impl Fn(&TillEntry) -> bool) -> EventTakings {
+fn add_up(
+    sale: &Sale,
+    is_wanted: impl Fn(&TillEntry) -> bool,
+    is_visible: impl Fn(u64) -> bool,
+) -> EventTakings {
     let mut entries = Vec::from_iter(sale.all_till_entries().filter(|entry| is_wanted(entry)));
     entries.sort_by_key(|entry| Reverse(entry.at_ms));
     let mut totals = BTreeMap::new();
@@ -230,7 +244,7 @@ fn add_up(sale: &Sale, is_wanted: impl Fn(&TillEntry) -> bool) -> EventTakings {
             .take(PAYMENTS_MAX)
             .map(|entry| payment(sale, entry))
             .collect(),
-        reconciliation: reconcile(sale, &entries),
+        reconciliation: reconcile(sale, &entries, is_visible),
     }
 }
 
@@ -253,8 +267,13 @@ fn payment(sale: &Sale, entry: &TillEntry) -> TillPayment {
     }
 }
 
-/// Explains the difference between these entries and the ledger balance of the counters that made them.
-fn reconcile(sale: &Sale, entries: &[&TillEntry]) -> TillReconciliation {
+/// Explains the difference between these entries and the ledger balance of the counters that made them. `is_visible`
+/// excludes the times at which the event was another organiser's.
+fn reconcile(
+    sale: &Sale,
+    entries: &[&TillEntry],
+    is_visible: impl Fn(u64) -> bool,
+) -> TillReconciliation {
     if entries.is_empty() {
         return TillReconciliation::default();
     }
@@ -263,19 +282,19 @@ fn reconcile(sale: &Sale, entries: &[&TillEntry]) -> TillReconciliation {
     let these_takings: i64 = entries.iter().map(|entry| entry.amount).sum();
     let all: i64 = sale
         .all_till_entries()
-        .filter(|entry| is_own(entry.tender.seller))
+        .filter(|entry| is_own(entry.tender.seller) && is_visible(entry.at_ms))
         .map(|entry| entry.amount)
         .sum();
     let refunds_owed: i64 = sale
         .debts()
-        .filter(|debt| debt.partner.is_some_and(is_own))
+        .filter(|debt| debt.partner.is_some_and(is_own) && is_visible(u64::MAX))
         .map(|debt| debt.amount)
         .sum();
     // Leave out settlements with the partner, which are the transfers that have no order (ID 0).
     let postings = sale
         .ledger()
         .postings()
-        .filter(|it| (it.cause, it.order) != (Cause::Transfer, OrderId(0)));
+        .filter(|it| is_visible(it.at_ms) && (it.cause, it.order) != (Cause::Transfer, OrderId(0)));
     let ledger: i64 = postings
         .flat_map(|posting| posting.legs.iter())
         .filter(|leg| matches!(leg.account, Account::Partner { partner } if is_own(partner)))

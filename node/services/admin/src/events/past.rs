@@ -1,0 +1,179 @@
+//! Records an event's organiser and time zone before they change, so that past money keeps them.
+//!
+//! A move to another organiser fixes everything so far. A new time zone fixes only the closed periods, so that a wrong
+//! one can still be corrected.
+
+use std::ops::Range;
+
+use cluster::map::{SaleEntry, SaleState};
+use domain::till::counter_of;
+use domain::{Feature, Sale};
+use onsale_api::accounting::LocalPeriod;
+use onsale_api::operation::{Answer, Operator, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests::Period;
+use onsale_api::time_zone::Zone;
+use onsale_api::timestamp;
+use proto::log::v1::PastPeriod;
+use proto::log::v1::map_change::Change;
+
+use crate::Admin;
+
+fn closed_until_ms(sale: &Sale) -> u64 {
+    let closed_ms = &sale.after_sale_header().closed_ms;
+    closed_ms.last().copied().unwrap_or(0)
+}
+
+/// Returns why a new organiser would have to pay the debts of the old one.
+fn obstacle(sale: &Sale, leaves_cash_behind: bool) -> Option<&'static str> {
+    let mut debtors = sale
+        .debts()
+        .filter_map(|debt| Some(sale.refunding_counter(debt.order?).unwrap_or(debt.partner?)));
+    if sale.has_gift_cards() {
+        Some("it has sold or accepted its organiser's gift cards. Create a new event instead")
+    } else if leaves_cash_behind
+        && debtors.any(|it| counter_of(it).0 == 0)
+        && !sale.rules().test_mode
+    {
+        Some("its counter still owes refunds. Pay them first: see `onsale ctl money owed`")
+    } else {
+        None
+    }
+}
+
+impl Admin {
+    /// Adds the period that ends with a new description, if it changes the organiser or the time zone.
+    pub(super) async fn add_past_period(&self, new: &mut SaleEntry) -> Answer<()> {
+        let old = self.event_entry(new.sale_id)?;
+        let is_move = old.organiser != new.organiser;
+        if !self.has_feature(Feature::PastPeriods) || !is_move && self.has_same_zone(new) {
+            return Ok(());
+        }
+        // An event's first organiser takes over its open period.
+        let ends_now = is_move && !old.organiser.is_empty();
+        let read = async {
+            if ends_now {
+                self.record_holders(old.sale_id).await?;
+            }
+            let read = self.query(old.sale_id, move |sale, now_ms| {
+                let until_ms = if ends_now && sale.revenue_len() > 0 {
+                    now_ms.max(sale.now_ms()) + 1
+                } else {
+                    closed_until_ms(sale)
+                };
+                (until_ms, obstacle(sale, ends_now).filter(|_| is_move))
+            });
+            read.await
+        };
+        let until_ms = match read.await {
+            Ok((until_ms, None)) => until_ms,
+            Ok((_, Some(reason))) => {
+                let detail = format!("organiser: cannot move the event, because {reason}");
+                return Err(Problem::new(Reason::Conflict, detail).into());
+            }
+            // A frozen sale cannot be read, but can still be moved.
+            Err(Refusal::Problem(problem)) if problem.reason == "SALE_FROZEN" => {
+                self.confirmed_ms()
+            }
+            Err(refusal) => return Err(refusal),
+        };
+        new.details.past.extend(self.past_period(&old, until_ms));
+        Ok(())
+    }
+
+    /// Fixes the time zone of the closed periods. Call it before the zone changes other than through a description.
+    pub(super) async fn fix_closed_periods(&self, event_id: u64) -> Answer<()> {
+        if !self.has_feature(Feature::PastPeriods) {
+            return Ok(());
+        }
+        let until_ms = self
+            .query(event_id, |sale, _| closed_until_ms(sale))
+            .await?;
+        let mut entry = self.event_entry(event_id)?;
+        let Some(period) = self.past_period(&entry, until_ms) else {
+            return Ok(());
+        };
+        entry.details.past.push(period);
+        self.change_map(Change::DescribeSale(entry.to_describe_change()))
+            .await
+    }
+
+    pub(super) fn has_same_zone(&self, new: &SaleEntry) -> bool {
+        self.zone_of(new).unwrap_or_default().name() == self.zone(new.sale_id).name()
+    }
+
+    fn past_period(&self, entry: &SaleEntry, until_ms: u64) -> Option<PastPeriod> {
+        (until_ms > entry.past_until_ms()).then(|| PastPeriod {
+            until_ms,
+            organiser: entry.organiser.clone(),
+            zone: self.zone_of(entry).unwrap_or_default().name().to_owned(),
+        })
+    }
+
+    /// Returns the parts of a period, oldest first, each in the time zone that it had. With an `organiser`, returns only
+    /// those that belong to it.
+    pub(crate) fn period_parts(
+        &self,
+        entry: &SaleEntry,
+        period: &LocalPeriod,
+        organiser: Option<&str>,
+    ) -> Result<Vec<(Range<u64>, Zone)>, Problem> {
+        let (mut parts, mut from_ms) = (Vec::new(), 0);
+        let current = self.past_period(entry, u64::MAX);
+        for past in entry.details.past.iter().chain(&current) {
+            let zone = Zone::find(&past.zone).unwrap_or_default();
+            let wanted = period.at(&zone)?;
+            let part = wanted.start.max(from_ms)..wanted.end.min(past.until_ms);
+            if !part.is_empty() && organiser.is_none_or(|name| name == past.organiser) {
+                parts.push((part, zone));
+            }
+            from_ms = past.until_ms;
+        }
+        Ok(parts)
+    }
+
+    /// Returns the events in which an organiser, or else anybody, may have money. The newest is first.
+    pub(crate) fn events_ever_of(&self, organiser: Option<&str>) -> Vec<SaleEntry> {
+        let map = self.map();
+        let created = map
+            .sales
+            .values()
+            .filter(|it| it.state != SaleState::Reserved);
+        let owned = created.filter(|it| organiser.is_none_or(|name| it.has_belonged_to(name)));
+        owned.rev().cloned().collect()
+    }
+
+    /// Ends the period of a settlement where the event left the caller's organiser, if it has.
+    #[doc(hidden)]
+    pub fn visible_period(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        mut period: Period,
+    ) -> Result<Period, Problem> {
+        let entry = self.event_entry(event_id)?;
+        if !caller.can_access(&entry.organiser) {
+            let last = entry
+                .details
+                .past
+                .iter()
+                .rfind(|it| caller.can_access(&it.organiser));
+            let left_ms = last
+                .ok_or_else(|| Problem::unknown_event(event_id))?
+                .until_ms;
+            let until_ms = period.bounds()?.1.map_or(left_ms, |it| it.min(left_ms));
+            period.until = Some(timestamp::format(until_ms as i64));
+        }
+        Ok(period)
+    }
+
+    /// Works like `check_event_owner`, but also accepts a former organiser.
+    #[doc(hidden)]
+    pub fn check_past_owner(&self, event_id: u64, organiser: &str) -> Result<(), Problem> {
+        if self.event_entry(event_id)?.has_belonged_to(organiser) {
+            Ok(())
+        } else {
+            Err(Problem::unknown_event(event_id))
+        }
+    }
+}
