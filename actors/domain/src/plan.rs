@@ -12,6 +12,7 @@ use std::sync::Arc;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use crate::PriceList;
+use crate::after_sale::OutboxTopic;
 use crate::ids::{HoldId, OrderId, SeatRef};
 use crate::options::EventOptions;
 use crate::outcome::SeatRun;
@@ -69,6 +70,12 @@ impl Conflicts {
         self.sections.is_empty() && self.orders.is_empty() && self.holds.is_empty()
     }
 }
+
+/// Tells a buyer that a day of their pass is cancelled. The released `OutboxTopic` cannot grow, and no ticket has this
+/// place.
+pub const PASS_SHORTENED: OutboxTopic = OutboxTopic::HolderNamed {
+    place: u16::MAX - 1,
+};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SectionStatus {
@@ -164,17 +171,17 @@ impl Sale {
             || self.section_status(place.section) == SectionStatus::Retired
     }
 
-    /// Returns the seated sections that are closed or cancelled.
-    pub fn closed_seated_sections(&self) -> impl Iterator<Item = u16> {
+    /// Returns the sections that are closed or cancelled, apart from time slots without seats.
+    pub fn closed_sections(&self) -> impl Iterator<Item = u16> {
         let closed = self
             .extensions
             .plan
             .statuses
             .iter()
             .filter(|(_, it)| **it != SectionStatus::Retired);
-        closed
-            .map(|(section, _)| *section)
-            .filter(|it| self.seating.is_seated(*it))
+        closed.map(|(section, _)| *section).filter(|it| {
+            self.seating.is_seated(*it) || self.after_sale.timetable.slot(*it).is_none()
+        })
     }
 
     pub fn retired_seats(&self) -> &[SeatRun] {

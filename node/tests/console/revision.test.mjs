@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 
+import { until } from "../support/program.mjs";
 import { go, inspect, picture, press, rig, tab } from "./browser.mjs";
 
 const call = (...request) => rig.node.call(...request);
@@ -97,6 +98,15 @@ test("a saved hall reaches its series and the open seat maps", async (t) => {
   await overview.fill("[name=purpose]", "Press");
   await Promise.all([overview.waitForResponse("**/series/edits"), overview.press("[name=purpose]", "Enter")]);
   await call("POST", `/v1/events/${performances.at(-1).event_id}/unblock`, { names: ["Stalls/2/1"] });
+
+  // A cancelled section is not sold out.
+  const { products } = await call("GET", `/v1/events/${id}/products`);
+  const { sections } = products.find(({ name }) => name === "Gallery");
+  await call("POST", `/v1/events/${id}/sections/status`, { sections, status: "cancelled" });
+  await until("the shop says so", async () => {
+    await shop.goto(`${node.shop}/en/e/${id}/tickets?view=list`);
+    return /Gallery\s+Not on sale/.test(await shop.locator("main").innerText());
+  });
 });
 
 test("a capacity rises and falls, but not below its orders", async (t) => {

@@ -9,7 +9,7 @@ import { go, inspect, press, rig, tab } from "./browser.mjs";
 
 const SECTIONS = { Friday: 0, Sunday: 1, Weekend: 2 };
 
-test("cancelling a day refunds and emails only its buyers", async (t) => {
+test("cancelling a day refunds its buyers, and emails only them and the holders of passes", async (t) => {
   const { node } = rig;
   const { port, messages } = await smtpServer(t);
   const prices = { adult: "40" };
@@ -61,11 +61,12 @@ test("cancelling a day refunds and emails only its buyers", async (t) => {
   await dialog.getByText("Tickets to cancel: 1").waitFor();
   await press(dialog, "Cancel and refund");
 
-  await until("the buyer is notified", () => messages.length > 3);
+  await until("the buyers are notified", () => messages.length > 4);
   await until("nothing waits", async () => (await call("GET", "notifications")).destinations[0].waiting === 0);
-  assert.equal(messages.length, 4);
-  assert.match(messages[3], /ada@buyer\.example/);
-  assert.match(messages[3], /Subject: Tickets cancelled.*11 Jul/s);
+  assert.equal(messages.length, 5);
+  const lastTo = (name) => messages.findLast((message) => message.includes(`${name}@buyer.example`));
+  assert.match(lastTo("ada"), /Subject: Tickets cancelled.*11 Jul/s);
+  assert.match(lastTo("cy"), /Subject: Change to your pass/);
   assert.deepEqual(await call("GET", "sections/status"), {
     closed: [2],
     cancelled: [1],

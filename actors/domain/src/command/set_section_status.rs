@@ -23,7 +23,7 @@ impl Sale {
 
         self.changing = true;
         let statuses = &mut self.plan_mut().statuses;
-        statuses.extend(changed);
+        statuses.extend(&changed);
         statuses.retain(|_, it| *it != SectionStatus::Open);
         self.index_plan();
         self.index_entry();
@@ -31,6 +31,7 @@ impl Sale {
         if status == SectionStatus::Cancelled {
             self.release_cancelled_holds(changes);
             self.queue_cancelled_orders();
+            self.notify_pass_holders(&changed);
         }
         no_seats()
     }

@@ -117,6 +117,40 @@ impl Sale {
         }
     }
 
+    /// Returns the cancelled days of a pass that is still valid.
+    pub fn cancelled_days(&self, pass: u16) -> impl Iterator<Item = u16> {
+        let passes = self.inventory().passes.iter();
+        let kept = passes.filter(move |it| it.section == pass && !self.cancelled()(pass));
+        kept.flat_map(|it| it.includes.iter().copied())
+            .filter(|day| self.cancelled()(*day))
+    }
+
+    /// Notifies the buyers and holders of the passes that stay valid without one of the `changed` sections.
+    pub(crate) fn notify_pass_holders(&mut self, changed: &BTreeMap<u16, SectionStatus>) {
+        let passes = self.inventory().passes.iter().map(|it| it.section);
+        let passes = BTreeSet::from_iter(passes.filter(|it| {
+            self.cancelled_days(*it)
+                .any(|day| changed.contains_key(&day))
+        }));
+        if passes.is_empty() {
+            return;
+        }
+        let filter = |section: u16| passes.contains(&section);
+        for order in self.owners_in(&filter).0 {
+            self.notify(order, super::PASS_SHORTENED);
+            self.notify_cancelled_gifts(order, &self.split_tickets(order, &filter).0);
+        }
+    }
+
+    fn notify_cancelled_gifts(&mut self, order: OrderId, tickets: &[Ticket]) {
+        for ticket in tickets {
+            if self.recipient(ticket.number).is_some() {
+                let place = ticket.number.place;
+                self.notify(order, OutboxTopic::GiftCancelled { place });
+            }
+        }
+    }
+
     fn cancelled(&self) -> impl Fn(u16) -> bool {
         |section| self.section_status(section) == SectionStatus::Cancelled
     }
@@ -240,12 +274,7 @@ impl Sale {
             let Some(removal) = self.plan_refund(order, &self.cancelled()) else {
                 continue;
             };
-            for ticket in &removal.tickets {
-                if self.recipient(ticket.number).is_some() {
-                    let place = ticket.number.place;
-                    self.notify(order, OutboxTopic::GiftCancelled { place });
-                }
-            }
+            self.notify_cancelled_gifts(order, &removal.tickets);
             let now_ms = self.now_ms;
             self.plan_mut().refunded.insert((order, now_ms));
             self.refund(removal, changes);

@@ -229,6 +229,41 @@ fn cancelled_day_refunds_its_tickets_and_optionally_passes_with_their_add_ons() 
 }
 
 #[test]
+fn kept_pass_is_notified_once_of_each_cancelled_day() {
+    let mut event = festival(SaleRules::default());
+    event
+        .set_policy(&format!("post = 'mail'\n{}", file("policies", "festival")))
+        .unwrap();
+    for name in ["Friday", "Weekend"] {
+        event.buy(&[event.standing(name, 2)]).unwrap();
+    }
+    // Without its last day, the pass is refunded instead.
+    for (day, notices, days) in [
+        ("Sunday", 1, 1),
+        ("Sunday", 1, 1),
+        ("Saturday", 2, 2),
+        ("Friday", 2, 0),
+    ] {
+        event.run(set(event.section(day), SectionStatus::Cancelled, true));
+        let outbox = event.sale.export().office.unwrap().news;
+        let sent = outbox
+            .iter()
+            .filter(|it| it.what == domain::plan::PASS_SHORTENED);
+        assert_eq!(Vec::from_iter(sent.map(|it| it.subject)), vec![1; notices]);
+        assert_eq!(
+            event.sale.cancelled_days(event.section("Weekend")).count(),
+            days
+        );
+        assert!(
+            event
+                .sale
+                .closed_sections()
+                .any(|it| it == event.section(day))
+        );
+    }
+}
+
+#[test]
 fn cancelled_leg_refunds_the_trips_that_use_it() {
     let (mut event, items) = (train(1, 2, 2), [BasketItem::Best(1, Vec::new())]);
     let orders = ["Hannover", "Frankfurt"].map(|to| {

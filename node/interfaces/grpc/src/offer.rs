@@ -132,7 +132,7 @@ fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
         buyer_limit: limits.buyer_limit,
         has_discounts_per_buyer: sale.has_discounts_per_buyer(),
         plan_version: sale.plan_version(),
-        closed_sections: sale.closed_seated_sections().map(u32::from).collect(),
+        closed_sections: sale.closed_sections().map(u32::from).collect(),
         post_cutoff_ms: sale.options().limits.post_cutoff_ms(),
         hold_seats_max: limits.hold_seats_max,
         hold_ttl_ms: limits.hold_ttl_ms,

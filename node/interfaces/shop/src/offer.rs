@@ -125,6 +125,15 @@ impl Sale {
         !self.offer.named_sections.is_empty()
     }
 
+    /// Returns whether the organiser has closed or cancelled all of these sections, so that they are not sold out.
+    pub fn are_closed<'a>(
+        &self,
+        parts: impl IntoIterator<Item = &'a api::CategorySection>,
+    ) -> bool {
+        let mut parts = parts.into_iter().peekable();
+        parts.peek().is_some() && parts.all(|it| self.offer.closed_sections.contains(&it.section))
+    }
+
     pub fn section_name(&self, section: u32) -> Option<&String> {
         let at = if self.has_calendar() {
             self.offer.named_sections.binary_search(&section).ok()?
@@ -282,7 +291,9 @@ fn category_row(cx: &Context, sale: &Sale, category: &api::CategoryOffer) -> Mar
                         b { (cx.name(event, &category.name)) } " "
                         @if category.add_on { (ui::badge(Tone::Info, cx.t("offer.add_on"))) " " }
                         @if event.phase() != api::EventPhase::Announced {
-                            @if category.tickets == 0 && may_restock {
+                            @if category.tickets == 0 && sale.are_closed(&category.sections) {
+                                (ui::badge(Tone::Info, cx.t("kinds.not_on_sale")))
+                            } @else if category.tickets == 0 && may_restock {
                                 (ui::badge(Tone::Warning, cx.t("offer.none_now")))
                             } @else if category.tickets == 0 {
                                 (ui::badge(Tone::Danger, cx.t("offer.sold_out")))

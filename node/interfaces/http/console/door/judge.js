@@ -16,7 +16,7 @@ import { refusal } from "./rules.js";
 /** @typedef {string[]} Refusal The reason and the advice. */
 
 export const NOT_FOUND = sentence("gate.missing", "ticket not found");
-const RETURNED = ["canceled", sentence("order.gone", "the ticket was returned, exchanged or resold")];
+const RETURNED = ["canceled", sentence("order.gone", "the ticket was cancelled, returned, exchanged or resold")];
 
 /**
  * Explains why a ticket is not listed. If its order is now empty or once included it, it was returned.

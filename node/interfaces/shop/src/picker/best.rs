@@ -60,7 +60,7 @@ pub fn render(form: &Form<'_>, plan: Option<&Plan>) -> Markup {
                             " " (entry.name)
                         }
                         @if entry.tickets == 0 {
-                            small { (cx.t("seats.sold_out")) }
+                            small { @if is_closed(form, entry) { (cx.t("kinds.not_on_sale")) } @else { (cx.t("seats.sold_out")) } }
                         } @else if !entry.hint.is_empty() {
                             small { (entry.hint) }
                         }
@@ -70,6 +70,14 @@ pub fn render(form: &Form<'_>, plan: Option<&Plan>) -> Markup {
             }
         }
     }
+}
+
+fn is_closed(form: &Form<'_>, entry: &Entry<'_>) -> bool {
+    let parts = form.sale.offer.categories[entry.category as usize]
+        .sections
+        .iter();
+    form.sale
+        .are_closed(parts.filter(|it| entry.section.map_or(it.has_seats, |own| own == it.section)))
 }
 
 /// Explains how seats are found, and lets a party agree to sit apart.

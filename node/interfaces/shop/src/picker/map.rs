@@ -37,6 +37,13 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> Markup {
             Value::from(cx.text(&format!("seats.{key}"))),
         )
     });
+    let mut texts = Map::from_iter(texts);
+    // The map has one label for all standing areas without tickets.
+    if standing_areas(&form.sale.offer)
+        .any(|(_, area)| form.sale.offer.closed_sections.contains(&area.section))
+    {
+        texts["sold_out"] = cx.t("seats.unavailable").into();
+    }
     let sold_out: Vec<u32> = standing_areas(&form.sale.offer)
         .filter(|(category, area)| area.tickets == 0 || !form.sells(*category))
         .map(|(_, area)| area.section)
@@ -50,7 +57,7 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> Markup {
         "tables": seats.tables,
         "names": translated_names(form, &seats.plan.map),
         "photos": photos(form, &seats.plan.map),
-        "texts": Map::from_iter(texts),
+        "texts": texts,
     });
     html! {
         @for url in [&plan_url, &seats_url] { link rel="preload" as="fetch" crossorigin href=(url); }

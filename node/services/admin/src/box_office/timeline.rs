@@ -303,6 +303,7 @@ fn add_outbox_steps(steps: &mut Vec<Step>, entries: &[(u32, OutboxEntry)]) {
                 };
                 (kind, Some(place))
             }
+            domain::season::renewal::INVITED | domain::plan::PASS_SHORTENED => continue,
             OutboxTopic::HolderNamed { place } => (Kind::Named, Some(place)),
             OutboxTopic::EventMoved => (Kind::EventMoved, None),
             OutboxTopic::EventCancelled => (Kind::EventCancelled, None),

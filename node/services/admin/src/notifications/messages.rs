@@ -342,7 +342,7 @@ fn is_sent_by_first_event(sale: &Sale, order: OrderId, entry: OutboxEntry) -> bo
     });
     is_later_part
         && match entry.what {
-            domain::season::renewal::INVITED => false,
+            domain::season::renewal::INVITED | domain::plan::PASS_SHORTENED => false,
             OutboxTopic::HolderNamed { .. } => true,
             OutboxTopic::Addressed { .. } => {
                 let placed_at_ms = sale.order(order).map(|it| it.placed_at_ms);

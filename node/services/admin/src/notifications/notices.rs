@@ -133,6 +133,10 @@ impl Writer<'_> {
                 amount: self.amount(amount),
             },
             Occasion::GiftCancelled => self.phrased("section_cancelled_gift", &[]),
+            Occasion::PassShortened(ref days) => {
+                let names = Vec::from_iter(days.iter().map(|day| self.translated_section(*day)));
+                self.phrased("section_cancelled_pass", &[("name", &names.join("; "))])
+            }
             Occasion::Reversal(ref reversal, status) => {
                 // A gift card stays usable when the event is cancelled.
                 let status = if self.facts.refunds_to_gift_card {
@@ -209,12 +213,11 @@ impl Writer<'_> {
         if !self.facts.is_section_cancelled || self.format == Format::Sms {
             return (about, Vec::new());
         }
-        let (performance, sections) = (&self.context.performance, &self.context.map.sections);
-        let tickets = reversal.seats.chunk_by(|a, b| a.0 == b.0).map(|seats| {
-            let section = sections.get(usize::from(seats[0].0));
-            let name = performance.translate_section(section.map_or("", |it| &it.name), self.tag);
-            format!("{} × {name}", seats.len())
-        });
+        let performance = &self.context.performance;
+        let tickets = reversal
+            .seats
+            .chunk_by(|a, b| a.0 == b.0)
+            .map(|seats| format!("{} × {}", seats.len(), self.translated_section(seats[0].0)));
         let tickets = Vec::from_iter(tickets).join("; ");
         let sentences = refunds.iter().map(|(method, amount)| {
             let event = ("event", performance.title(self.tag));
@@ -223,6 +226,12 @@ impl Writer<'_> {
         });
         let email = self.phrased("section_cancelled", &[("tickets", &tickets)]);
         (email, sentences.collect())
+    }
+
+    fn translated_section(&self, section: u16) -> String {
+        let section = self.context.map.sections.get(usize::from(section));
+        let name = section.map_or("", |it| &it.name);
+        self.context.performance.translate_section(name, self.tag)
     }
 
     /// Names an offered ticket without its number, which staff accept at the entrance.

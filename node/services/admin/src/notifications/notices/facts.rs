@@ -81,6 +81,8 @@ pub enum Occasion {
     GiftCameBack(TicketNumber),
     /// The section of a ticket that was given to the recipient is cancelled.
     GiftCancelled,
+    /// These days of the recipient's passes are cancelled, and the passes stay valid.
+    PassShortened(BTreeSet<u16>),
     /// An invitation to renew a season ticket, with its renewal code.
     Renewal(Arc<domain::season::renewal::Invitation>, u128),
     WaitlistJoined,
@@ -180,6 +182,7 @@ impl Occasion {
             Occasion::GiftCameBack(_) => Some("ticket.given_back"),
             Occasion::Renewal(..) => Some("season.renewal_offered"),
             Occasion::GiftCancelled => Some("order.returned"),
+            Occasion::PassShortened(_) => Some("ticket.day_cancelled"),
             Occasion::WaitlistJoined => Some("visitor.waitlisted"),
             _ => None,
         }
@@ -192,6 +195,13 @@ impl Occasion {
             Occasion::Confirmation | Occasion::Issued(Season | Exchange | Resale)
         )
     }
+}
+
+/// Returns `None` unless one of the tickets is a valid pass with a cancelled day.
+fn shortened_passes(sale: &Sale, tickets: impl IntoIterator<Item = Ticket>) -> Option<Occasion> {
+    let sections = tickets.into_iter().map(|it| it.place.section);
+    let days = BTreeSet::from_iter(sections.flat_map(|it| sale.cancelled_days(it)));
+    (!days.is_empty()).then_some(Occasion::PassShortened(days))
 }
 
 impl Facts {
@@ -233,7 +243,8 @@ impl Facts {
             OutboxTopic::Returned { amount, .. } if amount > 0 => (Occasion::Refund(amount), None),
             OutboxTopic::Reversed { .. } => (Occasion::Reversal(reversal?, status), None),
             OutboxTopic::GiftCancelled { place } if status != EventStatus::Cancelled => {
-                (Occasion::GiftCancelled, Some(place))
+                let kept = shortened_passes(sale, sale.ticket(ticket(place)).ok());
+                (kept.unwrap_or(Occasion::GiftCancelled), Some(place))
             }
             OutboxTopic::EventCancelled | OutboxTopic::GiftCancelled { .. } => {
                 (Occasion::Cancelled, None)
@@ -252,6 +263,10 @@ impl Facts {
             }
             // A cancellation makes all the remaining topics obsolete.
             _ if status == EventStatus::Cancelled => return None,
+            domain::plan::PASS_SHORTENED => (
+                shortened_passes(sale, sale.tickets(order()?.id).ok()?)?,
+                None,
+            ),
             OutboxTopic::HolderNamed { place } => {
                 (Occasion::Issued(IssueReason::Named), Some(place))
             }
