@@ -88,6 +88,44 @@ fn revision_keeps_orders_and_terms_and_its_copy_has_no_retired_seats() {
 }
 
 #[test]
+fn series_blocks_the_same_seat_after_a_revision() {
+    let node = TestNode::start();
+    let [pit, stalls, circle] =
+        ["Pit", "Stalls", "Circle"].map(|name| format!("name = '{name}'; rows = 1; seats = 2"));
+    let create = "/v1/events?name=Aida&test_mode=true&time_zone=UTC&starts_at=2083-07-09T10:00:00Z";
+    let first = node.post(create, &sketch(&[&pit, &stalls]).to_string())["event_id"].take();
+    let post = |tail: &str, body: Value| {
+        node.post(&format!("/v1/events/{first}{tail}"), &body.to_string())
+    };
+    post("/series", json!({ "every": "day", "count": 2 }));
+    post(
+        "/plan/revisions",
+        json!({ "plan": sketch(&[&pit, &stalls, &circle]) }),
+    );
+    post(
+        "/plan/revisions",
+        json!({ "plan": sketch(&[&stalls, &circle]) }),
+    );
+    // The second date has no circle, and the third has other indices.
+    let third =
+        post("/series", json!({ "every": "day", "count": 3 }))["performances"][2]["event_id"]
+            .take();
+    for (section, name, second) in [(1, "Stalls/1/1", "changed"), (2, "Circle/1/1", "failed")] {
+        let block = json!({ "seats": [{ "section": section, "seat": 0 }] });
+        let result = post(
+            "/series/edits",
+            json!({ "edits": [{ "edit": { "block": block } }] }),
+        );
+        assert_eq!(result["performances"][1]["outcome"], second, "{result}");
+        let names = json!({ "names": [name] }).to_string();
+        assert_eq!(
+            node.post(&format!("/v1/events/{third}/unblock"), &names)["seats"],
+            1
+        );
+    }
+}
+
+#[test]
 fn line_charges_the_entered_fares_and_gets_a_larger_vehicle() {
     let node = TestNode::start();
     let mut line = json!({

@@ -3,7 +3,7 @@
 // *House seats* are withheld from public sale, but the box office can sell them. `Api["Kept"]` is a group of seats that
 // are blocked for one reason, which the API calls `purpose`. On the map, a seat is its index in the hall.
 
-import { Problem, get, send } from "./api.js";
+import { Problem, send } from "./api.js";
 import { action, formDialog, notify, problemBox, showMessage } from "./ask.js";
 import { iconButton, panel } from "./components.js";
 import { bar, button, check, fill, h, input, mutedText, refill } from "./dom.js";
@@ -14,23 +14,6 @@ import { t, time } from "./text.js";
 /** @typedef {import("./seat-map.js").SeatMap} SeatMap */
 
 const NAMES_SHOWN = 3;
-
-/**
- * Replaces indices with names if a date's plan was revised, because an index may then be another seat on other dates.
- * @param {number} seriesId
- * @param {SeatMap} map
- * @param {Api["SeatListInput"]} list
- */
-async function forSeries(seriesId, { hall }, list) {
-  const { seats, purpose } = list;
-  if (!seats) return list;
-  const { events } = await get("/v1/events");
-  const dates = events.filter(({ series_id }) => series_id === seriesId);
-  const plans = await Promise.all(dates.map(({ event_id }) => get(`/v1/events/${event_id}/products`).catch(() => {})));
-  if (plans.every((plan) => plan?.plan_version === 0)) return list;
-  const labels = seats.map(({ section, seat }) => hall.nameOf(hall.first[section] + seat));
-  return { names: labels.map((label) => Object.values(label ?? {}).join("/")), purpose };
-}
 
 /**
  * Asks, then changes this performance or its whole series.
@@ -47,8 +30,7 @@ function askFor({ event, path, zone }, map, title, fields, verb, body, done, isF
     title,
     [fields, Boolean(event.series_id) && check(t("house.series"), "series", isForAll)],
     async (formData, key) => {
-      const listed = body(formData);
-      const seats = formData.series && event.series_id ? await forSeries(event.series_id, map, listed) : listed;
+      const seats = body(formData);
       const edit = verb === "block" ? { block: seats } : { unblock: seats };
       /** @type {Child[]} */
       const failures = [];

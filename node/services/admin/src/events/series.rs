@@ -8,6 +8,7 @@ mod details;
 #[doc(hidden)]
 pub mod edits;
 mod pictures;
+mod seat_labels;
 mod submit;
 mod worker;
 

@@ -42,7 +42,8 @@ pub struct SeriesEdit {
     pub edit: Value,
 }
 
-/// The body of a request for one event, under the name of its route.
+/// The body of a request for one event, under the name of its route. Seat indices are those of the event in the path,
+/// and stand for the seats with the same labels in other performances.
 #[derive(Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum EventEdit {

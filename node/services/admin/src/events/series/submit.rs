@@ -43,6 +43,7 @@ impl Admin {
         let (series, events) = self.select_for_task(caller, event_id, &task)?;
         let id = hash_key(serde_json::to_vec(&(key.0, event_id, &task)).map_err(internal)?);
         let request = Request {
+            seat_labels: self.seat_labels(event_id, &task).await?,
             task,
             written_for: (event_id, self.performance(event_id)?.starts_at_ms),
             roles: caller.role.iter().map(|it| it.name().to_owned()).collect(),

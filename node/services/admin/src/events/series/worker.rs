@@ -21,7 +21,8 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
 use units::message::Collector;
 
-use super::edits::SeriesTask;
+use super::edits::{EventEdit, SeriesTask};
+use super::seat_labels::SeatLabels;
 use crate::Admin;
 
 /// How many performances a node changes at a time.
@@ -37,6 +38,8 @@ const BLOCKING_MS_MAX: u64 = 30_000;
 #[derive(Serialize, Deserialize)]
 pub(super) struct Request {
     pub task: SeriesTask,
+    #[serde(default)]
+    pub seat_labels: SeatLabels,
     /// The event in the path, and its start at the time.
     pub written_for: (u64, Option<i64>),
     /// The caller's roles, organiser and audit record.
@@ -222,6 +225,7 @@ impl Admin {
             Some((
                 Request {
                     task: SeriesTask::Edit(edits),
+                    seat_labels,
                     ..
                 },
                 sent,
@@ -231,8 +235,13 @@ impl Admin {
                 for (number, edit) in edits.of(event_id).into_iter().enumerate() {
                     let nonce = sent.id as u64 ^ number as u64;
                     let key = IdempotencyKey(u128::from(at_ms) << 80 | u128::from(nonce));
+                    let mut edit = edit.parse()?;
+                    if let EventEdit::Block(list) | EventEdit::Unblock(list) = &mut edit {
+                        let map = self.read_layout(event_id).await?.map;
+                        list.seats = seat_labels.find(&list.seats, &map)?;
+                    }
                     let (changed, warnings) =
-                        Box::pin(self.edit_event(&caller, event_id, key, edit.parse()?)).await?;
+                        Box::pin(self.edit_event(&caller, event_id, key, edit)).await?;
                     is_changed |= changed;
                     notes.extend(warnings);
                 }
