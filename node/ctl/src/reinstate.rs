@@ -293,7 +293,7 @@ impl Report {
         let mut text: String = remarks.collect();
         if self.other_changes > 0 {
             text += &format!(
-                "{} other changes: scans, names, payments or transfers\n",
+                "{} other changes: scans, names, payments, transfers or seating plans\n",
                 self.other_changes
             );
         }

@@ -64,7 +64,7 @@ pub struct Choices {
 /// The effects of a merge.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
-    /// The orders and payments that change. ID 0 stands for transfers and vouchers.
+    /// The orders and payments that change. ID 0 stands for transfers, vouchers and the seating plan.
     pub changed: BTreeSet<OrderId>,
     /// The orders that have new ticket codes.
     pub renumbered: BTreeSet<OrderId>,
@@ -99,8 +99,16 @@ impl Recording {
         continues(&base, &recorded).then_some(Recording { base, recorded })
     }
 
-    /// Returns whether any order, payment or ticket has changed.
+    /// Returns whether the seating plan or any order, payment or ticket has changed.
     pub fn has_changes(&self) -> bool {
+        self.has_revisions() || self.has_changed_orders()
+    }
+
+    fn has_revisions(&self) -> bool {
+        self.base.extensions.plan.revisions != self.recorded.extensions.plan.revisions
+    }
+
+    fn has_changed_orders(&self) -> bool {
         record::records_by_order(&self.base, &self.recorded)
             != record::records_by_order(&self.recorded, &self.recorded)
     }
@@ -127,10 +135,18 @@ impl Recording {
             "the recording belongs to another event, or to a later restore point than this \
              cluster's"
         );
-        let widened = revision::widen(&self.recorded, current)?;
+        let is_plan_only = self.has_revisions() && !self.has_changed_orders();
+        let widened = match revision::widen(&self.recorded, current) {
+            // No order needs the recorded plan, so a revision since the restore takes precedence.
+            Err(_) if is_plan_only => None,
+            widened => widened?,
+        };
         let fitted = widened.as_ref().unwrap_or(current);
         let versions = Versions::new(&self.base, &self.recorded, fitted);
         let mut plan = self.plan(&versions, current, choices);
+        if is_plan_only && widened.is_some() {
+            plan.report.changed.insert(record::TRANSFERS);
+        }
         let adopts_plan = widened.is_some() && !plan.report.changes_nothing();
         let mut state = if plan.report.changes_nothing() {
             current.sale.clone()

@@ -184,6 +184,45 @@ async fn later_plan_is_undone_and_comes_back_with_its_orders() {
     assert!(merge(&restored).is_err());
 }
 
+#[tokio::test]
+async fn later_plan_comes_back_without_orders_unless_it_was_replaced() {
+    let revise = |sale: &mut Sale, layout: u8| {
+        let revision = Arc::new(domain::plan::PlanRevision {
+            venue: sale.venue().clone(),
+            layout: Arc::new(vec![layout]),
+            retired_seats: vec![SeatRef {
+                section: 0,
+                seat: 3,
+            }],
+            ..Default::default()
+        });
+        let outcome = apply(sale, PartnerId(0), Service::RevisePlan { revision }.into());
+        assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
+    };
+    let Scenario(state) = Scenario::new().await;
+    let [mut restored, mut last] =
+        [(); 2].map(|()| unpack(&state.later_groups[&1].sales[0]).unwrap());
+    revise(&mut last, 1);
+    let recording = crate::later_orders::record(
+        &mut restored.actor_state(),
+        last.actor_state(),
+        &Default::default(),
+    )
+    .unwrap();
+    let merge = |sale: &Sale| {
+        recording
+            .merge_actor(&sale.actor_state(), &Default::default(), 0)
+            .unwrap()
+    };
+    let (merged, report) = merge(&restored);
+    assert!(!report.changes_nothing());
+    assert_eq!(merged.export().planes, last.export().planes);
+    assert_eq!(merged.extensions().plan, last.extensions().plan);
+    assert!(merge(&merged).1.changes_nothing());
+    revise(&mut restored, 2);
+    assert!(merge(&restored).1.changes_nothing());
+}
+
 fn draft() -> Change {
     Change::PutListing(log::PutListing {
         sale_id: EVENT,
