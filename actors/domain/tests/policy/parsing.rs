@@ -131,7 +131,7 @@ fn empty_lists_and_impossible_periods_are_errors_only_in_strict_mode() {
             policy.is_sound() && warnings[0].contains(expected),
             "{text}: {warnings:?}"
         );
-        let error = prices::policy::read_strictly(&file, &context(), parse_time)
+        let error = prices::policy::read_strictly(&file, &context(), &[], parse_time)
             .expect_err(text)
             .to_string();
         assert!(

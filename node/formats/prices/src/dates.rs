@@ -40,10 +40,10 @@ pub fn shift(source: &str, parse_time: TimeParser, shifted: impl Fn(i64) -> Stri
 pub struct MovedSlots(BTreeMap<String, String>);
 
 impl MovedSlots {
-    /// Moves the timed ones of `sections` by a difference of wall-clock times.
-    pub fn new<'a>(sections: impl Iterator<Item = &'a str>, by_ms: i64) -> MovedSlots {
-        let pairs = sections.filter_map(|name| {
-            let old = units::slot::SlotStart::from_name(name)?.start;
+    /// Moves time slots by a difference of wall-clock times.
+    pub fn new(slots: &[Option<units::slot::SlotStart>], by_ms: i64) -> MovedSlots {
+        let pairs = slots.iter().filter_map(|slot| {
+            let old = slot.as_ref()?.start;
             let new = old.checked_add(SignedDuration::from_millis(by_ms)).ok()?;
             Some(
                 [old, new]

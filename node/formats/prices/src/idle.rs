@@ -14,12 +14,23 @@ impl PriceList {
     /// Returns the file's own warnings, followed by one for each rule that will hardly ever apply. Checks that depend
     /// on the event are skipped without one. Warnings never quote a promo code.
     pub fn rule_warnings(&self, event: Option<&Event<'_>>) -> Vec<String> {
-        let resolved = event.map(|event| self.for_event(event).0);
+        let slots = event.map(|event| SlotStart::from_names(event.sections));
+        self.warnings_for_plan(event, &slots.unwrap_or_default())
+    }
+
+    /// Works like `rule_warnings`, given the time slot of each section.
+    #[doc(hidden)]
+    pub fn warnings_for_plan(
+        &self,
+        event: Option<&Event<'_>>,
+        slots: &[Option<SlotStart>],
+    ) -> Vec<String> {
+        let resolved = event.map(|event| self.for_plan(event, slots).0);
         let list = resolved.as_ref().unwrap_or(&self.list);
         let mut warnings = self.warnings.clone();
         for (rule, limits) in list.terms.rules().iter().zip(&list.limits) {
             let causes = [
-                event.and_then(|event| missed_slot(rule, event)),
+                event.and_then(|event| missed_slot(rule, event, slots)),
                 no_discount(list, rule, limits),
             ];
             let id = &limits.id;
@@ -46,12 +57,15 @@ fn has_joined_codes(audience: &Audience) -> bool {
 }
 
 /// Returns the reason, if nothing in the event starts within the rule's `slot`.
-fn missed_slot(rule: &Rule, event: &Event<'_>) -> Option<&'static str> {
-    let mut sections = event.sections.iter();
+fn missed_slot(
+    rule: &Rule,
+    event: &Event<'_>,
+    slots: &[Option<SlotStart>],
+) -> Option<&'static str> {
     // A rule that misses its slot may still discount add-ons, which follow the time slot of their main ticket.
     if !rule.misses_slot || rule.add_on_slots.is_some() {
         None
-    } else if sections.any(|name| SlotStart::from_name(name).is_some()) {
+    } else if slots.iter().any(Option::is_some) {
         Some("none of its time slots starts in the days and hours of `slot`")
     } else {
         event

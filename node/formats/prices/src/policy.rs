@@ -91,15 +91,15 @@ pub fn read_for_plan(
     read_with(text, cx, starts, |text| Reader::new(text, parse_time))
 }
 
-/// Works like `read`, but also refuses likely mistakes. It is for forms.
+/// Works like `read_for_plan`, but also refuses likely mistakes. It is for forms.
 #[doc(hidden)]
 pub fn read_strictly(
     text: &str,
     cx: &PolicyContext,
+    starts: &[Option<SlotStart>],
     parse_time: TimeParser,
-) -> Result<Policy, ParseErrors> {
-    let starts = SlotStart::from_names(&cx.sections);
-    read_with(text, cx, &starts, |text| Reader::strict(text, parse_time)).map(|(policy, ..)| policy)
+) -> Result<(Policy, EventOptions, Vec<String>), ParseErrors> {
+    read_with(text, cx, starts, |text| Reader::strict(text, parse_time))
 }
 
 fn read_with<'t>(

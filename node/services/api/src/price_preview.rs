@@ -41,7 +41,9 @@ pub fn report(list: PriceList, map: Option<&SeatMap>) -> Report {
     let (unmatched, unknown_sections) = map.map(|map| compare(&list, map)).unwrap_or_default();
     let (fee_descriptions, rule_descriptions) = (list.describe_fees(), list.describe_rules());
     let warnings = match map {
-        Some(map) => with_event(map, 0, |event| list.rule_warnings(Some(event))),
+        Some(map) => with_event(map, 0, |event| {
+            list.warnings_for_plan(Some(event), &plan::slots::starts(map))
+        }),
         None => list.rule_warnings(None),
     };
     let currency = list.currency();

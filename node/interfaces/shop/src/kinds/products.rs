@@ -76,7 +76,7 @@ pub fn list(
         let unrestricted = |section| api::SectionOffer {
             section,
             tickets: u32::MAX,
-            is_on_sale: true,
+            is_on_sale: !offer.closed_sections.contains(&section),
             ..Default::default()
         };
         stocks.extend(parts.keys().copied().map(unrestricted));
@@ -115,7 +115,7 @@ pub fn list(
                 products.push(Product {
                     key,
                     name,
-                    note: note(picker, stock, is_seated),
+                    note: note(picker, stock, &inventory.sections, is_seated),
                     validity: validity(picker, stock, &stocks),
                     table_size: sizes.first().copied().filter(|_| sizes.len() == 1),
                     is_seated,
@@ -200,18 +200,24 @@ fn table_sizes(picker: &PickerRequest, stock: &api::SectionOffer) -> BTreeSet<us
         .collect()
 }
 
-fn note(picker: &PickerRequest, stock: &api::SectionOffer, is_seated: bool) -> String {
+fn note(
+    picker: &PickerRequest,
+    stock: &api::SectionOffer,
+    all: &[api::SectionOffer],
+    is_seated: bool,
+) -> String {
     let cx = &picker.cx;
-    let related = stock
-        .related
+    // For an add-on, all slots of a product count as one name.
+    let slots = all
         .iter()
-        .filter_map(|index| picker.sale.section_name(*index));
-    // All slots of a product count as one name.
+        .filter(|it| it.starts_ms > 0 && stock.kind() == SectionKind::Addition);
     let mut names = Vec::new();
-    for name in related {
-        let slot = units::slot::SlotStart::from_name(name)
-            .filter(|_| stock.kind() == SectionKind::Addition);
-        let name = picker.name(slot.as_ref().map_or(name, |slot| &slot.product));
+    for section in &stock.related {
+        let Some(name) = picker.sale.section_name(*section) else {
+            continue;
+        };
+        let slot = slots.clone().find(|it| it.section == *section);
+        let name = picker.name(slot.map_or(name.as_str(), |it| product_name(name, it)));
         if !names.contains(&name) {
             names.push(name);
         }

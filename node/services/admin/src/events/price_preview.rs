@@ -75,7 +75,7 @@ impl Admin {
         let check = move || {
             price_list::read(&source).map(|list| {
                 price_preview::with_event(&map, starts_at_ms, |event| {
-                    list.rule_warnings(Some(event))
+                    list.warnings_for_plan(Some(event), &plan::slots::starts(&map))
                 })
             })
         };

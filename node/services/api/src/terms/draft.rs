@@ -223,10 +223,13 @@ impl Editor<'_> {
         let parser = if is_edited {
             prices::policy::read_strictly
         } else {
-            prices::policy::read
+            prices::policy::read_for_plan
         };
-        let parse =
-            |list: Option<&PriceList>| parser(&text, &policy_context(list), timestamp::parse);
+        let starts = plan::slots::starts(&saved.map);
+        let parse = |list: Option<&PriceList>| {
+            parser(&text, &policy_context(list), &starts, timestamp::parse)
+                .map(|(policy, ..)| policy)
+        };
         let new = parse(self.draft.list.as_ref());
         // An unedited policy is left alone unless the new price list changes its meaning.
         if !is_edited && new == parse(price_list::read_stored(&saved.prices).ok().as_ref()) {

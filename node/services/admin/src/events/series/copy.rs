@@ -152,7 +152,7 @@ impl Admin {
             return Err(Problem::bad_request(units::message!("setup.slots")).into());
         }
         let layout = self.read_layout(event_id).await?.map;
-        let slots = MovedSlots::new(layout.sections.iter().map(|it| it.name.as_str()), by_ms);
+        let slots = MovedSlots::new(&plan::slots::starts(&layout), by_ms);
         source.plan.plan =
             RawValue::from_string(slots.rename(source.plan.plan.get())).map_err(internal)?;
         if !slots.is_empty() && by_ms % WEEK_MS != 0 {
