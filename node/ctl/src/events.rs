@@ -8,9 +8,10 @@ use onsale_api::requests::{
     Channel, DecidePrices, MoveEvent, Note, ProposePrices, Rules, SeatList,
 };
 use onsale_api::responses::{
-    Applied, Blocked, EventList, EventSummary, Forecast, Layout, Moved, PriceDecision,
-    PriceProposal, RecommendationList,
+    Applied, Blocked, EventList, EventSummary, Forecast, Moved, PriceDecision, PriceProposal,
+    RecommendationList,
 };
+use onsale_api::revision::EventLayout;
 use onsale_api::section_status::NewSectionStatus;
 use serde::Serialize;
 use serde_json::value::RawValue;
@@ -84,7 +85,7 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
             Ok(Output::new(&moved, moved_text(&moved))?.unchanged_if(stayed, "no move was needed"))
         }
         Events::Seats { event } => {
-            let layout: Layout = client.get(&format!("/v1/events/{event}/layout"))?;
+            let layout: EventLayout = client.get(&format!("/v1/events/{event}/layout"))?;
             Output::new(&layout, tables::layout(&layout))
         }
         Events::Block {

@@ -1,7 +1,10 @@
 //! Renders the seats that a command affected, an event's blocked seats, and the rows of a seating plan.
 
+use std::collections::BTreeSet;
+
 use onsale_api::requests::Span;
-use onsale_api::responses::{Applied, Blocked, Layout, Place, Seat};
+use onsale_api::responses::{Applied, Blocked, Place};
+use onsale_api::revision::EventLayout;
 
 use super::{align_right, new_table, pluralise};
 
@@ -56,30 +59,34 @@ pub fn seat_list(places: &[Place]) -> String {
     }
 }
 
-/// Lists the rows of a plan, with the names and numbers that `onsale ctl events block` accepts.
-pub fn layout(layout: &Layout) -> String {
+/// Lists the rows of a plan, with the names and numbers that `onsale ctl events block` accepts. Retired seats are left
+/// out, so a row may take several lines.
+pub fn layout(plan: &EventLayout) -> String {
     let mut table = new_table(&["row", "seats", "first", "last", "numbers"]);
-    for (number, section) in layout.sections.iter().enumerate() {
-        let mut first = 0;
+    let retired = BTreeSet::from_iter(plan.retired_seats.iter().copied());
+    for (number, section) in (0_u32..).zip(&plan.layout.sections) {
+        let mut indices = 0_u32..;
         for row in &section.rows {
-            let (from, to) = (row.seats.first(), row.seats.last());
-            let printed = |seat: Option<&Seat>| seat.map(|seat| seat.number.clone());
-            let count = row.seats.len() as u32;
-            let span = Span {
-                section: number as u16,
-                seat: first,
-                count,
-            };
-            table.add_row([
-                format!("{}/{}", section.name, row.label),
-                count.to_string(),
-                printed(from).unwrap_or_default(),
-                printed(to).unwrap_or_default(),
-                span_text(&span),
-            ]);
-            first += count;
+            let seats = Vec::from_iter(row.seats.iter().zip(&mut indices));
+            for run in seats.split(|(_, index)| retired.contains(&[number, *index])) {
+                let Some(((first, index), (last, _))) = run.first().zip(run.last()) else {
+                    continue;
+                };
+                let span = Span {
+                    section: number as u16,
+                    seat: *index,
+                    count: run.len() as u32,
+                };
+                table.add_row([
+                    format!("{}/{}", section.name, row.label),
+                    span.count.to_string(),
+                    first.number.clone(),
+                    last.number.clone(),
+                    span_text(&span),
+                ]);
+            }
         }
-        if section.rows.is_empty() {
+        if section.rows.is_empty() && !plan.retired_sections.contains(&number) {
             table.add_row([
                 section.name.clone(),
                 format!("{} standing", section.capacity),
@@ -96,5 +103,28 @@ fn span_text(span: &Span) -> String {
     match span.count {
         1 => format!("{section}:{seat}"),
         count => format!("{section}:{seat}-{}", seat + count - 1),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    #[test]
+    fn retired_seats_and_sections_are_left_out() {
+        let seats = ["1", "2", "3"]
+            .map(|number| json!({ "guid": "", "number": number, "x": 0, "y": 0, "category": 0 }));
+        let rows = ["A", "B"].map(|label| json!({ "label": label, "seats": seats }));
+        let plan = json!({
+            "event_id": 1, "name": "", "width": 0, "height": 0, "categories": [],
+            "sections": [
+                { "name": "Box", "capacity": 0, "category": 0, "rows": rows },
+                { "name": "Pit", "capacity": 0, "category": 0 },
+            ],
+            "retired_seats": [[0, 0], [0, 1], [0, 2], [0, 4]], "retired_sections": [1],
+        });
+        let table = super::layout(&serde_json::from_value(plan).unwrap());
+        let cells = Vec::from_iter(table.split_whitespace().skip(5));
+        assert_eq!(cells.join(" "), "Box/B 1 1 1 0:3 Box/B 1 3 3 0:5");
     }
 }
