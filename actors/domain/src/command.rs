@@ -175,6 +175,7 @@ mod undo_scan;
 mod update_customers;
 mod void_tickets;
 mod wait_for_tickets;
+mod write_bookings;
 
 pub use crate::hold_request::{CategoryChoice, HoldLine, PlaceHold};
 pub use crate::payment_reference::PaymentReference;

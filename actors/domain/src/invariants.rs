@@ -45,6 +45,7 @@ pub fn check(sale: &Sale) -> Vec<Violation> {
     sale.check_memberships(&mut claim);
     sale.check_gift_cards(&mut claim);
     if let Some(organiser) = sale.organiser() {
+        organiser.bank.check(&mut claim);
         organiser.customers.check(&mut claim);
     }
     sale.check_seasons(&mut claim);

@@ -16,6 +16,7 @@ macro_rules! stored_empty {
     };
 }
 
+pub mod bank;
 pub mod customers;
 pub mod halls;
 pub mod mappings;
@@ -43,6 +44,7 @@ const HASH_BITS: u64 = FIRST_ID - 1;
 pub struct Organiser {
     pub name: String,
     pub tills: Arc<tills::Tills>,
+    pub bank: Arc<bank::Book>,
     pub halls: Arc<halls::Halls>,
     pub mappings: mappings::Mappings,
     pub offers: offers::Offers,
@@ -58,6 +60,7 @@ pub struct Organiser {
 stored!(Organiser:
     name
     tills
+    bank
     halls
     offers
     gift_cards
@@ -104,6 +107,7 @@ queries! {
     2 tills::CurrentSession,
     3 tills::GetSession,
     4 tills::ListSessions,
+    165 bank::ReadBook,
     5 halls::GetHall,
     6 halls::ListHalls,
     40 offers::ListOffers,

@@ -547,6 +547,9 @@ commands! {
     213 EndOffer "end_offer" Operator Neither Repeated Other 4 =>
         { offer: Serial }
         seasons: Ok(()), apply: sale.end_offer(*offer);
+    214 WriteBookings "write_bookings" Operator Neither Repeated Other 4 =>
+        { version: u64, bookings: Vec<Arc<crate::organiser::bank::Booking>> }
+        seasons: Ok(()), apply: sale.write_bookings(*version, bookings);
     218 SaveMapping "save_mapping" Operator Neither Repeated Other 4 =>
         { layout: String, mapping: String }
         seasons: Ok(()), apply: sale.save_mapping(layout, mapping);

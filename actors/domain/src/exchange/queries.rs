@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::{Basis, Progress};
 use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::orders::Money;
+use crate::organiser::bank::GetTransfers;
 use crate::rejection::Rejection;
 use crate::sale::{CounterQuote, Sale};
 use crate::season::queries::{
@@ -40,6 +41,7 @@ impl Sale {
             FindUnavailable::NUMBER => self.answer_as::<FindUnavailable>(query, now_ms),
             GetRenewal::NUMBER => self.answer_as::<GetRenewal>(query, now_ms),
             QuoteRefund::NUMBER => self.answer_as::<QuoteRefund>(query, now_ms),
+            GetTransfers::NUMBER => self.answer_as::<GetTransfers>(query, now_ms),
             GetCost::NUMBER => self.answer_as::<GetCost>(query, now_ms),
             QuoteTradeIn::NUMBER => self.answer_as::<QuoteTradeIn>(query, now_ms),
             GetProgress::NUMBER => self.answer_as::<GetProgress>(query, now_ms),

@@ -41,6 +41,17 @@ pub enum Message {
         order: crate::ids::OrderId,
         until_ms: u64,
     },
+    /// From an organiser to an event: an order's share of the bank booking `id`.
+    BankShare {
+        id: u128,
+        currency: [u8; 3],
+        share: crate::organiser::bank::Share,
+    },
+    /// The reply, unless the order counts it.
+    BankShareRefused {
+        id: u128,
+        share: crate::organiser::bank::Share,
+    },
     /// From an event to the directory.
     DirectoryEntry {
         entry: DirectoryEntry,
@@ -135,6 +146,8 @@ stored!(Message:
     70 ExchangeRequest { exchange email_changes },
     71 ExchangeRefusal { order why },
     72 PayBy { order until_ms },
+    165 BankShare { id currency share },
+    166 BankShareRefused { id share },
     65 Basket { basket update },
     66 ShareRefundDue { id due },
 );
@@ -160,6 +173,12 @@ impl Sale {
             Message::Basket { basket, update } => {
                 self.receive_basket_update(to, &basket, update, changes);
             }
+            Message::BankShare {
+                id,
+                currency,
+                share,
+            } => self.receive_bank_share((from, id), currency, share, changes),
+            Message::BankShareRefused { id, share } => self.reopen_booking(id, &share),
             Message::DirectoryEntry { .. } => {}
             Message::GiftCardReport { report } => self.receive_gift_report(from, &report),
             Message::GiftCardReply { id, reply } => self.receive_gift_reply(id, reply),
@@ -211,6 +230,7 @@ impl Sale {
         self.restate_baskets();
         self.restate_shares();
         self.restate_offers();
+        self.restate_bookings(since_ms);
         self.restate_gift_cards();
         self.restate_exchange_requests();
         self.send_basket_deadlines();

@@ -4,6 +4,7 @@
 //! applies a command that must succeed. Amounts are in cents. A `SlowPaymentStage` is a kind of message to the buyer. A
 //! `level` is the version of the log's rules; older levels keep their old results so that old logs replay.
 
+mod bank_book;
 mod changes;
 
 use domain::after_sale::SlowPaymentStage::{self, *};

@@ -92,6 +92,9 @@ fn change_during_transfer(d: &Draw<'_>) -> Option<()> {
             answer_until_ms: d.now_ms + 1_000,
         })?;
     }
+    if d.one_in(2) {
+        return crate::product::bank::book(d, order, amount);
+    }
     d.send(Command::RecordCharge {
         order,
         charge: Box::new(ChargeName {

@@ -21,6 +21,7 @@ pub const GENERATORS: &[Generator] = &[
     (3, change_offer),
     (4, use_till),
     (1, change_hall),
+    (3, crate::product::bank::generate),
     (1, save_mapping),
     (4, crate::product::customers::generate),
     (4, crate::product::members::generate),

@@ -98,6 +98,8 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
         // `rewind_records` keeps the cash sessions, and undoes changes to halls.
         tills: _,
         halls: _,
+        // Undone with the payments. Reinstated orders keep the names of their bookings, so none counts again.
+        bank,
         // Kept, because they describe other systems' files, which a restore does not change.
         mappings,
         // Undone, because the restored map has the records again.
@@ -118,6 +120,11 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
     *mappings = Arc::clone(&last.mappings);
     membership_plans.clone_from(&last.membership_plans);
     notes.extend(offers.changes_until(&last.offers));
+    if bank.version() != last.bank.version() {
+        notes.push(format!(
+            "undone: bank bookings of organiser {name:?}. Upload the statements again after reinstating the orders"
+        ));
+    }
     if series.all != last.series.all {
         notes.push(format!(
             "undone: changes to the series of organiser {name:?}"

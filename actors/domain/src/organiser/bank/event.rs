@@ -1,0 +1,122 @@
+//! What the bank book needs to know about an event's transfers.
+
+use crate::exchange::queries::EventQuery;
+use crate::ids::OrderId;
+use crate::orders::{Charge, Money, Payment, Stage};
+use crate::price::sum;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+
+/// An order whose buyer was asked to transfer money.
+#[derive(Clone, Debug, Default)]
+pub struct Transfer {
+    pub reference: String,
+    pub price: Money,
+    pub is_awaited: bool,
+    pub is_paid: bool,
+    /// The money that has arrived and does not go back.
+    pub received: i64,
+    /// The money of each charge that is still on the account.
+    pub held: Vec<Money>,
+    /// The credits, and the refunds and reversals as negative amounts, each with its name.
+    pub entries: Vec<(String, Money)>,
+}
+
+stored!(Transfer: reference price is_awaited is_paid received held entries);
+
+impl Charge {
+    /// Returns the part that was neither refunded nor taken back.
+    pub(crate) fn on_account(&self) -> i64 {
+        let lost = if self.is_lost() { self.disputed() } else { 0 };
+        self.money
+            .amount
+            .saturating_sub(sum([self.refunded(), lost]))
+            .max(0)
+    }
+}
+
+impl Transfer {
+    pub fn of(payment: &Payment) -> Option<Transfer> {
+        let (transfer, price) = (payment.transfer()?, payment.money);
+        let text = |name: &[u8]| String::from_utf8_lossy(name).into_owned();
+        let (mut entries, mut held) = (Vec::new(), Vec::new());
+        for &(ref name, amount) in &transfer.bookings {
+            entries.push((text(name.as_bytes()), Money { amount, ..price }));
+        }
+        for charge in payment.charges.iter().filter(|it| it.elsewhere.is_none()) {
+            let money = |amount| Money {
+                amount,
+                ..charge.money
+            };
+            // A credit in another currency is stored only as a charge.
+            if charge.money.currency != price.currency {
+                entries.push((text(charge.reference.as_bytes()), charge.money));
+            }
+            let outside = charge.outside_refunds();
+            for (_, refund) in outside.manual.iter().chain(&outside.refunds) {
+                entries.push((
+                    refund.reference.clone(),
+                    money(refund.amount.saturating_neg()),
+                ));
+            }
+            held.push(money(charge.on_account()));
+        }
+        Some(Transfer {
+            reference: transfer.reference.clone(),
+            price,
+            is_awaited: payment.is_processing(),
+            is_paid: payment.stage == Stage::Paid,
+            received: payment.received(),
+            held,
+            entries,
+        })
+    }
+
+    pub fn has(&self, name: &str) -> bool {
+        self.entries.iter().any(|(it, _)| it == name)
+    }
+
+    pub fn held_in(&self, currency: [u8; 3]) -> i64 {
+        sum(self
+            .held
+            .iter()
+            .filter(|it| it.currency == currency)
+            .map(|it| it.amount))
+    }
+}
+
+/// Returns whether the event is in test mode, and some of its transfers.
+pub enum GetTransfers {
+    /// In the order of their IDs.
+    Page {
+        after: Option<OrderId>,
+        limit: u32,
+    },
+    Of {
+        orders: Vec<OrderId>,
+    },
+}
+
+stored!(GetTransfers: 1 Page { after limit }, 2 Of { orders });
+
+impl EventQuery for GetTransfers {
+    const NUMBER: u32 = 166;
+    type Output = (bool, Vec<(OrderId, Transfer)>);
+
+    fn run(&self, sale: &Sale, _: u64) -> Result<Self::Output, Rejection> {
+        let orders = match self {
+            GetTransfers::Page { after, limit } => {
+                let all = sale.bank_transfers().map(|it| it.order);
+                let mut orders = Vec::from_iter(all.filter(|it| Some(*it) > *after));
+                orders.sort_unstable();
+                orders.truncate(*limit as usize);
+                orders
+            }
+            GetTransfers::Of { orders } => orders.clone(),
+        };
+        let transfers = orders
+            .into_iter()
+            .filter_map(|it| Some((it, Transfer::of(sale.payment(it)?)?)));
+        Ok((sale.rules().test_mode, transfers.collect()))
+    }
+}

@@ -1,0 +1,104 @@
+//! Bookings on their way from the organiser's bank book to an order.
+
+use domain::Sale;
+use domain::command::Request;
+use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+use domain::organiser::bank::{Booking, CHANGED, Share, Transfer};
+use domain::outcome::Outcome;
+
+use super::*;
+
+const EVENT: SaleId = SaleId(1);
+
+fn apply(organiser: &mut Sale, command: Service) -> Outcome {
+    let request = Request {
+        partner: PartnerId(0),
+        channel: ChannelId(0),
+        key: IdempotencyKey(0),
+        hash: 0,
+        command: command.into(),
+    };
+    organiser.apply(START_MS, &request, &mut Vec::new())
+}
+
+fn write(number: u32, order: OrderId, amount: i64) -> Service {
+    let shares = vec![Share {
+        order: (EVENT, order),
+        name: number.to_string(),
+        amount,
+    }];
+    let booking = Booking {
+        number,
+        id: number.into(),
+        money: euros(amount),
+        shares,
+        ..Booking::default()
+    };
+    Service::WriteBookings {
+        version: number.into(),
+        bookings: vec![booking.into()],
+    }
+}
+
+/// Delivers bookings, and all again as after a restore. Returns whether the order has tickets, the money on the account,
+/// the part that is owed back, and whether the last booking was reopened.
+fn after(amounts: &[i64]) -> (bool, i64, i64, bool) {
+    let (mut shop, _, order) = checkout(POLICY, TRANSFER);
+    let (mut organiser, id) = (
+        Sale::named_organiser("Opera", 1).unwrap(),
+        SaleId::of_organiser("Opera", 0),
+    );
+    let writes = (0..)
+        .zip(amounts)
+        .map(|(number, amount)| write(number, order, *amount));
+    for command in writes.chain([Service::Resolve {
+        epoch: 1,
+        since_ms: 0,
+    }]) {
+        assert!(matches!(apply(&mut organiser, command), Outcome::Done(_)));
+    }
+    shop.run(organiser.next_batch(id, EVENT).delivery());
+    apply(&mut organiser, shop.sale.next_batch(EVENT, id).delivery());
+    assert_eq!(domain::invariants::check(&organiser), []);
+    let (payment, book) = (payment(&shop, order), &organiser.organiser().unwrap().bank);
+    (
+        shop.sale.tickets(order).is_ok_and(|it| !it.is_empty()),
+        Transfer::of(payment).unwrap().held_in(*b"EUR"),
+        payment.charges.iter().map(Charge::owed).sum(),
+        book.get(book.count() - 1).unwrap().reason().is_some(),
+    )
+}
+
+#[test]
+fn reversal_cancels_only_tickets_that_are_no_longer_paid_for() {
+    const HALF: i64 = PRICE / 2;
+    for (amounts, expected) in [
+        (&[PRICE][..], (true, PRICE, 0, false)),
+        (&[PRICE, -PRICE], (false, 0, 0, false)),
+        (&[PRICE, PRICE, -PRICE], (true, PRICE, 0, false)),
+        (&[PRICE + 5, -PRICE - 5], (false, 0, 0, false)),
+        (&[PRICE + 5, -5], (true, PRICE, 0, false)),
+        (&[PRICE, -500], (true, PRICE - 500, 0, false)),
+        (&[HALF, HALF, -HALF], (false, HALF, HALF, false)),
+        (&[HALF, HALF, -HALF, -HALF], (false, 0, 0, false)),
+        (&[HALF, -HALF, HALF], (false, HALF, 0, false)),
+        (&[HALF, -PRICE], (false, HALF, 0, true)),
+    ] {
+        assert_eq!(after(amounts), expected, "{amounts:?}");
+    }
+}
+
+#[test]
+fn write_to_a_changed_book_is_refused_unless_it_is_a_retry() {
+    let mut organiser = Sale::named_organiser("Opera", 1).unwrap();
+    let outcomes = [5, 5, 6].map(|amount| apply(&mut organiser, write(0, OrderId(1), amount)));
+    assert!(matches!(
+        outcomes,
+        [
+            Outcome::Done(_),
+            Outcome::Done(_),
+            Outcome::Rejected(CHANGED)
+        ]
+    ));
+    assert_eq!(organiser.protocol().outgoing[&EVENT].len(), 1);
+}

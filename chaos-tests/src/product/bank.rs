@@ -1,0 +1,55 @@
+//! Writes credits and reversals to the organiser's bank book, and checks that each reaches its order once.
+
+use domain::Money;
+use domain::command::Service;
+use domain::ids::OrderId;
+use domain::organiser::bank::{Booking, Share, Transfer};
+
+use super::Actors;
+use super::draw::Draw;
+use super::fixture::REHEARSAL;
+
+/// Books the price, a part of it, or its reversal. An event refuses money for an order without a transfer.
+pub fn generate(d: &Draw<'_>) -> Option<()> {
+    let payment = d.pick(d.sale.bank_transfers());
+    let (order, price) = payment.map_or((OrderId(1), 100), |it| (it.order, it.money.amount));
+    book(d, order, d.pick([price, price / 2, -price, -price / 2])?)
+}
+
+pub fn book(d: &Draw<'_>, order: OrderId, amount: i64) -> Option<()> {
+    let (id, order) = (d.id(), (d.event, order));
+    let (d, organiser) = d.organiser().filter(|_| d.event != REHEARSAL)?;
+    let booking = Booking {
+        number: organiser.bank.count(),
+        id,
+        money: Money::new("EUR", amount),
+        shares: vec![Share {
+            order,
+            name: format!("{id:x}"),
+            amount,
+        }],
+        ..Booking::default()
+    };
+    d.send(Service::WriteBookings {
+        version: organiser.bank.version(),
+        bookings: vec![booking.into()],
+    })
+}
+
+pub fn check(actors: &Actors) -> impl Iterator<Item = String> {
+    let books = actors.values().filter_map(|it| Some(&it.organiser()?.bank));
+    let bookings = books.flat_map(|book| (0..book.count()).filter_map(|it| book.get(it)));
+    bookings
+        .flat_map(|it| it.counted_shares())
+        .filter_map(|share| {
+            let transfer = actors[&share.order.0]
+                .payment(share.order.1)
+                .and_then(Transfer::of);
+            let entries = transfer.into_iter().flat_map(|it| it.entries);
+            let counted: i64 = entries
+                .filter(|it| it.0 == share.name)
+                .map(|it| it.1.amount)
+                .sum();
+            (counted != share.amount).then(|| format!("the order counts {counted} for {share:?}"))
+        })
+}
