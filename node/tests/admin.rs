@@ -5,6 +5,7 @@ mod after_sale;
 mod aliases;
 mod audit;
 mod backup;
+mod bank_book;
 mod basics;
 mod captcha;
 mod catalogue;

@@ -1,11 +1,13 @@
-//! `onsale ctl bank-transfers …`: awaited transfers, and the statements that pay them.
+//! `onsale ctl bank-transfers …`: awaited transfers, the statements that pay them, and the bank book.
 
 use std::collections::{BTreeMap, HashSet};
 use std::path::PathBuf;
 
 use anyhow::{Context as _, anyhow, bail};
 use clap::{Args, Subcommand};
+use serde::Deserialize as _;
 use serde_json::{Value, json};
+use statements::statement::Reading;
 
 use crate::client::Client;
 use crate::reports::report;
@@ -25,6 +27,28 @@ pub enum BankTransfers {
     },
     /// Pay orders from a bank statement. Bookings that were recorded before are skipped.
     Import(Import),
+    /// Add a statement to an organiser's bank book, and pay the orders of all its events.
+    Upload {
+        #[command(flatten)]
+        statement: Statement,
+        /// Defaults to the key's organiser, or the only one.
+        #[arg(long)]
+        organiser: Option<String>,
+    },
+    /// List the bookings that wait for a decision.
+    Bookings {
+        /// List bookings in every state, the latest first.
+        #[arg(long)]
+        all: bool,
+        /// The `next_page` of the previous list.
+        #[arg(long)]
+        page: Option<u32>,
+        /// Defaults to the key's organiser, or the first one.
+        #[arg(long)]
+        organiser: Option<String>,
+    },
+    /// Decide an open booking.
+    Decide(Decide),
     /// Record money that has arrived for one order.
     Record {
         /// Event ID or unique name.
@@ -44,6 +68,12 @@ pub enum BankTransfers {
 pub struct Import {
     /// Event IDs or unique names, separated by commas, or `all`.
     events: String,
+    #[command(flatten)]
+    statement: Statement,
+}
+
+#[derive(Args, Debug)]
+pub struct Statement {
     /// The statement, as camt.053, CSV or XLSX.
     file: PathBuf,
     /// Show the matches, but record nothing.
@@ -52,6 +82,62 @@ pub struct Import {
     /// Meaning of dates such as 01/09/2026: day-first or month-first.
     #[arg(long)]
     date_order: Option<String>,
+    /// The currency of a file that names none.
+    #[arg(long)]
+    currency: Option<String>,
+    /// The IBAN of a file that names none.
+    #[arg(long)]
+    account: Option<String>,
+    #[command(flatten)]
+    map: crate::mapping::MapArgs,
+}
+
+#[derive(Args, Debug)]
+pub struct Decide {
+    /// The ID from `bank-transfers bookings`.
+    booking_id: String,
+    /// What to do with it.
+    action: Action,
+    /// The event of --order: its ID or unique name.
+    #[arg(long, requires = "order")]
+    event: Option<u64>,
+    /// A transfer's reference, or its order ID. Defaults to the suggested order.
+    #[arg(long, requires = "event")]
+    order: Option<String>,
+    /// Count only this decimal amount, such as 12.50.
+    #[arg(long, requires = "order")]
+    amount: Option<String>,
+    /// Defaults to the key's organiser, or the only one.
+    #[arg(long)]
+    organiser: Option<String>,
+}
+
+#[derive(clap::ValueEnum, Clone, Copy, Debug, serde::Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Action {
+    /// Count a credit for an order.
+    Assign,
+    /// Take a debit off an order. This cancels the tickets that a reversed credit paid for.
+    AcceptReversal,
+    /// Record that you have transferred a credit back.
+    PayBack,
+    /// Take it off the list without counting it.
+    Dismiss,
+    /// Undo `pay-back` or `dismiss`.
+    Reopen,
+}
+
+impl Statement {
+    fn query(&self, organiser: Option<&str>) -> anyhow::Result<String> {
+        Ok(serde_urlencoded::to_string((
+            ("dry_run", self.dry_run),
+            ("date_order", &self.date_order),
+            ("currency", &self.currency),
+            ("account", &self.account),
+            ("mapping", self.map.json()?),
+            ("organiser", organiser),
+        ))?)
+    }
 }
 
 pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Result<Output> {
@@ -62,34 +148,114 @@ pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Resul
             Ok(report(response, "awaited", &[("transfers", columns)]))
         }
         BankTransfers::Import(args) => import(client, &args, as_json),
+        BankTransfers::Upload {
+            statement,
+            organiser,
+        } => {
+            let file = files::read_bytes(&statement.file, FILE_BYTES_MAX)?;
+            let path = format!(
+                "/v1/bank/statements?{}",
+                statement.query(organiser.as_deref())?
+            );
+            let response: Value = client.with_election_retries().post_text(&path, file)?;
+            let unread = response["unread_events"].as_array().into_iter().flatten();
+            let mut failures = Vec::from_iter(
+                unread.map(|it| format!("event {it} did not answer. Upload the file again")),
+            );
+            let missing = response["mapping"]["missing"]
+                .as_array()
+                .into_iter()
+                .flatten();
+            failures.extend(
+                missing.map(|it| format!("no column has the field {it}. Assign one with --map")),
+            );
+            finish(
+                response,
+                "line booked_on amount outcome reference text detail",
+                failures,
+                as_json,
+            )
+        }
+        BankTransfers::Bookings {
+            all,
+            page,
+            organiser,
+        } => {
+            let query = serde_urlencoded::to_string((
+                ("all", all),
+                ("page", page),
+                ("organiser", organiser),
+            ))?;
+            let mut response: Value = client.get(&format!("/v1/bank/bookings?{query}"))?;
+            for booking in response["bookings"].as_array_mut().into_iter().flatten() {
+                let orders = booking["orders"].as_array().into_iter().flatten();
+                booking["references"] =
+                    Vec::from_iter(orders.filter_map(|it| it["reference"].as_str()))
+                        .join(" ")
+                        .into();
+            }
+            let columns = "booking_id booked_on amount unassigned state reason references text";
+            Ok(report(
+                response,
+                "organiser open next_page",
+                &[("bookings", columns)],
+            ))
+        }
+        BankTransfers::Decide(args) => {
+            let named = args.event.zip(args.order);
+            let found = named.map(|(event, order)| find(client, event, &order, args.amount));
+            let (order, amount) = found.transpose()?.unzip();
+            let body = json!({
+                "action": args.action, "organiser": args.organiser, "event_id": args.event, "order_id": order, "amount": amount,
+            });
+            let path = format!(
+                "/v1/bank/bookings/{}/decision",
+                crate::operations::percent_encode(&args.booking_id)
+            );
+            Ok(report(
+                client.post(&path, &body)?,
+                "booked_on amount unassigned state",
+                &[],
+            ))
+        }
         BankTransfers::Record {
             event,
             reference,
             amount,
             booked_on,
         } => {
-            let response = list(client, event, Some(&reference))?;
-            let transfer = &response["transfers"][0];
-            let text = |field: &str| transfer[field].as_str().unwrap_or_default();
-            let is_named = |field| units::text::fold(text(field)) == units::text::fold(&reference);
-            if transfer.is_null() || !(is_named("reference") || is_named("order_id")) {
-                bail!(
-                    "the event has no transfer {reference:?}. Find it with `bank-transfers list --search`"
-                );
-            }
-            let currency = prices::Currency::from_code(text("currency"))
-                .context("the order's currency is unknown")?;
-            let amount = amount.map(|amount| prices::amount(&amount, &currency));
-            let amount = amount
-                .transpose()
-                .map_err(|error| anyhow!("--amount: {error}"))?;
-            let order = text("order_id");
+            let (order, amount) = find(client, event, &reference, amount)?;
             let path = format!("/v1/events/{event}/bank-transfers/{order}/receipts");
             let body = json!({ "amount": amount, "booked_on": booked_on });
             let fields = "reference state amount received refund_due";
             Ok(report(client.post(&path, &body)?, fields, &[]))
         }
     }
+}
+
+/// Returns the order ID of a transfer, and a decimal amount in the minor units of its currency.
+fn find(
+    client: &Client,
+    event: u64,
+    reference: &str,
+    amount: Option<String>,
+) -> anyhow::Result<(String, Option<i64>)> {
+    let response = list(client, event, Some(reference))?;
+    let transfer = &response["transfers"][0];
+    let text = |field: &str| transfer[field].as_str().unwrap_or_default();
+    let is_named = |field| units::text::fold(text(field)) == units::text::fold(reference);
+    if transfer.is_null() || !(is_named("reference") || is_named("order_id")) {
+        bail!(
+            "the event has no transfer {reference:?}. Find it with `bank-transfers list --search`"
+        );
+    }
+    let currency =
+        prices::Currency::from_code(text("currency")).context("the order's currency is unknown")?;
+    let amount = amount.map(|amount| prices::amount(&amount, &currency));
+    let amount = amount
+        .transpose()
+        .map_err(|error| anyhow!("--amount: {error}"))?;
+    Ok((text("order_id").into(), amount))
 }
 
 fn list(client: &Client, event: u64, search: Option<&str>) -> anyhow::Result<Value> {
@@ -99,9 +265,8 @@ fn list(client: &Client, event: u64, search: Option<&str>) -> anyhow::Result<Val
 
 /// Sends the whole statement to each event, and merges their results. A line is unmatched only if no event matched it.
 fn import(client: &Client, args: &Import, as_json: bool) -> anyhow::Result<Output> {
-    let file = files::read_bytes(&args.file, FILE_BYTES_MAX)?;
-    let query =
-        serde_urlencoded::to_string((("dry_run", args.dry_run), ("date_order", &args.date_order)))?;
+    let file = files::read_bytes(&args.statement.file, FILE_BYTES_MAX)?;
+    let (query, mut summary) = (args.statement.query(None)?, json!({}));
     let (mut lines, mut unmatched, mut failures) = (Vec::new(), None::<Vec<Value>>, Vec::new());
     for event in ledger::event_ids(client, &args.events, true)? {
         let path = format!("/v1/events/{event}/bank-transfers/statement?{query}");
@@ -116,6 +281,12 @@ fn import(client: &Client, args: &Import, as_json: bool) -> anyhow::Result<Outpu
             }
         };
         let results: Vec<Value> = serde_json::from_value(response["lines"].take())?;
+        // An event that has orders in the file assumes the right currency.
+        if summary["notes"].is_null() || results.iter().any(|it| !it["order_id"].is_null()) {
+            for field in ["skipped", "balances", "notes", "other_debits"] {
+                summary[field] = response[field].take();
+            }
+        }
         let (unmatched_here, matches): (Vec<_>, Vec<_>) = results
             .into_iter()
             .partition(|it| it["order_id"].is_null() && it["outcome"] != "ambiguous");
@@ -146,16 +317,33 @@ fn import(client: &Client, args: &Import, as_json: bool) -> anyhow::Result<Outpu
         *counts.entry(outcome).or_default() += 1;
     }
     let columns = "line booked_on amount outcome event_id reference text detail";
-    let summary = json!({ "counts": counts, "lines": lines });
-    let output = report(summary, "", &[("lines", columns)]);
-    if let Some(count) = counts.get("unreadable") {
+    summary["counts"] = json!(counts);
+    summary["lines"] = lines.into();
+    finish(summary, columns, failures, as_json)
+}
+
+fn finish(
+    summary: Value,
+    columns: &str,
+    mut failures: Vec<String>,
+    as_json: bool,
+) -> anyhow::Result<Output> {
+    let mut output = report(summary, "other_debits open", &[("lines", columns)]);
+    // An earlier release does not say how it read the file.
+    for line in Reading::deserialize(&output.json)
+        .iter()
+        .flat_map(Reading::lines)
+    {
+        output.table += &format!("\n{line}");
+    }
+    if let Some(count) = output.json["counts"].get("unreadable") {
         failures.push(format!("lines that could not be used: {count}"));
     }
     if failures.is_empty() {
         return Ok(output);
     }
     // Some lines may have been recorded despite the failures, so print the results before failing.
-    if !lines.is_empty() {
+    if !output.json["lines"][0].is_null() {
         let json = as_json.then(|| output.json.to_string());
         crate::terminal::print(&json.unwrap_or(output.table), as_json)?;
     }

@@ -12,6 +12,7 @@ const AMOUNTS: &[&str] = &[
     "transfer_refunds_total",
     "net",
     "kept",
+    "unassigned",
     "refundable",
     "issued",
     "balance",

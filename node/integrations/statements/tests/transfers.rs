@@ -41,6 +41,7 @@ fn mangled_reference_pays_and_a_typing_error_is_only_suggested() {
     for text in [
         &format!("SVWZ+Tickets{A}thanks"),
         "rf00 34679-acd efhj",
+        "RF18 3467 9ACD EFH",
         "３４６７９ACDEFHJ",
         "\"34679A\nCDEFHJ\"",
     ] {

@@ -1,6 +1,9 @@
 //! Payments, refunds, cash sessions, the ledger and financial reports.
 
 mod accounting;
+mod bank_book;
+#[doc(hidden)]
+pub mod bank_bookings;
 pub mod bank_statements;
 pub mod bank_transfers;
 pub(crate) mod checkout;

@@ -95,6 +95,7 @@ impl Row for Route {
             (_, path) if path.starts_with("/v1/gift-cards") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/customers/") => Some("404 UNKNOWN_CUSTOMER"),
             (_, "/v1/mail-server" | "/v1/mail-server/test") => Some("403 FORBIDDEN"),
+            (_, path) if path.starts_with("/v1/bank/") => Some("403 FORBIDDEN"),
             ("PUT", "/v1/payment-accounts/{account}") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/payment-accounts/") => Some("404 UNKNOWN_PATH"),
             (_, "/v1/uploads/{upload_id}") => Some("404 UNKNOWN_UPLOAD"),
@@ -289,6 +290,13 @@ impl Route {
                 node.get("/v1/organiser-actors")["organisers"][0]["actor_id"].to_string()
             }
             "{customer_id}" => crate::admin::customers::add(node),
+            "{booking_id}" => {
+                let text = unique_number();
+                let file = format!("Date,Amount (EUR),Reference\n2026-09-04,5,Gift {text}");
+                node.post("/v1/bank/statements?organiser=Opera", &file);
+                let list = node.get("/v1/bank/bookings?organiser=Opera&all=true");
+                list["bookings"][0]["booking_id"].as_str().unwrap().into()
+            }
             "{till_id}" => crate::admin::till::open(node),
             "{hall_id}" => crate::admin::halls::save(node),
             "{upload_id}" => crate::admin::profile::upload(node),
@@ -296,6 +304,7 @@ impl Route {
         });
         let query = match (self.method, self.tail()) {
             ("POST", "/v1/events") => "?name=New&test_mode=true&dedupe=true&organiser=Opera",
+            (_, "/v1/bank/statements" | "/v1/bank/bookings") => "?organiser=Opera",
             ("POST", "/v1/prices/explain" | "/prices/explain") => "?ticket=Front",
             ("POST", "/imports" | "/imports/check") => "?kind=guests",
             ("POST", "/codes/import") => "?rule=guests",
@@ -489,7 +498,10 @@ impl Route {
             }
             (_, "/orders/{order_id}/void") => json!({ "reason": "fraud" }),
             (_, "/orders/{order_id}/goodwill") => json!({ "amount": "1", "reason": "late" }),
-            (_, "/bank-transfers/statement") => {
+            (_, "/v1/bank/bookings/{booking_id}/decision") => {
+                json!({ "action": "dismiss", "organiser": OPERA })
+            }
+            (_, "/bank-transfers/statement" | "/v1/bank/statements") => {
                 return "Date,Amount,Reference\n2026-09-04,5,Rent\n".into();
             }
             (_, "/bank-transfers/{order_id}/receipts") => json!({}),

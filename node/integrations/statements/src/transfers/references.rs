@@ -16,7 +16,7 @@ const INTACT_PAIRS_MIN: usize = 8;
 /// The letters and digits of a row's text, in upper case.
 pub struct Text(String);
 
-/// Maps both ends (`END_LEN` characters) of each reference's body to that body and its index in the list of references.
+/// Maps both ends (`END_LEN` characters) of each reference's body to that reference and its index in the list.
 pub struct Index<'a>(HashMap<&'a [u8], Vec<(usize, &'a str)>>);
 
 impl Text {
@@ -55,7 +55,7 @@ impl<'a> Index<'a> {
             if let Some(body) = reference.get(PREFIX_LEN..PREFIX_LEN + BODY_LEN) {
                 let bytes = body.as_bytes();
                 for end in [&bytes[..END_LEN], &bytes[BODY_LEN - END_LEN..]] {
-                    ends.entry(end).or_default().push((at, body));
+                    ends.entry(end).or_default().push((at, reference));
                 }
             }
         }
@@ -69,9 +69,13 @@ impl<'a> Index<'a> {
             .as_bytes()
             .windows(END_LEN)
             .filter_map(|end| self.0.get(end));
-        for &(at, body) in BTreeSet::from_iter(hits.flatten()) {
+        for &(at, reference) in BTreeSet::from_iter(hits.flatten()) {
+            let body = &reference[PREFIX_LEN..PREFIX_LEN + BODY_LEN];
+            // British banks take 18 characters, which cuts the last one off a reference with spaces. The check digits
+            // make up for it.
+            let cut = reference.get(..PREFIX_LEN + BODY_LEN - 1);
             let is_in_text = |pair: &&[u8]| text.as_bytes().windows(2).any(|other| other == *pair);
-            if text.contains(body) {
+            if text.contains(body) || cut.is_some_and(|it| text.contains(it)) {
                 exact.push(at);
             } else if body.as_bytes().windows(2).filter(is_in_text).count() >= INTACT_PAIRS_MIN {
                 similar.push(at);

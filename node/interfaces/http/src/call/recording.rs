@@ -165,6 +165,7 @@ fn safe_id<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
         "event_id" | "group_id" | "node_id" | "index" | "card_number" | "place" => {
             text.parse::<u64>().is_ok()
         }
+        "booking_id" => requests::id("id", text).is_ok(),
         "hold_id" | "order_id" | "debt_id" | "upload_id" | "hall_id" | "till_id" => {
             requests::id("id", text).is_ok()
         }

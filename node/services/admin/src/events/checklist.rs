@@ -48,6 +48,8 @@ impl Admin {
             ..Checklist::default()
         };
         checklist.warnings = self.entry_warnings(event_id).await?;
+        let qr_iban = crate::money::bank_transfers::qr_iban_problem(&policy);
+        checklist.warnings.extend(qr_iban);
         checklist.preview_url = self.preview_url(event_id).await;
         // A list without a single price counts as no list.
         let prices = prices.filter(|(_, it)| it.list.prices.iter().flatten().any(Option::is_some));

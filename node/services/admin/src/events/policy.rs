@@ -118,6 +118,13 @@ impl Admin {
         if policy.slow_payment_ms > 0 || policy.bank_transfer.is_some() {
             self.require_feature(Feature::SlowPayments)?;
         }
+        // A policy that already has such an account can still be edited.
+        let qr_iban = crate::money::bank_transfers::qr_iban_problem(&policy);
+        if let Some(problem) = &qr_iban
+            && qr_iban != crate::money::bank_transfers::qr_iban_problem(&before)
+        {
+            return Err(Problem::bad_request(problem.clone()).into());
+        }
         if policy.is_rotating_only || !policy.statement_descriptor.is_empty() {
             self.require_feature(Feature::ExtendedPolicies)?;
         }
@@ -139,7 +146,7 @@ impl Admin {
         }
         let warnings = warnings.iter().map(|warning| format!("policy, {warning}"));
         let warnings = warnings.chain(no_email.filter(|_| has_default));
-        Ok((policy, options, warnings.collect()))
+        Ok((policy, options, warnings.chain(qr_iban).collect()))
     }
 
     /// Returns the names that an event's next policy may use.

@@ -1,26 +1,31 @@
-//! Matches an uploaded bank statement with awaited transfers, and records their payments. The file is not stored, and
-//! no payer's name or text enters the log.
+//! Adds an uploaded bank statement to the organiser's bank book, and reports what each line did. The file is not
+//! stored. A line's text is kept, encrypted, only while its booking is open.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use domain::ids::OrderId;
-use domain::{Money, Payment, Stage};
-use futures::{StreamExt as _, TryStreamExt as _, stream};
+use domain::ids::SaleId;
+use domain::organiser::bank::{AMOUNT_MAX, Booking, EventOrder, Reason, Share, Status};
+use futures::FutureExt as _;
 use onsale_api::ledger::format_amount;
-use onsale_api::operation::{Answer, Refusal};
+use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::text::id_text;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use statements::Options;
-use statements::transfers::{Expected, Finding, Verdict, day_of, match_statement};
+use statements::statement::{self, Reading};
+use statements::transfers::book::{Transfers, is_manual};
+use statements::transfers::day_of;
+use statements::transfers::lines::{self, Line};
+use statements::{Options, Row};
 use tokio::sync::Semaphore;
 
 use crate::Admin;
-use crate::money::bank_transfers::{bookings, record, reference};
-use crate::refusals::internal;
+use crate::money::bank_book::{Book, Edit, decimals, text_context};
+use crate::type_erased::blocking;
 
-const ORDERS_AT_ONCE: usize = 64;
+/// The code for no currency.
+const NO_CURRENCY: &str = "XXX";
 /// Bounds the memory for unpacked statements.
 static READERS: Semaphore = Semaphore::const_new(2);
 
@@ -74,6 +79,45 @@ pub enum LineOutcome {
     Unreadable,
 }
 
+#[doc(hidden)]
+#[derive(Debug, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct StatementOptions {
+    /// Matches the lines, but records nothing.
+    #[serde(default)]
+    pub dry_run: bool,
+    /// The meaning of dates such as 01/09/2026: `day-first` or `month-first`.
+    pub date_order: Option<String>,
+    /// The currency of a file that names none. Defaults to that of the event, or of all the organiser's transfers.
+    pub currency: Option<String>,
+    /// The IBAN of a file that names none. It keeps equal bookings on two accounts apart.
+    pub account: Option<String>,
+    /// The meaning of columns and values, as JSON. It is saved for the next file with these headings.
+    pub mapping: Option<String>,
+    /// For an upload without an event. Defaults to the key's organiser, or the only one.
+    pub organiser: Option<String>,
+    /// For an upload to an event: also pays the orders of its organiser's other events.
+    #[serde(default)]
+    pub all_events: bool,
+}
+
+#[doc(hidden)]
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct StatementResult {
+    #[serde(flatten)]
+    pub report: StatementReport,
+    #[serde(flatten)]
+    pub reading: Reading,
+    /// The number of decimals of each currency in `lines`.
+    pub decimals: BTreeMap<String, u32>,
+    /// The debits that have nothing to do with tickets.
+    pub other_debits: u32,
+    /// The file's bookings that are on the list of open bookings.
+    pub open: u32,
+    /// The events that did not answer. Upload the file again to pay their orders.
+    pub unread_events: Vec<u64>,
+}
+
 /// Records each booking that quotes a reference of the event. After an interruption, the same file records the rest.
 pub async fn import(
     admin: &Admin,
@@ -81,146 +125,373 @@ pub async fn import(
     query: StatementQuery,
     file: impl AsRef<[u8]> + Send + 'static,
 ) -> Answer<StatementReport> {
-    let date_order = query.date_order.filter(|it| !it.is_empty());
-    let date_order = date_order.map(|it| it.parse::<statements::DateOrder>());
-    let date_order = date_order.transpose().map_err(Problem::bad_request)?;
-    let permit = READERS.acquire().await;
-    let transfers = admin.query(event_id, |sale, _| {
-        sale.bank_transfers()
-            .map(|it| (it.order, expected(it)))
-            .unzip()
-    });
-    let (orders, expected): (Vec<OrderId>, Vec<Expected>) = transfers.await?;
-    let options = Options {
-        date_order,
-        // `XXX` is the code for no currency.
-        currency: Some(expected.first().map_or("XXX", |it| &it.currency).into()),
-        ..Options::default()
+    let options = StatementOptions {
+        dry_run: query.dry_run,
+        date_order: query.date_order,
+        ..StatementOptions::default()
     };
-    let matched = crate::type_erased::spawn_blocking(move || {
-        let _permit = permit;
-        let findings = match_statement(file.as_ref(), &options, &expected);
-        (findings, expected)
-    });
-    let panicked = "reading the statement failed unexpectedly: check the node's log";
-    let (findings, expected) = matched.await.map_err(|_| internal(panicked))?;
-    let findings =
-        findings.map_err(|it| Problem::bad_request(units::message!("payments.statement", it)))?;
+    let file = file.as_ref().to_vec().into();
+    Ok(upload_to_event(admin, event_id, options, file)
+        .await?
+        .report)
+}
 
-    // Group the new bookings by order. Orders are recorded concurrently, and each order's bookings one at a time.
-    let (mut lines, mut new_bookings) = (Vec::new(), BTreeMap::<usize, Vec<_>>::new());
-    for finding in findings {
-        let order = finding.order.map(|at| (orders[at], &expected[at]));
-        let line = line(&finding, order);
-        match (finding.order, finding.verdict) {
-            (Some(at), Verdict::New(name)) if !query.dry_run => {
-                new_bookings.entry(at).or_default().push((name, line))
+#[doc(hidden)]
+pub async fn upload_to_event(
+    admin: &Admin,
+    event_id: u64,
+    options: StatementOptions,
+    file: bytes::Bytes,
+) -> Answer<StatementResult> {
+    let book = Book::of_event(admin, event_id).await?;
+    add_to_book(book, Some(SaleId(event_id)), options, file)
+        .boxed()
+        .await
+}
+
+#[doc(hidden)]
+pub async fn upload(
+    admin: &Admin,
+    caller: &Operator,
+    options: StatementOptions,
+    file: bytes::Bytes,
+) -> Answer<StatementResult> {
+    let book = Book::of_organiser(admin, options.organiser.clone(), caller)?;
+    add_to_book(book, None, options, file).boxed().await
+}
+
+async fn add_to_book(
+    book: Book<'_>,
+    event: Option<SaleId>,
+    options: StatementOptions,
+    file: bytes::Bytes,
+) -> Answer<StatementResult> {
+    let (mut transfers, unread_events) = book.other_transfers(event).await;
+    if let Some(event) = event {
+        transfers.extend(book.transfers_in(event).await?);
+    }
+    let before = Arc::new(transfers);
+    let (found, mut lines, reading) = read(&book, event, &options, file, &before).await?;
+    let only = event.filter(|_| !options.all_events);
+    let mut kept = Vec::new();
+    for mut line in found {
+        // The currency may only have been assumed from this event.
+        let is_foreign = event.is_some_and(|it| line.is_for_other_events(it))
+            && line
+                .booking
+                .orders
+                .iter()
+                .any(|it| before[it].price.currency != line.booking.money.currency);
+        if is_foreign || line.row.currency == NO_CURRENCY {
+            lines.push(plain_line(
+                &line.row,
+                LineOutcome::NoMatch,
+                "upload the file for an event in its currency",
+            ));
+        } else if !(-AMOUNT_MAX..=AMOUNT_MAX).contains(&line.row.amount) {
+            lines.push(plain_line(
+                &line.row,
+                LineOutcome::Unreadable,
+                "the amount is too large. Check its column",
+            ));
+        } else {
+            if only.is_some_and(|it| line.is_for_other_events(it))
+                && line.booking.reason().is_none()
+            {
+                line.booking.status = Status::Open {
+                    reason: Reason::OtherEvent,
+                };
             }
-            _ => lines.push(line),
+            kept.push(line);
         }
     }
-    let work = Vec::from_iter(new_bookings.into_iter().map(|(at, lines)| {
-        let order = (event_id, orders[at]);
-        record_lines(admin, order, expected[at].is_awaited, lines)
-    }));
-    let recorded = stream::iter(work).buffered(ORDERS_AT_ONCE).try_concat();
-    lines.extend(recorded.await?);
+    let (keys, kept) = blocking(move || (lines::keys(&kept), Arc::new(kept))).await?;
+    // Without the master key, the list has no texts.
+    let master = if book.is_stored && !options.dry_run {
+        book.admin.shop_master().await.ok()
+    } else {
+        None
+    };
+    let to_add = Arc::clone(&kept);
+    let edit: Edit = Arc::new(move |draft| {
+        let numbers = draft.add_statement(&to_add);
+        for (line, number) in to_add.iter().zip(&numbers) {
+            if let Some((number, master)) = number.zip(master.as_ref()) {
+                draft.describe(number, |it| {
+                    master
+                        .encrypt_secret(&text_context(it), &text_of(&line.row))
+                        .unwrap_or_default()
+                });
+            }
+        }
+        Ok(numbers)
+    });
+    let (bookings, sent) = book.update((keys, &before), options.dry_run, edit).await?;
+    book.wait_for(&sent).await?;
+    let orders = Vec::from_iter(sent.iter().map(|it| it.order));
+    let after = book.transfers_of(orders).await?;
+
+    let mut outcomes = Outcomes {
+        before: &before,
+        after,
+        only,
+        added: BTreeMap::new(),
+    };
+    let (mut other_debits, mut open) = (0, 0);
+    for (line, booking) in kept.iter().zip(bookings) {
+        let Some(booking) = booking else {
+            other_debits += 1;
+            continue;
+        };
+        open += u32::from(book.is_stored && booking.reason().is_some());
+        lines.extend(outcomes.of_line(&line.row, &booking));
+    }
     lines.sort_by_key(|line| line.line);
     let mut counts = BTreeMap::new();
     for line in &lines {
         *counts.entry(line.outcome).or_default() += 1;
     }
-    Ok(StatementReport { counts, lines })
+    let currencies = lines
+        .iter()
+        .map(|it| &it.currency)
+        .filter(|it| !it.is_empty());
+    Ok(StatementResult {
+        decimals: currencies.map(|it| (it.clone(), decimals(it))).collect(),
+        report: StatementReport { counts, lines },
+        reading,
+        other_debits,
+        open,
+        unread_events,
+    })
 }
 
-fn expected(payment: &Payment) -> Expected {
-    Expected {
-        reference: reference(payment).into(),
-        amount: payment.money.amount,
-        currency: payment.money.currency().into(),
-        is_awaited: payment.is_processing(),
-        bookings: bookings(payment),
-    }
-}
-
-/// Records the bookings of one order. Each has a unique name, which prevents it from being recorded twice.
-async fn record_lines(
-    admin: &Admin,
-    order: (u64, OrderId),
-    mut was_awaited: bool,
-    bookings: Vec<(String, StatementLine)>,
-) -> Answer<Vec<StatementLine>> {
-    let mut lines = Vec::new();
-    for (name, mut line) in bookings {
-        let money = Money::new(&line.currency, line.amount);
-        match record(admin, order, &name, money).await {
-            Ok(payment) => {
-                (line.outcome, line.detail) = outcome(&payment, money, was_awaited);
-                was_awaited = payment.is_processing();
-            }
-            // An order that takes no more bookings must not block the others.
-            Err(Refusal::Problem(problem)) if problem.status < 500 => {
-                line.outcome = LineOutcome::Unreadable;
-                line.detail = format!("not recorded: {}", problem.detail);
-            }
-            Err(refusal) => return Err(refusal),
-        }
-        lines.push(line);
-    }
-    Ok(lines)
-}
-
-fn outcome(payment: &Payment, money: Money, was_awaited: bool) -> (LineOutcome, String) {
-    let currency = payment.money.currency();
-    let owed: i64 = payment.charges.iter().map(|it| it.owed()).sum();
-    if money.currency != payment.money.currency {
-        let detail = format!("the order is in {currency}, so the money is unmatched");
-        (LineOutcome::WrongCurrency, detail)
-    } else if payment.is_processing() {
-        let rest = format_amount(payment.money.amount - payment.received(), currency);
-        let detail = format!("{rest} is still to be paid");
-        (LineOutcome::Underpaid, detail)
-    } else if payment.stage != Stage::Paid || !was_awaited {
-        let detail =
-            "the order was already paid, has ended or can no longer be fulfilled. Refund the money";
-        (LineOutcome::RefundDue, detail.into())
-    } else if owed > 0 {
-        let detail = format!(
-            "the order is paid. Refund {}",
-            format_amount(owed, currency)
-        );
-        (LineOutcome::Overpaid, detail)
-    } else {
-        (LineOutcome::Paid, String::new())
-    }
-}
-
-fn line(finding: &Finding, order: Option<(OrderId, &Expected)>) -> StatementLine {
-    let row = &finding.row;
-    let (outcome, detail) = match &finding.verdict {
-        Verdict::New(_) => (LineOutcome::Matched, String::new()),
-        Verdict::Known => (LineOutcome::AlreadyRecorded, String::new()),
-        Verdict::RecordedByHand(amount) => {
-            let amount = format_amount(*amount, order.map_or("", |(_, it)| &it.currency));
-            let detail = format!("staff recorded {amount}. Check that this is the same money");
-            (LineOutcome::RecordedByHand, detail)
-        }
-        Verdict::Returned => (
-            LineOutcome::Returned,
-            "money went back. If the order still counts it, record it as a refund".into(),
-        ),
-        Verdict::Similar => (
-            LineOutcome::Similar,
-            "the reference is not exact. If the order is right, record the money by hand".into(),
-        ),
-        Verdict::Ambiguous => (
-            LineOutcome::Ambiguous,
-            "several orders may be meant. Record each share by hand".into(),
-        ),
-        Verdict::NoMatch => (LineOutcome::NoMatch, String::new()),
-        Verdict::Unreadable(cause) => (LineOutcome::Unreadable, cause.clone()),
+/// Returns the readable lines and the others, and saves the mapping.
+async fn read(
+    book: &Book<'_>,
+    event: Option<SaleId>,
+    options: &StatementOptions,
+    file: bytes::Bytes,
+    transfers: &Arc<Transfers>,
+) -> Answer<(Vec<Line>, Vec<StatementLine>, Reading)> {
+    let given = |text: &Option<String>| text.clone().filter(|it| !it.is_empty());
+    let date_order = given(&options.date_order).map(|it| it.parse::<statements::DateOrder>());
+    let how = Options {
+        date_order: date_order.transpose().map_err(Problem::bad_request)?,
+        currency: given(&options.currency).or_else(|| default_currency(event, transfers)),
+        ..Options::default()
     };
+    let account = units::text::fold(options.account.as_deref().unwrap_or_default()).to_uppercase();
+    let mappings = book
+        .admin
+        .mappings(&book.organiser, options.mapping.as_deref())
+        .await?;
+    let (permit, transfers) = (READERS.acquire().await, Arc::clone(transfers));
+    let read = blocking(move || {
+        let _permit = permit;
+        let mut statement = statement::read(&file, &how, &mappings).map_err(|it| it.to_string())?;
+        for booking in statement
+            .bookings
+            .iter_mut()
+            .filter(|it| it.account.is_empty())
+        {
+            booking.account.clone_from(&account);
+        }
+        Ok((
+            lines::lines(&file, &statement, &transfers),
+            statement,
+            mappings,
+        ))
+    });
+    let refuse = |why: String| Problem::bad_request(units::message!("payments.statement", why));
+    let (lines, statement, mappings) = read.await?.map_err(refuse)?;
+    // A caller that knows about mappings gets a proposal from a dry run.
+    let wants_proposal =
+        options.dry_run && (event.is_none() || options.all_events || options.mapping.is_some());
+    if let Some(why) = statement.refusal().filter(|_| !wants_proposal) {
+        return Err(refuse(why).into());
+    }
+    if let Some(proposal) = statement
+        .reading
+        .mapping
+        .as_ref()
+        .filter(|_| !options.dry_run)
+    {
+        book.admin
+            .save_mapping(&book.organiser, &mappings, &proposal.layout)
+            .await?;
+    }
+    let unreadable = statement.unreadable.into_iter().map(|it| {
+        plain_line(
+            &Row {
+                line: it.line,
+                hints: it.text,
+                ..Row::default()
+            },
+            LineOutcome::Unreadable,
+            &it.cause,
+        )
+    });
+    Ok((lines, unreadable.collect(), statement.reading))
+}
+
+fn default_currency(event: Option<SaleId>, transfers: &Transfers) -> Option<String> {
+    let own = transfers
+        .iter()
+        .find(|(order, _)| Some(order.0) == event)
+        .map(|it| it.1.price.currency());
+    let mut all = transfers.values().map(|it| it.price.currency());
+    let only = all.next().filter(|first| all.all(|it| it == *first));
+    own.or(only)
+        .or(event.map(|_| NO_CURRENCY))
+        .map(str::to_owned)
+}
+
+struct Outcomes<'a> {
+    before: &'a Transfers,
+    /// The orders that were sent money.
+    after: Transfers,
+    /// The event that the upload is limited to.
+    only: Option<SaleId>,
+    /// The money of earlier lines.
+    added: BTreeMap<EventOrder, i64>,
+}
+
+impl Outcomes<'_> {
+    fn of_line(&mut self, row: &Row, booking: &Booking) -> Vec<StatementLine> {
+        let (before, only) = (self.before, self.only);
+        let is_covered = |order: &EventOrder| only.is_none_or(|it| it == order.0);
+        let line = |order: Option<&EventOrder>, amount, (outcome, detail): (LineOutcome, &str)| {
+            StatementLine {
+                amount,
+                order_id: order.map(|it| id_text(it.1.0)),
+                reference: order
+                    .and_then(|it| before.get(it))
+                    .map(|it| it.reference.clone()),
+                ..plain_line(row, outcome, detail)
+            }
+        };
+        if booking.all_orders().next().is_some() && !booking.all_orders().any(|it| is_covered(&it))
+        {
+            return vec![plain_line(
+                row,
+                LineOutcome::NoMatch,
+                "it belongs to another event",
+            )];
+        }
+        let mut lines = Vec::new();
+        for share in booking.shares.iter().filter(|it| is_covered(&it.order)) {
+            let (outcome, detail) = self.of_share(share, &row.currency);
+            lines.push(line(Some(&share.order), share.amount, (outcome, &detail)));
+        }
+        if booking.unassigned() != 0 || lines.is_empty() {
+            let is_clear = booking.orders.len() == 1 && booking.reason() != Some(Reason::Ambiguous);
+            let order = booking.orders.first().filter(|_| is_clear);
+            let entries = order.and_then(|it| before.get(it)).map(|it| &it.entries);
+            let has_manual = entries.is_some_and(|all| all.iter().any(|it| is_manual(&it.0)));
+            lines.push(line(
+                order,
+                booking.unassigned(),
+                outcome_of_rest(booking.status, has_manual),
+            ));
+        }
+        lines
+    }
+
+    fn of_share(&mut self, share: &Share, currency: &str) -> (LineOutcome, String) {
+        if is_manual(&share.name) {
+            let amount = format_amount(share.amount, currency);
+            return (
+                LineOutcome::RecordedByHand,
+                format!("staff recorded {amount}. Check that this is the same money"),
+            );
+        }
+        let Some(before) = self
+            .before
+            .get(&share.order)
+            .filter(|it| share.amount > 0 && !it.has(&share.name))
+        else {
+            return (LineOutcome::AlreadyRecorded, String::new());
+        };
+        let Some(after) = self.after.get(&share.order) else {
+            return (LineOutcome::Matched, String::new());
+        };
+        if !after.has(&share.name) {
+            return (
+                LineOutcome::Unreadable,
+                "the order has not counted it yet. Upload the file again".into(),
+            );
+        }
+        if currency != before.price.currency() {
+            let detail = format!(
+                "the order is in {}, so the money is unmatched",
+                before.price.currency()
+            );
+            return (LineOutcome::WrongCurrency, detail);
+        }
+        let added = self.added.entry(share.order).or_default();
+        let due = before.price.amount - before.received - *added;
+        *added += share.amount;
+        let difference = format_amount((due - share.amount).abs(), currency);
+        if !before.is_awaited || due <= 0 || !(after.is_awaited || after.is_paid) {
+            let detail = "the order was already paid, has ended or can no longer be fulfilled. Refund the money";
+            (LineOutcome::RefundDue, detail.into())
+        } else if share.amount < due || after.is_awaited {
+            (
+                LineOutcome::Underpaid,
+                format!("{difference} is still to be paid"),
+            )
+        } else if share.amount > due {
+            (
+                LineOutcome::Overpaid,
+                format!("the order is paid. Refund {difference}"),
+            )
+        } else {
+            (LineOutcome::Paid, String::new())
+        }
+    }
+}
+
+/// Describes the money of a booking that no order counts.
+fn outcome_of_rest(status: Status, has_manual_entry: bool) -> (LineOutcome, &'static str) {
+    use LineOutcome::*;
+    let reason = match status {
+        Status::Open { reason } => reason,
+        Status::Cancelled => {
+            return (
+                Returned,
+                "the bank reversed the credit, so it does not count",
+            );
+        }
+        Status::PaidBack => return (AlreadyRecorded, "staff paid it back"),
+        Status::Dismissed => return (AlreadyRecorded, "staff dismissed it"),
+        Status::Recorded | Status::Refund | Status::Replaced => return (AlreadyRecorded, ""),
+    };
+    match reason {
+        Reason::NoMatch | Reason::OtherEvent => (NoMatch, ""),
+        Reason::Similar => (Similar, "the reference is not exact. Confirm the order"),
+        Reason::Ambiguous => (Ambiguous, "several orders may be meant. Assign each share"),
+        Reason::Duplicate if has_manual_entry => (
+            RecordedByHand,
+            "staff may have recorded it. Check that this is the same money",
+        ),
+        Reason::Duplicate => (
+            Ambiguous,
+            "it may repeat a recorded booking. Count it only if it is a second payment",
+        ),
+        Reason::Returned | Reason::Debit => (
+            Returned,
+            "money went back. No order changes until you record that",
+        ),
+        Reason::Refused => (Unreadable, "not recorded: the order cannot take it"),
+    }
+}
+
+fn text_of(row: &Row) -> String {
     let text = format!("{} {}", row.hints, row.reference);
+    format!("{:.200}", Vec::from_iter(text.split_whitespace()).join(" "))
+}
+
+fn plain_line(row: &Row, outcome: LineOutcome, detail: &str) -> StatementLine {
     StatementLine {
         line: row.line,
         booked_on: if row.currency.is_empty() {
@@ -230,10 +501,10 @@ fn line(finding: &Finding, order: Option<(OrderId, &Expected)>) -> StatementLine
         },
         amount: row.amount,
         currency: row.currency.clone(),
-        text: format!("{:.200}", Vec::from_iter(text.split_whitespace()).join(" ")),
+        text: text_of(row),
         outcome,
-        order_id: order.map(|(id, _)| id_text(id.0)),
-        reference: order.map(|(_, it)| it.reference.clone()),
-        detail,
+        order_id: None,
+        reference: None,
+        detail: detail.into(),
     }
 }

@@ -1,10 +1,11 @@
 //! Lists the bank transfers that an event awaits, and records the money that arrives for them.
 
-use domain::command::{Command, PaymentReference};
-use domain::ids::{IdempotencyKey, OrderId};
-use domain::price::ShortString;
+use std::sync::Arc;
+
+use domain::ids::{IdempotencyKey, OrderId, SaleId};
+use domain::organiser::bank::{AMOUNT_MAX, Transfer};
 use domain::rejection::Rejection;
-use domain::{ChargeName, Money, Payment, Stage};
+use domain::{Money, Payment, Stage};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use onsale_api::operation::Answer;
@@ -13,13 +14,14 @@ use onsale_api::text::{id_text, time_text};
 use onsale_engine::privacy::PersonSearch;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use statements::transfers::book::{ManualEntry, Transfers};
 use statements::transfers::manual_booking_name;
 use units::text::fold;
 
 use crate::Admin;
+use crate::money::bank_book::{Book, Edit};
 
 const ROWS_MAX: usize = 1_000;
-const AMOUNT_MAX: i64 = 1_000_000_000_000;
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -60,6 +62,7 @@ pub struct BankReceipt {
     /// Minor units. Defaults to what is still to be paid.
     pub amount: Option<i64>,
     /// The bank's booking date, such as 2026-09-04. The same date and amount are recorded once for an order.
+    /// Without it, an amount that a statement paid within three days goes to the list of open bookings.
     pub booked_on: Option<String>,
 }
 
@@ -133,7 +136,8 @@ pub async fn record_by_hand(
         (Some(amount), Some(_)) => manual_booking_name(day, &amount.to_string()),
         (Some(_), None) => manual_booking_name(day, &id_text(key.0)),
     };
-    if bookings(&payment).iter().any(|(it, _)| *it == name) {
+    let transfer = Transfer::of(&payment).unwrap_or_default();
+    if transfer.has(&name) {
         return Ok(view(&payment));
     }
     // This money will have to be refunded, so do not fall back on a default amount or date.
@@ -150,29 +154,33 @@ pub async fn record_by_hand(
         amount,
         ..payment.money
     };
-    Ok(view(&record(admin, (event_id, order), &name, money).await?))
-}
-
-/// Records a booking unless one with this name exists, and returns the updated payment.
-pub(crate) async fn record(
-    admin: &Admin,
-    (event_id, order): (u64, OrderId),
-    name: &str,
-    money: Money,
-) -> Answer<Payment> {
-    let charge = ChargeName {
-        provider: ShortString::new(Payment::BANK_TRANSFER).unwrap_or_default(),
-        reference: PaymentReference::new(name.as_bytes()).unwrap_or_default(),
-    };
-    let command = Command::RecordCharge {
-        order,
-        charge: charge.into(),
+    let book = Book::of_event(admin, event_id).await?;
+    let is_dated = receipt.booked_on.is_some();
+    let entry = ManualEntry {
+        order: (SaleId(event_id), order),
+        name,
+        date: day,
+        is_dated,
+        is_additional: is_dated || receipt.amount.is_none() || !book.is_stored,
         money,
-        is_open: true,
     };
-    // The name already makes the command idempotent, so it needs no key.
-    admin.command(event_id, IdempotencyKey(0), command).await?;
-    read(admin, event_id, order).await
+    let (keys, transfers) = (
+        entry.keys(),
+        Arc::new(Transfers::from([(entry.order, transfer)])),
+    );
+    let edit: Edit = Arc::new(move |draft| {
+        draft.add_manual(&entry);
+        Ok(Vec::new())
+    });
+    let (_, sent) = book.update((keys, &transfers), false, edit).await?;
+    book.wait_for(&sent).await?;
+    let payment = read(admin, event_id, order).await?;
+    let transfer = Transfer::of(&payment).unwrap_or_default();
+    if sent.iter().any(|it| !transfer.has(&it.name)) {
+        let reason = "the order has not counted the money yet. Check the order and the open bookings before you enter it again";
+        return Err(Problem::new(Reason::Conflict, reason).into());
+    }
+    Ok(view(&payment))
 }
 
 async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Payment> {
@@ -181,27 +189,27 @@ async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Payment> {
     Ok(transfer.ok_or_else(|| Problem::rejected(Rejection::UnknownPayment))?)
 }
 
-pub(crate) fn reference(payment: &Payment) -> &str {
+fn reference(payment: &Payment) -> &str {
     payment.transfer().map_or("", |it| &it.reference)
 }
 
-/// Returns the name and amount of each booking, including those in other currencies.
-pub(crate) fn bookings(payment: &Payment) -> Vec<(String, i64)> {
-    // A booking is one receipt on the bank account. The transfer lists those in the order's currency. One in another
-    // currency is stored as a separate charge.
-    let same_currency = payment.transfer().into_iter().flat_map(|it| &it.bookings);
-    let charges = payment.charges.iter();
-    let foreign = charges.filter(|it| it.money.currency != payment.money.currency);
-    same_currency
-        .map(|(name, amount)| (name, *amount))
-        .chain(foreign.map(|it| (&it.reference, it.money.amount)))
-        .map(|(name, amount)| (String::from_utf8_lossy(name.as_bytes()).into(), amount))
-        .collect()
+/// Explains why buyers cannot pay into a policy's account, if it is a Swiss or Liechtenstein QR-IBAN.
+pub(crate) fn qr_iban_problem(policy: &domain::policy::Policy) -> Option<String> {
+    let iban = &policy.bank_transfer.as_ref()?.account.iban;
+    let is_qr = matches!(
+        (iban.get(..2)?, iban.get(4..6)?),
+        ("CH" | "LI", "30" | "31")
+    );
+    is_qr.then(|| units::message!("bank.qr_iban", iban))
 }
 
 fn view(payment: &Payment) -> BankTransfer {
     let charges = payment.charges.iter();
     let same_currency = charges.filter(|it| it.money.currency == payment.money.currency);
+    let reversed = same_currency
+        .clone()
+        .filter(|it| it.is_lost())
+        .map(|it| it.disputed());
     BankTransfer {
         order_id: id_text(payment.order.0),
         hold_id: id_text(payment.hold.0),
@@ -212,7 +220,7 @@ fn view(payment: &Payment) -> BankTransfer {
             Stage::Over | Stage::Unknown => "over",
         },
         amount: payment.money.amount,
-        received: payment.received(),
+        received: payment.received() - reversed.sum::<i64>(),
         refund_due: same_currency.map(|it| it.owed()).sum(),
         currency: payment.money.currency().into(),
         deadline: time_text(payment.slow_deadline_ms()),

@@ -54,6 +54,8 @@ impl Admin {
                 }
             }
         }
+        let bookings = self.open_bookings(caller).await;
+        issues.extend(bookings.into_iter().map(|issue| (1, issue)));
         issues.sort_by_key(|(urgency, _)| *urgency);
         Attention {
             matters_in_all: issues.len(),

@@ -1,0 +1,349 @@
+//! Reads and changes an organiser's bank book, and waits until its events have counted the money.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use domain::command::{Command, PaymentReference, Service};
+use domain::exchange::queries::EventQuery as _;
+use domain::ids::{IdempotencyKey, OrderId, SaleId};
+use domain::organiser::bank::{
+    Booking, CHANGED, EventOrder, Excerpt, GetTransfers, ReadBook, Share, Transfer,
+};
+use domain::price::ShortString;
+use domain::{ChargeName, Feature, Money, Payment, Sale};
+use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _, stream};
+use onsale_api::operation::{Answer, Operator, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use onsale_engine::archive::ArchiveSummary;
+use onsale_engine::customers::events_by_organiser;
+use statements::transfers::book::{Draft, Transfers};
+use tokio::time::{Instant, sleep};
+
+use crate::Admin;
+use crate::type_erased::blocking;
+
+const ATTEMPTS: u32 = 10;
+const BOOKINGS_PER_COMMAND: usize = 200;
+const ITEMS_PER_QUERY: usize = 5_000;
+const CALLS_AT_ONCE: usize = 32;
+const DELIVERY_TIMEOUT: Duration = Duration::from_secs(10);
+/// An archived event is loaded to look for references until this long after its start.
+const LATE_MONEY_MS: i64 = 90 * 86_400_000;
+
+/// Changes a draft, and returns the numbers of the bookings that the caller wants to see.
+pub(super) type Edit =
+    Arc<dyn Fn(&mut Draft<'_>) -> Result<Vec<Option<u32>>, String> + Send + Sync>;
+
+pub(super) struct Book<'a> {
+    pub admin: &'a Admin,
+    pub organiser: String,
+    /// False in test mode and during an upgrade. The book then starts empty, and only the event records its money.
+    pub is_stored: bool,
+}
+
+pub(super) fn decimals(currency: &str) -> u32 {
+    units::currency::exponent(currency).unwrap_or(2)
+}
+
+/// Returns the encryption context of a booking's text.
+pub(super) fn text_context(booking: &Booking) -> String {
+    format!("bank booking {:x}", booking.id)
+}
+
+/// Returns the organisers whose books the caller may see.
+pub(super) fn organisers(admin: &Admin, caller: &Operator) -> BTreeSet<String> {
+    let with_events = events_by_organiser(&admin.map()).into_keys();
+    let visible = with_events.filter(|it| caller.can_access(it));
+    visible.chain(admin.organisers_visible_to(caller)).collect()
+}
+
+impl<'a> Book<'a> {
+    pub async fn of_event(admin: &'a Admin, event_id: u64) -> Answer<Self> {
+        let is_test = admin
+            .query(event_id, |sale, _| sale.rules().test_mode)
+            .await?;
+        Ok(Book {
+            admin,
+            organiser: admin.event_entry(event_id)?.organiser,
+            is_stored: !is_test && admin.has_feature(Feature::Organisers),
+        })
+    }
+
+    /// Opens the book of the named organiser, of the events that have none, or of the only one.
+    pub fn of_organiser(admin: &'a Admin, name: Option<String>, caller: &Operator) -> Answer<Self> {
+        let mut all = organisers(admin, caller);
+        let organiser = match crate::organiser(name, caller)? {
+            Some(name) => all.take(&name),
+            None => all.pop_first().filter(|it| it.is_empty() || all.is_empty()),
+        };
+        admin.require_feature(Feature::Organisers)?;
+        let reason = "organiser: name the organiser whose events use this bank account";
+        Ok(Book {
+            admin,
+            organiser: organiser.ok_or_else(|| Problem::bad_request(reason))?,
+            is_stored: true,
+        })
+    }
+
+    async fn query_event(
+        &self,
+        event: SaleId,
+        query: GetTransfers,
+    ) -> Answer<Vec<(EventOrder, Transfer)>> {
+        let result = if self.is_stored {
+            let read = onsale_engine::exchanges::read(&**self.admin.router(), event, query);
+            read.boxed()
+                .await
+                .map_err(|failure| Problem::failed(failure, 0))?
+        } else {
+            self.admin
+                .query(event.0, move |sale, now_ms| query.run(sale, now_ms))
+                .await?
+        };
+        let (is_test, transfers) = result.map_err(Problem::rejected)?;
+        let real = transfers
+            .into_iter()
+            .filter(|_| !(is_test && self.is_stored));
+        Ok(real
+            .map(|(order, transfer)| ((event, order), transfer))
+            .collect())
+    }
+
+    pub async fn transfers_in(&self, event: SaleId) -> Answer<Transfers> {
+        let mut all = Transfers::new();
+        loop {
+            let (after, limit) = (
+                all.keys().next_back().map(|it| it.1),
+                ITEMS_PER_QUERY as u32,
+            );
+            let page = self
+                .query_event(event, GetTransfers::Page { after, limit })
+                .await?;
+            let is_last = page.len() < ITEMS_PER_QUERY;
+            all.extend(page);
+            if is_last {
+                return Ok(all);
+            }
+        }
+    }
+
+    /// Returns the transfers of the organiser's events other than `known`, and the events that did not answer.
+    pub async fn other_transfers(&self, known: Option<SaleId>) -> (Transfers, Vec<u64>) {
+        let mut events = events_by_organiser(&self.admin.map())
+            .remove(&self.organiser)
+            .unwrap_or_default();
+        events.retain(|it| self.is_stored && Some(*it) != known);
+        let reads = Vec::from_iter(events.iter().map(|it| self.recent_transfers(*it).boxed()));
+        let results: Vec<_> = stream::iter(reads).buffered(CALLS_AT_ONCE).collect().await;
+        let (mut all, mut unread) = (Transfers::new(), Vec::new());
+        for (event, result) in events.into_iter().zip(results) {
+            match result {
+                Ok(transfers) => all.extend(transfers),
+                Err(_) => unread.push(event.0),
+            }
+        }
+        (all, unread)
+    }
+
+    async fn recent_transfers(&self, event: SaleId) -> Answer<Transfers> {
+        if self.admin.event_entry(event.0)?.starts_at_ms
+            < self.admin.now_ms() as i64 - LATE_MONEY_MS
+            && let Ok(replica) = self.admin.replica(event.0)
+            && let Ok(true) = replica
+                .read_or_cached(|_: &Sale, _| false, |_: &ArchiveSummary| Some(true))
+                .await
+        {
+            return Ok(Transfers::new());
+        }
+        self.transfers_in(event).await
+    }
+
+    /// Leaves out the orders that are not the organiser's.
+    pub async fn transfers_of(&self, orders: Vec<EventOrder>) -> Answer<Transfers> {
+        let mut by_event = BTreeMap::<SaleId, Vec<OrderId>>::new();
+        for (event, order) in orders {
+            by_event.entry(event).or_default().push(order);
+        }
+        by_event.retain(|event, _| {
+            self.admin
+                .check_event_owner(event.0, &self.organiser)
+                .is_ok()
+        });
+        let mut all = Transfers::new();
+        for (event, orders) in by_event {
+            for chunk in orders.chunks(ITEMS_PER_QUERY) {
+                all.extend(
+                    self.query_event(
+                        event,
+                        GetTransfers::Of {
+                            orders: chunk.to_vec(),
+                        },
+                    )
+                    .await?,
+                );
+            }
+        }
+        Ok(all)
+    }
+
+    pub async fn read(&self, query: ReadBook) -> Answer<Excerpt> {
+        if !self.is_stored {
+            return Ok(Excerpt::default());
+        }
+        self.admin
+            .query_organiser(&self.organiser, &query)
+            .boxed()
+            .await
+    }
+
+    /// Applies an edit to the bookings with these keys, again if another node was faster. Returns the bookings that it
+    /// names, and the shares that were sent to events.
+    pub async fn update(
+        &self,
+        (keys, transfers): (BTreeSet<u64>, &Arc<Transfers>),
+        is_dry_run: bool,
+        edit: Edit,
+    ) -> Answer<(Vec<Option<Booking>>, Vec<Share>)> {
+        let _guard = self
+            .admin
+            .event_locks
+            .lock(SaleId::of_organiser(&self.organiser, 0).0)
+            .await;
+        let keys = Vec::from_iter(keys);
+        'attempts: for attempt in 0..ATTEMPTS {
+            sleep(Duration::from_millis(20) * attempt).await;
+            let mut excerpt = Excerpt::default();
+            for (index, chunk) in keys.chunks(ITEMS_PER_QUERY).enumerate() {
+                let part = self
+                    .read(ReadBook::Keys {
+                        keys: chunk.to_vec(),
+                    })
+                    .await?;
+                if index == 0 {
+                    excerpt = part;
+                } else if part.version == excerpt.version {
+                    excerpt.bookings.extend(part.bookings);
+                } else {
+                    continue 'attempts;
+                }
+            }
+            let (version, edit, known) =
+                (excerpt.version, Arc::clone(&edit), Arc::clone(transfers));
+            let drafted = blocking(move || {
+                let mut draft = Draft::new(excerpt, &known);
+                let named = edit(&mut draft)?
+                    .into_iter()
+                    .map(|it| Some(draft.get(it?).clone()));
+                Ok::<_, String>((Vec::from_iter(named), draft.changes()))
+            });
+            let (named, changes) = drafted
+                .await?
+                .map_err(|it| Problem::new(Reason::Conflict, it))?;
+            if is_dry_run {
+                return Ok((named, Vec::new()));
+            }
+            match self.write(version, &changes).boxed().await {
+                Err(Refusal::Problem(it)) if it.reason == Problem::rejected(CHANGED).reason => {
+                    continue;
+                }
+                result => result?,
+            }
+            let mut sent =
+                Vec::from_iter(changes.iter().flat_map(|it| it.counted_shares()).cloned());
+            sent.retain(|share| {
+                transfers
+                    .get(&share.order)
+                    .is_some_and(|it| !it.has(&share.name))
+            });
+            return Ok((named, sent));
+        }
+        let reason = "others are changing the bank book. Try again: nothing is recorded twice";
+        Err(Problem::new(Reason::Busy, reason).into())
+    }
+
+    async fn write(&self, mut version: u64, changes: &[Arc<Booking>]) -> Answer<()> {
+        if !self.is_stored {
+            let mut by_order = BTreeMap::<EventOrder, Vec<_>>::new();
+            for booking in changes {
+                for share in booking.counted_shares() {
+                    let money = Money {
+                        amount: share.amount,
+                        ..booking.money
+                    };
+                    by_order
+                        .entry(share.order)
+                        .or_default()
+                        .push((share.name.clone(), money));
+                }
+            }
+            let work = Vec::from_iter(
+                by_order
+                    .into_iter()
+                    .map(|it| self.record_in_event(it.0, it.1).boxed()),
+            );
+            return stream::iter(work)
+                .buffered(CALLS_AT_ONCE)
+                .try_collect()
+                .await;
+        }
+        for chunk in changes.chunks(BOOKINGS_PER_COMMAND) {
+            let command = Service::WriteBookings {
+                version,
+                bookings: chunk.to_vec(),
+            };
+            self.admin
+                .run_for_organiser(&self.organiser, IdempotencyKey(0), command)
+                .await?;
+            version += 1;
+        }
+        Ok(())
+    }
+
+    async fn record_in_event(
+        &self,
+        (event, order): EventOrder,
+        credits: Vec<(String, Money)>,
+    ) -> Answer<()> {
+        for (name, money) in credits {
+            let charge = ChargeName {
+                provider: ShortString::new(Payment::BANK_TRANSFER).unwrap_or_default(),
+                reference: PaymentReference::new(name.as_bytes()).unwrap_or_default(),
+            };
+            let command = Command::RecordCharge {
+                order,
+                charge: charge.into(),
+                money,
+                is_open: true,
+            };
+            // The name already makes the command idempotent, so it needs no key.
+            match self
+                .admin
+                .command(event.0, IdempotencyKey(0), command)
+                .await
+            {
+                Ok(_) => {}
+                // An order that takes no more bookings must not block the others. The caller sees what is missing.
+                Err(Refusal::Problem(problem)) if problem.status < 500 => {}
+                Err(refusal) => return Err(refusal),
+            }
+        }
+        Ok(())
+    }
+
+    /// Waits a while for the events to count these shares. Each event gets them in order.
+    pub async fn wait_for(&self, sent: &[Share]) -> Answer<()> {
+        let deadline = Instant::now() + DELIVERY_TIMEOUT;
+        let last = BTreeMap::from_iter(sent.iter().map(|it| (it.order.0, it.clone())));
+        for share in last.into_values() {
+            while self.is_stored && Instant::now() < deadline {
+                let transfers = self.transfers_of(vec![share.order]).await?;
+                if transfers.values().all(|it| it.has(&share.name)) {
+                    break;
+                }
+                sleep(Duration::from_millis(15)).await;
+            }
+        }
+        Ok(())
+    }
+}

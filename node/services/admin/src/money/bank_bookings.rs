@@ -1,0 +1,337 @@
+//! Lists the bookings in an organiser's bank book, and decides the open ones.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use domain::Feature;
+use domain::ids::{IdempotencyKey, OrderId, SaleId};
+use domain::organiser::bank::{Booking, Key, ReadBook, Reason, Status};
+use futures::FutureExt as _;
+use futures::future::join_all;
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::problem::{self, Problem};
+use onsale_api::responses::Matter;
+use onsale_api::text::id_text;
+use onsale_auth::role::Right;
+use onsale_engine::organisers::Freshness;
+use onsale_engine::routing::Router as _;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use statements::transfers::book::Decision;
+use statements::transfers::date_of;
+
+use crate::Admin;
+use crate::money::bank_book::{Book, Edit, decimals, organisers, text_context};
+
+const PAGE_SIZE: u32 = 100;
+const ATTENTION_TIMEOUT: Duration = Duration::from_secs(1);
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BookingQuery {
+    /// Defaults to the key's organiser, or the first one.
+    pub organiser: Option<String>,
+    /// Lists bookings in every state, the latest first.
+    #[serde(default)]
+    pub all: bool,
+    /// The `next_page` of the previous list.
+    #[serde(default)]
+    pub page: u32,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct BankBookings {
+    pub organiser: String,
+    /// The organisers that the caller may choose.
+    pub organisers: Vec<String>,
+    /// The number of bookings that wait for a decision.
+    pub open: u32,
+    pub bookings: Vec<BankBooking>,
+    pub next_page: Option<u32>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct BankBooking {
+    pub booking_id: String,
+    /// The organiser's IBAN and the bank's ID are empty unless a statement gave them.
+    pub account: String,
+    pub bank_id: String,
+    pub booked_on: String,
+    /// Minor units. Negative for a debit.
+    pub amount: i64,
+    /// The part that no order counts.
+    pub unassigned: i64,
+    pub currency: String,
+    pub decimals: u32,
+    /// `open`, `recorded`, `refund`, `cancelled`, `replaced`, `paid_back` or `dismissed`.
+    pub state: &'static str,
+    /// Why it is open: `no_match`, `similar`, `ambiguous`, `possible_duplicate`, `returned`, `debit`, `other_event` or
+    /// `refused`.
+    pub reason: Option<&'static str>,
+    /// The payer's name and text, while it is open, for callers who may decide it.
+    pub text: String,
+    /// The orders that count it, and those that its text suggests.
+    pub orders: Vec<BookingOrder>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct BookingOrder {
+    pub event_id: u64,
+    pub event_name: String,
+    pub order_id: String,
+    pub reference: String,
+    /// Its share of the booking, or 0.
+    pub amount: i64,
+}
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BookingDecision {
+    pub action: BookingAction,
+    /// Defaults to the key's organiser, or the only one.
+    pub organiser: Option<String>,
+    /// With `order_id`, the order to count it for or against. Defaults to the suggested one.
+    pub event_id: Option<u64>,
+    pub order_id: Option<String>,
+    /// Minor units, without a sign, to count only a part. The rest stays open.
+    pub amount: Option<i64>,
+}
+
+/// `assign` and `pay_back` are for credits, and `accept_reversal` for debits. `pay_back` records a transfer that staff
+/// have made. `reopen` undoes that, or `dismiss`.
+#[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum BookingAction {
+    Assign,
+    AcceptReversal,
+    PayBack,
+    Dismiss,
+    Reopen,
+}
+
+pub async fn list(admin: &Admin, caller: &Operator, query: BookingQuery) -> Answer<BankBookings> {
+    let organisers = Vec::from_iter(organisers(admin, caller));
+    let organiser =
+        crate::organiser(query.organiser, caller)?.or_else(|| organisers.first().cloned());
+    let book = Book {
+        admin,
+        organiser: organiser.unwrap_or_default(),
+        is_stored: admin.has_feature(Feature::Organisers),
+    };
+    let (skip, limit) = (query.page.saturating_mul(PAGE_SIZE), PAGE_SIZE);
+    let read = if query.all {
+        ReadBook::All { skip, limit }
+    } else {
+        ReadBook::Open { skip, limit }
+    };
+    let excerpt = book.read(read).await?;
+    let total = if query.all {
+        excerpt.count
+    } else {
+        excerpt.open_count
+    };
+    Ok(BankBookings {
+        bookings: views(&book, caller, &excerpt.bookings).await,
+        organiser: book.organiser,
+        organisers,
+        open: excerpt.open_count,
+        next_page: (skip.saturating_add(limit) < total).then(|| query.page + 1),
+    })
+}
+
+pub async fn decide(
+    admin: &Admin,
+    caller: &Operator,
+    (id, key): (u128, IdempotencyKey),
+    request: BookingDecision,
+) -> Answer<BankBooking> {
+    let book = Book::of_organiser(admin, request.organiser.clone(), caller)?;
+    let unknown = || {
+        Problem::new(
+            problem::Reason::UnknownPath,
+            "the organiser has no such booking. List the bookings for their IDs",
+        )
+    };
+    let mut keys = BTreeSet::from([Key::Id { id }.digest()]);
+    let by_id = ReadBook::Keys {
+        keys: Vec::from_iter(keys.clone()),
+    };
+    let booking = book.read(by_id).await?.bookings.pop().ok_or_else(unknown)?;
+    let (decision, number) = (
+        decision_of(&request, booking.money.amount > 0)?,
+        booking.number,
+    );
+    let orders = match decision {
+        Decision::Count {
+            order: Some(order), ..
+        } => vec![order],
+        _ => booking.orders.clone(),
+    };
+    keys.extend(orders.iter().map(|&order| Key::Order { order }.digest()));
+    let transfers = Arc::new(book.transfers_of(orders).await?);
+    let edit: Edit = Arc::new(move |draft| {
+        draft
+            .decide(number, decision, key.0)
+            .map(|()| vec![Some(number)])
+    });
+    let (mut decided, sent) = book.update((keys, &transfers), false, edit).await?;
+    book.wait_for(&sent).await?;
+    let decided = decided.pop().flatten().map(Arc::new);
+    Ok(views(&book, caller, decided.as_slice())
+        .await
+        .pop()
+        .ok_or_else(unknown)?)
+}
+
+fn decision_of(request: &BookingDecision, is_credit: bool) -> Result<Decision, Problem> {
+    use BookingAction::*;
+    let refuse = |reason: &str| Err(Problem::bad_request(reason));
+    let order = match (request.event_id, &request.order_id) {
+        (Some(event), Some(order)) => Some((
+            SaleId(event),
+            OrderId(onsale_api::requests::id("order_id", order)?),
+        )),
+        (None, None) => None,
+        _ => return refuse("event_id and order_id: give both or neither"),
+    };
+    let amount = request.amount;
+    match request.action {
+        AcceptReversal if is_credit => {
+            refuse("action: this booking is a credit. Assign it, pay it back or dismiss it")
+        }
+        Assign | PayBack if !is_credit => {
+            refuse("action: this booking is a debit. Accept the reversal or dismiss it")
+        }
+        Assign | AcceptReversal => Ok(Decision::Count { order, amount }),
+        _ if order.is_some() || amount.is_some() => {
+            refuse("action: it applies to all unassigned money. Leave out the order and the amount")
+        }
+        PayBack => Ok(Decision::PayBack),
+        Dismiss => Ok(Decision::Dismiss),
+        Reopen => Ok(Decision::Reopen),
+    }
+}
+
+async fn views(book: &Book<'_>, caller: &Operator, bookings: &[Arc<Booking>]) -> Vec<BankBooking> {
+    let orders = Vec::from_iter(bookings.iter().flat_map(|it| it.all_orders()));
+    // An event that does not answer must not hide the list.
+    let transfers = book.transfers_of(orders).await.unwrap_or_default();
+    let has_texts = caller.role.may(Right::Refund) && bookings.iter().any(|it| !it.text.is_empty());
+    let master = has_texts
+        .then(|| book.admin.router().master_file().open().ok())
+        .flatten();
+    let map = book.admin.map();
+    let view = |booking: &Arc<Booking>| {
+        let mut shares = BTreeMap::from_iter(booking.orders.iter().map(|it| (*it, 0)));
+        for share in &booking.shares {
+            *shares.entry(share.order).or_default() += share.amount;
+        }
+        let orders = shares.into_iter().map(|((event, order), amount)| {
+            let entry = map
+                .sales
+                .get(&event.0)
+                .filter(|it| it.organiser == book.organiser);
+            BookingOrder {
+                event_id: event.0,
+                event_name: entry.map(|it| it.name.clone()).unwrap_or_default(),
+                order_id: id_text(order.0),
+                reference: transfers
+                    .get(&(event, order))
+                    .map(|it| it.reference.clone())
+                    .unwrap_or_default(),
+                amount,
+            }
+        });
+        let mut ids = booking.sources.iter().map(|it| &it.bank_id);
+        let text = master
+            .as_ref()
+            .and_then(|it| it.decrypt_secret(&text_context(booking), &booking.text));
+        BankBooking {
+            booking_id: id_text(booking.id),
+            account: booking.account.clone(),
+            bank_id: ids.find(|it| !it.is_empty()).cloned().unwrap_or_default(),
+            booked_on: date_of(booking.day).to_string(),
+            amount: booking.money.amount,
+            unassigned: booking.unassigned(),
+            currency: booking.money.currency().into(),
+            decimals: decimals(booking.money.currency()),
+            state: state_name(booking.status),
+            reason: booking.reason().map(reason_name),
+            text: text.unwrap_or_default(),
+            orders: orders.collect(),
+        }
+    };
+    bookings.iter().map(view).collect()
+}
+
+fn state_name(status: Status) -> &'static str {
+    match status {
+        Status::Open { .. } => "open",
+        Status::Recorded => "recorded",
+        Status::Refund => "refund",
+        Status::Cancelled => "cancelled",
+        Status::Replaced => "replaced",
+        Status::PaidBack => "paid_back",
+        Status::Dismissed => "dismissed",
+    }
+}
+
+fn reason_name(reason: Reason) -> &'static str {
+    match reason {
+        Reason::NoMatch => "no_match",
+        Reason::Similar => "similar",
+        Reason::Ambiguous => "ambiguous",
+        Reason::Duplicate => "possible_duplicate",
+        Reason::Returned => "returned",
+        Reason::Debit => "debit",
+        Reason::OtherEvent => "other_event",
+        Reason::Refused => "refused",
+    }
+}
+
+impl Admin {
+    /// Returns an issue for each organiser with open bookings. It names the event of the most urgent, or else the
+    /// organiser's newest.
+    pub(crate) async fn open_bookings(&self, caller: &Operator) -> Vec<Matter> {
+        if !caller.role.may(Right::ReadMoney) {
+            return Vec::new();
+        }
+        let names = self.organisers_visible_to(caller);
+        let reads = Vec::from_iter(
+            names
+                .into_iter()
+                .map(|it| self.open_bookings_of(it).boxed()),
+        );
+        join_all(reads).await.into_iter().flatten().collect()
+    }
+
+    async fn open_bookings_of(&self, organiser: String) -> Option<Matter> {
+        let (client, query) = (
+            self.organiser_client(),
+            ReadBook::Open { skip: 0, limit: 1 },
+        );
+        let read = client.query(&organiser, &query, Freshness::Any);
+        let excerpt = tokio::time::timeout(ATTENTION_TIMEOUT, read)
+            .await
+            .ok()?
+            .ok()?;
+        let map = self.map();
+        let named = excerpt
+            .bookings
+            .first()?
+            .orders
+            .iter()
+            .filter_map(|it| map.sales.get(&it.0.0));
+        let event = named
+            .chain(map.sales.values().rev())
+            .find(|it| it.organiser == organiser)?;
+        Some(Matter {
+            what: "bank_bookings",
+            count: excerpt.open_count.into(),
+            event_id: event.sale_id,
+            name: event.name.clone(),
+            starts_at: self.view(event).starts_at_local,
+        })
+    }
+}
