@@ -38,6 +38,7 @@ async function populate() {
     access: ["#/access", "/v1/keys"],
     halls: ["#/halls", `${of}/terms`],
     accounting: ["#/accounting", "/v1/reports/accounting"],
+    bank: ["#/bank", "/v1/bank/bookings"],
     till: ["#/till", "/v1/tills"],
     takings: ["#/till/takings", "/v1/takings"],
     account: ["#/account", "/v1/session"],

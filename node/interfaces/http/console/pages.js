@@ -20,6 +20,7 @@ export const PAGES = [
   { part: "orders", name: "orders", right: "orders:read", icon: "receipt", key: "o" },
   { part: "customers", name: "customers", right: "personal:read", icon: "user" },
   { part: "members", name: "members", right: "personal:read", icon: "card" },
+  { part: "bank", name: "bank", right: "money:read", icon: "sheet" },
   { part: "till", name: "till", right: "orders:read", icon: "money" },
   { part: "accounting", name: "accounting", right: "money:read", icon: "chart", key: "b" },
   { part: "halls", name: "halls", right: "events:manage", icon: "seat", group: "manage", key: "v" },

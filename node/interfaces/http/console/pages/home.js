@@ -46,8 +46,8 @@ function attentionPanel({ matters, matters_in_all, events_elsewhere }) {
   const items = matters.map(({ what, count, event_id, name, starts_at }) =>
     item(
       t(`matter.${what}`, { count }),
-      nameWithDate(name, starts_at),
-      `#/events/${event_id}${ISSUE_PAGES[what] ?? ""}`,
+      what === "bank_bookings" ? t("page.bank") : nameWithDate(name, starts_at),
+      what === "bank_bookings" ? `#/bank?event=${event_id}` : `#/events/${event_id}${ISSUE_PAGES[what] ?? ""}`,
     ),
   );
   return [

@@ -24,7 +24,7 @@ export const providerName = (provider) => (provider === "bank_transfer" ? t("ter
 
 /**
  * @param {number} amount
- * @param {Api["Tariff"]} tariff
+ * @param {{currency: string, decimals: number}} tariff
  */
 export const amountField = (amount, tariff) =>
   field(
@@ -43,7 +43,7 @@ export const amountField = (amount, tariff) =>
 
 /**
  * @param {string} typed
- * @param {Api["Tariff"]} tariff
+ * @param {{decimals: number}} tariff
  */
 export function readAmount(typed, tariff) {
   const amount = minorUnits(typed, tariff.decimals);

@@ -1,113 +1,16 @@
-// The bank transfers that an event awaits, and the bank statement that pays them.
+// The bank transfers that an event awaits.
 
 import { get, now, send, withQuery } from "../api.js";
-import { action, form, formDialog, notify, showMessage, submit } from "../ask.js";
+import { form, formDialog, notify, submit } from "../ask.js";
 import { badge, empty, panel } from "../components.js";
-import { bar, button, field, h, input, link, mutedText, select } from "../dom.js";
+import { bar, button, h, input, link, mutedText } from "../dom.js";
 import { buyerCell, editButton, openOrders } from "../order/open.js";
 import { table } from "../table.js";
-import { detail, money, t, time, toLocalTime } from "../text.js";
-import { amountField, amountOf, readAmount } from "./charges.js";
+import { money, t, time, toLocalTime } from "../text.js";
+import { amountField, readAmount } from "./charges.js";
+import { openUploadDialog } from "./statement.js";
 
 const SHOWN_MAX = 100;
-/** @type {Record<string, string>} The outcomes of a statement's lines with their tones, the most urgent first. */
-const OUTCOMES = {
-  returned: "bad",
-  unreadable: "bad",
-  similar: "warn",
-  ambiguous: "warn",
-  wrong_currency: "warn",
-  refund_due: "warn",
-  overpaid: "warn",
-  underpaid: "warn",
-  recorded_by_hand: "info",
-  no_match: "",
-  paid: "good",
-  already_recorded: "",
-};
-
-/**
- * @param {Page} page
- * @param {Api["Tariff"]} tariff
- * @param {Api["StatementLine"]} line
- */
-function statementLine({ path }, tariff, line) {
-  const { outcome, order_id, amount, booked_on } = line;
-  const reference = line.reference ?? "";
-  const advice = h(
-    "div",
-    { class: "stack" },
-    h("small", {}, outcome === "unreadable" ? detail(line.detail) : t(`payments.line.${outcome}.hint`, { reference })),
-  );
-  // The line's text only resembles an order's payment reference, so a person must confirm the match.
-  if (outcome === "similar" && line.currency === tariff.currency) {
-    advice.append(
-      bar(
-        action(
-          t("payments.line.confirm", { reference }),
-          async (key) => {
-            await send("POST", `${path}/bank-transfers/${order_id}/receipts`, { amount, booked_on }, key);
-            advice.replaceChildren(badge(t("payments.received.done"), "good"));
-          },
-          "small",
-        ),
-      ),
-    );
-  }
-  return h(
-    "div",
-    { class: "charge stack" },
-    bar(
-      line.currency && h("strong", {}, amountOf(amount, line, tariff)),
-      badge(t(`payments.line.${outcome}`), OUTCOMES[outcome]),
-      h("small", {}, booked_on ? time(booked_on, "UTC", "date") : t("payments.line", { number: line.line })),
-    ),
-    h("p", {}, line.text),
-    advice,
-  );
-}
-
-/**
- * @param {Page} page
- * @param {Api["Tariff"]} tariff
- */
-function openUploadDialog(page, tariff) {
-  const file = h("input", { type: "file", required: true, accept: ".xml,.csv,.tsv,.txt,.xlsx,.zip,.053" });
-  const dateOrders = [
-    ["", t("payments.dates.detect")],
-    ["day-first", t("payments.dates.day")],
-    ["month-first", t("payments.dates.month")],
-  ];
-  const fields = [
-    mutedText(t("payments.upload.hint")),
-    field(t("payments.upload.file"), file),
-    field(t("payments.dates"), select({ name: "date_order" }, dateOrders)),
-  ];
-  formDialog(t("payments.upload"), fields, async ({ date_order }, key) => {
-    const { lines } = await send(
-      "POST",
-      withQuery(`${page.path}/bank-transfers/statement`, { date_order }),
-      file.files?.[0] ?? "",
-      key,
-    );
-    const groups = Object.entries(OUTCOMES).map(([outcome, tone]) => {
-      const matchingLines = lines.filter((line) => line.outcome === outcome);
-      return (
-        matchingLines.length > 0 &&
-        h(
-          "details",
-          { open: ["bad", "warn"].includes(tone) },
-          h("summary", {}, `${t(`payments.line.${outcome}`)} (${matchingLines.length})`),
-          matchingLines.slice(0, SHOWN_MAX).map((line) => statementLine(page, tariff, line)),
-          matchingLines.length > SHOWN_MAX && mutedText(t("first.of", { shown: SHOWN_MAX, all: matchingLines.length })),
-        )
-      );
-    });
-    const result = h("div", {}, lines.length ? groups : mutedText(t("payments.upload.empty")));
-    showMessage(t("payments.upload.result"), result);
-    result.closest("dialog")?.addEventListener("close", () => page.signal.aborted || page.reload());
-  });
-}
 
 /**
  * @param {Page} page
@@ -197,7 +100,7 @@ export async function transfersPanel(page, tariff) {
     "",
   ];
   const actions =
-    may("money:refund") && button(t("payments.upload"), () => openUploadDialog(page, tariff), awaited ? "primary" : "");
+    may("money:refund") && button(t("payments.upload"), () => openUploadDialog(page), awaited ? "primary" : "");
   const searchBox = h("input", {
     type: "search",
     name: "search",
