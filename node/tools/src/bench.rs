@@ -13,6 +13,7 @@ use onsale::config::TlsConfig;
 use crate::local::{LocalCluster, Profile, Settings};
 
 mod baseline;
+mod books;
 mod customers;
 mod gate;
 mod loadgen;
@@ -125,6 +126,10 @@ pub struct Args {
     /// pause of the sale.
     #[arg(long, value_name = "SEATS", conflicts_with_all = ["workload", "against", "tls", "customers"], value_parser = clap::value_parser!(u32).range(1_000..=150_000))]
     revise: Option<u32>,
+    /// Instead of a workload, compare the nodes' CPU time for this many bank bookings, or invoices, with that for ten
+    /// times as many.
+    #[arg(long, value_name = "COUNT", conflicts_with_all = ["workload", "against", "tls", "customers", "revise", "slots", "data"], value_parser = clap::value_parser!(u32).range(10..=5_000))]
+    books: Option<u32>,
     /// In the page workload, keep selling up to this many orders, then cancel the event and time the refunds.
     #[arg(long, value_name = "ORDERS", value_parser = clap::value_parser!(u64).range(1..=150_000))]
     cancel_at: Option<u64>,
@@ -317,6 +322,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
 
 /// Runs the workload, and returns its report as text and as JSON.
 async fn run_workload(args: &Args) -> anyhow::Result<(String, String)> {
+    if let Some(count) = args.books {
+        return books::run(args, count).await;
+    }
     if let Some(seats) = args.revise {
         return revision::run(args, seats).await;
     }

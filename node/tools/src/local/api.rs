@@ -235,6 +235,14 @@ impl Api {
         Ok(())
     }
 
+    pub(crate) fn upload_statement(&self, csv: &str) -> anyhow::Result<serde_json::Value> {
+        let slow_api = Api {
+            agent: agent(CREATION_MAX),
+            ..self.clone()
+        };
+        slow_api.call(Method::Post, "/v1/bank/statements", csv.as_bytes())
+    }
+
     pub(crate) fn get_json(&self, path: &str) -> anyhow::Result<serde_json::Value> {
         self.call(Method::Get, path, b"")
     }

@@ -1,0 +1,151 @@
+//! `--books`: compares the nodes' CPU time for an organiser's records with that for ten times as many.
+//!
+//! Each measurement has a new cluster, and leaves out the time to prepare its orders.
+
+use std::cell::RefCell;
+use std::time::Duration;
+
+use anyhow::{Context as _, ensure};
+use bytes::Bytes;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use proto::channel::v1::StartPaymentRequest;
+use proto::channel::v1::payments_service_client::PaymentsServiceClient;
+use serde_json::json;
+use tokio::time::Instant;
+use tonic::service::interceptor::InterceptedService;
+
+use super::Args;
+use crate::load::call::{Call, Line};
+use crate::load::connect::{Bearer, MachineClock, connect};
+use crate::load::keys::IdGenerator;
+use crate::load::unary::{self, Sales};
+use crate::load::venue;
+use crate::local::LocalCluster;
+use crate::local::api::{self, NewEvent};
+
+const EVENTS: u32 = 10;
+const PRICES: &str = "currency = 'EUR'\ntax = 7\ntype = { id = 'adult' }\nprices = { Any = 50 }";
+const POLICY: &str = "[bank_transfer]\naccount_holder = 'Stadium'\niban = 'DE89370400440532013000'\npay_within = '1 h'";
+
+pub async fn run(args: &Args, count: u32) -> anyhow::Result<(String, String)> {
+    let (mut text, mut json) = (
+        String::new(),
+        json!({ "workload": "books", "count": count }),
+    );
+    let mut add = |name: &str, small: Duration, large: Duration| {
+        let [small, large] = [small, large].map(|it| it.as_secs_f64());
+        let ratio = large / small;
+        text += &format!(
+            "{name}: {small:.2} CPU seconds for {count}, {large:.2} for {}: {ratio:.1} times\n",
+            count * 10
+        );
+        json[name] = json!({ "small_cpu_s": small, "large_cpu_s": large, "ratio": ratio });
+    };
+    add(
+        "bookings",
+        bookings(args, count).await?,
+        bookings(args, count * 10).await?,
+    );
+    Ok((text, serde_json::to_string_pretty(&json)?))
+}
+
+fn cpu(local: &LocalCluster) -> Duration {
+    local.usage().iter().map(|it| it.cpu).sum()
+}
+
+/// Uploads five statements, each of which repeats the earlier ones. A tenth of the bookings match no order.
+async fn bookings(args: &Args, count: u32) -> anyhow::Result<Duration> {
+    let local = LocalCluster::start_async(args.settings()?).await?;
+    let (unmatched, orders) = (count / 10, count - count / 10);
+    let mut texts = start_transfers(args, &local, orders).await?;
+    texts.extend((0..unmatched).map(|it| format!("Donation {it}")));
+    let (api, before) = (local.api(), cpu(&local));
+    api::run_blocking(move || {
+        let mut file = String::from("Date,Amount,Currency,Reference\n");
+        let (mut paid, mut open) = (0, 0);
+        for (day, texts) in (1..).zip(texts.chunks(texts.len().div_ceil(5))) {
+            file.extend(texts.iter().map(|it| format!("2026-09-2{day},50.00,EUR,{it}\n")));
+            let report = api.upload_statement(&file)?;
+            paid += report["counts"]["paid"].as_u64().unwrap_or(0);
+            open = report["open"].as_u64().unwrap_or(0);
+        }
+        ensure!(
+            [paid, open] == [orders, unmatched].map(u64::from),
+            "{paid} of {orders} orders were paid, and {open} bookings are open instead of {unmatched}"
+        );
+        Ok(())
+    })
+    .await?;
+    Ok(cpu(&local) - before)
+}
+
+/// Returns the references of new orders that await a transfer.
+async fn start_transfers(
+    args: &Args,
+    local: &LocalCluster,
+    orders: u32,
+) -> anyhow::Result<Vec<String>> {
+    let api = local.api();
+    let (key, events) = api::run_blocking(move || {
+        // Only a fifth of an event's seats may await a transfer.
+        let plan = venue::plan("Stadium", orders / EVENTS / 200 + 1, 1_000);
+        let mut events = Vec::new();
+        for number in 0..EVENTS {
+            let event = NewEvent {
+                name: &format!("Match {number}"),
+                venue: "Stadium",
+                test_mode: false,
+                hold_ttl_s: 600,
+                plan: &plan,
+                dedupe: false,
+            };
+            let event = api.create_event(&event)?.event_id;
+            api.set_prices(event, PRICES)?;
+            api.set_policy(event, POLICY)?;
+            api.command(event, "open")?;
+            events.push(event);
+        }
+        Ok((api.create_partner("bench")?.key, events))
+    })
+    .await?;
+    let channel = connect(&local.net()?, &local.partner_addresses()[0]).await?;
+    let key = Bearer::new(&key).context("the node returned a malformed API key")?;
+    let channel = InterceptedService::new(channel, key);
+    let ids = RefCell::new(IdGenerator::new(
+        args.seed,
+        &(std::sync::Arc::new(MachineClock) as _),
+    ));
+    let start = |event_id: u64| {
+        ids.borrow_mut().tick(Instant::now());
+        let [hold, order] = [(); 2].map(|()| ids.borrow_mut().next_id());
+        let channel = channel.clone();
+        async move {
+            let place = Call::PlaceHold {
+                pass: String::new(),
+                hold,
+                buyer: hold,
+                ttl_s: 0,
+                lines: vec![Line::best(1)],
+            };
+            unary::send(Sales::new(channel.clone()), event_id, hold, &place).await?;
+            let request = StartPaymentRequest {
+                event_id,
+                idempotency_key: Bytes::copy_from_slice(&order),
+                hold_id: Bytes::copy_from_slice(&hold),
+                provider: domain::Payment::BANK_TRANSFER.into(),
+                ..Default::default()
+            };
+            let response = PaymentsServiceClient::new(channel)
+                .start_payment(request)
+                .await?;
+            let transfer = response.into_inner().payment.and_then(|it| it.transfer);
+            anyhow::Ok(transfer.context("the payment has no reference")?.reference)
+        }
+    };
+    let events = events.into_iter().cycle().take(orders as usize);
+    stream::iter(events)
+        .map(start)
+        .buffered(64)
+        .try_collect()
+        .await
+}
