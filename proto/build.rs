@@ -97,6 +97,7 @@ const ADDED_AFTER_0_3: &[&str] = &[
     "ExchangeDate",
     "GetBasket",
     "GetContact",
+    "GetInvoices",
     "GetRenewal",
     "GetWaitlistPlace",
     "GiveBackGift",

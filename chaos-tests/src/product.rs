@@ -16,6 +16,7 @@ pub(crate) mod fixture;
 pub mod generators;
 mod gift_cards;
 mod inventory;
+mod invoices;
 mod members;
 pub mod memory;
 pub(crate) mod messages;

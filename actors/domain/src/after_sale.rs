@@ -79,6 +79,8 @@ pub(crate) struct AfterSale {
     pub(crate) level_2_postings: BTreeSet<(OrderId, u32)>,
     /// The order number and the index of each entry with `OutboxTopic::is_level_2_invoicing`. Derived from the outbox.
     pub(crate) level_2_invoicing: BTreeSet<(u32, u32)>,
+    /// The time of the last invoice or credit note before log level 4. Derived from the outbox.
+    pub(crate) last_legacy_invoice_ms: Option<u64>,
     /// The orders that may need an invoice or a credit note after the current command, each with its contact and its
     /// number of reversals from before that command.
     pub(crate) to_invoice: BTreeMap<OrderId, (Option<u32>, usize)>,

@@ -19,6 +19,7 @@ pub struct Extensions {
     /// The event's parts in its organiser's shared promo codes.
     pub shares: Shares,
     pub corrections: Arc<crate::corrections::Corrections>,
+    pub invoices: Arc<crate::invoicing::FiledInvoices>,
     pub waitlist: crate::waitlist::Waitlist,
     pub moved: crate::reseating::MovedOrders,
     pub checkout_terms: Arc<crate::sale::checkout_terms::CheckoutTerms>,
@@ -48,6 +49,7 @@ stored!(Extensions:
     holders
     shares
     corrections
+    invoices
     waitlist
     moved
     checkout_terms

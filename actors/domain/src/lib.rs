@@ -92,6 +92,8 @@ mod image;
 pub mod import;
 pub mod invariants;
 pub mod inventory;
+#[doc(hidden)]
+pub mod invoicing;
 pub mod ledger;
 mod legacy;
 #[doc(hidden)]

@@ -19,6 +19,7 @@ macro_rules! stored_empty {
 pub mod bank;
 pub mod customers;
 pub mod halls;
+pub mod invoices;
 pub mod mappings;
 pub mod offers;
 pub mod series;
@@ -34,6 +35,7 @@ use crate::rejection::Rejection;
 use crate::rules::SaleRules;
 use crate::sale::Sale;
 use crate::stored::Stored;
+use crate::vault::Vault;
 use crate::venue::{Venue, VenueError};
 
 /// Events have IDs below this one, and organisers from here up to 2^53, which JSON still represents exactly.
@@ -46,6 +48,7 @@ pub struct Organiser {
     pub tills: Arc<tills::Tills>,
     pub bank: Arc<bank::Book>,
     pub halls: Arc<halls::Halls>,
+    pub invoices: Arc<invoices::Invoices>,
     pub mappings: mappings::Mappings,
     pub offers: offers::Offers,
     pub gift_cards: Arc<crate::gift_cards::Books>,
@@ -62,6 +65,7 @@ stored!(Organiser:
     tills
     bank
     halls
+    invoices
     offers
     gift_cards
     series
@@ -76,6 +80,11 @@ pub trait Query: Stored {
     type Output: Stored;
 
     fn run(&self, organiser: &Organiser) -> Self::Output;
+
+    /// Runs a query that also returns envelopes of the organiser's vault.
+    fn run_with_vault(&self, organiser: &Organiser, _: &Vault) -> Self::Output {
+        self.run(organiser)
+    }
 }
 
 /// A query that has a row in `queries!`.
@@ -91,9 +100,9 @@ macro_rules! queries (
 
         impl Organiser {
             /// Runs an encoded query. Returns `None` if it is unknown or malformed.
-            pub fn answer(&self, number: u32, query: &[u8]) -> Option<Vec<u8>> {
+            pub fn answer(&self, number: u32, query: &[u8], vault: &Vault) -> Option<Vec<u8>> {
                 match number {
-                    $( $number => Some(<$query>::from_bytes(query)?.run(self).to_bytes()), )+
+                    $( $number => Some(<$query>::from_bytes(query)?.run_with_vault(self, vault).to_bytes()), )+
                     _ => None,
                 }
             }
@@ -110,6 +119,8 @@ queries! {
     165 bank::ReadBook,
     5 halls::GetHall,
     6 halls::ListHalls,
+    145 invoices::GetInvoices,
+    146 invoices::ListInvoices,
     40 offers::ListOffers,
     41 offers::GetAllowance,
     42 offers::GetOfferCodes,

@@ -132,6 +132,7 @@ messages! {
     87 HoldAddOnsRequest => command::<pb::HoldAddOnsRequest>;
     88 GetRenewalRequest => query::<pb::GetRenewalRequest>;
     89 CheckMemberRequest => query::<pb::CheckMemberRequest>;
+    90 GetInvoicesRequest => query::<pb::GetInvoicesRequest>;
 }
 
 /// Decodes a message, and asserts that it survives a round trip.

@@ -351,6 +351,7 @@ fn samples_of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
                     .chain(services::attendance())
                     .chain(services::holders())
                     .chain(services::memberships())
+                    .chain(services::invoices())
                     .chain([domain::command::Service::LeaveTestMode { secret: [8; 32] }])
                     .chain(services::counter_sales())
                     .chain(services::gift_cards())

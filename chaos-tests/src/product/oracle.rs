@@ -72,6 +72,7 @@ pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<St
     }
     let found = Vec::from_iter(discrepancies(actors));
     if !has_lost_data {
+        violations.extend(super::invoices::check(actors));
         violations.extend(
             found
                 .iter()

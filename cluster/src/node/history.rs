@@ -90,6 +90,14 @@ impl Cluster {
         self.inner.fence.fencing().term.max(self.map().seizure.term)
     }
 
+    /// Returns the index at which the last restore began the logs, and the takeover term. One of them changes whenever
+    /// acknowledged entries may have been lost. Returns `None` until this node has loaded the root group.
+    #[doc(hidden)]
+    pub fn history(&self) -> Option<(u64, Term)> {
+        let applied = self.inner.replicas.get(ROOT_GROUP)?.status().applied;
+        (applied > 0).then(|| (crate::restore::first_index(applied), self.takeover_term()))
+    }
+
     /// Returns the node ID and incarnation ID of each member's data directory. No other cluster shares any of them.
     pub async fn incarnations(&self) -> BTreeSet<(NodeId, u64)> {
         let inner = &self.inner;

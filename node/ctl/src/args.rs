@@ -134,6 +134,9 @@ pub enum Noun {
     /// Manage personal data: purposes, retention, export and erasure.
     #[command(subcommand)]
     Privacy(super::privacy::Privacy),
+    /// List, export and download invoices and credit notes.
+    #[command(subcommand)]
+    Invoices(super::invoices::Verb),
     /// Find, merge, correct, export and erase customers.
     #[command(subcommand)]
     Customers(super::customers::Verb),

@@ -23,6 +23,7 @@ mod feature_flags;
 mod files;
 mod gift_cards;
 mod hall_move;
+mod invoices;
 mod leases;
 mod ledger;
 mod listing;
@@ -156,6 +157,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Orders { verb } => operations::orders(&client, verb, json)?,
         args::Noun::Holds { verb } => operations::holds(&client, verb, json)?,
         args::Noun::MasterKey(verb) => master_key::run(&client, verb)?,
+        args::Noun::Invoices(command) => invoices::run(&client, command)?,
         args::Noun::Customers(verb) => customers::run(&client, verb)?,
         args::Noun::GiftCards(args) => gift_cards::run(&client, args)?,
         args::Noun::Members(verb) => members::run(&client, verb)?,

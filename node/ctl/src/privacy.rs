@@ -121,7 +121,9 @@ fn render_terms(json: Value) -> Output {
 
 pub fn render_erased(json: Value) -> anyhow::Result<Output> {
     let erasure = report(json["erasure"].clone(), ERASURE_FIELDS, &[]).table;
-    let table = format!("erased: {}\n{erasure}", json["erased"]);
+    let kept = json["invoices_kept_until"].as_str();
+    let kept = kept.map_or(String::new(), |day| format!("invoices kept until: {day}\n"));
+    let table = format!("erased: {}\n{kept}{erasure}", json["erased"]);
     Ok(Output::new(&json, table)?.unchanged_if(json["erased"] == 0, "no personal data matches"))
 }
 

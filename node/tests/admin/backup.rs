@@ -8,6 +8,7 @@ mod conflicts;
 mod disaster;
 mod exchanges;
 mod health;
+mod invoices;
 mod latest;
 mod majority;
 mod million;

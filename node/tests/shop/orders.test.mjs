@@ -150,14 +150,14 @@ check(12, "a corrected address ends the old links and codes", async ({ language,
   // A correction adds a credit note and an invoice, and the first document keeps its number.
   const current = page.url().replace(/\/invoice.*/, "");
   const number = async (position) =>
-    new RegExp(`${id}-[0-9a-f-]{38}`).exec(await (await fetch(`${current}/invoice/${position}`)).text())[0];
+    Number(/(?:INV|REC|TEST)-(\d+)/.exec(await (await fetch(`${current}/invoice/${position}`)).text())[1]);
   const first = await number(1);
   await page.goto(`${current}/invoice`);
   await page.fill("[name=invoice_to]", "2 High Street");
   await submit(page);
   assert.deepEqual(
     await Promise.all([1, 2, 3].map(number)),
-    [1, 2, 3].map((position) => first.slice(0, -1) + position),
+    [1, 2, 3].map((position) => first + position - 1),
   );
 
   await page.goto(url("/orders"));

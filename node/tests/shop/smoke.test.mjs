@@ -100,6 +100,7 @@ async function afterSale(page, { url }, id, order) {
   for (const path of ["contact", "return", "give?place=1", "invoice"]) await open(page, `${order}/${path}`);
   await page.fill("[name=invoice_to]", "1 High Street");
   await submit(page);
+  await page.evaluate(() => fetch(`${location.pathname}/pdf`).then((response) => response.blob()));
 
   await open(page, `${order}/exchange`);
   await page.check("[name=category][value='3']");

@@ -103,6 +103,10 @@ impl AfterSale {
                 .filter(|(_, entry)| entry.what.is_level_2_invoicing())
                 .map(|(index, entry)| (entry.subject, index))
                 .collect(),
+            last_legacy_invoice_ms: (state.news.iter())
+                .filter(|it| matches!(it.what, super::OutboxTopic::Invoiced { .. }))
+                .filter_map(|it| (!it.has_stable_id()).then_some(it.at_ms))
+                .max(),
             to_invoice: Default::default(),
             header: state.desk,
             ledger: Ledger::new(state.providers, state.postings),

@@ -97,6 +97,7 @@ impl Sale {
                     .inspect(|_| self.notify_if_moved(order, entry.at_ms)),
             };
         }
+        self.keep_advance_invoice(order);
     }
 
     /// Returns the buying group that was stored for a new order.

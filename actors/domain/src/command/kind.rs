@@ -82,6 +82,7 @@ impl CommandKind {
             self,
             CommandKind::EraseEnvelopes
                 | CommandKind::ExpireEnvelopes
+                | CommandKind::ExpireInvoices
                 | CommandKind::RewrapEnvelopes
                 | CommandKind::EraseCustomers
         )

@@ -28,6 +28,7 @@ impl Sale {
         self.ticket_codes.clear();
         self.extensions.memberships = self.memberships().and_then(|it| it.without_orders());
         self.extensions.corrections = Default::default();
+        self.extensions.invoices = Default::default();
         self.clear_waitlist();
         self.reset_gift_cards();
         self.extensions.moved = Default::default();

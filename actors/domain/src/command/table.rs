@@ -362,6 +362,9 @@ commands! {
     142 DropUsedDiscounts "drop_used_discounts" Partner Frees Repeated Other 4 =>
         { hold: HoldId, inbox: crate::buyer_limits::Inbox }
         seasons: sale.check_unpinned_hold(*hold, partner), apply: sale.drop_used_discounts(partner, *hold, *inbox);
+    143 RecordInvoices "record_invoices" Leader Neither Repeated Other 4 =>
+        { resets: u32, orders: crate::invoicing::FiledInvoices }
+        seasons: Ok(()), apply: sale.record_invoices(*resets, orders);
     145 PayOut "pay_out" Operator Neither Remembered Other 3 =>
         { order: OrderId, amount: i64, tender: Tender }
         seasons: Ok(()), apply: sale.pay_out(*order, *amount, tender);
@@ -505,6 +508,15 @@ commands! {
     186 ResolveTakeover "resolve_takeover" Leader Frees Repeated Other 4 =>
         { epoch: u64, term: u64 }
         seasons: Ok(()), apply: sale.resolve_takeover(*epoch, *term, changes);
+    188 FileInvoices "file_invoices" Leader Neither Repeated Other 4 =>
+        { filing: Box<crate::organiser::invoices::Filing> }
+        seasons: Ok(()), apply: sale.file_invoices(filing);
+    189 ExpireInvoices "expire_invoices" Leader Neither Repeated Other 4 =>
+        { before_day: u32 }
+        seasons: Ok(()), apply: sale.expire_invoices(*before_day);
+    198 SetZeroRateReason "set_zero_rate_reason" Operator Neither Repeated Other 4 =>
+        { reason: String }
+        seasons: Ok(()), apply: sale.set_zero_rate_reason(reason);
     190 AppendToTill "append_to_till" Operator Neither Repeated Other 4 =>
         { change: Box<Session> }
         seasons: Ok(()), apply: sale.append_to_till(change);

@@ -45,7 +45,7 @@ impl Sale {
             GetCost::NUMBER => self.answer_as::<GetCost>(query, now_ms),
             QuoteTradeIn::NUMBER => self.answer_as::<QuoteTradeIn>(query, now_ms),
             GetProgress::NUMBER => self.answer_as::<GetProgress>(query, now_ms),
-            _ => self.organiser()?.answer(number, query),
+            _ => self.organiser()?.answer(number, query, &self.vault),
         }
     }
 

@@ -179,15 +179,21 @@ impl Sale {
         }
     }
 
-    pub(crate) fn new_invoice(&self, order: OrderId, customer: u32) -> Invoice {
-        let sections = self.sections_of(order).into_iter();
+    /// Returns the start of the first time slot among the sections, or else of the event.
+    pub(crate) fn service_at_ms(&self, sections: impl Iterator<Item = u16>) -> Option<u64> {
         let slots = sections.filter_map(|section| self.after_sale.timetable.slot(section));
-        let first_slot_ms = slots.map(|slot| slot.starts_ms).min();
+        slots
+            .map(|slot| slot.starts_ms)
+            .min()
+            .or(self.event_starts_ms())
+    }
+
+    pub(crate) fn new_invoice(&self, order: OrderId, customer: u32) -> Invoice {
         Invoice {
             kind: InvoiceKind::Invoice,
             at_ms: self.now_ms,
             customer,
-            service_at_ms: first_slot_ms.or(self.event_starts_ms()),
+            service_at_ms: self.service_at_ms(self.sections_of(order).into_iter()),
             amounts: self.paid_amounts(order),
             status: self.invoiced_order(order),
         }
@@ -220,6 +226,9 @@ impl Sale {
             let entry = OutboxEntry::new(self.level, self.now_ms, record.sold.index(), topic);
             // Append even without a destination, so that one added later can be rewound to this entry.
             self.after_sale.outbox.push(entry);
+            if !entry.has_stable_id() {
+                self.after_sale.last_legacy_invoice_ms = Some(entry.at_ms);
+            }
         }
         self.change_case(order, |case| {
             case.invoices.reserve_exact(1);

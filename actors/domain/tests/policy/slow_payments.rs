@@ -6,6 +6,7 @@
 
 mod bank_book;
 mod changes;
+mod invoices;
 
 use domain::after_sale::SlowPaymentStage::{self, *};
 use domain::after_sale::{Deal, OutboxTopic};

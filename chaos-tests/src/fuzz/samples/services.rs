@@ -289,6 +289,22 @@ pub(super) fn gift_cards() -> [Service; 4] {
 }
 
 #[rustfmt::skip] // A table.
+pub(super) fn invoices() -> [Service; 4] {
+    use domain::invoicing::{Draft, Filed, Source};
+    use domain::organiser::invoices::{Filing, Record};
+    let draft = Draft { source: Source::Void, is_credit_note: true, is_legacy: false, issued_at_ms: 1, service_at_ms: None, customer: None, amounts: Default::default() };
+    let document = Arc::new(draft.document(domain::ids::SaleId(1), OrderId(31)));
+    let filed = Filed { organiser: "Opera".into(), documents: vec![Arc::clone(&document)] };
+    let orders = vec![(0, vec![Record { document, refers_to: String::new(), customer: None }])];
+    [
+        Service::FileInvoices { filing: Box::new(Filing { history: (0, 0), series: String::new(), orders }) },
+        Service::RecordInvoices { resets: 0, orders: [(OrderId(31), Arc::new(filed))].into() },
+        Service::ExpireInvoices { before_day: 20_270_000 },
+        Service::SetZeroRateReason { reason: "Exempt".into() },
+    ]
+}
+
+#[rustfmt::skip] // One command a line.
 pub(super) fn memberships() -> [Service; 4] {
     use domain::memberships::{Member, MembershipChange, Plan, Term, Visit};
     let class = domain::price::ShortString::new("club").expect("a short word");

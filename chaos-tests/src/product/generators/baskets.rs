@@ -43,7 +43,7 @@ fn buy_basket(d: &Draw<'_>) -> Option<()> {
         date.send(Service::DescribeCheckout {
             order,
             hold: Some(hold),
-            contact: Some(d.person()),
+            contact: Some(crate::product::invoices::company(d)),
             holders: Vec::new(),
             group: 0,
         })?;

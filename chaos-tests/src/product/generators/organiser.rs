@@ -24,6 +24,7 @@ pub const GENERATORS: &[Generator] = &[
     (3, crate::product::bank::generate),
     (1, save_mapping),
     (4, crate::product::customers::generate),
+    (3, crate::product::invoices::generate),
     (4, crate::product::members::generate),
     (14, crate::product::gift_cards::generate),
     (5, run_admin_tasks),

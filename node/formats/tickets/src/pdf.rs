@@ -1,11 +1,12 @@
 //! PDF tickets, one on each A4 page. The caller supplies every text, already translated.
 //!
 //! `fonts` finds font files, `glyphs` selects and embeds their characters, and `subsets` caches what it embeds. `text`
-//! breaks lines, and `page` and `badges` are the layouts.
+//! breaks lines, and `page`, `badges` and `invoice` are the layouts.
 
 mod badges;
 mod fonts;
 mod glyphs;
+mod invoice;
 mod logo;
 mod page;
 mod subsets;
@@ -20,6 +21,8 @@ use pdf_writer::{Filter, Name, Pdf, Rect, Ref, TextStr};
 pub use self::badges::Badge;
 pub use self::fonts::{FontError, Fonts};
 use self::glyphs::Glyphs;
+#[doc(hidden)]
+pub use self::invoice::Invoice;
 pub use self::logo::Logo;
 use crate::draw::zlib;
 
@@ -107,6 +110,18 @@ impl Printer {
                 all.chunks(badges::PER_PAGE).nth(at)?,
                 glyphs,
             ))
+        })
+    }
+
+    #[doc(hidden)]
+    pub fn print_invoice(&self, content: &Invoice) -> Vec<u8> {
+        let document = Document {
+            language: &content.language,
+            organiser: &content.parties[0][1],
+            ..Document::default()
+        };
+        self.render(&document, Some(&content.title), None, &|at, glyphs| {
+            invoice::draw(content, at, glyphs)
         })
     }
 

@@ -462,6 +462,14 @@ impl AfterSaleService for AfterSale {
         privacy::erase(&self.port, request).await.map(Response::new)
     }
 
+    async fn get_invoices(
+        &self,
+        request: Request<pb::GetInvoicesRequest>,
+    ) -> RpcResult<pb::GetInvoicesResponse> {
+        let result = crate::corrections::get_invoices(&self.port, request).await;
+        result.map(Response::new)
+    }
+
     async fn get_contact(
         &self,
         request: Request<pb::GetContactRequest>,

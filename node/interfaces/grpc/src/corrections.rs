@@ -33,6 +33,22 @@ fn admit<'a, M>(
     Ok((call, order))
 }
 
+/// An order's invoices are open to the callers that may read its contact.
+pub(crate) async fn get_invoices(
+    port: &Port,
+    request: Request<pb::GetInvoicesRequest>,
+) -> Result<pb::GetInvoicesResponse, Status> {
+    let message = request.get_ref();
+    let (call, order) = admit(port, &request, message.event_id, &message.order_id)?;
+    let search = call.search().across_channels();
+    let part = search
+        .part(message.event_id, order)
+        .await
+        .map_err(search_error)?;
+    part.ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))?;
+    crate::invoices::get(port, message, order).await
+}
+
 pub(crate) async fn get(
     port: &Port,
     request: Request<pb::GetContactRequest>,

@@ -19,6 +19,7 @@ mod feed_position;
 mod gift_cards;
 mod guard;
 mod inventory;
+mod invoices;
 mod listener;
 mod members;
 mod meter;

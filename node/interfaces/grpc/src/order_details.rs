@@ -5,16 +5,14 @@
 
 use std::sync::Arc;
 
-use domain::after_sale::{EventStatus, GroupStage, InvoiceItem, InvoiceLine};
+use domain::after_sale::{EventStatus, GroupStage};
 use domain::command::TicketActions;
 use domain::ids::{OrderId, PartnerId, SaleId};
-use domain::price::List;
 use domain::rejection::Rejection;
 use domain::season::SeasonStatus;
 use domain::vault::Envelope;
 use domain::{Feature, Sale, Ticket};
 use onsale_api::privacy::Person;
-use onsale_api::text::id_text;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_engine::shops::is_own_shop;
@@ -25,7 +23,7 @@ use tonic::Status;
 
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{linearizable, parse_id};
-use crate::{Port, orders, status};
+use crate::{Port, invoices, orders, status};
 
 /// Actions are computed for at most this many tickets, because each ticket's checks scan its whole order.
 const ACTIONS_MAX: usize = 100;
@@ -63,11 +61,13 @@ pub(crate) async fn get(
         }
         Location::Local(replica) => {
             let is_own_shop = is_own_shop(port.router().cluster(), reader.partner);
+            let history = port.router().cluster().and_then(|it| it.history());
             let read = replica.read_now(move |sale, now_ms| {
                 check_readable(sale, id, reader.partner, is_own_shop)?;
                 let actions_at_ms = message.with_actions.then_some(now_ms);
                 let mut read =
                     EncryptedDetails::read(sale, event_id, id, reader.partner, actions_at_ms)?;
+                read.details.invoices = invoices::issued(sale, event_id, id, history);
                 if is_own_shop {
                     read.follow_correction(sale, id);
                 }
@@ -185,7 +185,6 @@ impl EncryptedDetails {
                 .and_then(|_| actors::codec::payment::status(sale, id, partner).ok()),
             contact_entry: entry_id(case.contact),
             tickets: actions.collect(),
-            invoices: invoices(sale, event_id, id),
             email_changes: case.email_changes,
             is_read_only,
             has_date_exchanges: Feature::Protocol.is_active_at(sale.level()),
@@ -263,12 +262,7 @@ impl EncryptedDetails {
             }
         }
         for (invoice, customer) in details.invoices.iter_mut().zip(self.customers) {
-            invoice.customer = decrypt(customer)?.map(|person| pb::Contact {
-                name: person.name,
-                invoice_to: person.invoice_to,
-                vat_number: person.vat_number,
-                ..Default::default()
-            });
+            invoice.customer = decrypt(customer)?.map(invoices::customer);
         }
         Ok(details)
     }
@@ -288,59 +282,4 @@ pub(crate) fn contact(person: Person) -> pb::Contact {
         answers: Vec::new(),
         vat_number: person.vat_number,
     }
-}
-
-fn invoices(sale: &Sale, event_id: u64, order: OrderId) -> Vec<pb::Invoice> {
-    let (documents, priced) = (sale.invoices(order), sale.price_of_order(order));
-    let list = priced.as_ref().map(|priced| &priced.by.list);
-    let id = |index: usize| format!("{event_id}-{}-{}", id_text(order.0), index + 1);
-    Vec::from_iter(documents.iter().enumerate().map(|(index, document)| {
-        let amounts = &document.amounts;
-        let taxes = amounts.by_rate().into_iter();
-        let lines = amounts.lines.iter().filter_map(|it| invoice_line(it, list));
-        let earlier = &documents[..index];
-        let previous_invoice = earlier.iter().rposition(|it| !it.is_credit_note());
-        pb::Invoice {
-            id: id(index),
-            refers_to: previous_invoice.map(id).unwrap_or_default(),
-            is_credit_note: document.is_credit_note(),
-            issued_at_ms: document.at_ms,
-            service_at_ms: document.service_at_ms.unwrap_or(0),
-            customer: None,
-            lines: lines.collect(),
-            lines_include_tax: !amounts.is_net,
-            taxes: taxes
-                .map(|(tax_ppm, it)| pb::InvoiceTax {
-                    tax_ppm,
-                    net: it.gross - it.tax,
-                    tax: it.tax,
-                })
-                .collect(),
-            total: amounts.total(),
-        }
-    }))
-}
-
-fn invoice_line(line: &InvoiceLine, list: Option<&List>) -> Option<pb::InvoiceLine> {
-    let (kind, name) = match line.item {
-        InvoiceItem::Ticket { kind, .. } => (
-            "ticket",
-            list.and_then(|it| Some(&it.types.get(usize::from(kind?))?.id)),
-        ),
-        InvoiceItem::Fee { index } => (
-            "fee",
-            list.and_then(|it| Some(&it.fees.get(usize::from(index))?.name)),
-        ),
-        InvoiceItem::Retained => ("retained", None),
-        InvoiceItem::ResalePremium => ("resale_premium", None),
-        InvoiceItem::Unitemised => ("other", None),
-        InvoiceItem::Tax => return None,
-    };
-    Some(pb::InvoiceLine {
-        kind: kind.into(),
-        name: name.cloned().unwrap_or_default(),
-        quantity: line.quantity,
-        amount: line.amount,
-        tax_ppm: line.rate_ppm,
-    })
 }

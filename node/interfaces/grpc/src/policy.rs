@@ -101,6 +101,7 @@ const fn row(method: usize) -> Policy {
         rpc::GET_ORDER_DETAILS => (Right::Sell, Scope::Event, CORE),
         rpc::LIST_ORDERS => (Right::Sell, Scope::Listing, Some(Holds)),
         rpc::GET_CONTACT | rpc::CORRECT_CONTACT => (Right::Sell, Scope::Event, CORE),
+        rpc::GET_INVOICES => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::DISOWN_ORDER => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::CHECK_MEMBER => (Right::Sell, Scope::Event, Some(Holds)),
         rpc::SEND_LINK => (Right::Sell, Scope::Event, Some(Holds)),

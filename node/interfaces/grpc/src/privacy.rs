@@ -253,6 +253,7 @@ pub(crate) async fn erase(
     let (call, findings) =
         SubjectCall::find(port, &request, request.get_ref().person.as_ref()).await?;
     let router = &*call.partners.router;
+    let kept_until = findings.keep_invoices(router).await.map_err(search_error)?;
     // Some events may already have erased their part, so every failure from here on is an unknown outcome.
     let mut commits = Vec::new();
     for round in findings.erasures(router) {
@@ -267,6 +268,7 @@ pub(crate) async fn erase(
     Ok(pb::EraseSubjectResponse {
         erased: findings.entries().len() as u32,
         receipt: receipt::write(&indexes),
+        invoices_kept_until: kept_until.unwrap_or_default(),
     })
 }
 

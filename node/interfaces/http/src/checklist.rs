@@ -1,16 +1,29 @@
 //! Handlers for the steps before an event goes on sale.
 
+use onsale_admin::money::invoices::missing_particulars;
 use onsale_api::checklist::{Checklist, LeftTestMode};
 use onsale_auth::role::Right::*;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use crate::call::{Call, Response};
 use crate::policy::needs;
 use crate::route_table::RouteTable;
 
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Checklist")]
+struct FullChecklist {
+    #[serde(flatten)]
+    checklist: Checklist,
+    /// What invoices lack: `zero_rate_reason`, or the profile's `name`, `address` or `vat_number`. Without those three,
+    /// buyers get receipts.
+    missing_for_invoices: Vec<&'static str>,
+}
+
 #[rustfmt::skip] // A table.
 pub fn routes(routes: &mut RouteTable) {
     routes.get("/v1/events/{event_id}/checklist", needs(ReadEvents), show)
-        .response::<Checklist>()
+        .response::<FullChecklist>()
         .summary("Returns what the event still needs before it goes on sale, and its links in the shop.");
     routes.post("/v1/events/{event_id}/leave-test-mode", needs(ManageEvents), leave_test_mode)
         .response::<LeftTestMode>()
@@ -19,8 +32,13 @@ pub fn routes(routes: &mut RouteTable) {
 
 async fn show(call: Call) -> Response {
     let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.checklist(event_id).await })
-        .await
+    call.reply(move |admin| async move {
+        Ok(FullChecklist {
+            checklist: admin.checklist(event_id).await?,
+            missing_for_invoices: missing_particulars(&admin, event_id).await?,
+        })
+    })
+    .await
 }
 
 async fn leave_test_mode(call: Call) -> Response {

@@ -32,6 +32,7 @@ mod hall_move;
 mod halls;
 mod health;
 mod imports;
+mod invoices;
 mod layout;
 mod leases;
 mod ledger;

@@ -75,6 +75,7 @@ pub(crate) fn table() -> RouteTable {
     table.add("Reports", crate::accounting::routes);
     table.add("Money", ledger::routes);
     table.add("Money", payments::routes);
+    table.add("Money", crate::invoices::routes);
     table.add("Money", crate::bank_transfers::routes);
     table.add("Money", crate::payment_accounts::routes);
     table.add("Money", crate::gift_cards::routes);

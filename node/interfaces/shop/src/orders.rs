@@ -14,6 +14,7 @@ mod ticket;
 mod ticket_card;
 
 pub use contact::{awaited_card, open_awaited};
+pub use invoice::advance_card;
 pub use qr::text_code;
 pub use recent::all as recent_orders;
 
@@ -40,6 +41,7 @@ pub fn routes(routes: &mut Routes) {
     routes.get("/o/{token}/invoice", contact::billing_page);
     routes.post("/o/{token}/invoice", contact::billing_page);
     routes.get("/o/{token}/invoice/{number}", invoice::page);
+    routes.get("/o/{token}/invoice/{number}/pdf", invoice::pdf);
     routes.public("/t/worker.js", 60, ticket::worker);
     routes.get("/t/{token}", ticket::page);
     routes.get("/t/{token}/gift", ticket::gift::page);

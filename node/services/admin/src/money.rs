@@ -8,6 +8,8 @@ pub mod bank_statements;
 pub mod bank_transfers;
 pub(crate) mod checkout;
 mod gift_cards;
+#[doc(hidden)]
+pub mod invoices;
 pub(crate) mod ledger;
 pub mod payment_accounts;
 pub mod payment_list;

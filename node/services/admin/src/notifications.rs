@@ -2,6 +2,7 @@
 
 mod context;
 pub mod dispatcher;
+mod invoice_pdf;
 mod invoices;
 mod links;
 mod mail_server;

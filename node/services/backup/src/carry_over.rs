@@ -123,6 +123,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
             }
             if SaleId(event).is_organiser() {
                 if let Some(last) = &changed {
+                    rewind::extensions::keep_later_vault(&mut state, last);
                     let notes = rewind::extensions::rewind(
                         &mut state.extensions,
                         last.extensions(),

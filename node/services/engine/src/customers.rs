@@ -20,7 +20,7 @@ use cluster::node::Indexes;
 use cluster::{Cluster, author};
 use domain::Feature;
 use domain::command::Service;
-use domain::ids::{IdempotencyKey, PartnerId, SaleId};
+use domain::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
 use domain::organiser::NumberedQuery;
 use domain::organiser::customers::{
     Contact, Customer, FindCustomers, Key, Lookup, NodeCall, Selection, Viewer,
@@ -32,6 +32,7 @@ use onsale_api::privacy::{Person, normalize};
 use proto::cluster::v1::call_actor_request::Call;
 use tokio::time::{Instant, sleep, timeout_at};
 
+use crate::invoices::{Invoices, OrderInvoices};
 use crate::organisers::{Freshness, Organisers};
 use crate::privacy::MasterKeys;
 use crate::routing::{ClusterRouter, CustomerService, Router};
@@ -52,6 +53,7 @@ pub struct Customers {
     cluster: Cluster,
     organisers: Organisers,
     progress: feed::Progress,
+    pub invoices: Arc<Invoices>,
 }
 
 /// A decrypted contact.
@@ -220,6 +222,7 @@ impl Customers {
     /// Starts the feed, and makes this node answer calls about customers.
     pub fn start(router: &Arc<ClusterRouter>, cluster: Cluster, organisers: Organisers) {
         let customers = Arc::new(Customers {
+            invoices: Invoices::start(Arc::clone(router), cluster.clone(), organisers.clone()),
             router: Arc::clone(router),
             cluster,
             organisers,
@@ -380,6 +383,25 @@ impl Customers {
         })
     }
 
+    /// Returns the invoices of those orders that have any, once the event's leader has filed them.
+    pub fn invoices_of(
+        &self,
+        event: SaleId,
+        orders: Vec<OrderId>,
+        replaces_receipt: bool,
+    ) -> BoxFuture<'_, Result<Vec<OrderInvoices>, Unavailable>> {
+        Box::pin(async move {
+            let call = NodeCall::Invoices {
+                orders,
+                replaces_receipt,
+            };
+            let bytes = retry(event, move || self.call(event, &call))
+                .boxed()
+                .await?;
+            Vec::from_bytes(&bytes).ok_or(Unavailable(event.0))
+        })
+    }
+
     fn call<'a>(
         &'a self,
         event: SaleId,
@@ -429,6 +451,16 @@ impl CustomerService for Customers {
                     .feed(&organiser, events, is_quick)
                     .await
                     .map(|()| Bytes::new()),
+                NodeCall::Invoices {
+                    orders,
+                    replaces_receipt,
+                } => {
+                    let found = self.invoices.read(event, orders, replaces_receipt).await;
+                    Ok(found
+                        .map_err(|_| FailureReason::NoLeader)?
+                        .to_bytes()
+                        .into())
+                }
                 NodeCall::Cards { selection } => self.read_cards(event, selection).await,
                 NodeCall::Benefit {
                     members,

@@ -33,6 +33,8 @@ pub mod gateway;
 pub mod hold_outcomes;
 pub mod input;
 #[doc(hidden)]
+pub mod invoices;
+#[doc(hidden)]
 pub mod master_key;
 pub mod monitoring;
 pub mod moves;

@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::{Arc, OnceLock};
 
 use domain::ids::{IdempotencyKey, PartnerId};
+use domain::organiser::invoices::Record;
 use futures::future::BoxFuture;
 use onsale_api::privacy::Person;
 use onsale_auth::OverLimit;
@@ -40,6 +41,12 @@ pub trait Notifications: Send + Sync {
     /// Returns whether any of the `listed` destinations sends email. If none is listed, the default is checked.
     fn sends_email(&self, organiser: &str, listed: &[String]) -> bool;
 
+    /// Returns the PDF of an invoice. This blocks.
+    #[doc(hidden)]
+    fn print_invoice(&self, _record: &Record, _customer: &Person) -> Option<Vec<u8>> {
+        None
+    }
+
     /// Renders an order of an event that this node leads, for its basket's email.
     #[doc(hidden)]
     fn render_section(
@@ -67,6 +74,11 @@ impl Notifier {
         self.0
             .get()
             .is_some_and(|it| it.sends_email(organiser, listed))
+    }
+
+    #[doc(hidden)]
+    pub fn print_invoice(&self, record: &Record, customer: &Person) -> Option<Vec<u8>> {
+        self.0.get()?.print_invoice(record, customer)
     }
 
     pub fn carries_paper(&self, destination: &str) -> bool {

@@ -481,6 +481,33 @@ impl Findings {
             .collect()
     }
 
+    /// Files the entries' invoices, which an erasure must not outrun. Returns the last day on which any is kept.
+    #[doc(hidden)]
+    pub async fn keep_invoices(
+        &self,
+        router: &dyn Router,
+    ) -> Result<Option<String>, SearchFailure> {
+        let Some(customers) = crate::customers::Customers::of(router) else {
+            return Ok(None);
+        };
+        let mut billed = BTreeMap::<u64, Vec<OrderId>>::new();
+        for ((event_id, _), entry) in &self.entries {
+            if !entry.person.invoice_to.is_empty() {
+                let orders = billed.entry(*event_id).or_default();
+                orders.extend(entry.kept.origin.order());
+            }
+        }
+        let mut until = None;
+        for (event_id, orders) in billed {
+            let found = customers.invoices_of(SaleId(event_id), orders, false).await;
+            for (_, records) in found.map_err(|it| SearchFailure::Unread(it.0))? {
+                let last = records.last().filter(|it| !it.0.document.heading.is_test);
+                until = until.max(last.map(|it| crate::invoices::kept_until(&it.0.document)));
+            }
+        }
+        Ok(until)
+    }
+
     /// Returns the commands that erase the entries, in rounds. A round may be sent only when the one before is done.
     ///
     /// Every other Raft group with personal data gets an empty command, which makes it scrub its files too. They may

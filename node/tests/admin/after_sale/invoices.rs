@@ -84,6 +84,9 @@ fn late_invoice_minus_credit_notes_equals_amount_paid() {
         [0, 9_000, "goodwill", "DE2", second],
     ]);
     assert_eq!(sent.iter().map(summary).collect::<Value>(), expected);
+    let [invoice, credit] = [2, 3].map(|at| &sent[at]["document"]);
+    assert!(invoice["number"].as_str().unwrap().ends_with('3'));
+    assert_eq!(credit["refers_to_number"], invoice["number"]);
     let lines = sent[3]["document"]["lines"].as_array().unwrap().iter();
     assert_eq!(
         Value::from_iter(lines.map(|it| json!([it["description"], it["amount"]]))),

@@ -41,6 +41,8 @@ fn cluster_continues_from_its_last_node() {
     }
     local.wait_ready(0, Duration::from_secs(60)).unwrap();
     assert_eq!(tickets(&local, event, &order), order["tickets"]);
+    let number = invoices::next_number(&local);
+    assert!(number.ends_with("-00001") && number != "REC-00001");
     sell(&local, event, 1);
     assert_eq!(sold(&local, event), 2);
     assert_ok(ctl(&local, &["nodes", "list"]), "Redundancy is reduced");

@@ -91,6 +91,7 @@ impl Row for Route {
             ("POST", "/v1/team") | (_, "/v1/identity-provider") => Some("403 FORBIDDEN"),
             (_, "/v1/profile" | "/v1/uploads" | "/v1/unused-uploads") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/tills/") => Some("404 UNKNOWN_TILL"),
+            (_, path) if path.starts_with("/v1/invoices") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/halls/") => Some("404 UNKNOWN_HALL"),
             (_, path) if path.starts_with("/v1/gift-cards") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/customers/") => Some("404 UNKNOWN_CUSTOMER"),
@@ -199,6 +200,9 @@ impl Route {
 
     /// Creates the resources that the path's parameters refer to, and returns the path with their IDs.
     fn filled_path(&self, node: &TestNode) -> String {
+        if self.path.contains("{invoice_id}") {
+            return self.invoice_path(node);
+        }
         // The event is created only if one of the path's parameters needs it.
         let event = std::cell::LazyCell::new(|| self.prepare_event(node));
         let parts = self.requested.split('/').map(|part| match part {
@@ -310,12 +314,31 @@ impl Route {
             ("POST", "/codes/import") => "?rule=guests",
             (_, "/v1/mail-server" | "/v1/mail-server/test") => "?organiser=Opera",
             ("GET", "/changes") => "?from=0",
+            (_, path) if path.starts_with("/v1/invoices") => "?organiser=Opera",
             (_, path) if path.starts_with("/v1/gift-cards") => "?organiser=Opera&test_mode=true",
             (_, "/v1/identity-provider") => "?organiser=Opera",
             (_, "/v1/profile" | "/v1/uploads" | "/v1/unused-uploads") => "?organiser=Opera",
             _ => "",
         };
         parts.collect::<Vec<_>>().join("/") + query
+    }
+
+    /// Invoices an order of a real event, because an organiser does not keep test documents.
+    fn invoice_path(&self, node: &TestNode) -> String {
+        let event = node.post("/v1/events?name=Aida&dedupe=true&organiser=Opera", HALL);
+        let event = event["event_id"].as_u64().unwrap();
+        node.put_on_sale(event);
+        let order = id_text(&node.order(best_hold(event, 1)));
+        let path = format!("/v1/events/{event}/orders/{order}");
+        let contact = r#"{"email": "ada@buyer.example", "billing_address": "Firm"}"#;
+        node.call_ok("PATCH", &format!("{path}/contact"), contact);
+        let list = node.get(&format!("{path}/invoices"));
+        let id = list["invoices"][0]["invoice_id"].as_str().unwrap();
+        if self.path.contains("{event_id}") {
+            format!("{path}/invoices/{id}/pdf")
+        } else {
+            format!("/v1/invoices/{id}/pdf?organiser=Opera")
+        }
     }
 
     /// Creates an event in the state that the request needs.
@@ -388,6 +411,7 @@ impl Route {
             }
             (_, "/season/holds") => return crate::admin::seasons::CART.into(),
             (_, "/season/orders") => json!({}),
+            (_, "/v1/invoices/settings") => json!({ "zero_rate_reason": "Exempt" }),
             (_, "/season/renewals") => {
                 let name = crate::admin::seasons::link_new_date(node, node.add_event(OPERA));
                 json!({ "previous_season": name, "until": "2098-01-01T12:00", "preview": true })

@@ -304,6 +304,7 @@ impl Row for Rpc {
             }
             "get_order_details" => for_event!(GetOrderDetailsRequest, order_id: order()),
             "check_member" => for_event!(CheckMemberRequest, mail: "ada@example.org".into()),
+            "get_invoices" => for_event!(GetInvoicesRequest, order_id: order()),
             "get_contact" => for_event!(GetContactRequest, order_id: order()),
             "correct_contact" | "disown_order" => {
                 let contact = pb::Contact {

@@ -68,6 +68,11 @@ pub enum NodeCall {
         channel: crate::ids::ChannelId,
         hold: Option<crate::ids::HoldId>,
     },
+    /// Files the orders' invoices, and returns them with the actor whose vault has their customers.
+    Invoices {
+        orders: Vec<OrderId>,
+        replaces_receipt: bool,
+    },
     /// Returns a list of [`Contact`].
     Read {
         selection: Selection,
@@ -94,7 +99,7 @@ stored!(ContactKind: 1 Order, 2 CancelledOrder, 3 AwaitedPayment, 4 Reservation,
     8 Queue, 9 Reminder);
 stored!(Viewer: partner all_orders);
 stored!(NodeCall: 1 Feed { organiser events is_quick }, 2 Read { selection viewer }, 3 Cards { selection },
-    4 Benefit { members channel hold });
+    4 Benefit { members channel hold }, 5 Invoices { orders replaces_receipt });
 stored!(Selection: 1 Numbers { numbers }, 2 Order { order }, 3 Words { text });
 
 /// A block whose contacts have yet to be decrypted.

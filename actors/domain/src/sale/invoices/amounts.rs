@@ -7,9 +7,10 @@
 use std::collections::BTreeMap;
 
 use crate::after_sale::{Fund, InvoiceAmounts, InvoiceItem, InvoiceLine, OrderMoney, TaxSubtotal};
-use crate::ids::OrderId;
-use crate::ledger::{Account, PostedShares, Shares};
-use crate::price::{WHOLE_PPM, prorate, sum};
+use crate::hold::Hold;
+use crate::ids::{ChannelId, OrderId};
+use crate::ledger::{Account, Parties, PostedShares, Shares};
+use crate::price::{List, Price, WHOLE_PPM, prorate, sum};
 use crate::sale::Sale;
 use crate::ticket::Ticket;
 
@@ -57,48 +58,43 @@ impl Sale {
         let taxes = taxes_in(&self.net_shares(order, &listed, funds, &[])?.posted());
         let price = list.reduced_to(&listed, funds, channel);
 
-        // Build one line for each ticket and each fee.
         let tickets = self.tickets(order).unwrap_or_default();
         let unitemised = core::iter::repeat(InvoiceItem::Unitemised);
         let items = tickets.iter().map(|it| item_of(self, it)).chain(unitemised);
-        let priced_items = items.zip(list.prices_with_tax_rates(&price));
-        let mut lines = Vec::from_iter(priced_items.map(|(item, taxed)| line(item, taxed)));
-        if !list.waives_fees(&price, channel) {
-            for charge in list.fee_lines(&price.tickets, channel) {
-                let index = list.fees.iter().position(|fee| fee == charge.fee)? as u16;
-                let taxed = (charge.amount, charge.fee.tax_ppm);
-                lines.push(line(InvoiceItem::Fee { index }, taxed));
-            }
-        }
-        // Divide the funds among the tax rates, and then among each rate's lines, so that the total is exact.
-        lines.sort_by_key(|line| line.rate_ppm);
-        let rates = lines
-            .chunk_by(|a, b| a.rate_ppm == b.rate_ppm)
-            .map(|group| {
-                let taxed = Vec::from_iter(group.iter().map(|line| (line.amount, line.rate_ppm)));
-                (group, list.gross(&taxed))
-            });
-        let mut amounts = InvoiceAmounts {
-            is_net: !list.taxes.included,
-            lines: Vec::new(),
+        itemised((list, &price, channel), items, funds, &taxes)
+    }
+
+    /// Returns the amounts that a hold's order will have once it is paid.
+    pub(crate) fn held_amounts(&self, hold: &Hold) -> Option<InvoiceAmounts> {
+        let priced = self.price_of_hold(hold.id)?;
+        let (list, mut price) = (&priced.by.list, (*priced.price).clone());
+        price.off.clear();
+        let parties = Parties {
+            policy: self.policy(),
+            partner: hold.partner,
+            channel: hold.channel,
+            referral: "",
         };
-        for (group, gross) in apportion(funds, rates) {
-            let rate_ppm = group.first()?.rate_ppm;
-            let tax = taxes.get(&rate_ppm).copied().unwrap_or(0);
-            let weights = group.iter().map(|line| (*line, line.amount));
-            for (line, amount) in
-                apportion(amounts.line_amount(TaxSubtotal { gross, tax }), weights)
-            {
-                amounts.lines.push(InvoiceLine { amount, ..line });
-            }
-            amounts.lines.push(InvoiceLine {
-                item: InvoiceItem::Tax,
-                rate_ppm,
-                quantity: 0,
-                amount: tax,
-            });
-        }
-        Some(amounts)
+        let taxes = taxes_in(&Shares::from_price(&price, list, &[], parties).posted());
+        let (heads, trip) = (
+            self.seating.primary_places(&hold.seats),
+            self.seating.trip_of(&hold.seats),
+        );
+        let tickets = (0..=u16::MAX)
+            .zip(self.places_of(&heads))
+            .zip(price.tickets.iter());
+        let items = tickets.map(|((place, at), paid)| InvoiceItem::Ticket {
+            place,
+            kind: Some(paid.kind),
+            section: at.section,
+            seat: at.seat,
+            last_section: self
+                .seating
+                .trip_in(at.section, trip)
+                .map_or(at.section, |_| self.seating.last_section(at.section, trip)),
+        });
+        let amounts = itemised((list, &price, hold.channel), items, price.total, &taxes)?;
+        Some(InvoiceAmounts::sum([(1, &amounts)]))
     }
 
     /// Splits the money that a return retains by tax rate. The order had the amounts `before`, and has `funds` left.
@@ -152,6 +148,51 @@ impl OrderMoney {
         parts.extend(taxes.into_keys().map(|rate| (rate, 0)));
         Vec::from_iter(sum_by_rate(parts.into_iter()))
     }
+}
+
+/// Builds one line for each ticket, fee and tax rate.
+fn itemised(
+    (list, price, channel): (&List, &Price, ChannelId),
+    items: impl Iterator<Item = InvoiceItem>,
+    funds: i64,
+    taxes: &BTreeMap<u32, i64>,
+) -> Option<InvoiceAmounts> {
+    let priced_items = items.zip(list.prices_with_tax_rates(price));
+    let mut lines = Vec::from_iter(priced_items.map(|(item, taxed)| line(item, taxed)));
+    if !list.waives_fees(price, channel) {
+        for charge in list.fee_lines(&price.tickets, channel) {
+            let index = list.fees.iter().position(|fee| fee == charge.fee)? as u16;
+            let taxed = (charge.amount, charge.fee.tax_ppm);
+            lines.push(line(InvoiceItem::Fee { index }, taxed));
+        }
+    }
+    // Divide the funds among the tax rates, and then among each rate's lines, so that the total is exact.
+    lines.sort_by_key(|line| line.rate_ppm);
+    let rates = lines
+        .chunk_by(|a, b| a.rate_ppm == b.rate_ppm)
+        .map(|group| {
+            let taxed = Vec::from_iter(group.iter().map(|line| (line.amount, line.rate_ppm)));
+            (group, list.gross(&taxed))
+        });
+    let mut amounts = InvoiceAmounts {
+        is_net: !list.taxes.included,
+        lines: Vec::new(),
+    };
+    for (group, gross) in apportion(funds, rates) {
+        let rate_ppm = group.first()?.rate_ppm;
+        let tax = taxes.get(&rate_ppm).copied().unwrap_or(0);
+        let weights = group.iter().map(|line| (*line, line.amount));
+        for (line, amount) in apportion(amounts.line_amount(TaxSubtotal { gross, tax }), weights) {
+            amounts.lines.push(InvoiceLine { amount, ..line });
+        }
+        amounts.lines.push(InvoiceLine {
+            item: InvoiceItem::Tax,
+            rate_ppm,
+            quantity: 0,
+            amount: tax,
+        });
+    }
+    Some(amounts)
 }
 
 /// Describes a ticket as it was bought, so that a credit note matches its invoice after a move to another hall.

@@ -6,7 +6,7 @@
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 
-use super::details::{Details, Holder};
+use super::details::{Billing, Details, Holder};
 use crate::order_link::OrderLink;
 use crate::prelude::*;
 use crate::questions::Answers;
@@ -16,8 +16,8 @@ const LIFETIME_MS: u64 = 30 * 86_400_000;
 /// The most payments that a basket can start, including those that were refused.
 const ATTEMPTS_MAX: u32 = 12;
 
-/// The contents of a link: the first part, the others, and the answers of all. Release 0.3 has only the first.
-type Sealed = (Basket, Vec<Basket>, Vec<Answers>);
+/// The contents of a link: the first part, the others, the answers and the billing details. Release 0.3 has only the first.
+type Sealed = (Basket, Vec<Basket>, Vec<Answers>, Billing);
 
 /// Identifies a hold, or the holds of a season ticket.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -138,9 +138,10 @@ impl BasketId {
 
 impl Basket {
     pub fn open(cx: &Context, token: &str) -> Result<Basket, Error> {
-        let Ok((first, others, answers)) = cx.unseal::<Sealed>(PURPOSE, token) else {
+        let Ok((mut first, others, answers, billing)) = cx.unseal::<Sealed>(PURPOSE, token) else {
             return cx.unseal(PURPOSE, token);
         };
+        first.details.billing = billing;
         let parts = [first].into_iter().chain(others).zip(answers);
         Basket::join(parts.map(|(part, answers)| Basket { answers, ..part })).ok_or(Error::BadLink)
     }
@@ -163,11 +164,13 @@ impl Basket {
                 name,
                 email,
                 provider,
+                billing,
                 ..
             }) = typed.clone()
             {
                 (part.details.name, part.details.email, part.details.provider) =
                     (name, email, provider);
+                part.details.billing = billing;
             }
         }
         let mut parts = parts.into_iter();
@@ -211,7 +214,8 @@ impl Basket {
         let expires_at_ms = self.reopened_ms.max(created_ms) + LIFETIME_MS;
         let events = self.parts().count();
         let answers = Vec::from_iter(self.parts().map(|part| part.answers.for_link(events)));
-        cx.seal(PURPOSE, &(self, &self.others, answers), expires_at_ms)
+        let sealed = (self, &self.others, answers, &self.details.billing);
+        cx.seal(PURPOSE, &sealed, expires_at_ms)
     }
 
     pub fn path(&self, cx: &Context) -> String {
@@ -342,7 +346,7 @@ mod tests {
         assert!(postcard::from_bytes::<Sealed>(&released).is_err());
         let basket: Basket = postcard::from_bytes(&released).unwrap();
         assert!(basket.id == BasketId::new(7, &[9]));
-        let sealed: Sealed = (basket.clone(), vec![basket], Vec::new());
+        let sealed: Sealed = (basket.clone(), vec![basket], Vec::new(), Billing::default());
         let bytes: Vec<u8> = postcard::to_extend(&sealed, Vec::new()).unwrap();
         assert!(bytes.starts_with(&released));
     }

@@ -17,12 +17,12 @@ pub fn read(cx: &Context) -> Vec<Basket> {
     let Some(token) = cx.cookie(BASKET_COOKIE) else {
         return Vec::new();
     };
-    if let Ok((_, parts)) = cx.unseal::<(BasketId, Vec<(Basket, Answers)>)>(PURPOSE, token) {
-        return Vec::from_iter(
-            parts
-                .into_iter()
-                .map(|(part, answers)| Basket { answers, ..part }),
-        );
+    type Sealed = (BasketId, Vec<(Basket, Answers, super::details::Billing)>);
+    if let Ok((_, parts)) = cx.unseal::<Sealed>(PURPOSE, token) {
+        return Vec::from_iter(parts.into_iter().map(|(mut part, answers, billing)| {
+            (part.answers, part.details.billing) = (answers, billing);
+            part
+        }));
     }
     // Release 0.3 stored only the ID. `overview` rebuilds a part that has no browser.
     Vec::from_iter(cx.unseal(PURPOSE, token).ok().map(|id| Basket {
@@ -69,7 +69,8 @@ pub fn write_with_details(cx: &Context, mut parts: Vec<Basket>) {
     let mut token = String::new();
     for cut in cuts {
         parts.iter_mut().for_each(cut);
-        let parts = Vec::from_iter(parts.iter().map(|part| (part, &part.answers)));
+        let parts = parts.iter();
+        let parts = Vec::from_iter(parts.map(|it| (it, &it.answers, &it.details.billing)));
         // An instance of release 0.3 reads the ID, and ignores the rest.
         token = cx.seal(PURPOSE, &(&latest, &parts), u64::MAX);
         if token.len() <= BYTES_MAX {

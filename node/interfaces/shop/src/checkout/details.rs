@@ -18,6 +18,16 @@ pub struct Details {
     pub provider: String,
     /// The ticket holders, in the order of the tickets.
     pub holders: Vec<Holder>,
+    /// The fields above are a released format, so a basket's link appends this.
+    #[serde(skip)]
+    pub billing: Billing,
+}
+
+/// The details for an invoice. They are empty if the buyer wants none.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Billing {
+    pub address: String,
+    pub vat_number: String,
 }
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -45,6 +55,10 @@ impl Details {
             address: text(&format!("{prefix}address"), TEXT_BYTES_MAX),
             provider: text("provider", NAME_MAX),
             holders,
+            billing: Billing {
+                address: text("invoice_to", TEXT_BYTES_MAX),
+                vat_number: text("vat_number", DOCUMENT_MAX),
+            },
         }
     }
 
@@ -99,6 +113,9 @@ impl FormErrors {
                         &format!("{prefix}address"),
                         cx.t("checkout.address_missing"),
                     ),
+                    Some(name @ ("invoice_to" | "vat_number")) => {
+                        self.add(name, cx.t(&format!("orders.invalid.{name}")));
+                    }
                     _ => {}
                 }
             }

@@ -363,6 +363,18 @@ impl Form<'_> {
                     .value(&details.name).error(problems.get("name")))
                 (Field::new(cx, "email", cx.t("checkout.email")).kind("email").autocomplete("email").required()
                     .max(254).hint(hint).value(&email).error(problems.get("email")))
+                @if held.parts().any(|part| part.price.total > 0) {
+                    details id="billing" open[details.billing != Default::default()] {
+                        summary { (cx.t("orders.invoice.wanted")) }
+                        div.stack {
+                            (Field::new(cx, "invoice_to", cx.t("orders.invoice.address")).multiline().max(400)
+                                .hint(cx.t("orders.invoice.address_hint")).value(&details.billing.address).error(problems.get("invoice_to")))
+                            (Field::new(cx, "vat_number", cx.t("orders.invoice.vat_optional")).max(DOCUMENT_MAX)
+                                .value(&details.billing.vat_number).error(problems.get("vat_number")))
+                            p class="small muted" { (cx.t("orders.data.invoices_stay")) }
+                        }
+                    }
+                }
                 (self.privacy_note(held.sale.offer.contact_use.as_ref()))
             }
         }

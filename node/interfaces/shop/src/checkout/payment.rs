@@ -305,6 +305,11 @@ fn contact(
     if mail.is_empty() {
         problems.add("email", cx.t("checkout.email_invalid"));
     }
+    let billing = &details.billing;
+    if *billing != Default::default() {
+        let missing = cx.t("orders.invalid.invoice_to");
+        problems.require(cx, "invoice_to", &billing.address, usize::MAX, missing);
+    }
     let mut paper_to = String::new();
     if held.hold.by_post {
         let missing = cx.t("checkout.address_missing");
@@ -324,6 +329,8 @@ fn contact(
         buyer_check: sign_in::buyer_check(cx, &mail),
         mail,
         paper_to,
+        invoice_to: billing.address.clone(),
+        vat_number: billing.vat_number.clone(),
         answers: answers::questionnaire(cx, basket, held)
             .check(cx, |field, error| problems.add(field, error)),
         ..Default::default()

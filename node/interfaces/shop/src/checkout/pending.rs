@@ -63,6 +63,11 @@ pub async fn show(
         notices.push(crate::terms::change_notice(cx, event, until_ms));
         has_moved |= until_ms.is_some();
     }
+    let mut invoices = html! {};
+    if transfer.is_some() {
+        let event_ids = Vec::from_iter(basket.parts().map(|part| part.id.event_id));
+        invoices = orders::advance_card(cx, &order, event_ids).await;
+    }
     let body = html! {
         div class="stack tight" {
             h1 { (title) }
@@ -78,6 +83,7 @@ pub async fn show(
             }
         }
         section.card { h2 { (cx.t("checkout.summary")) } (summary::totals(cx, basket, held)) }
+        (invoices)
         (orders::awaited_card(cx, &order))
         @if transfer.is_some() || has_moved {
             details.card.no-print {

@@ -96,16 +96,21 @@ pub fn awaited_card(cx: &Context, order: &Order) -> Markup {
     }
 }
 
-pub async fn address_page(cx: Context) -> Reply {
-    let order = match Order::open(&cx).await {
+/// Opens an order that is paid, or whose payment is awaited.
+async fn open_editable(cx: &Context) -> Result<Order, Error> {
+    Ok(match Order::open(cx).await {
         Err(Error::Refused(refusal)) if refusal.is("UNKNOWN_ORDER") => {
-            let awaited = open_awaited(&cx, OrderLink::read(&cx, cx.param("token"))?).await?;
+            let awaited = open_awaited(cx, OrderLink::read(cx, cx.param("token"))?).await?;
             Some(awaited)
                 .filter(|it| !it.contact.mail.is_empty())
                 .ok_or(Error::Refused(refusal))?
         }
         order => order?,
-    };
+    })
+}
+
+pub async fn address_page(cx: Context) -> Reply {
+    let order = open_editable(&cx).await?;
     if let Some(redirect) = order.require_owner(&cx) {
         return Ok(redirect);
     }
@@ -208,7 +213,7 @@ async fn reissue(cx: &Context, order: &Order) -> Result<(), Error> {
 }
 
 pub async fn billing_page(cx: Context) -> Reply {
-    let order = Order::open(&cx).await?;
+    let order = open_editable(&cx).await?;
     if let Some(redirect) = order.require_owner(&cx) {
         return Ok(redirect);
     }
@@ -227,7 +232,7 @@ pub async fn billing_page(cx: Context) -> Reply {
             (cx.t("orders.invoice.delivery"))
             @if order.details.season_event_id != 0 { " " (cx.t("orders.invoice.season")) }
         }
-        @if !order.details.invoices.is_empty() { p.muted.small { (cx.t("orders.invoice.correction")) } }
+        @if !order.contact.invoice_to.is_empty() { p.muted.small { (cx.t("orders.invoice.correction")) } }
     };
     let title = invoice::request_title(&cx, &order);
     show(&cx, &order, title, &problem, fields).await
@@ -246,8 +251,17 @@ async fn request_invoice(cx: &Context, order: &Order) -> Result<usize, Error> {
         ..order.contact.clone()
     };
     sign_in::limit_emails(cx, &contact.mail)?;
-    save(cx, order, contact).await?;
-    let documents = Order::open(cx).await?.details.invoices;
+    if order.details.order.is_some() {
+        save(cx, order, contact).await?;
+    } else {
+        cx.call(api::CorrectContactRequest {
+            event_id: order.link.event_id,
+            order_id: order.link.id(),
+            contact: Some(contact),
+        })
+        .await?;
+    }
+    let documents = invoice::documents(cx, order.link, true).await?;
     let index = documents.iter().rposition(|it| !it.is_credit_note);
     Ok(index.ok_or_else(|| invalid("invoice_to"))? + 1)
 }

@@ -1,43 +1,185 @@
-//! An invoice or a credit note as the engine issued it, laid out for printing.
+//! An invoice, a receipt or a credit note as the engine issued it: its page, its PDF, and the links to them.
 
-use super::{back_to_order, event, ticket_card};
-use crate::order_link::Order;
+use std::time::Duration;
+
+use super::{back_to_order, event};
+use crate::order_link::{Order, OrderLink, is_unsupported};
 use crate::prelude::*;
 
-pub fn title(cx: &Context, document: &api::Invoice) -> &'static str {
-    if document.is_credit_note {
-        cx.t("orders.invoice.credit_note")
-    } else {
-        cx.t("orders.invoice.title")
+/// The tickets of an order do not wait longer for its invoices.
+const LINKS_TIMEOUT: Duration = Duration::from_secs(2);
+
+fn title(cx: &Context, document: &api::Invoice) -> &'static str {
+    match (document.is_receipt, document.is_credit_note) {
+        (false, false) => cx.t("orders.invoice.title"),
+        (false, true) => cx.t("orders.invoice.credit_note"),
+        (true, false) => cx.t("orders.invoice.receipt"),
+        (true, true) => cx.t("orders.invoice.refund_receipt"),
     }
 }
 
 pub fn request_title(cx: &Context, order: &Order) -> &'static str {
-    if order.details.invoices.is_empty() {
+    if order.contact.invoice_to.is_empty() {
         cx.t("orders.invoice.request")
     } else {
         cx.t("orders.invoice.correct")
     }
 }
 
+/// Returns an order's documents, oldest first.
+pub async fn documents(
+    cx: &Context,
+    link: OrderLink,
+    replaces_receipt: bool,
+) -> Result<Vec<api::Invoice>, Error> {
+    let request = api::GetInvoicesRequest {
+        event_id: link.event_id,
+        order_id: link.id(),
+        pdf_of: 0,
+        replaces_receipt,
+    };
+    match cx.call(request).await {
+        Err(refusal) if is_unsupported(&refusal) => unnumbered(cx, link).await,
+        response => Ok(response?.invoices),
+    }
+}
+
+/// Until the cluster has finished its upgrade, it stores only the amounts. The rest comes from the present settings.
+async fn unnumbered(cx: &Context, link: OrderLink) -> Result<Vec<api::Invoice>, Error> {
+    let request = api::GetOrderDetailsRequest {
+        event_id: link.event_id,
+        order_id: link.id(),
+        with_actions: false,
+    };
+    let mut details = cx.call(request).await?;
+    let price = details.order.and_then(|it| it.price).unwrap_or_default();
+    let event = event(cx, link.event_id).await;
+    let seller = cx.profile(link.event_id, cx.language()).await;
+    for document in &mut details.invoices {
+        document.heading = Some(api::InvoiceHeading {
+            seller_name: seller.name.clone(),
+            seller_address: seller.address.clone(),
+            seller_vat_number: seller.vat_number.clone(),
+            event_name: cx.title(&event).into(),
+            time_zone: event.time_zone.clone(),
+            currency: price.currency.clone(),
+            decimals: price.decimals,
+            zero_rate_reason: String::new(),
+            is_test: event.test_mode,
+        });
+        for line in &mut document.lines {
+            line.description = cx.name(&event, &line.name).into();
+        }
+    }
+    Ok(details.invoices)
+}
+
+/// Links to the documents of an order in these events.
+pub async fn links(cx: &Context, link: OrderLink, event_ids: Vec<u64>) -> Markup {
+    let mut found = Vec::new();
+    for event_id in event_ids {
+        let link = if event_id == link.event_id {
+            link
+        } else {
+            link.related(event_id, &link.order_id)
+        };
+        if let Ok(Ok(documents)) =
+            tokio::time::timeout(LINKS_TIMEOUT, documents(cx, link, false)).await
+        {
+            found.push((cx.url(link.path(cx)), documents));
+        }
+    }
+    html! {
+        @for (path, documents) in found {
+            @for (index, document) in documents.iter().enumerate() {
+                a href={ (path) "/invoice/" (index + 1) } {
+                    (ui::icon("download")) (title(cx, document))
+                    @if document.number != document.id { " " (document.number) }
+                    " · " (money(cx, document, document.total))
+                }
+            }
+        }
+    }
+}
+
+/// Offers the invoices of an order whose bank transfer is awaited, if the seller can issue any.
+pub async fn advance_card(cx: &Context, order: &Order, event_ids: Vec<u64>) -> Markup {
+    let seller = cx.profile(order.link.event_id, cx.language()).await;
+    if order.contact.mail.is_empty() || seller.vat_number.is_empty() || seller.address.is_empty() {
+        return html! {};
+    }
+    let billed = if order.contact.invoice_to.is_empty() {
+        Vec::new()
+    } else {
+        event_ids
+    };
+    let links = links(cx, order.link, billed).await;
+    html! {
+        section.card.no-print id="invoices" {
+            h2 { (cx.t("orders.invoice.title")) }
+            div class="stack tight" { (links) a href={ (cx.url(order.link.path(cx))) "/invoice" } { (request_title(cx, order)) } }
+        }
+    }
+}
+
+/// Opens the order of the request's token, whether or not it is paid.
+async fn open(cx: &Context) -> Result<Order, Error> {
+    match Order::open(cx).await {
+        Err(Error::Refused(refusal)) if refusal.is("UNKNOWN_ORDER") => Ok(Order::open_contact(
+            cx,
+            OrderLink::read(cx, cx.param("token"))?,
+        )
+        .await?
+        .0),
+        order => order,
+    }
+}
+
+pub async fn pdf(cx: Context) -> Reply {
+    let (position, link) = (cx.id("number")?, open(&cx).await?.link);
+    let pdf_of = position.try_into().unwrap_or(0);
+    let response = cx
+        .call(api::GetInvoicesRequest {
+            event_id: link.event_id,
+            order_id: link.id(),
+            pdf_of,
+            replaces_receipt: false,
+        })
+        .await?;
+    let document = response.invoices.get((position as usize).wrapping_sub(1));
+    let name = format!(
+        "{}.pdf",
+        document
+            .filter(|_| !response.pdf.is_empty())
+            .ok_or(Error::NotFound)?
+            .number
+    );
+    Ok(Response::new("application/pdf", response.pdf).download(&name))
+}
+
 pub async fn page(cx: Context) -> Reply {
     let index = (cx.id("number")? as usize).wrapping_sub(1);
-    let order = Order::open(&cx).await?;
-    let document = order.details.invoices.get(index).ok_or(Error::NotFound)?;
-    let event = event(&cx, order.link.event_id).await;
-    let seller = cx.profile(event.event_id, cx.language()).await;
+    let order = open(&cx).await?;
+    let documents = documents(&cx, order.link, false).await?;
+    let document = documents.get(index).ok_or(Error::NotFound)?;
+    let heading = document.heading.as_ref().ok_or(Error::NotFound)?;
     let date = |at_ms: u64| {
         if at_ms == 0 {
             String::new()
         } else {
-            cx.date(at_ms, &event.time_zone)
+            cx.date(at_ms, &heading.time_zone)
         }
     };
+    let (number, refers_to) = if document.number.is_empty() {
+        (&document.id, &document.refers_to)
+    } else {
+        (&document.number, &document.refers_to_number)
+    };
     let facts = [
-        (cx.t("orders.invoice.id"), document.id.clone()),
-        (cx.t("orders.invoice.refers_to"), document.refers_to.clone()),
+        (cx.t("orders.invoice.id"), number.clone()),
+        (cx.t("orders.invoice.refers_to"), refers_to.clone()),
         (cx.t("orders.invoice.issued"), date(document.issued_at_ms)),
-        (cx.t("orders.invoice.service"), cx.title(&event).to_owned()),
+        (cx.t("orders.invoice.service"), heading.event_name.clone()),
         (
             cx.t("orders.invoice.service_date"),
             date(document.service_at_ms),
@@ -47,9 +189,10 @@ pub async fn page(cx: Context) -> Reply {
         (back_to_order(&cx, &order))
         article.card.invoice {
             h1 { (title(&cx, document)) }
-            @if event.test_mode { (ui::notice(Tone::Warning, cx.t("orders.invoice.test"))) }
+            @if heading.is_test { (ui::notice(Tone::Warning, cx.t("orders.invoice.test"))) }
+            @if document.is_receipt { p.muted { (cx.t("orders.invoice.not_an_invoice")) } }
             div.columns {
-                (party(&cx, cx.t("orders.invoice.seller"), [&seller.name, &seller.address, &seller.vat_number]))
+                (party(&cx, cx.t("orders.invoice.seller"), [&heading.seller_name, &heading.seller_address, &heading.seller_vat_number]))
                 @if let Some(to) = &document.customer {
                     (party(&cx, cx.t("orders.invoice.customer"), [&to.name, &to.invoice_to, &to.vat_number]))
                 }
@@ -57,16 +200,34 @@ pub async fn page(cx: Context) -> Reply {
             dl.ticket-facts {
                 @for (label, value) in facts { @if !value.is_empty() { div { dt { (label) } dd { (value) } } } }
             }
-            (amounts(&cx, &order, &event, document))
+            (amounts(&cx, document))
+            @if !heading.zero_rate_reason.is_empty() { p { (heading.zero_rate_reason) } }
+            @if document.is_advance { p.muted { (cx.t("orders.invoice.advance")) } }
         }
-        p.no-print.js-only { button.button.primary type="button" data-print { (ui::icon("print")) (cx.t("orders.print")) } }
+        @if document.number.is_empty() {
+            p.no-print.js-only { button.button.primary type="button" data-print { (ui::icon("print")) (cx.t("orders.print")) } }
+        } @else if document.customer.is_some() {
+            p.no-print { a.button.primary href={ (cx.path()) "/pdf" } { (ui::icon("download")) (cx.t("orders.invoice.pdf")) } }
+        } @else {
+            (ui::notice(Tone::Info, cx.t("orders.invoice.erased")))
+        }
     };
     Page::new(&cx, title(&cx, document))
-        .event(event.event_id)
+        .event(order.link.event_id)
         .narrow()
         .style("orders.css")
         .show(body)
         .await
+}
+
+fn money(cx: &Context, document: &api::Invoice, amount: i64) -> String {
+    let heading = document
+        .heading
+        .as_ref()
+        .filter(|it| !it.currency.is_empty());
+    heading
+        .map(|it| cx.money(amount, &it.currency, it.decimals))
+        .unwrap_or_default()
 }
 
 fn party(cx: &Context, role: &str, [name, address, vat_number]: [&str; 3]) -> Markup {
@@ -81,22 +242,12 @@ fn party(cx: &Context, role: &str, [name, address, vat_number]: [&str; 3]) -> Ma
     }
 }
 
-fn amounts(cx: &Context, order: &Order, event: &api::Event, document: &api::Invoice) -> Markup {
+fn amounts(cx: &Context, document: &api::Invoice) -> Markup {
     let percent = |ppm: u32| format!("{}%", f64::from(ppm) / 10_000.0);
     let describe = |line: &api::InvoiceLine| {
-        let ticket = order
-            .tickets
-            .iter()
-            .find(|ticket| ticket.ticket_type == line.name);
-        let unlisted = api::Ticket {
-            ticket_type: line.name.clone(),
-            ticket_type_name: line.name.clone(),
-            ..Default::default()
-        };
-        let name = ticket_card::type_name(cx, event, ticket.unwrap_or(&unlisted));
         cx.text(&format!("orders.invoice.line.{}", line.kind))
             .unwrap_or("{name}")
-            .replace("{name}", &name)
+            .replace("{name}", &line.description)
     };
     html! {
         table {
@@ -112,17 +263,17 @@ fn amounts(cx: &Context, order: &Order, event: &api::Event, document: &api::Invo
                     tr {
                         td { @if line.quantity != 0 { (line.quantity) " × " } (describe(line)) }
                         td { (percent(line.tax_ppm)) }
-                        td { (order.money(cx, line.amount)) }
+                        td { (money(cx, document, line.amount)) }
                     }
                 }
             }
         }
         dl.totals {
             @for rate in &document.taxes {
-                div { dt { (cx.t("orders.invoice.net")) " (" (percent(rate.tax_ppm)) ")" } dd { (order.money(cx, rate.net)) } }
-                div { dt { (cx.t("orders.tax")) " (" (percent(rate.tax_ppm)) ")" } dd { (order.money(cx, rate.tax)) } }
+                div { dt { (cx.t("orders.invoice.net")) " (" (percent(rate.tax_ppm)) ")" } dd { (money(cx, document, rate.net)) } }
+                div { dt { (cx.t("orders.tax")) " (" (percent(rate.tax_ppm)) ")" } dd { (money(cx, document, rate.tax)) } }
             }
-            div.total { dt { (cx.t("orders.total")) } dd { (order.money(cx, document.total)) } }
+            div.total { dt { (cx.t("orders.total")) } dd { (money(cx, document, document.total)) } }
         }
     }
 }

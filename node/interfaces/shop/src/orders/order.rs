@@ -36,6 +36,8 @@ pub async fn page(cx: Context) -> Reply {
     };
     let profile = cx.profile(link.event_id, cx.language());
     let (terms, dates, profile) = join3(terms, season_dates(&cx, &order), profile).await;
+    let invoiced = Vec::from_iter(order.details.invoices.first().map(|_| link.event_id));
+    let invoices = invoice::links(&cx, order.link, invoiced).await;
     let view = View {
         cx: &cx,
         order: &order,
@@ -83,7 +85,7 @@ pub async fn page(cx: Context) -> Reply {
             div.stack.no-print {
                 (view.actions())
                 @if has_tickets && order.details.is_read_only { p.muted { (cx.t("orders.contact.box_office")) } }
-                (view.money())
+                (view.money(&invoices))
                 (view.contact())
                 @if has_tickets && !terms.0.is_empty() { section.card { h2 { (cx.t("orders.terms")) } (terms) } }
             }
@@ -101,7 +103,8 @@ async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
     // The payment of a basket is in its first event.
     let (event_id, order_id) = (link.event_id, link.id());
     let basket = cx.call(api::GetBasketRequest { event_id, order_id }).await;
-    let first = basket.ok().and_then(|it| Some(it.parts.first()?.event_id));
+    let parts = basket.map(|it| it.parts).unwrap_or_default();
+    let first = parts.first().map(|it| it.event_id);
     if let Some(first) = first.filter(|first| *first != event_id) {
         return cx.redirect(link.related(first, &link.order_id).path(cx));
     }
@@ -126,11 +129,21 @@ async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
         (false, false) if is_slow => ("pending.debit.title", "pending.debit.overdue"),
         (false, _) => ("orders.unpaid.checking", "orders.unpaid.wait"),
     };
+    let mut invoices = html! {};
+    if is_over
+        && is_transfer
+        && let Ok((order, _)) = Order::open_contact(cx, link).await
+    {
+        let mut event_ids = vec![event_id];
+        event_ids.extend(parts.iter().skip(1).map(|it| it.event_id));
+        invoices = invoice::links(cx, order.link, event_ids).await;
+    }
     let should_poll = !is_over && (!is_slow || is_transfer);
     let body = html! {
         (ui::event_header(cx, event))
         h1 { (cx.t(title)) }
         p.lead role="status" { (cx.t(text)) }
+        @if !invoices.0.is_empty() { div class="card stack tight" { (invoices) } }
         @if is_over {
             div.row {
                 a.button.primary href=(cx.url("/orders")) { (cx.t("orders.title")) }
@@ -362,7 +375,7 @@ impl View<'_> {
         }
     }
 
-    fn money(&self) -> Markup {
+    fn money(&self, invoices: &Markup) -> Markup {
         let (cx, order, details) = (self.cx, self.order, &self.order.details);
         let Some(price) = &order.order.price else {
             return Markup::default();
@@ -392,11 +405,7 @@ impl View<'_> {
                     p.muted.small { (cx.t("orders.remaining_total")) }
                 }
                 div.order-menu {
-                    @for (index, document) in details.invoices.iter().enumerate() {
-                        a href={ (self.path) "/invoice/" (index + 1) } {
-                            (ui::icon("download")) (invoice::title(cx, document)) " · " (order.money(cx, document.total))
-                        }
-                    }
+                    (invoices)
                     @if price.total > 0 && !order.tickets.is_empty() && !order.contact.mail.is_empty() && !details.is_read_only {
                         a href={ (self.path) "/invoice" } { (ui::icon("plus")) (invoice::request_title(cx, order)) }
                     }

@@ -96,6 +96,7 @@ pub async fn erase(cx: Context) -> Reply {
         div.card {
             ul.facts {
                 li { (ui::icon("ticket")) span { (cx.t("orders.data.tickets_stay")) } }
+                li { (ui::icon("info")) span { (cx.t("orders.data.invoices_stay")) } }
                 li { (ui::icon("mail")) span { (cx.t("orders.data.no_emails")) } }
                 li { (ui::icon("alert")) span { (cx.t("orders.data.named_tickets")) } }
             }

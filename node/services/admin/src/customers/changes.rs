@@ -9,7 +9,7 @@ use domain::rejection::Rejection;
 use onsale_api::customers::CorrectedCustomer;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::Problem;
-use onsale_api::responses::{Applied, Erased, PersonalEntries};
+use onsale_api::responses::{Applied, ErasedPerson, PersonalEntries};
 use onsale_api::text::id_text;
 use onsale_engine::customers::{CONTACTS_MAX, address_key};
 use onsale_engine::routing::Router as _;
@@ -138,7 +138,7 @@ impl Admin {
             .await
     }
 
-    pub async fn erase_customer(&self, caller: &Operator, id: u128) -> Answer<Erased> {
+    pub async fn erase_customer(&self, caller: &Operator, id: u128) -> Answer<ErasedPerson> {
         self.erase_contacts(caller, &self.customer_entries(caller, id).await?)
             .await
     }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use domain::after_sale::{InvoiceItem, InvoiceKind, InvoiceLine, Reversal};
 use domain::ids::{PartnerId, SeatRef};
+use domain::invoicing::{Document, Seller};
 use domain::price::List;
 use domain::rejection::Rejection;
 use domain::sale::IssuedInvoice;
@@ -31,6 +32,10 @@ pub struct InvoiceDraft {
     customer: Option<Arc<Envelope>>,
     stored: WholeOrder,
     is_test: bool,
+    /// The order's numbered documents, and among them this one and the one that it refers to.
+    all_filed: Vec<Arc<Document>>,
+    filed: Option<Arc<Document>>,
+    filed_reference: Option<Arc<Document>>,
 }
 
 /// The details of an invoice that the sale does not store.
@@ -38,7 +43,8 @@ pub struct EventFacts<'a> {
     pub event_id: u64,
     pub map: &'a SeatMap,
     pub performance: &'a Performance,
-    pub seller: Value,
+    /// For the documents that are not filed, because the cluster's upgrade is unfinished.
+    pub seller: Seller,
 }
 
 /// Describes an event to a printer or an invoicing service. Times have the venue's offset.
@@ -61,7 +67,12 @@ impl InvoiceDraft {
         let stored = WholeOrder::of(sale, issued.order)
             .filter(|it| only.is_none_or(|only| only == it.order.partner))?;
         let customer = sale.vault().envelope(Some(issued.document.customer));
+        let all_filed = sale.filed_invoices(issued.order);
+        let filed = |index: Option<usize>| sale.filed_as(issued.order, index?, all_filed).cloned();
         Some(InvoiceDraft {
+            filed: filed(issued.number),
+            filed_reference: filed(issued.refers_to),
+            all_filed: all_filed.to_vec(),
             sequence: number + 1,
             order_number: sale.outbox_entry(number)?.subject,
             customer: customer.cloned(),
@@ -106,7 +117,15 @@ impl InvoiceDraft {
         }
         data["event_id"] = event.event_id.into();
         data["event"] = event_json(event.performance, &to.language);
-        data["seller"] = event.seller.clone();
+        let Seller {
+            name,
+            address,
+            vat_number,
+        } = self
+            .filed
+            .as_ref()
+            .map_or(&event.seller, |it| &it.heading.seller);
+        data["seller"] = json!({ "name": name, "address": address, "vat_number": vat_number });
         data["name"] = json!(to.name);
         data["to"] = json!(to.invoice_to);
         data["vat_number"] = json!(to.vat_number);
@@ -140,7 +159,7 @@ impl InvoiceDraft {
                 "tax_ppm": line.rate_ppm,
             }))
         });
-        json!({
+        let mut json = json!({
             // A document without a number uses its outbox position to make its ID unique.
             "id": number.map_or_else(|| format!("{}.{}", id(0), self.sequence), id),
             "kind": if document.is_credit_note() { "credit_note" } else { "invoice" },
@@ -155,7 +174,17 @@ impl InvoiceDraft {
             "taxes": taxes.collect::<Value>(),
             "lines_include_tax": !amounts.is_net,
             "lines": lines.collect::<Value>(),
-        })
+        });
+        if let Some(filed) = &self.filed {
+            json["id"] = json!(filed.id);
+            json["number"] = json!(filed.number);
+            json["refers_to"] = json!(self.filed_reference.as_ref().map(|it| &it.id));
+            json["refers_to_number"] =
+                json!(filed.previous_invoice(&self.all_filed).map(|it| &it.number));
+            json["is_receipt"] = json!(filed.heading.is_receipt);
+            json["zero_rate_reason"] = json!(filed.heading.zero_rate_reason);
+        }
+        json
     }
 
     /// Writes the fields that all order webhooks have, for the order as it was after this document.

@@ -430,6 +430,10 @@ fn invoice_facts(context: &RenderContext) -> EventFacts<'_> {
         event_id: context.event_id,
         map: &context.map,
         performance: &context.performance,
-        seller: json!({ "name": profile.name, "address": profile.address, "vat_number": profile.vat_number }),
+        seller: domain::invoicing::Seller {
+            name: profile.name.clone(),
+            address: profile.address.clone(),
+            vat_number: profile.vat_number.clone(),
+        },
     }
 }

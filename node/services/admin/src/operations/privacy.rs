@@ -155,6 +155,16 @@ impl Admin {
         caller: &Operator,
         query: SubjectQuery,
     ) -> Answer<responses::Erased> {
+        Ok(self.erase_person(caller, query).await?.erased)
+    }
+
+    /// Works like `erase_subject`, and also reports the invoices that are kept.
+    #[doc(hidden)]
+    pub async fn erase_person(
+        &self,
+        caller: &Operator,
+        query: SubjectQuery,
+    ) -> Answer<responses::ErasedPerson> {
         let (mut findings, router) = (self.find_person(caller, &query).await?, &**self.router());
         // An event that is being moved has a copy that no erasure reaches, and `scrub_indexes` fails for it. Wait for
         // the move to finish, and search again.
@@ -186,7 +196,7 @@ impl Admin {
         &self,
         caller: &Operator,
         contacts: &[(u64, u32)],
-    ) -> Answer<responses::Erased> {
+    ) -> Answer<responses::ErasedPerson> {
         self.erase_findings(&self.find_contacts(caller, contacts).await?)
             .await
     }
@@ -220,8 +230,9 @@ impl Admin {
         Search::new(router, knows_organiser, partner, until)
     }
 
-    async fn erase_findings(&self, findings: &Findings) -> Answer<responses::Erased> {
+    async fn erase_findings(&self, findings: &Findings) -> Answer<responses::ErasedPerson> {
         let router = &**self.router();
+        let invoices_kept_until = findings.keep_invoices(router).await.map_err(problem)?;
         // Some events may already have erased their part, so any later failure has an unknown outcome.
         let unknown = || {
             Problem::unknown_outcome()
@@ -240,9 +251,13 @@ impl Admin {
             .scrub_customers(router, &mut indexes)
             .await
             .map_err(|_| unknown())?;
-        Ok(responses::Erased {
+        let erased = responses::Erased {
             erased: findings.entries().len() as u32,
             erasure: self.scrub_report(&indexes),
+        };
+        Ok(responses::ErasedPerson {
+            erased,
+            invoices_kept_until,
         })
     }
 

@@ -7,11 +7,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actors::SaleHandle;
+use cluster::map::SaleEntry;
 use domain::Sale;
 use domain::command::Service;
-use domain::ids::{IdempotencyKey, OrderId};
+use domain::ids::{IdempotencyKey, OrderId, SaleId};
+use domain::organiser::invoices::KEEP_YEARS;
 use onsale_api::operation::{Answer, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::time_zone::Zone;
 use onsale_engine::archive::ArchiveSummary;
+use onsale_engine::customers::Customers;
 
 use crate::Admin;
 
@@ -26,6 +31,10 @@ impl Admin {
         let interval = Duration::from_secs(self.parts.settings.retention_every_s.into());
         loop {
             tokio::time::sleep(interval).await;
+            for organiser in self.map().organisers.values() {
+                // If it fails, it is still due in the next round.
+                let _retried = self.expire_invoices(organiser).await;
+            }
             for sale in self.router().sales.all() {
                 let event_id = sale.id().0;
                 let cluster = &self.parts.cluster;
@@ -85,11 +94,51 @@ impl Admin {
             if !is_due.map_err(|failure| self.read_failed(failure))? {
                 break;
             }
+            // The organiser must have the customers of the invoices first.
+            if let Some(customers) = Customers::of(&**self.router()) {
+                let filed = customers
+                    .invoices
+                    .file_from(&replica, Default::default())
+                    .await;
+                filed.map_err(|error| Problem::new(Reason::NoLeader, error.to_string()))?;
+            }
             let expire = Service::ExpireEnvelopes { starts_at_ms };
             self.run_service(event_id, IdempotencyKey(0), expire)
                 .await?;
         }
         self.drop_checkouts(event_id).await
+    }
+
+    /// Deletes the invoices whose retention has ended, if this node leads their organiser.
+    async fn expire_invoices(&self, organiser: &SaleEntry) -> Answer<()> {
+        let cluster = &self.parts.cluster;
+        let may_erase = cluster.leader(organiser.group) == Some(cluster.node_id())
+            && self.parts.components.wall.is_confirmed();
+        let Some(replica) = self
+            .router()
+            .assigned_actor(SaleId(organiser.sale_id))
+            .filter(|_| may_erase)
+        else {
+            return Ok(());
+        };
+        // A day later, the year has ended in every time zone.
+        let year = Zone::default()
+            .civil(self.confirmed_ms() as i64 - 86_400_000)
+            .year();
+        let before_day = (year as u32).saturating_sub(KEEP_YEARS) * 10_000;
+        for _ in 0..COMMANDS_MAX {
+            let first_day = self.read(&replica, |host, _| host.organiser()?.invoices.first_day());
+            if first_day.await?.is_none_or(|day| day >= before_day) {
+                break;
+            }
+            self.run_for_actor(
+                organiser.sale_id,
+                IdempotencyKey(0),
+                Service::ExpireInvoices { before_day },
+            )
+            .await?;
+        }
+        Ok(())
     }
 
     /// Erases the contact details that buyers entered for orders that they never paid.

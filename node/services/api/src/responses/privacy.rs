@@ -56,6 +56,16 @@ pub struct PersonalEntry {
     pub texts: BTreeMap<String, String>,
 }
 
+#[doc(hidden)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Erased")]
+pub struct ErasedPerson {
+    #[serde(flatten)]
+    pub erased: Erased,
+    /// If the person has invoices, the last day on which the organiser keeps them, encrypted and outside search.
+    pub invoices_kept_until: Option<String>,
+}
+
 #[derive(Serialize, JsonSchema)]
 pub struct Erased {
     /// The number of entries that this request erased.

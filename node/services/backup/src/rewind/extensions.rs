@@ -30,6 +30,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         memberships,
         // The entries are undone, and reinstated with their orders. The secret of the codes is kept.
         gift_cards,
+        // Undone. The organiser keeps the documents, and the event copies them again.
+        invoices: _,
         // Undone, with the contacts that they describe.
         corrections: _,
         organiser,
@@ -91,6 +93,16 @@ pub fn keep_closed_sections(base: &mut ActorState, last: &Extensions) {
     }
 }
 
+/// Gives an organiser its later vault, which has the customers of the invoices that are kept.
+pub fn keep_later_vault(base: &mut ActorState, last: &Sale) {
+    let mut vault = last.actor_state().sale.vault;
+    for entry in vault.iter_mut().flat_map(|it| &mut it.kept).flatten() {
+        // Entries must stay in the order of log time, which goes back.
+        entry.at_ms = entry.at_ms.min(base.now_ms);
+    }
+    base.vault = vault;
+}
+
 fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
     let mut notes = base.rewind_records(last);
     let Organiser {
@@ -112,9 +124,18 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
         customers,
         // Kept, so that nothing is spent twice. The resolver removes the credits that the events have lost.
         gift_cards,
+        // Kept, because buyers have them.
+        invoices,
         // Kept, because their events are.
         membership_plans,
     } = base;
+    if let later @ 1.. = last.invoices.count().saturating_sub(invoices.count()) {
+        notes.push(format!(
+            "kept: {later} later invoices and credit notes of organiser {name:?}. Tell its \
+             accountant of any whose orders you do not reinstate"
+        ));
+    }
+    *invoices = Arc::clone(&last.invoices);
     *customers = Arc::clone(&last.customers);
     *gift_cards = Arc::clone(&last.gift_cards);
     *mappings = Arc::clone(&last.mappings);
@@ -152,6 +173,7 @@ pub fn settings_of(last: Extensions) -> Extensions {
         baskets: Arc::default(),
         add_ons: None,
         corrections: Arc::default(),
+        invoices: Arc::default(),
         organiser: None,
         memberships: last.memberships.and_then(|it| it.without_orders()),
         gift_cards: last.gift_cards.map(|it| it.without_orders()),
@@ -190,6 +212,7 @@ pub fn reinstate(
         checkout_terms,
         exchange_requests,
         corrections,
+        invoices,
         baskets,
         add_ons,
         // `reapply::hall_move` has merged it.
@@ -218,6 +241,7 @@ pub fn reinstate(
         merged.reinstate_memberships(memberships);
     }
     merged.reinstate_corrections(corrections, changed);
+    merged.merge_filed_invoices(invoices);
     merged.reinstate_season_cards(season_cards);
     merged.reinstate_renewals(renewals, changed);
     merged.reinstate_checkout_terms(checkout_terms, changed);

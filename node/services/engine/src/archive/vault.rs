@@ -30,6 +30,7 @@ pub struct VaultSummary {
     tags: Box<[u32]>,
     /// What the organiser's customers must have of it.
     pub(crate) mirror: Mirror,
+    pub(crate) has_unfiled_invoices: bool,
 }
 
 impl VaultSummary {
@@ -42,12 +43,18 @@ impl VaultSummary {
             has_unfolded: vault.tagged(Tags::UNFOLDED, 0).next().is_some(),
             tags: tags.into_iter().collect(),
             mirror: Mirror::default(),
+            has_unfiled_invoices: false,
         }
     }
 
     pub(crate) fn with_mirror(self, sale: &Sale) -> VaultSummary {
         let mirror = sale.customer_mirror();
-        VaultSummary { mirror, ..self }
+        let unfiled = sale.orders_to_file(&mut Default::default(), false);
+        VaultSummary {
+            mirror,
+            has_unfiled_invoices: !unfiled.is_empty(),
+            ..self
+        }
     }
 
     pub(crate) fn may_have(&self, tag: Tag) -> bool {

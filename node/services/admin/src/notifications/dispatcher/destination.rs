@@ -9,8 +9,9 @@ use domain::command::Service;
 use domain::ids::PartnerId;
 use onsale_api::privacy::Person;
 use onsale_auth::breaker::Breaker;
+use onsale_engine::customers::Customers;
 use onsale_engine::privacy::Decryptor;
-use onsale_engine::routing::ClusterRouter;
+use onsale_engine::routing::{ClusterRouter, Router as _};
 use post::{Adapter, DeliveryError, DestinationConfig, EmailSection, Notification, PayloadKind};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::{Instant, sleep_until};
@@ -74,6 +75,26 @@ pub fn is_webhook(config: &DestinationConfig) -> bool {
     config.service.is_none() && !config.to.to_ascii_lowercase().starts_with("smtp")
 }
 
+impl EventState {
+    /// Makes sure that the document of an outbox entry has its number.
+    async fn file_invoice(&self, index: u32) -> anyhow::Result<()> {
+        if !domain::Feature::InvoiceDocuments.is_active_at(self.router.log_level()) {
+            return Ok(());
+        }
+        let customers =
+            Customers::of(&*self.router).ok_or_else(|| anyhow::anyhow!("the node is starting"))?;
+        let due = self.sale.read(move |sale| {
+            let order = sale.nth_order(sale.outbox_entry(index)?.subject)?;
+            sale.needs_filing(order).then_some(order)
+        });
+        let due = due.await?;
+        customers
+            .invoices
+            .file(&self.sale, due.as_slice(), false)
+            .await
+    }
+}
+
 impl Destination {
     pub fn new(
         (config, adapter): post::Destination,
@@ -122,6 +143,12 @@ impl Destination {
             PayloadKind::Mail => threads.acquire_owned().await.ok(),
             _ => None,
         };
+        if kind == PayloadKind::Invoices {
+            event
+                .file_invoice(job.sequence - 1)
+                .await
+                .map_err(unavailable)?;
+        }
         // Reading only now lets a correction or an erasure apply to a message that has waited.
         let draft = event.sale.read(move |sale| {
             // Sequence numbers start at 1, and outbox indexes at 0. Resetting a test sale makes its messages obsolete.

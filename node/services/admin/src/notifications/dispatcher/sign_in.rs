@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use domain::after_sale::hash_key;
 use domain::ids::{IdempotencyKey, PartnerId};
+use domain::organiser::invoices::Record;
+use onsale_api::privacy::Person;
 use onsale_auth::RateLimit;
 use onsale_auth::breaker::BreakerState;
 use onsale_engine::notifier::{NotQueued, Notifications, SignInEmail};
@@ -42,6 +44,10 @@ impl Default for SignIns {
 }
 
 impl Notifications for Dispatcher {
+    fn print_invoice(&self, record: &Record, customer: &Person) -> Option<Vec<u8>> {
+        Some(self.resources.print_invoice(record, customer))
+    }
+
     fn queue_sign_in(&self, email: SignInEmail) -> Result<(), NotQueued> {
         let destination = self
             .sign_in_destination(&email.organiser)

@@ -59,6 +59,7 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         // It only accepts changes that were refused before.
         PlanRevisions => vec![],
         // Stored orders get their customers in the background, and do not change.
+        InvoiceDocuments => vec![],
         Customers => vec![],
         // It makes a difference only after a jump of the clock.
         ProvisionalTime => vec![],

@@ -1,0 +1,320 @@
+//! Turns a sale's drafts into documents, with the seller and the wording of the moment. It does no network I/O.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use cluster::map::Map;
+use domain::after_sale::InvoiceItem;
+use domain::ids::{OrderId, PartnerId, SaleId, SeatRef};
+use domain::invoicing::{Document, Draft, Heading, Seller, Source, customer_digest};
+use domain::organiser::invoices::{History, Record};
+use domain::rejection::Rejection;
+use domain::sale::PriceWithList;
+use domain::vault::{Envelope, Tags};
+use domain::{BankTransfer, Sale};
+use onsale_api::privacy::Person;
+use onsale_api::text::id_text;
+use proto::channel::v1::SeatMap;
+
+use super::event_copy;
+use crate::performance::Performance;
+use crate::privacy::MasterKeyFile;
+use crate::profile::Profile;
+use crate::seat_names::ticket_seat_name;
+
+/// One read of an order.
+pub(super) struct OrderFacts {
+    pub id: OrderId,
+    /// The organiser's documents.
+    pub filed: Vec<Record>,
+    /// The number of documents in the event's copy.
+    pub recorded: Option<usize>,
+    /// The documents that only the event has: those of a test, and those that the organiser has lost.
+    missing: Vec<Record>,
+    drafts: Vec<Draft>,
+    price: Option<PriceWithList>,
+    transfer: Option<(BankTransfer, i64)>,
+    is_for_gift_cards: bool,
+}
+
+pub(super) struct Composer {
+    pub organiser: SaleId,
+    pub performance: Performance,
+    pub master: Arc<MasterKeyFile>,
+    pub seats: Arc<SeatMap>,
+    pub seller: Seller,
+    pub zero_rate_reason: String,
+    pub history: History,
+    pub is_test: bool,
+}
+
+pub fn seller(map: &Map, organiser: &str) -> Seller {
+    let Profile {
+        name,
+        address,
+        vat_number,
+        ..
+    } = Profile::listed(map, organiser);
+    Seller {
+        name,
+        address,
+        vat_number,
+    }
+}
+
+/// Returns a date as `Document::day` has it.
+pub fn day_number(date: jiff::civil::Date) -> u32 {
+    date.year().max(0) as u32 * 10_000 + date.month() as u32 * 100 + date.day() as u32
+}
+
+/// Returns the ID of the document that follows `earlier` others. After a loss of data, a lost document may have had
+/// that position, so the time of issue is added.
+pub fn document_id(
+    (event_id, order): (u64, OrderId),
+    earlier: usize,
+    draft: &Draft,
+    history: History,
+) -> String {
+    let id = format!("{event_id}-{}-{}", id_text(order.0), earlier + 1);
+    if draft.is_legacy || history == History::default() {
+        id
+    } else {
+        format!("{id}.{}", draft.issued_at_ms)
+    }
+}
+
+impl OrderFacts {
+    pub fn read(
+        sale: &Sale,
+        id: OrderId,
+        filed: Vec<Record>,
+        replaces_receipt: bool,
+        now_ms: u64,
+    ) -> OrderFacts {
+        let mut missing = event_copy(sale, id);
+        missing.retain(|own| {
+            filed
+                .iter()
+                .all(|it| it.document.number != own.document.number)
+        });
+        let documents = Vec::from_iter(
+            filed
+                .iter()
+                .chain(&missing)
+                .map(|it| Arc::clone(&it.document)),
+        );
+        let reissues = replaces_receipt && documents.last().is_some_and(|it| it.heading.is_receipt);
+        let mut drafts = sale.invoice_drafts(id, &documents, reissues);
+        let mut price = sale.price_of_order(id);
+        for draft in &mut drafts {
+            // The log time of an idle event may be days old.
+            if reissues {
+                draft.issued_at_ms = now_ms;
+            }
+            if let Source::Advance { hold } = draft.source {
+                (draft.issued_at_ms, price) = (now_ms, sale.price_of_hold(hold));
+            }
+        }
+        OrderFacts {
+            recorded: sale
+                .extensions()
+                .invoices
+                .get(&id)
+                .map(|it| it.documents.len()),
+            transfer: sale
+                .payment(id)
+                .and_then(|it| Some((it.transfer()?.clone(), it.money.amount))),
+            is_for_gift_cards: sale.sells_gift_cards(),
+            id,
+            filed,
+            missing,
+            drafts,
+            price,
+        }
+    }
+}
+
+impl Composer {
+    /// Returns the organiser's documents of an order, followed by those that it lacks.
+    pub fn complete(&self, order: &OrderFacts) -> Result<Vec<Record>, Rejection> {
+        let mut records = order.filed.clone();
+        for record in &order.missing {
+            let (customer, _) = self.customer(record.customer.as_ref())?;
+            records.push(Record {
+                customer,
+                ..record.clone()
+            });
+        }
+        for draft in &order.drafts {
+            // Without the seller's particulars it would be a receipt, for money that has not arrived.
+            if self.seller.is_complete() || !matches!(draft.source, Source::Advance { .. }) {
+                records.push(self.compose(order, draft, &records)?);
+            }
+        }
+        Ok(records)
+    }
+
+    fn compose(
+        &self,
+        order: &OrderFacts,
+        draft: &Draft,
+        earlier: &[Record],
+    ) -> Result<Record, Rejection> {
+        let invoice = earlier.last().filter(|_| draft.is_credit_note);
+        // The event may have erased a customer whom the organiser still has.
+        let (customer, digest, language) = match (&draft.customer, earlier.last()) {
+            (None, Some(last)) => (
+                last.customer.clone(),
+                last.document.customer,
+                last.document.heading.language.clone(),
+            ),
+            (contact, _) => {
+                let (customer, language) = self.customer(contact.as_ref())?;
+                (
+                    customer,
+                    contact
+                        .as_ref()
+                        .map_or(0, |it| customer_digest(order.id, it)),
+                    language,
+                )
+            }
+        };
+        let mut labels = BTreeMap::new();
+        for line in &draft.amounts.lines {
+            let mut known = earlier.iter().rev().filter(|_| draft.is_credit_note);
+            let known = known.find_map(|it| it.document.labels.get(&line.item).cloned());
+            let label = known.or_else(|| self.label(order, line.item, &language));
+            labels.extend(label.map(|text| (line.item, text)));
+        }
+        let event_id = self.performance.event_id;
+        let id = document_id((event_id, order.id), earlier.len(), draft, self.history);
+        let number = if draft.is_legacy {
+            id.clone()
+        } else if self.is_test {
+            format!("TEST-{}", earlier.len() + 1)
+        } else {
+            String::new()
+        };
+        let heading = invoice.map_or_else(
+            || self.heading(order, draft, language),
+            |it| it.document.heading.clone(),
+        );
+        let zone = onsale_api::time_zone::Zone::find(&heading.time_zone).unwrap_or_default();
+        let document = Document {
+            id,
+            number,
+            day: day_number(zone.civil(draft.issued_at_ms as i64).date()),
+            customer: digest,
+            heading,
+            labels,
+            transfer: order
+                .transfer
+                .clone()
+                .filter(|_| matches!(draft.source, Source::Advance { .. })),
+            ..draft.document(SaleId(event_id), order.id)
+        };
+        Ok(Record {
+            document: Arc::new(document),
+            refers_to: String::new(),
+            customer,
+        })
+    }
+
+    fn heading(&self, order: &OrderFacts, draft: &Draft, language: String) -> Heading {
+        let list = order.price.as_ref().map(|it| &it.by.list);
+        let has_zero_rate = !order.is_for_gift_cards
+            && draft
+                .amounts
+                .by_rate()
+                .get(&0)
+                .is_some_and(|it| it.gross != 0);
+        Heading {
+            seller: self.seller.clone(),
+            event_name: self.performance.title(&language).into(),
+            venue: self.performance.venue.clone(),
+            time_zone: self.performance.zone.name().into(),
+            currency: list.map(|it| it.currency.clone()).unwrap_or_default(),
+            decimals: list.map_or(0, |it| it.decimals),
+            zero_rate_reason: if has_zero_rate {
+                self.zero_rate_reason.clone()
+            } else {
+                String::new()
+            },
+            is_for_gift_cards: order.is_for_gift_cards,
+            // A document that an earlier release issued as an invoice remains one.
+            is_receipt: !self.seller.is_complete() && !draft.is_legacy,
+            is_test: self.is_test,
+            language,
+        }
+    }
+
+    fn label(&self, order: &OrderFacts, item: InvoiceItem, language: &str) -> Option<String> {
+        let list = order.price.as_ref().map(|it| &it.by.list);
+        match item {
+            InvoiceItem::Ticket {
+                kind,
+                section,
+                seat,
+                last_section,
+                ..
+            } => {
+                let place = ticket_seat_name(&self.seats, SeatRef { section, seat }, last_section);
+                let Some(kind) = list.and_then(|it| it.types.get(usize::from(kind?))) else {
+                    return Some(place);
+                };
+                let tags = [
+                    language,
+                    language.split('-').next().unwrap_or_default(),
+                    "",
+                    "en",
+                ];
+                let name = tags
+                    .iter()
+                    .find_map(|tag| kind.names.iter().find(|it| it.0.eq_ignore_ascii_case(tag)));
+                let name = name.map_or(self.performance.translate(&kind.id, language), |it| {
+                    it.1.as_str()
+                });
+                Some(format!("{name}, {place}"))
+            }
+            InvoiceItem::Fee { index } => {
+                let fee = list?.fees.get(usize::from(index))?;
+                Some(self.performance.translate(&fee.name, language).into())
+            }
+            _ => None,
+        }
+    }
+
+    /// Encrypts only a contact's billing details for the organiser, without search tags. Also returns its language.
+    fn customer(
+        &self,
+        contact: Option<&Arc<Envelope>>,
+    ) -> Result<(Option<Arc<Envelope>>, String), Rejection> {
+        let Some(contact) = contact else {
+            return Ok(Default::default());
+        };
+        let master = self.master.open()?;
+        let Person {
+            name,
+            invoice_to,
+            vat_number,
+            language,
+            ..
+        } = match master.decrypt_person(self.performance.event_id, contact) {
+            // A damaged envelope must not hold up the other orders.
+            Err(Rejection::NotSealed) => return Ok(Default::default()),
+            result => result?,
+        };
+        let billed = Person {
+            name,
+            invoice_to,
+            vat_number,
+            ..Person::default()
+        };
+        let envelope = Envelope {
+            print: 0,
+            tags: Tags::default(),
+            ..master.encrypt_person(self.organiser.0, PartnerId(0), &billed)?
+        };
+        Ok((Some(Arc::new(envelope)), language))
+    }
+}
