@@ -39,6 +39,7 @@ async function populate() {
     halls: ["#/halls", `${of}/terms`],
     accounting: ["#/accounting", "/v1/reports/accounting"],
     bank: ["#/bank", "/v1/bank/bookings"],
+    invoices: ["#/invoices", "/v1/invoices"],
     till: ["#/till", "/v1/tills"],
     takings: ["#/till/takings", "/v1/takings"],
     account: ["#/account", "/v1/session"],

@@ -107,7 +107,10 @@ export function customerActions(page, customer) {
   const erase = () =>
     formDialog(
       t("buyer.erase"),
-      mutedText(t("customer.erase.hint", { addresses: [addressOf(customer), ...customer.merged].join(", ") })),
+      [
+        mutedText(t("customer.erase.hint", { addresses: [addressOf(customer), ...customer.merged].join(", ") })),
+        mutedText(t("invoices.kept")),
+      ],
       async (_, key) => {
         await send("POST", `${path}/erase`, undefined, key);
         notify(t("done"));

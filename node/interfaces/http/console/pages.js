@@ -23,6 +23,7 @@ export const PAGES = [
   { part: "bank", name: "bank", right: "money:read", icon: "sheet" },
   { part: "till", name: "till", right: "orders:read", icon: "money" },
   { part: "accounting", name: "accounting", right: "money:read", icon: "chart", key: "b" },
+  { part: "invoices", name: "invoices", right: "money:read", icon: "file" },
   { part: "halls", name: "halls", right: "events:manage", icon: "seat", group: "manage", key: "v" },
   { part: "team", name: "team", right: "keys:read", icon: "users", group: "manage", key: "u" },
   { part: "payment-accounts", name: "payment-accounts", right: "money:read", icon: "card", group: "manage" },

@@ -114,7 +114,7 @@ function privacyButtons(page, mail) {
     const { entries } = await send("POST", "/v1/subjects/search", { mail });
     formDialog(
       t("buyer.erase"),
-      mutedText(t("buyer.erase.hint", { email: mail, entries: entries.length })),
+      [mutedText(t("buyer.erase.hint", { email: mail, entries: entries.length })), mutedText(t("invoices.kept"))],
       (_, key) => send("POST", "/v1/subjects/erase", { mail }, key).then(page.reload),
       submit(t("buyer.erase"), "danger"),
     );

@@ -9,6 +9,7 @@ import { bar, h, mutedText } from "../dom.js";
 import { addOnsPanel } from "../order/add-ons.js";
 import { answersPanel } from "../order/answers.js";
 import { buyer } from "../order/buyer.js";
+import { invoicesPanel } from "../order/invoices.js";
 import { printButtons } from "../order/print.js";
 import { ticketActions } from "../order/ticket-actions.js";
 import { timeline } from "../order/timeline.js";
@@ -99,13 +100,14 @@ export async function open(page) {
   // The order must open even if another date of its season is unavailable.
   const season = page.may("counter:sell") ? await seasonOf(path, signal).catch(() => undefined) : undefined;
   const view = { page, path, order, tariff, season };
-  const [owed, charges, refunds, list, history, answers] = await Promise.all([
+  const [owed, charges, refunds, list, history, answers, invoices] = await Promise.all([
     refundOwed(view),
     orderCharges(view),
     refundButtons(view),
     ticketList(view, productNames(row.places ?? "")),
     timeline(view, row.partner === "house" ? t("house") : row.partner),
     answersPanel(view),
+    invoicesPanel(view),
   ]);
   const head = {
     title: t("order.title", { number: String(row.number ?? "") }),
@@ -128,6 +130,7 @@ export async function open(page) {
         panel(head, amounts(view), bar(refunds), h("small", {}, order.order_id)),
         seasonPanel(view),
         charges,
+        invoices,
         await addOnsPanel(view),
         panel(
           { title: t("column.tickets"), icon: "ticket" },

@@ -8,6 +8,7 @@ import { action, formDialog, submit } from "../ask.js";
 import { badge, callout, copyable, panel } from "../components.js";
 import { button, h, link, meter, mutedText } from "../dom.js";
 import { icon } from "../icons.js";
+import { invoiceWarning } from "../order/invoices.js";
 import { detail, language, t, time } from "../text.js";
 import { askForDates } from "./add-dates.js";
 import { describe } from "./description.js";
@@ -322,6 +323,10 @@ export async function checklist(page, all) {
       head,
       [...new Set(facts.flatMap(({ warnings }) => warnings))].map((warning) => callout("warn", detail(warning))),
       h("ul", { class: "rows setup-checklist" }, list.map(row)),
+      invoiceWarning(
+        [...new Set(facts.flatMap((one) => (one.currency && !one.is_free && one.missing_for_invoices) || []))],
+        performances[0].organiser,
+      ),
     ),
     h(
       "div",
