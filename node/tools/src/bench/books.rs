@@ -8,8 +8,8 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use proto::channel::v1::StartPaymentRequest;
 use proto::channel::v1::payments_service_client::PaymentsServiceClient;
+use proto::channel::v1::{Contact, StartPaymentRequest};
 use serde_json::json;
 use tokio::time::Instant;
 use tonic::service::interceptor::InterceptedService;
@@ -46,6 +46,11 @@ pub async fn run(args: &Args, count: u32) -> anyhow::Result<(String, String)> {
         bookings(args, count).await?,
         bookings(args, count * 10).await?,
     );
+    add(
+        "invoices",
+        invoices(args, count).await?,
+        invoices(args, count * 10).await?,
+    );
     Ok((text, serde_json::to_string_pretty(&json)?))
 }
 
@@ -57,7 +62,7 @@ fn cpu(local: &LocalCluster) -> Duration {
 async fn bookings(args: &Args, count: u32) -> anyhow::Result<Duration> {
     let local = LocalCluster::start_async(args.settings()?).await?;
     let (unmatched, orders) = (count / 10, count - count / 10);
-    let mut texts = start_transfers(args, &local, orders).await?;
+    let mut texts = start_transfers(args, &local, orders, None).await?;
     texts.extend((0..unmatched).map(|it| format!("Donation {it}")));
     let (api, before) = (local.api(), cpu(&local));
     api::run_blocking(move || {
@@ -79,11 +84,50 @@ async fn bookings(args: &Args, count: u32) -> anyhow::Result<Duration> {
     Ok(cpu(&local) - before)
 }
 
+/// Issues invoices before payment, lists every page, and exports them. Checkouts issue them, so their time counts too.
+async fn invoices(args: &Args, count: u32) -> anyhow::Result<Duration> {
+    const SELLER: &str = r#"{"name": "Stadium", "address": "1 Park Road", "vat_number": "DE1"}"#;
+    let local = LocalCluster::start_async(args.settings()?).await?;
+    let api = local.api();
+    api::run_blocking(move || api.set_profile(SELLER)).await?;
+    let contact = Contact {
+        name: "Buyer".into(),
+        invoice_to: "Firm, 2 High Street".into(),
+        ..Default::default()
+    };
+    let (api, before) = (local.api(), cpu(&local));
+    start_transfers(args, &local, count, Some(&contact)).await?;
+    api::run_blocking(move || {
+        let (last, started) = (format!("INV-{count:05}"), Instant::now());
+        let mut page = api.get_json("/v1/invoices")?;
+        while page["invoices"][0]["number"] != last {
+            ensure!(started.elapsed().as_secs() < 300, "{last} was not issued");
+            std::thread::sleep(Duration::from_millis(500));
+            page = api.get_json("/v1/invoices")?;
+        }
+        while let Some(next) = page["next_page"].as_str() {
+            page = api.get_json(&format!("/v1/invoices?page={next}"))?;
+        }
+        let rows = String::from_utf8(api.get_bytes("/v1/invoices/export")?)?
+            .lines()
+            .skip(1)
+            .count();
+        ensure!(
+            rows == count as usize,
+            "the export has {rows} of {count} invoices"
+        );
+        Ok(())
+    })
+    .await?;
+    Ok(cpu(&local) - before)
+}
+
 /// Returns the references of new orders that await a transfer.
 async fn start_transfers(
     args: &Args,
     local: &LocalCluster,
     orders: u32,
+    contact: Option<&Contact>,
 ) -> anyhow::Result<Vec<String>> {
     let api = local.api();
     let (key, events) = api::run_blocking(move || {
@@ -133,6 +177,7 @@ async fn start_transfers(
                 idempotency_key: Bytes::copy_from_slice(&order),
                 hold_id: Bytes::copy_from_slice(&hold),
                 provider: domain::Payment::BANK_TRANSFER.into(),
+                contact: contact.cloned().map(Box::new),
                 ..Default::default()
             };
             let response = PaymentsServiceClient::new(channel)

@@ -247,6 +247,15 @@ impl Api {
         self.call(Method::Get, path, b"")
     }
 
+    pub(crate) fn get_bytes(&self, path: &str) -> anyhow::Result<Vec<u8>> {
+        self.call_raw(Method::Get, path, b"")
+    }
+
+    pub(crate) fn set_profile(&self, json: &str) -> anyhow::Result<()> {
+        self.call_raw(Method::Put, "/v1/profile", json.as_bytes())
+            .map(drop)
+    }
+
     /// Reads a route below an event.
     pub fn read(&self, event: u64, route: &str) -> anyhow::Result<Vec<u8>> {
         self.call_raw(Method::Get, &format!("/v1/events/{event}/{route}"), b"")
