@@ -104,7 +104,7 @@ test("a saved hall reaches its series and the open seat maps", async (t) => {
   const { sections } = products.find(({ name }) => name === "Gallery");
   await call("POST", `/v1/events/${id}/sections/status`, { sections, status: "cancelled" });
   await until("the shop says so", async () => {
-    await shop.goto(`${node.shop}/en/e/${id}/tickets?view=list`);
+    await shop.goto(`${node.shop}/en/e/${id}/tickets?view=best`);
     return /Gallery\s+Not on sale/.test(await shop.locator("main").innerText());
   });
 });

@@ -231,9 +231,9 @@ fn cancelled_day_refunds_its_tickets_and_optionally_passes_with_their_add_ons() 
 #[test]
 fn kept_pass_is_notified_once_of_each_cancelled_day() {
     let mut event = festival(SaleRules::default());
-    event
-        .set_policy(&format!("post = 'mail'\n{}", file("policies", "festival")))
-        .unwrap();
+    let mut policy = Policy::clone(event.sale.policy());
+    policy.destinations.push("mail".into());
+    event.run(Service::for_policy(Arc::new(policy), Default::default()));
     for name in ["Friday", "Weekend"] {
         event.buy(&[event.standing(name, 2)]).unwrap();
     }
