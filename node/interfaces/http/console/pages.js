@@ -21,6 +21,7 @@ export const PAGES = [
   { part: "customers", name: "customers", right: "personal:read", icon: "user" },
   { part: "members", name: "members", right: "personal:read", icon: "card" },
   { part: "bank", name: "bank", right: "money:read", icon: "sheet" },
+  { part: "gift-cards", name: "gift-cards", right: "orders:read", icon: "tag" },
   { part: "till", name: "till", right: "orders:read", icon: "money" },
   { part: "accounting", name: "accounting", right: "money:read", icon: "chart", key: "b" },
   { part: "invoices", name: "invoices", right: "money:read", icon: "file" },

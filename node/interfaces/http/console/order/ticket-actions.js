@@ -45,6 +45,8 @@ export function ticketActions({ page, path, order, season }, ticket) {
     input(t("column.holder"), "holder", { required: true }, hint),
     input(t("gate.document"), "document", {}, t("order.document.hint")),
   ];
+  // A gift card is the only ticket whose code is its number. It has no holder, and its code never changes.
+  if (ticket.code === ticket.typed_number) return null;
   return [
     ticket.drawn &&
       order.tickets.length > 1 &&

@@ -6,6 +6,7 @@
 import { get, withQuery } from "../api.js";
 import { badge, callout, empty, panel } from "../components.js";
 import { bar, h, mutedText } from "../dom.js";
+import { giftCardRefund } from "../gift-cards/dialogs.js";
 import { addOnsPanel } from "../order/add-ons.js";
 import { answersPanel } from "../order/answers.js";
 import { buyer } from "../order/buyer.js";
@@ -127,7 +128,7 @@ export async function open(page) {
       h(
         "div",
         { class: "stack" },
-        panel(head, amounts(view), bar(refunds), h("small", {}, order.order_id)),
+        panel(head, amounts(view), bar(refunds, giftCardRefund(view)), h("small", {}, order.order_id)),
         seasonPanel(view),
         charges,
         invoices,
