@@ -192,6 +192,7 @@ impl Part for Round {
 
     fn redo(&self, sale: &mut Sale, cx: &mut Context<'_>) -> Result<(), Rejection> {
         let result = self.carry_out(sale, cx);
+        sale.share_season_key(self.order);
         if self.is_purchase() && !cx.is_coordinator() {
             match result {
                 // The first event may have refunded a return that was lost with the part.
