@@ -159,12 +159,3 @@ fn read_text(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<bool
     }
     Ok(unionpay::read(&start, &mut text, context)? || formats::read(&start, &mut text, context)?)
 }
-
-/// Works like [`read`] for an uploaded file, whose unpacked size is limited.
-pub fn read_upload(file: &[u8], options: &Options, mut emit: impl FnMut(Item)) -> io::Result<()> {
-    let mappings = Mappings::default();
-    let mut context = Context::new(TimeZone::UTC, options, &mappings, &mut emit);
-    context.bytes_left = 64 << 20;
-    let is_known = unpack(io::Cursor::new(file), &mut context)?;
-    is_known.then_some(()).ok_or(io::Error::other(UNKNOWN))
-}
