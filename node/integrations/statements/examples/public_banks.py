@@ -148,7 +148,7 @@ def measure(program: str, file: Path) -> tuple[str, str]:
     errors, balances = result["errors"], result["reading"]["balances"]
     if rules and not unaided["errors"]:
         return "MISREAD", "it needs a mapping, but did not ask for one"
-    if errors and balances != "differ":
+    if errors:
         return "rows refused", errors[0]
     entries, adds_up = read_independently(file, rules)
     expected = daily_sums([(str(it.day), it.amount) for it in entries if it.day])
@@ -156,7 +156,8 @@ def measure(program: str, file: Path) -> tuple[str, str]:
         return "MISREAD", "the sums of a day differ"
     if adds_up == (balances == "differ"):
         return "MISREAD", "the two readers disagree about the balances"
-    return f"read {'with a mapping' if rules else 'unaided'}, balances: {balances}", "".join(errors[:1])
+    note = result["reading"]["notes"][-1] if balances == "differ" else ""
+    return f"read {'with a mapping' if rules else 'unaided'}, balances: {balances}", note
 
 
 def main() -> None:

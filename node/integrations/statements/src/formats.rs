@@ -248,21 +248,18 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Compares a bank's balance with the one that its bookings give.
-    fn check_balance(&mut self, name: &str, stated: i64, sum: i128, decimals: usize) {
+    /// Compares a bank's balance with the one that its bookings give. Returns both as text if they differ.
+    fn compare_balance(&mut self, stated: i64, sum: i128, decimals: usize) -> Option<[String; 2]> {
         let check = if self.has_broken_rows {
             BalanceCheck::Unchecked
         } else if i128::from(stated) == sum {
             BalanceCheck::Match
         } else {
-            let [stated, sum] =
-                [stated.into(), sum].map(|value| money::format_decimal(value, decimals));
-            self.emit_wrong_total(format!(
-                "the file gives {stated} as {name}, and its rows give {sum}"
-            ));
             BalanceCheck::Differ
         };
         self.reading.balances = self.reading.balances.max(check);
+        (check == BalanceCheck::Differ)
+            .then(|| [stated.into(), sum].map(|value| money::format_decimal(value, decimals)))
     }
 
     /// Parses a time into Unix milliseconds and a UTC offset in seconds.

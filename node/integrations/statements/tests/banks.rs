@@ -96,6 +96,8 @@ fn doubt_stops_a_row_until_it_is_mapped() {
             &[-4000],
         ),
         ("Wer", "Offen", &["4=other"], &[4000]),
+        ("Category", "Refund", &["4=ignore"], &[4000]),
+        ("Bank transaction type", "Giro", &["4:Giro=signed"], &[4000]),
         ("Flag", "1", &["4=ignore"], &[4000]),
         ("Category", "Withdrawal", &["4=direction"], &[-4000]),
         (
@@ -206,6 +208,19 @@ fn running_balances_are_checked_in_both_orders() {
         );
         rows.reverse();
     }
+}
+
+#[test]
+fn filtered_export_is_read_with_a_note() {
+    let file = "Date;Text;Amount;Balance\n@;a;10;110\n@;b;20;127";
+    assert_eq!(amounts(file, &[]), [1000, 2000]);
+    assert!(
+        read(file, &[])
+            .reading
+            .notes
+            .concat()
+            .contains("Line 3 gives the balance as 127.00")
+    );
 }
 
 #[test]

@@ -110,8 +110,16 @@ impl Statement {
     fn check(self, context: &mut Context<'_>) {
         if let Some((opening, closing)) = self.opening.zip(self.closing) {
             let sum = i128::from(opening) + self.booked;
-            context.check_balance("the closing balance", closing, sum, self.decimals);
+            check_total("the closing balance", closing, sum, self.decimals, context);
         }
+    }
+}
+
+fn check_total(name: &str, stated: i64, sum: i128, decimals: usize, context: &mut Context<'_>) {
+    if let Some([stated, sum]) = context.compare_balance(stated, sum, decimals) {
+        context.emit_wrong_total(format!(
+            "the file gives {stated} as {name}, and its rows give {sum}"
+        ));
     }
 }
 
@@ -170,7 +178,7 @@ impl Entry {
             Ok((amount, currency)) => {
                 let (sum, decimals) = (self.batch_sum.unwrap_or(0), money::decimals(&currency));
                 if sum != i128::from(amount) {
-                    context.check_balance("the sum of a batch", amount, sum, decimals);
+                    check_total("the sum of a batch", amount, sum, decimals, context);
                 }
                 amount.into()
             }

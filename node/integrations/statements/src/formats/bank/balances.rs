@@ -72,9 +72,14 @@ impl Balances {
     pub fn check(self, context: &mut Context<'_>) {
         let has_one_account = self.accounts.len() == 1;
         for ((_, currency), mut account) in self.accounts {
-            let mut check = |name, (stated, line): Stated, sum| {
-                context.line = line;
-                context.check_balance(name, stated, sum, money::decimals(&currency));
+            // A difference is not an error, because people filter their exports.
+            let mut check = |(stated, line): Stated, sum| {
+                if let Some([stated, sum]) =
+                    context.compare_balance(stated, sum, money::decimals(&currency))
+                {
+                    let note = units::message!("statement.balance", line, stated, sum);
+                    context.reading.notes.push(note);
+                }
             };
             if let Some((stated, sum)) = account.latest {
                 account.oldest_first.add(stated, sum);
@@ -83,16 +88,12 @@ impl Balances {
                 it.break_count
             });
             if let Some((stated, sum)) = best.comparison {
-                check("the balance", stated, sum);
+                check(stated, sum);
             }
             if let ([(opening, _)], [closing], true) =
                 (&self.opening[..], &self.closing[..], has_one_account)
             {
-                check(
-                    "the closing balance",
-                    *closing,
-                    i128::from(*opening) + account.sum,
-                );
+                check(*closing, i128::from(*opening) + account.sum);
             }
         }
     }

@@ -382,7 +382,7 @@ impl Reader {
                         && !column.is_party()
                         && value.len() > 2
                         && !value.contains(char::is_numeric)
-                        && words::direction(value) == Some("outgoing") =>
+                        && words::suggests_outgoing(value) =>
                 {
                     true
                 }

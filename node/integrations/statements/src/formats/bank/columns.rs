@@ -274,7 +274,7 @@ impl Columns {
     fn seek_direction(&mut self, sample: &Sample) {
         let is_type = |it: &Column| {
             it.is_free()
-                && !it.is_harmless()
+                && !has_part(&it.heading.stem, "account konto customer")
                 && (has_part(&it.heading.stem, words::TYPE_PARTS)
                     || is_among(&it.heading.stem, "art"))
         };

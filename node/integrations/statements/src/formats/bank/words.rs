@@ -111,6 +111,17 @@ pub fn direction(cell: &str) -> Option<&'static str> {
     }
 }
 
+/// Returns whether a cell casts doubt on an amount without a sign.
+pub fn suggests_outgoing(cell: &str) -> bool {
+    let is_doubtful = |word: &String| {
+        is_among(
+            word,
+            "out payout refund erstattung remboursement rimborso 退款",
+        )
+    };
+    direction(cell) == Some("outgoing") || words(cell).iter().any(is_doubtful)
+}
+
 /// Returns whether a whole cell says that money went out.
 pub fn is_outgoing(folded: &str) -> bool {
     is_among(folded, OUTGOING) || (folded.len() > 1 && is_among(folded, OUTGOING_ALONE))
