@@ -52,9 +52,11 @@ export function mappingStep({ label, meaningLabel, onChange }) {
     const at = column.number;
     /** @param {string} field */
     const assign = (field) => {
-      for (const other of proposal.columns)
-        if (other.field === field && !other.meanings.length && !SHARED_FIELDS.includes(field))
+      for (const other of proposal.columns) {
+        if (other.field === field && !other.meanings.length && !SHARED_FIELDS.includes(field)) {
           given.columns[other.number] = "ignore";
+        }
+      }
       given.columns[at] = field;
       delete given.values[at];
       lastUsed = String(at);
