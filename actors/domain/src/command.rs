@@ -175,6 +175,7 @@ mod take_back;
 mod ticket_actions;
 mod unblock_purpose;
 mod unblock_seats;
+mod undo_import;
 mod undo_scan;
 mod update_customers;
 mod void_tickets;

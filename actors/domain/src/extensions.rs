@@ -22,6 +22,7 @@ pub struct Extensions {
     pub invoices: Arc<crate::invoicing::FiledInvoices>,
     pub waitlist: crate::waitlist::Waitlist,
     pub moved: crate::reseating::MovedOrders,
+    pub imports: Arc<crate::import::History>,
     pub checkout_terms: Arc<crate::sale::checkout_terms::CheckoutTerms>,
     /// Set if this actor is an organiser, not an event.
     pub organiser: Option<Arc<Organiser>>,
@@ -52,6 +53,7 @@ stored!(Extensions:
     invoices
     waitlist
     moved
+    imports
     checkout_terms
     organiser
     memberships

@@ -9,11 +9,18 @@
 //! ```
 //!
 //! If the importing node falls silent, each event that has not voted undoes its rows. Every step can be repeated.
+//! The `history` keeps what a committed import has added, so that a second transaction can `undo` it.
 
+mod history;
 mod transaction;
+mod undo;
 
 #[doc(hidden)]
+pub use history::{History, Record};
+#[doc(hidden)]
 pub use transaction::{Manifest, StagedPart};
+#[doc(hidden)]
+pub use undo::Undo;
 
 use std::sync::Arc;
 

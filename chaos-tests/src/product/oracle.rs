@@ -166,6 +166,10 @@ fn check_exchange(actors: &Actors, old: SaleId, trade_in: &TradeIn) -> Option<St
 }
 
 fn check_all_or_none(actors: &Actors, order: OrderId, events: &[SaleId]) -> Option<String> {
+    let sales = || events.iter().map(|it| &actors[it]);
+    if sales().any(|it| it.is_undone_order(order)) && sales().any(|it| it.tickets(order).is_ok()) {
+        return Some("its import is undone in only some events".into());
+    }
     let placed = Vec::from_iter(
         events
             .iter()

@@ -577,6 +577,9 @@ commands! {
     223 AbortImport "abort_import" Leader Frees Repeated Other 4 =>
         { id: u128 }
         seasons: Ok(()), apply: sale.abort_import(*id, changes);
+    176 UndoImport "undo_import" Operator Frees Repeated Other 4 =>
+        { id: u128, event: SaleId, deleted: Vec<SaleId> }
+        seasons: Ok(()), apply: sale.undo_import(*id, *event, deleted, changes);
     230 AdvanceSeasons "advance_seasons" Leader Frees Repeated Other 4 =>
         seasons: Ok(()), apply: sale.advance_seasons(changes);
     231 PayBasket "pay_basket" Partner Neither Remembered Checkout 4 =>

@@ -3,7 +3,7 @@
 //! The rows are large and contain personal data, so the plan only counts them. The resolver therefore completes the
 //! events whose rows have survived, and reports the others. Importing the file again adds exactly the missing rows.
 
-use super::{ABORT_AFTER_MS, NO_HOME, Step};
+use super::{ABORT_AFTER_MS, Item, NO_HOME, Step};
 use crate::command::Service;
 use crate::ids::{OrderId, SaleId};
 use crate::protocol::{Context, Finding, Part, Plan, Status, Work};
@@ -17,6 +17,8 @@ pub struct Manifest {
     pub id: u128,
     /// One for each event, starting with the coordinator.
     pub parts: Vec<StagedPart>,
+    /// The organiser's actor, if the vouchers become its gift cards.
+    pub card_issuer: Option<SaleId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,7 +29,7 @@ pub struct StagedPart {
     pub orders: Vec<OrderId>,
 }
 
-stored!(Manifest: id parts);
+stored!(Manifest: id parts card_issuer);
 stored!(StagedPart: event batches orders);
 
 impl Manifest {
@@ -40,7 +42,18 @@ impl Manifest {
         let is_complete = import.zip(self.part_of(event)).is_some_and(|(it, part)| {
             (it.event, it.home, it.batches.len()) == (event, NO_HOME, part.batches as usize)
         });
-        is_complete.then_some(()).ok_or(Rejection::ImportAborted)
+        let import = import
+            .filter(|_| is_complete)
+            .ok_or(Rejection::ImportAborted)?;
+        let Some(organiser) = self.card_issuer else {
+            return Ok(());
+        };
+        for item in import.batches.iter().flat_map(|batch| batch.iter()) {
+            if let Item::Voucher { key, .. } = item {
+                sale.check_gift_card_import(organiser, *key)?;
+            }
+        }
+        Ok(())
     }
 }
 
@@ -63,7 +76,10 @@ impl Part for Manifest {
 
     fn commit(&self, sale: &mut Sale, cx: &mut Context<'_>) {
         match self.check_staged(sale, cx.actor) {
-            Ok(()) => sale.settle_import(self.id, true, cx.changes),
+            Ok(()) => {
+                sale.record_import(self);
+                sale.settle_import(self.id, true, cx.changes);
+            }
             // A reinstatement brings back the transaction and its orders, but no staged rows.
             Err(_) if self.is_applied(sale, cx) => {}
             Err(why) => {

@@ -133,6 +133,13 @@ impl Sale {
             as u32
     }
 
+    /// Returns whether a card has entered this event, or has member tickets for it.
+    pub fn has_used_card(&self, card: CardKey) -> bool {
+        self.memberships().is_some_and(|it| {
+            it.visits.get(card).is_some() || self.member_tickets(&[card].into(), None) > 0
+        })
+    }
+
     /// Counts the member tickets that these cards have bought or hold, apart from one hold.
     pub fn member_tickets(&self, cards: &BTreeSet<CardKey>, except: Option<HoldId>) -> u32 {
         let holds = self

@@ -47,6 +47,7 @@ macro_rules! work {
 work! {
     1 Exchange(crate::exchange::ExchangeWork);
     2 Import(crate::import::Manifest);
+    180 UndoImport(crate::import::Undo);
     3 Season(crate::season::round::Round);
     65 Basket(crate::basket::BasketWork);
 }

@@ -50,6 +50,9 @@ impl Sale {
         if self.is_paid(order) {
             return None;
         }
+        if self.is_undone_order(order) {
+            return Some(OrderEnding::Voided);
+        }
         // An ended order without an after-sale record was simply cancelled, which counts as a refund.
         let Some(case) = self.case(order) else {
             return Some(OrderEnding::Refunded);

@@ -126,6 +126,7 @@ impl Sale {
     }
 
     pub(crate) fn check_unpinned_order(&self, order: OrderId) -> Result<(), Rejection> {
+        self.check_not_being_undone(order)?;
         match self.season(order) {
             Some(season) if season.is_pinned() => Err(Rejection::SeasonUnderWay),
             _ => Ok(()),
@@ -167,7 +168,7 @@ impl Sale {
             {
                 Err(season.redirect_to_coordinator())
             }
-            _ => Ok(()),
+            _ => self.check_not_being_undone(order),
         }
     }
 }

@@ -336,7 +336,7 @@ pub(super) fn attendance() -> [Service; 2] {
 }
 
 #[rustfmt::skip] // A table.
-pub(super) fn counter_refunds() -> [Service; 8] {
+pub(super) fn counter_refunds() -> [Service; 9] {
     use domain::command::{CounterExchange, CounterRefund, RebookStep, RefundTerms};
     use domain::ids::SaleId;
     let order = OrderId(31);
@@ -358,8 +358,9 @@ pub(super) fn counter_refunds() -> [Service; 8] {
         Service::StageExchange { exchange: other_date.clone(), contact: None, holders: vec![None] },
         Service::RequestExchange { exchange: other_date.clone().into(), provider: Default::default(), email_changes: 1, contact: None, check: None, holders: vec![None] },
         Service::BeginExchange { exchange: other_date, note: None },
-        Service::CommitImport { manifest: Box::new(domain::import::Manifest { id: 7, parts }) },
+        Service::CommitImport { manifest: Box::new(domain::import::Manifest { id: 7, parts, card_issuer: None }) },
         Service::AbortImport { id: 7 },
+        Service::UndoImport { id: 7, event: SaleId(1), deleted: vec![SaleId(2)] },
         Service::RefundAtCounter { ask: Box::new(refund) },
         Service::ExchangeAtCounter { ask: Box::new(exchange) },
         Service::Rebook { step: Box::new(RebookStep::Finish { order, is_agreed: true }) },

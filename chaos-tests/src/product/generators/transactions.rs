@@ -25,6 +25,8 @@ pub const GENERATORS: &[Generator] = &[
     (16, buy_season),
     (6, cancel_season),
     (5, import),
+    (1, import_voucher),
+    (3, undo_import),
     (1, resolve),
     (2, dismiss),
 ];
@@ -203,11 +205,44 @@ fn import(d: &Draw<'_>) -> Option<()> {
         let step = Step::Decide { is_committed: true };
         return d.send(Service::Import { id, step });
     }
-    let manifest = Box::new(Manifest { id, parts });
+    let manifest = Box::new(Manifest {
+        id,
+        parts,
+        card_issuer: None,
+    });
     d.send(Service::CommitImport { manifest })?;
     // An importing node that gets no answer gives up, in a race with the votes.
     d.at(d.pick(events).filter(|_| d.one_in(4))?)?
         .send(Service::AbortImport { id })
+}
+
+fn import_voucher(d: &Draw<'_>) -> Option<()> {
+    let (id, event, home) = (d.id(), d.event, NO_HOME);
+    let card_issuer = Some(d.organiser()?.0.event).filter(|_| d.one_in(2));
+    let (key, amount) = (d.pick([1, id])?, 4_000);
+    let items = Arc::new(vec![Item::Voucher { key, amount }]);
+    for step in [Step::Begin { event, home }, Step::Stage { batch: 0, items }] {
+        d.send(Service::Import { id, step })?;
+    }
+    let parts = vec![StagedPart {
+        event,
+        batches: 1,
+        orders: Vec::new(),
+    }];
+    let manifest = Box::new(Manifest {
+        id,
+        parts,
+        card_issuer,
+    });
+    d.send(Service::CommitImport { manifest })
+}
+
+fn undo_import(d: &Draw<'_>) -> Option<()> {
+    d.send(Service::UndoImport {
+        id: d.pick(d.sale.extensions().imports.iter())?.id,
+        event: d.event,
+        deleted: Vec::new(),
+    })
 }
 
 /// An operator may start the resolver although nothing was lost.

@@ -461,6 +461,16 @@ impl CustomerService for Customers {
                         .to_bytes()
                         .into())
                 }
+                NodeCall::Vouchers => {
+                    let read = |sale: &domain::Sale, _: u64| sale.issued_vouchers().to_bytes();
+                    self.read_latest(event, read).await
+                }
+                NodeCall::CardUse { cards } => {
+                    let read = move |sale: &domain::Sale, _: u64| {
+                        cards.iter().any(|it| sale.has_used_card(*it)).to_bytes()
+                    };
+                    self.read_latest(event, read).await
+                }
                 NodeCall::Cards { selection } => self.read_cards(event, selection).await,
                 NodeCall::Benefit {
                     members,

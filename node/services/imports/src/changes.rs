@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use domain::Sale;
 use domain::after_sale::EventStatus;
-use domain::ids::{ChannelId, PartnerId, SeatRef};
+use domain::ids::{ChannelId, PartnerId, SaleId, SeatRef};
 use domain::import::Item;
 use domain::outcome::SeatRun;
 use domain::rejection::Rejection;
@@ -40,6 +40,7 @@ pub struct Seller {
 
 pub struct Changes {
     pub(crate) seller: Seller,
+    pub(crate) card_issuer: Option<SaleId>,
     pub(crate) by_event: BTreeMap<u64, Vec<PlannedItem>>,
 }
 
@@ -112,6 +113,7 @@ impl Changes {
     pub(crate) fn new(seller: Seller) -> Changes {
         Changes {
             seller,
+            card_issuer: None,
             by_event: BTreeMap::new(),
         }
     }

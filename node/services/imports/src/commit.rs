@@ -76,10 +76,15 @@ impl Changes {
             Importer::new(&self, events, id, NO_HOME),
             self.first_event(),
         );
+        let card_issuer = self.card_issuer;
         let reply = match importer.stage_all(self).await {
             Ok(mut parts) => {
                 parts.sort_by_key(|part| part.event);
-                let manifest = Box::new(Manifest { id, parts });
+                let manifest = Box::new(Manifest {
+                    id,
+                    parts,
+                    card_issuer,
+                });
                 importer
                     .send(coordinator, &Service::CommitImport { manifest })
                     .await

@@ -11,9 +11,8 @@ use crate::change::{Change, SeatState};
 use crate::command::service::{check_len, check_texts};
 use crate::command::{CategoryChoice, HoldLine, PlaceHold};
 use crate::hold::Hold;
-use crate::ids::{BuyerId, OrderId, SaleId, SeatRef};
+use crate::ids::{BuyerId, SaleId, SeatRef};
 use crate::import::{ImportedOrder, Item, Places};
-use crate::ledger::{Account, Cause};
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::price::{AMOUNT_MAX, Price, PricedTicket, TICKETS_MAX};
 use crate::rejection::Rejection;
@@ -54,8 +53,10 @@ impl Sale {
                 self.orders.prices().ok_or(Rejection::NoPrices)?;
                 check_len(self.after_sale.vouchers.len(), ROWS_MAX)?;
                 self.check_imported_amount(*amount)?;
-                self.voucher(*key)
-                    .map_or(Ok(()), |_| Err(Rejection::ReferenceInUse))
+                if self.is_voucher_issued(*key) {
+                    return Err(Rejection::ReferenceInUse);
+                }
+                Ok(())
             }
             Item::Block { purpose, seats } => {
                 check_texts([purpose])?;
@@ -192,14 +193,11 @@ impl Sale {
                 self.describe_ticket((partner, by_staff), (*order, *place), Some(holder), None)?;
             }
             Item::Voucher { key, amount } => {
-                // The organiser was paid for the voucher in the old system, so debit its account now. Spending the
-                // voucher credits it again.
-                self.credit_voucher(*key, *amount);
-                self.draft(Account::Organiser, *amount);
-                self.post(Cause::Transfer, OrderId(0));
-                self.after_sale
-                    .voucher_labels
-                    .update(*key, |label| label.reference = "import".into());
+                let import = self.after_sale_header().imports.current.as_ref();
+                match import.and_then(|it| self.import_record(it.id)?.card_issuer) {
+                    Some(organiser) => self.import_gift_card(organiser, *key, *amount),
+                    None => self.post_imported_voucher(*key, *amount, "import"),
+                }
             }
             Item::Block { .. } => {}
         }

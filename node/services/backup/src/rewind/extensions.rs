@@ -51,6 +51,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         renewals,
         // Undone with the plan, and reinstated with it.
         moved: _,
+        // Undone with their orders and vouchers, and reinstated with them.
+        imports: _,
         // Undone, with its holds and contacts.
         waitlist: _,
         // Undone. The rules for the settings that follow from these list them.
@@ -178,6 +180,7 @@ pub fn settings_of(last: Extensions) -> Extensions {
         memberships: last.memberships.and_then(|it| it.without_orders()),
         gift_cards: last.gift_cards.map(|it| it.without_orders()),
         moved: Default::default(),
+        imports: Arc::default(),
         waitlist: Default::default(),
         shares: last.shares,
         checkout_terms: Arc::default(),
@@ -215,6 +218,7 @@ pub fn reinstate(
         invoices,
         baskets,
         add_ons,
+        imports,
         // `reapply::hall_move` has merged it.
         moved: _,
         // The current list is kept. It drops the parties whose holds became orders.
@@ -243,6 +247,7 @@ pub fn reinstate(
     merged.reinstate_corrections(corrections, changed);
     merged.merge_filed_invoices(invoices);
     merged.reinstate_season_cards(season_cards);
+    merged.reinstate_imports(imports);
     merged.reinstate_renewals(renewals, changed);
     merged.reinstate_checkout_terms(checkout_terms, changed);
     merged.reinstate_exchange_requests(exchange_requests);

@@ -10,7 +10,9 @@ use domain::Sale;
 use domain::after_sale::{Rebooking, TradeIn};
 use domain::command::{Command, CounterCart, HoldLine, PaymentReference, RebookStep, Service};
 use domain::ids::{ChannelId, HoldId, OrderId, PartnerId, SaleId, SeatRef};
-use domain::import::{ImportedOrder, ImportedTicket, Item, Places, Step};
+use domain::import::{
+    ImportedOrder, ImportedTicket, Item, Manifest, NO_HOME, Places, StagedPart, Step,
+};
 use domain::order::OrderState;
 use onsale_api::text::id_text;
 use prost::Message as _;
@@ -233,20 +235,7 @@ async fn skipped_or_conflicting_half_of_an_exchange_blocks_the_other() {
 /// test uses only events 1 and 2.
 fn import() -> Logs {
     [1, 2, 3].map(|event: u64| {
-        let order = Box::new(ImportedOrder {
-            id: OrderId(event.into()),
-            partner: PartnerId(1),
-            channel: ChannelId(1),
-            reference: PaymentReference::default(),
-            places: Places::Best { section: None },
-            price_version: 0,
-            tickets: vec![ImportedTicket::default()],
-            contact: None,
-            is_announced: false,
-            season: Vec::new(),
-        });
-        let (event, home) = (SaleId(event), SaleId(1));
-        let items = Arc::new(vec![Item::Order { order }]);
+        let (items, event, home) = (imported_order(event), SaleId(event), SaleId(1));
         let steps = [
             Step::Begin { event, home },
             Step::Stage { batch: 0, items },
@@ -257,6 +246,79 @@ fn import() -> Logs {
             .map(|step| command(hour(1), 0, Service::Import { id: 5, step }.into()))
             .to_vec()
     })
+}
+
+fn imported_order(id: u64) -> Arc<Vec<Item>> {
+    let order = Box::new(ImportedOrder {
+        id: OrderId(id.into()),
+        partner: PartnerId(1),
+        channel: ChannelId(1),
+        reference: PaymentReference::default(),
+        places: Places::Best { section: None },
+        price_version: 0,
+        tickets: vec![ImportedTicket::default()],
+        contact: None,
+        is_announced: false,
+        season: Vec::new(),
+    });
+    Arc::new(vec![Item::Order { order }])
+}
+
+#[tokio::test]
+async fn import_and_its_undo_are_reinstated() {
+    let (restored, _) = restore_truncated(&import(), [0; 3], START_MS).await;
+    let (mut sale, id, event) = (sale(&restored.groups[&1]), 5, SaleId(1));
+    sale.raise_level(domain::Feature::HIGHEST_LEVEL);
+    let empty = sale.actor_state();
+    let parts = vec![StagedPart {
+        event,
+        batches: 1,
+        orders: vec![OrderId(1)],
+    }];
+    let [_, _, imported, undone] = [
+        Service::Import {
+            id,
+            step: Step::Begin {
+                event,
+                home: NO_HOME,
+            },
+        },
+        Service::Import {
+            id,
+            step: Step::Stage {
+                batch: 0,
+                items: imported_order(1),
+            },
+        },
+        Service::CommitImport {
+            manifest: Box::new(Manifest {
+                id,
+                parts,
+                card_issuer: None,
+            }),
+        },
+        Service::UndoImport {
+            id,
+            event,
+            deleted: Vec::new(),
+        },
+    ]
+    .map(|service| {
+        let _ = crate::carry_over::apply(&mut sale, PartnerId(0), service.into());
+        sale.actor_state()
+    });
+    for (base, last, is_undone) in [
+        (&empty, &imported, false),
+        (&empty, &undone, true),
+        (&imported, &undone, true),
+    ] {
+        let recording = Recording::of_actor(base.clone(), last.clone()).unwrap();
+        let (merged, _) = recording
+            .merge_actor(base, &Choices::default(), hour(9))
+            .unwrap();
+        assert_eq!(merged.is_undone_order(OrderId(1)), is_undone);
+        assert_eq!(merged.extensions().imports, last.extensions.imports);
+    }
 }
 
 #[tokio::test]

@@ -58,6 +58,11 @@ impl Customers {
         Ok(all)
     }
 
+    /// Reads a fact about an event at its leader, which may be another node.
+    pub async fn ask_event<T: Stored>(&self, event: u64, call: NodeCall) -> Result<T, Unavailable> {
+        self.ask(SaleId(event), call).await
+    }
+
     /// Returns the plans that know a barcode or a card number.
     pub async fn cards_with_code(&self, organiser: &str, code: &str) -> Result<Cards, Unavailable> {
         let selection = CardSelection::Code {
@@ -182,7 +187,7 @@ impl Customers {
         T::from_bytes(&bytes).ok_or(Unavailable(event.0))
     }
 
-    async fn read_latest(
+    pub(super) async fn read_latest(
         &self,
         event: SaleId,
         read: impl FnOnce(&Sale, u64) -> Vec<u8> + Send + 'static,
