@@ -140,6 +140,9 @@ pub enum Noun {
     /// Find, merge, correct, export and erase customers.
     #[command(subcommand)]
     Customers(super::customers::Verb),
+    /// Import spreadsheets, and undo imports.
+    #[command(subcommand)]
+    Imports(super::imports::Verb),
     /// List, import and change memberships.
     #[command(subcommand)]
     Members(super::members::Verb),

@@ -34,6 +34,8 @@ pub enum Verb {
         /// Only report what would be imported.
         #[arg(long)]
         preview: bool,
+        #[command(flatten)]
+        map: crate::mapping::MapArgs,
     },
     /// Change the last day of a membership, or end or resume it. No money moves.
     Change {
@@ -86,16 +88,20 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
             event_id,
             file,
             preview,
+            map,
         } => {
+            let mapping = percent_encode(&map.json()?.unwrap_or_default());
             let bytes =
                 std::fs::read(&file).with_context(|| format!("cannot read {}", file.display()))?;
             let result = client.post_text(
-                &format!("/v1/events/{event_id}/members/import?preview={preview}"),
+                &format!(
+                    "/v1/events/{event_id}/members/import?preview={preview}&mapping={mapping}"
+                ),
                 bytes,
             )?;
             report(
                 result,
-                "rows added existing notes error_count",
+                "import_id rows added existing skipped notes error_count",
                 &[("errors", "row field message")],
             )
         }

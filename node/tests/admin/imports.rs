@@ -5,7 +5,7 @@ use onsale::config::Config;
 use serde_json::{Value, json};
 use tools::load::venue;
 
-use crate::admin::client::{ApiCall, create_event, post, put, until};
+use crate::admin::client::{ApiCall, create_event, get, patch, post, put, until};
 
 const PRICES: &str = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Any = 30 }\n";
 
@@ -32,6 +32,77 @@ fn promo_codes_are_added_all_or_none() {
         let report = send_ok(import(file));
         assert_eq!([&report["added"], &report["existing"]], added_and_existing);
     }
+}
+
+fn priced_event(name: &str) -> u64 {
+    let event = create_event(name);
+    let prices = PRICES.replace("Any", "Front = 30, Middle = 30, Back")
+        + "rule = [{ id = 'vip', kind = 'percent', off = 50, uses_per_code = 1 }, { id = 'all', kind = 'percent', off = 5, codes = ['OTHER'] }]";
+    send_ok(put(&format!("/v1/events/{event}/prices"), &prices));
+    event
+}
+
+#[test]
+fn own_exports_are_imported() {
+    let [from, to] = ["Exported", "Imported"].map(priced_event);
+    let import = |query: &str, file: &str| {
+        send_ok(post(&format!("/v1/events/{from}/imports?{query}"), file))
+    };
+    import("kind=guests", "Name,Section,Row,Seat\nAda,Stalls,A,8-9\n");
+    let codes = "Code,Status\nAB-12,unused\nAB-13,unused\nAB-14,used\n";
+    send_ok(post(
+        &format!("/v1/events/{from}/codes/import?rule=vip"),
+        codes,
+    ));
+    for format in ["csv", "xlsx"] {
+        for (export, kind) in [
+            (format!("/v1/reports/tickets?event={from}&"), "orders"),
+            (format!("/v1/reports/orders?event={from}&"), "orders"),
+            (format!("/v1/events/{from}/codes?"), "promo-codes&rule=vip"),
+        ] {
+            for (event, count) in [(to, "added"), (from, "existing")] {
+                until(&format!("two rows of {export}{format} are {count}"), || {
+                    let file = get(&format!("{export}format={format}")).send(1).body;
+                    let report = send_ok(
+                        post(&format!("/v1/events/{event}/imports/check?kind={kind}"), "")
+                            .bytes(&file),
+                    );
+                    (report[count] == 2 && report["error_count"] == 0).then_some(())
+                });
+            }
+        }
+    }
+}
+
+#[test]
+fn voucher_has_one_balance_across_events_until_its_import_is_undone() {
+    let [first, second] = ["Spring", "Autumn"].map(priced_event);
+    let import = |event: u64, as_cards: bool| {
+        post(
+            &format!("/v1/events/{event}/imports?kind=vouchers&gift_cards={as_cards}"),
+            "Code,Balance\nONLY-ONCE-7KQM,25\n",
+        )
+    };
+    // An import checks all events of its organiser, so keep these apart from those of other tests.
+    for event in [first, second] {
+        let path = format!("/v1/events/{event}");
+        send_ok(patch(&path, r#"{"organiser": "Voucher imports"}"#));
+        until("every node knows the organiser", || {
+            (0..3)
+                .all(|node| get(&path).send(node).text().contains("Voucher imports"))
+                .then_some(())
+        });
+    }
+    for as_cards in [false, true, true] {
+        let id = send_ok(import(first, as_cards))["import_id"].take();
+        assert!(import(second, false).send(1).text().contains("spent twice"));
+        assert_ne!(import(second, true).send(1).json()["added"], 1);
+        send_ok(post(
+            &format!("/v1/events/{first}/imports/{}/undo", id.as_str().unwrap()),
+            "",
+        ));
+    }
+    assert_eq!(send_ok(import(second, true))["added"], 1);
 }
 
 #[test]

@@ -138,6 +138,19 @@ impl Table {
         self.columns.get(field).copied()
     }
 
+    /// Gives a column to a field, in place of the field's earlier column, or leaves it out.
+    #[doc(hidden)]
+    pub fn assign(&mut self, column: u32, field: Option<&'static str>) {
+        self.columns.retain(|_, it| *it != column);
+        self.columns.extend(field.map(|field| (field, column)));
+    }
+
+    /// Works like `assign`, but the column also keeps its other fields.
+    #[doc(hidden)]
+    pub fn share(&mut self, column: u32, field: &'static str) {
+        self.columns.insert(field, column);
+    }
+
     pub fn has(&self, field: &str) -> bool {
         self.columns.contains_key(field)
     }

@@ -70,7 +70,7 @@ impl Admin {
         })
     }
 
-    fn customer_client(&self) -> Result<Arc<Customers>, Problem> {
+    pub(crate) fn customer_client(&self) -> Result<Arc<Customers>, Problem> {
         self.require_feature(Feature::Customers)?;
         let customers = Customers::of(&**self.router()).filter(|_| self.parts.cluster.ready());
         customers.ok_or_else(|| {

@@ -1,29 +1,24 @@
-//! Parses the cells of an imported row: texts, codes, counts, amounts, statuses and contact details.
+//! Parses the cells of an imported row: texts, codes, counts, amounts and contact details.
 
 use domain::price::{List, TICKETS_MAX};
 use onsale_api::privacy::Person;
 use prices::Currency;
 use sheets::Row;
 use units::message;
-use units::text::{fold, is_forbidden};
+use units::text::{is_forbidden, words};
 
 use crate::report::RowError;
 
 const TEXT_BYTES_MAX: usize = 200;
 /// Placeholders that mean that a cell has no value.
 const BLANKS: [&str; 9] = ["-", "--", "–", "—", "n/a", "#n/a", "null", "none", "无"];
-/// Status words, normalised with `fold`. The single letters come from pretix exports.
-const VALID: &str = "paid p valid sold confirmed complete completed active open issued attending printed ok free comp \
-    bezahlt gultig verkauft aktiv paye valide 已支付 已付款 已出票 有效";
-const VOID: &str = "cancelled canceled c refunded r returned void voided expired e deleted invalid inactive redeemed notattending \
-    storniert erstattet abgelaufen eingelost annule rembourse 已取消 已退款 已退票 已过期 作废";
-const ACCEPTED: &str =
-    "yes y x 1 true ok accepted confirmed attending coming ja zugesagt oui 是 出席 已确认";
-const DECLINED: &str = "no n 0 false declined cancelled canceled notattending notcoming regrets nein abgesagt non 否 不出席 已取消";
 
 /// Returns a field's text, or an empty string for a placeholder such as `n/a`.
 pub(crate) fn value<'a>(row: &Row<'a>, field: &str) -> &'a str {
-    let text = row.text(field);
+    unless_blank(row.text(field))
+}
+
+pub(crate) fn unless_blank(text: &str) -> &str {
     if BLANKS.iter().any(|blank| blank.eq_ignore_ascii_case(text)) {
         ""
     } else {
@@ -124,39 +119,34 @@ pub(crate) fn amount(
     }
 }
 
-/// Returns whether the row's status is cancelled, refunded, expired or similar.
-pub(crate) fn is_void(row: &Row<'_>) -> Result<bool, RowError> {
-    let text = value(row, "status");
-    let status = fold(text);
-    let is_in = |words: &str| words.split(' ').any(|word| word == status);
-    if status.is_empty() || is_in(VALID) {
-        Ok(false)
-    } else if is_in(VOID) {
-        Ok(true)
+/// Returns the name that identifies a person. It must not change, because the IDs of imported orders derive from it.
+pub(crate) fn identifying_name(row: &Row<'_>) -> Result<String, RowError> {
+    let field = if value(row, "name").is_empty() {
+        "last_name"
     } else {
-        Err(("status", message!("import.status", text)))
+        "name"
+    };
+    let (first, name) = (line(row, "first_name")?, line(row, field)?);
+    // Both "Lee" and "Ann Lee" give "Ann Lee".
+    if name.starts_with(&format!("{first} ")) {
+        return Ok(name);
     }
+    Ok(format!("{first} {name}").trim().into())
 }
 
-/// Returns whether a guest has declined. A guest who has not replied is assumed to attend.
-pub(crate) fn has_declined(row: &Row<'_>) -> Result<bool, RowError> {
-    let text = value(row, "rsvp");
-    let reply = fold(text);
-    let is_in = |words: &str| words.split(' ').any(|word| word == reply);
-    if reply.is_empty() || is_in(ACCEPTED) {
-        Ok(false)
-    } else if is_in(DECLINED) {
-        Ok(true)
-    } else {
-        Err(("rsvp", message!("import.rsvp", text)))
-    }
-}
-
-pub(crate) fn person(row: &Row<'_>) -> Result<Person, RowError> {
-    let (first, mut name) = (line(row, "first_name")?, line(row, "name")?);
-    // The `name` column may hold the surname or the full name. Both "Lee" and "Ann Lee" give "Ann Lee".
-    if !first.is_empty() && !name.starts_with(&format!("{first} ")) {
-        name = format!("{first} {name}").trim_end().into();
+/// Unless the field `name` is known to hold surnames, it is a full name if it contains the first or the last name.
+pub(crate) fn person(row: &Row<'_>, has_surnames: bool) -> Result<Person, RowError> {
+    let mut name = line(row, "name")?;
+    let contains = |field| {
+        let part = value(row, field);
+        // Chinese, Japanese and Korean names have no spaces.
+        words(part)
+            .first()
+            .is_some_and(|it| words(&name).contains(it))
+            || part.starts_with(|it: char| it >= '\u{3040}') && name.contains(part)
+    };
+    if has_surnames || !contains("first_name") && !contains("last_name") {
+        name = identifying_name(row)?;
     }
     let (mail, phone) = (line(row, "email")?, line(row, "phone")?);
     if !mail.is_empty() && units::email::to_ascii(&mail).is_err() {

@@ -2,19 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use domain::ids::SaleId;
 use domain::season::EVENTS_MAX;
 use jiff::civil::{Date, DateTime};
 use onsale_api::problem::Problem;
 use onsale_api::time_zone::Zone;
-use sheets::{Options, Row, Table};
+use sheets::Row;
+use sheets::mapping::Mappings;
 use units::message;
 
+use crate::columns::{Columns, Source};
 use crate::dates::ParsedDate;
-use crate::fields::{self, Field};
+use crate::fields;
 use crate::report::{ImportPerformance, ImportReport, RowError};
 use crate::request::{DateOrder, ImportKind, ImportQuery};
 
-const ROWS_MAX: usize = 100_000;
 /// Enough for signed barcodes, which are the longest values.
 const CELL_BYTES_MAX: usize = 1_000;
 
@@ -29,7 +31,11 @@ pub struct Performance {
 
 pub struct File {
     pub(crate) query: ImportQuery,
-    pub(crate) table: Table,
+    pub(crate) columns: Columns,
+    /// The organiser's actor, if vouchers become its gift cards.
+    pub(crate) card_issuer: Option<SaleId>,
+    /// The keys of the codes that are gift cards already.
+    pub(crate) issued_cards: BTreeSet<u128>,
     pub(crate) report: ImportReport,
     /// Sorted by start.
     performances: Vec<Performance>,
@@ -46,68 +52,63 @@ enum RowAction {
     Skip,
 }
 
-/// Parses a spreadsheet. `columns` overrides the detected columns, as in `name:2,email:C`.
-pub(crate) fn read_table(
-    bytes: &[u8],
-    fields: &[Field],
-    mut options: Options,
-    columns: Option<&str>,
-) -> Result<Table, Problem> {
-    for pair in columns.unwrap_or_default().split_terminator(',') {
-        let (field, column) = pair.trim().split_once(':').unwrap_or_default();
-        let column = column
-            .parse()
-            .ok()
-            .or_else(|| sheets::column_number(column));
-        // Both halves must be valid: the column must parse, and the field must be a known one.
-        let Some(column) = column.filter(|_| fields.iter().any(|(name, _)| *name == field)) else {
-            let names = Vec::from_iter(fields.iter().map(|(name, _)| *name)).join(", ");
-            return Err(Problem::bad_request(format!(
-                "columns: write FIELD:NUMBER or FIELD:LETTER. The fields are {names}"
-            )));
-        };
-        options.columns.insert(field.into(), column);
-    }
-    let table = Table::read(bytes, fields, &options)
-        .map_err(|error| Problem::bad_request(error.to_string()))?;
-    if table.rows().len() > ROWS_MAX {
-        return Err(Problem::bad_request(message!("import.many_rows", ROWS_MAX)));
-    }
-    Ok(table)
-}
-
 impl File {
     /// Parses a file for the event `event_id`, which must be one of `performances`.
     pub fn read(
         bytes: &[u8],
         query: ImportQuery,
         event_id: u64,
+        performances: Vec<Performance>,
+        zone: &Zone,
+        now_ms: u64,
+    ) -> Result<File, Problem> {
+        File::read_mapped(
+            bytes,
+            query,
+            &Mappings::default(),
+            event_id,
+            performances,
+            zone,
+            now_ms,
+        )
+    }
+
+    #[doc(hidden)]
+    pub fn read_mapped(
+        bytes: &[u8],
+        query: ImportQuery,
+        mappings: &Mappings,
+        event_id: u64,
         mut performances: Vec<Performance>,
         zone: &Zone,
         now_ms: u64,
     ) -> Result<File, Problem> {
-        let (kind, fields) = (query.kind, fields::for_kind(query.kind));
-        let now = zone.civil(now_ms as i64);
-        let options = Options {
+        let (kind, now) = (query.kind, zone.civil(now_ms as i64));
+        let source = Source {
+            kind: kind.name(),
+            fields: fields::for_kind(kind),
             sheet: query.sheet.clone(),
             header_row: query.header_row,
-            ..Options::default()
+            columns: query.columns.as_deref(),
+            mappings,
+            today: now.date(),
         };
-        let table = read_table(bytes, fields, options, query.columns.as_deref())?;
-        let mut report = ImportReport::from_table(&table, fields);
-        if let Some(advice) = fields::missing(kind, |field| table.has(field)) {
+        let (columns, mut report) = Columns::read(bytes, &source)?;
+        if let Some(advice) = fields::missing(kind, |field| columns.table.has(field)) {
             report.add_file_error(advice);
         }
         performances.sort_by_key(|it| (it.starts_at, it.event_id));
         let mut file = File {
             query,
-            table,
+            columns,
+            card_issuer: None,
+            issued_cards: BTreeSet::new(),
             report,
             performances,
             selected: vec![event_id],
             accepted: BTreeMap::new(),
         };
-        let is_dated = file.table.has("event_date");
+        let is_dated = file.columns.table.has("event_date");
         match kind {
             ImportKind::SeasonTickets | ImportKind::HouseSeats if !is_dated => file.select(now)?,
             ImportKind::Orders | ImportKind::Guests if !is_dated && file.performances.len() > 1 => {
@@ -132,9 +133,25 @@ impl File {
         self.performances.iter().filter(is_used).cloned().collect()
     }
 
+    /// Returns the keys that the file's codes have as gift cards.
+    #[doc(hidden)]
+    pub fn card_keys(&self) -> Vec<u128> {
+        let codes = self
+            .rows()
+            .filter_map(|(row, _)| crate::cells::code(&row, "code").ok());
+        codes.map(card_key).collect()
+    }
+
+    /// Says which of the `card_keys` are issued, and whose gift cards the other codes become, if anyone's.
+    #[doc(hidden)]
+    pub fn set_gift_cards(&mut self, issuer: Option<SaleId>, issued: BTreeSet<u128>) {
+        (self.card_issuer, self.issued_cards) = (issuer, issued);
+    }
+
     /// Returns the rows to import, each with its events.
     pub(crate) fn rows(&self) -> impl Iterator<Item = (Row<'_>, &[u64])> {
-        self.table
+        self.columns
+            .table
             .rows()
             .filter_map(|row| match self.accepted.get(&row.number)? {
                 Some(event_id) => Some((row, std::slice::from_ref(event_id))),
@@ -193,7 +210,12 @@ impl File {
         };
         // Parse each distinct date first, because the order of day and month is inferred from the whole file.
         let mut dates = BTreeMap::new();
-        for row in self.table.rows().filter(|_| self.table.has(field)) {
+        for row in self
+            .columns
+            .table
+            .rows()
+            .filter(|_| self.columns.table.has(field))
+        {
             dates
                 .entry(text(&row))
                 .or_insert_with_key(|text| ParsedDate::parse(text, zone));
@@ -201,10 +223,10 @@ impl File {
         let parsed = Vec::from_iter(dates.values().flatten().copied());
         let order = self.query.date_order.or_else(|| self.date_order(&parsed));
         let (mut skipped, mut report) = (Vec::new(), std::mem::take(&mut self.report));
-        for row in self.table.rows() {
+        for row in self.columns.table.rows() {
             let mut accept = || -> Result<RowAction, RowError> {
                 check_cells(&row, self.query.kind)?;
-                if !self.table.has(field) || is_expiry && row.text(field).is_empty() {
+                if !self.columns.table.has(field) || is_expiry && row.text(field).is_empty() {
                     return Ok(RowAction::Import(None));
                 }
                 let text = text(&row);
@@ -240,7 +262,7 @@ impl File {
         } else {
             "import.other_dates"
         };
-        report.note_rows(skip_reason, &skipped);
+        report.skip_rows(skip_reason, &skipped);
         self.report = report;
     }
 
@@ -256,7 +278,7 @@ impl File {
         let is_implied = |order: Option<DateOrder>| dates.iter().any(|date| date.order() == order);
         let matches_events = |order: Option<DateOrder>| {
             let has_event = |date: &ParsedDate| !self.events_at(*date, order).is_empty();
-            self.table.has("event_date") && dates.iter().all(has_event)
+            self.columns.table.has("event_date") && dates.iter().all(has_event)
         };
         only_order_that(&is_implied).or_else(|| only_order_that(&matches_events))
     }
@@ -272,6 +294,10 @@ impl File {
         let events = events.filter(|it| it.starts_at.is_some_and(matches));
         events.map(|it| it.event_id).collect()
     }
+}
+
+pub(crate) fn card_key(code: &str) -> u128 {
+    domain::after_sale::voucher_key(&units::text::fold(code))
 }
 
 fn check_cells(row: &Row<'_>, kind: ImportKind) -> Result<(), RowError> {

@@ -4,17 +4,21 @@
 //!   request ─► file ─► orders, lists ─► changes ─► commit
 //!               │           │              │          sends them through the protocol of `domain::import`
 //!               │           │              └─ tried on copies of the sales
-//!               │           └─ read `cells`, and find `seats`
-//!               └─ finds the `fields`, and each row's performance by its `dates`
+//!               │           └─ read `cells`, and find `seats` and `corrections`
+//!               └─ gives the `columns` their `fields`, and finds each row's performance by its `dates`
 //!   report: the preview, the counts and the errors of all these steps
 //! ```
 
 mod cells;
 mod changes;
+mod columns;
 mod commit;
+mod corrections;
 mod dates;
 mod fields;
 mod file;
+#[doc(hidden)]
+pub mod history;
 mod lists;
 #[doc(hidden)]
 pub mod members;
@@ -22,14 +26,19 @@ mod orders;
 mod report;
 mod request;
 mod seats;
+mod status;
 #[cfg(test)]
 mod tests;
 
 pub use self::changes::{Changes, Event, Seller};
 pub use self::file::{File, Performance};
+#[doc(hidden)]
+pub use self::lists::{mapped_seat_list, refuse_voucher_keys, screen_codes};
 pub use self::lists::{promo_codes, refuse_vouchers_of, seat_list};
 pub use self::report::ImportReport;
 pub use self::request::{ImportKind, ImportQuery, SeatListQuery};
+#[doc(hidden)]
+pub use self::request::{ImportOptions, MappingOption};
 
 use onsale_api::problem::Problem;
 

@@ -1,17 +1,19 @@
 //! Imports whose rows are independent of each other: seat lists, promo codes, house seats (which are blocked for staff
 //! to sell) and vouchers.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use domain::ids::SeatRef;
 use domain::import::Item;
 use domain::price::{List, TICKETS_MAX};
 use domain::promo_codes::{Codes, Target, TargetKind};
 use domain::{Purpose, Sale};
+use jiff::civil::Date;
 use onsale_api::problem::Problem;
-use onsale_api::promo_codes::code_in;
+use onsale_api::promo_codes::{CodeFile, code_in};
 use plan::seat_list::{COLUMNS, Line, to_plan};
-use sheets::{Options, Row};
+use sheets::Row;
+use sheets::mapping::Mappings;
 use units::message;
 
 use crate::cells;
@@ -19,9 +21,11 @@ use crate::changes::{
     Changes, Event, PLACES_MAX, PlannedItem, label, single_seat, taken_error, too_many_error,
     with_seat_indexes,
 };
-use crate::file::{File, Performance, read_table};
+use crate::columns::{Columns, Source};
+use crate::fields;
+use crate::file::{File, Performance, card_key};
 use crate::report::{ImportCodeTarget, ImportReport, RowError};
-use crate::request::SeatListQuery;
+use crate::request::{ImportKind, SeatListQuery};
 use crate::seats::Selection;
 
 const REASONS_MAX: usize = 100;
@@ -31,13 +35,25 @@ const VOUCHER_CODE_SAFE: usize = 12;
 
 /// Generates a seating plan from a list of seats.
 pub fn seat_list(bytes: &[u8], query: SeatListQuery) -> Result<ImportReport, Problem> {
-    let options = Options {
+    mapped_seat_list(bytes, query, &Mappings::default())
+}
+
+pub fn mapped_seat_list(
+    bytes: &[u8],
+    query: SeatListQuery,
+    mappings: &Mappings,
+) -> Result<ImportReport, Problem> {
+    let source = Source {
+        kind: "seats",
+        fields: &COLUMNS,
         sheet: query.sheet,
         header_row: query.header_row,
-        ..Options::default()
+        columns: query.columns.as_deref(),
+        mappings,
+        today: Date::MIN,
     };
-    let table = read_table(bytes, &COLUMNS, options, query.columns.as_deref())?;
-    let (mut report, mut lines) = (ImportReport::from_table(&table, &COLUMNS), Vec::new());
+    let (Columns { table, .. }, mut report) = Columns::read(bytes, &source)?;
+    let mut lines = Vec::new();
     if !table.has("seat") && !table.has("places") {
         report.add_file_error(message!("import.need_seats"));
         return Ok(report.finish());
@@ -76,7 +92,11 @@ pub fn promo_codes(mut file: File, sale: &Sale) -> (ImportReport, Option<Target>
     // Unless most codes contain spaces, a cell with a space is probably a remark instead of a code.
     let has_space = |row: &Row<'_>| row.text("code").contains(' ');
     let are_spaces_rare = file.rows().filter(|(row, _)| has_space(row)).count() * 2 <= report.rows;
-    for (row, _) in file.rows() {
+    let unusable = unusable_codes(&file.columns, target.as_ref(), &mut report);
+    for (row, _) in file
+        .rows()
+        .filter(|(row, _)| !unusable.contains(&row.number))
+    {
         let mut fail = |error: &str| {
             let message = message!("import.code", row.text("code"), error);
             report.add_row_error(row.number, ("code", message))
@@ -90,7 +110,7 @@ pub fn promo_codes(mut file: File, sale: &Sale) -> (ImportReport, Option<Target>
             _ => skipped.push(row.number),
         }
     }
-    report.note_rows("import.repeated", &skipped);
+    report.skip_rows("import.repeated", &skipped);
     // Count the codes that this target already has separately from the new ones.
     let existing = (target.as_ref()).and_then(|it| sale.added_and_shared_codes().0.remove(it));
     let existing = existing.unwrap_or_default();
@@ -98,6 +118,74 @@ pub fn promo_codes(mut file: File, sale: &Sale) -> (ImportReport, Option<Target>
     report.existing = duplicates.count();
     report.added = codes.len() - report.existing;
     (report.finish(), target, codes)
+}
+
+/// Returns and reports the rows whose code is not valid, is used up, or belongs to another of the file's targets.
+fn unusable_codes(
+    columns: &Columns,
+    target: Option<&Target>,
+    report: &mut ImportReport,
+) -> BTreeSet<u32> {
+    let target_of = |row: &Row<'_>| match row.text("for_rule") {
+        "" => Target::new(TargetKind::TicketType, row.text("for_ticket_type")),
+        rule => Target::new(TargetKind::Rule, rule),
+    };
+    let targets = BTreeSet::from_iter(columns.table.rows().map(|row| target_of(&row)));
+    let mut skipped = Vec::new();
+    for row in columns.table.rows() {
+        let is_other = targets.len() > 1 && target != Some(&target_of(&row));
+        match columns.is_skipped(&row) {
+            Ok(false) if !is_other && row.text("uses_left") != "0" => {}
+            Ok(_) => skipped.push(row.number),
+            Err(error) => report.add_row_error(row.number, error),
+        }
+    }
+    report.skip_rows("import.unusable_codes", &skipped);
+    BTreeSet::from_iter(skipped)
+}
+
+/// Removes the unusable codes from those that `promo_codes::read_file` has found in one column of the same file.
+pub fn screen_codes(
+    bytes: &[u8],
+    sheet: Option<String>,
+    target: &Target,
+    (mappings, today): (&Mappings, Date),
+    mut found: CodeFile,
+) -> Result<CodeFile, Problem> {
+    let source = Source {
+        kind: ImportKind::PromoCodes.name(),
+        fields: fields::for_kind(ImportKind::PromoCodes),
+        sheet,
+        header_row: None,
+        columns: None,
+        mappings,
+        today,
+    };
+    let Some((columns, _)) = Columns::read(bytes, &source)
+        .ok()
+        .filter(|(_, it)| it.columns.len() > 1)
+    else {
+        return Ok(found);
+    };
+    let mut report = ImportReport::default();
+    let unusable = unusable_codes(&columns, Some(target), &mut report);
+    if let Some(error) = report.errors.first() {
+        return Err(Problem::bad_request(format!(
+            "no codes were imported: row {}: {}. The console and `onsale ctl imports add` take a mapping",
+            error.row, error.message
+        )));
+    }
+    if !unusable.is_empty() {
+        let usable = columns
+            .table
+            .rows()
+            .filter(|row| !unusable.contains(&row.number));
+        let cells = usable.flat_map(|row| row.cells);
+        let keys = BTreeSet::from_iter(cells.filter_map(|cell| Some(code_in(cell)?.ok()?.0)));
+        found.codes.retain(|key, _| keys.contains(key));
+        found.notes.extend(report.notes);
+    }
+    Ok(found)
 }
 
 /// Returns the rule or ticket type that the query selects, or by default the only one that takes codes.
@@ -227,13 +315,20 @@ fn reason_index(row: &Row<'_>, reasons: &mut Vec<String>) -> Result<usize, RowEr
 }
 
 /// Reports an error for each voucher that `other` already has, because it could then be spent in both events.
-pub fn refuse_vouchers_of(mut file: File, other: &Performance, sale: &Sale) -> File {
+pub fn refuse_vouchers_of(file: File, other: &Performance, sale: &Sale) -> File {
+    refuse_voucher_keys(file, other, sale.issued_vouchers())
+}
+
+pub fn refuse_voucher_keys(mut file: File, other: &Performance, keys: Vec<u128>) -> File {
+    let issued = BTreeSet::from_iter(keys);
     let mut report = std::mem::take(&mut file.report);
     for (row, _) in file.rows() {
         if let Ok(code) = cells::code(&row, "code")
-            && sale
-                .voucher(onsale_api::voucher::key_in(sale, code, sale.level()))
-                .is_some()
+            && file.columns.is_skipped(&row) == Ok(false)
+            && onsale_api::voucher::keys(code)
+                .iter()
+                .chain([&card_key(code)])
+                .any(|key| issued.contains(key))
         {
             let error = message!("import.voucher_twice", label(other));
             report.add_row_error(row.number, ("code", error));
@@ -256,12 +351,18 @@ pub(crate) fn vouchers(
         return report.add_file_error(message!("import.no_prices"));
     };
     let currency = cells::currency(&prices.list);
+    file.columns.check_unit("balance", &currency, report);
+    changes.card_issuer = file.card_issuer;
+    let mut foreign_rows = Vec::new();
     let (mut row_by_key, mut total_value) = (HashMap::new(), 0_i64);
     let (mut spent_rows, mut short_code_rows) = (Vec::new(), Vec::new());
     for (row, _) in file.rows() {
         let mut read = || -> Result<(), RowError> {
-            let balance = if cells::is_void(&row)? {
+            let balance = if file.columns.is_skipped(&row)? {
                 Some(0)
+            } else if file.columns.is_foreign(&row, &currency, report)? {
+                foreign_rows.push(row.number);
+                return Ok(());
             } else {
                 cells::amount(&row, "balance", &currency)?
             };
@@ -282,7 +383,11 @@ pub(crate) fn vouchers(
             if let Some(other) = row_by_key.insert(key, row.number) {
                 return Err(("code", message!("import.same_code", other)));
             }
-            if sale.voucher(key).is_some() {
+            let is_card = file.issued_cards.contains(&card_key(code));
+            if is_card && file.card_issuer.is_none() && !sale.is_voucher_issued(key) {
+                return Err(("code", message!("import.gift_card").into()));
+            }
+            if is_card || sale.is_voucher_issued(key) {
                 report.existing += 1;
             } else {
                 // A code of 6 to 11 characters is imported, but gets a warning because it is easier to guess.
@@ -298,7 +403,8 @@ pub(crate) fn vouchers(
             report.add_row_error(row.number, error);
         }
     }
-    report.note_rows("import.spent", &spent_rows);
+    report.skip_rows("import.foreign", &foreign_rows);
+    report.skip_rows("import.spent", &spent_rows);
     report.note_rows("import.short", &short_code_rows);
     (report.value, report.currency) = (currency.format_amount(total_value), currency.code);
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use domain::command::PaymentReference;
-use domain::ids::SeatRef;
+use domain::ids::{OrderId, SeatRef};
 use domain::import::{ImportedOrder, ImportedTicket, Item, Places, barcode_key};
 use domain::memberships::{CardChange, Day, Period, Plan};
 use onsale_api::members::day_of;
@@ -12,24 +12,22 @@ use onsale_api::problem::Problem;
 use onsale_api::time_zone::Zone;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sheets::{Options, Row};
+use sheets::Row;
+use sheets::mapping::Mappings;
 use units::message;
 use units::text::fold;
 
 use crate::cells;
 use crate::changes::{Changes, Event, PlannedItem, Seller, single_seat};
+use crate::columns::{Columns, SKIP, Source};
 use crate::dates::ParsedDate;
 use crate::fields::{self, Field};
-use crate::file::read_table;
 use crate::orders::{BARCODE_MIN, order_id};
 use crate::report::{ImportReport, RowError};
 use crate::request::{DateOrder, ImportKind};
+use crate::status::is_in;
 
 const DATES: [&str; 2] = ["valid_from", "valid_until"];
-/// Words beyond the statuses of orders, normalised with `fold`.
-const CURRENT: &str =
-    "current member new renewed upcoming life lifetime honorary yes y true 1 ja 正常 是";
-const FORMER: &str = "lapsed ended former resigned left deceased suspended unpaid pending no n false 0 nein inaktiv ausgetreten gekundigt 过期 已退会 否";
 const FOR_LIFE: &str =
     "life lifetime never permanent unlimited unbefristet lebenslang 终身 永久 长期";
 
@@ -57,6 +55,8 @@ pub struct MemberImportQuery {
     header_row: Option<u32>,
     /// Columns by number or letter, such as `email:3,valid_until:F`. Column 0 leaves a field out.
     columns: Option<String>,
+    /// The fields of columns and the meanings of values, as JSON. An import saves it for files with the same headings.
+    pub mapping: Option<String>,
     /// How to read a date such as 01/02/2027, if the file does not show it.
     date_order: Option<DateOrder>,
     /// Email the new cards that have not expired.
@@ -82,6 +82,8 @@ struct Reader<'a> {
     find_card: FindCard,
     /// The row of each identity and barcode.
     seen: HashMap<String, u32>,
+    listed: BTreeSet<OrderId>,
+    has_surnames: bool,
     without_email: Vec<u32>,
     undated: Vec<u32>,
     redated: Vec<u32>,
@@ -91,6 +93,7 @@ struct Reader<'a> {
 pub fn read(
     bytes: &[u8],
     mut query: MemberImportQuery,
+    mappings: &Mappings,
     event: Event,
     seller: Seller,
     (zone, now_ms): (&Zone, u64),
@@ -103,7 +106,7 @@ pub fn read(
     event.sale.check_no_import().map_err(Problem::rejected)?;
     let contact = fields::for_kind(ImportKind::Guests)
         .iter()
-        .filter(|it| ["first_name", "email", "phone"].contains(&it.0));
+        .filter(|it| ["first_name", "last_name", "email", "phone"].contains(&it.0));
     let fields = Vec::from_iter(
         FIELDS[..1]
             .iter()
@@ -111,14 +114,18 @@ pub fn read(
             .chain(&FIELDS[1..])
             .copied(),
     );
-    let options = Options {
+    let source = Source {
+        kind: "members",
+        fields: &fields,
         sheet: query.sheet.clone(),
         header_row: query.header_row,
-        ..Options::default()
+        columns: query.columns.as_deref(),
+        mappings,
+        today: zone.civil(now_ms as i64).date(),
     };
-    let table = read_table(bytes, &fields, options, query.columns.as_deref())?;
-    let mut report = ImportReport::from_table(&table, &fields);
-    if !["name", "first_name", "email"]
+    let (columns, mut report) = Columns::read(bytes, &source)?;
+    let table = &columns.table;
+    if !["name", "first_name", "last_name", "email"]
         .into_iter()
         .any(|it| table.has(it))
     {
@@ -138,11 +145,6 @@ pub fn read(
     let levels = BTreeSet::from_iter(table.rows().map(|row| level(&row)));
     let own = [fold(&event.performance.name), fold(plan.class.as_str())];
     let is_selective = own.iter().any(|it| levels.contains(it));
-    if levels.len() > 1 && !is_selective {
-        report
-            .notes
-            .push(message!("members.levels", event.performance.name));
-    }
 
     let is_readable = !report.has_file_error();
     let mut reader = Reader {
@@ -153,6 +155,8 @@ pub fn read(
         query,
         find_card,
         seen: HashMap::new(),
+        listed: BTreeSet::new(),
+        has_surnames: columns.has_surnames,
         without_email: Vec::new(),
         undated: Vec::new(),
         redated: Vec::new(),
@@ -163,22 +167,51 @@ pub fn read(
         },
     };
     let mut skipped = Vec::new();
+    let this_plan = format!("type:{}", plan.class.as_str());
     for row in table.rows().filter(|_| is_readable) {
-        let is_former = is_former(&row);
-        if is_former == Ok(true) || is_selective && !own.contains(&level(&row)) {
-            skipped.push(row.number);
-        } else if let Err(error) = is_former.and_then(|_| reader.add_row(&row)) {
+        // Among several kinds of membership, a person chooses unless one has the plan's name.
+        let text = cells::value(&row, "membership");
+        let is_own = match columns.chosen_meaning(&row, "membership") {
+            _ if is_selective => Some(own.contains(&level(&row))),
+            _ if levels.len() == 1 => Some(true),
+            Some(meaning) if meaning == SKIP || meaning == this_plan => Some(meaning == this_plan),
+            _ => None,
+        };
+        if let Some(column) = table
+            .column("membership")
+            .filter(|_| !is_selective && levels.len() > 1)
+        {
+            let meaning = is_own.map(|it| if it { this_plan.as_str() } else { SKIP });
+            reader.import.report.observe(column, text, meaning, || {
+                vec![this_plan.clone(), SKIP.into()]
+            });
+        }
+        let result = match (columns.is_skipped(&row), is_own) {
+            (Ok(true), _) | (_, Some(false)) => {
+                skipped.push(row.number);
+                Ok(())
+            }
+            (Err(error), _) => Err(error),
+            (_, None) => Err((
+                "membership",
+                message!("members.levels", text, event.performance.name),
+            )),
+            _ => reader.add_row(&row),
+        };
+        if let Err(error) = result {
             reader.import.report.add_row_error(row.number, error);
         }
     }
     let Reader {
         mut import,
+        listed,
         without_email,
         undated,
         redated,
         ..
     } = reader;
-    import.report.note_rows("members.skipped", &skipped);
+    crate::corrections::check(&event, "", &listed, &import.changes, &mut import.report);
+    import.report.skip_rows("members.skipped", &skipped);
     import.report.note_rows("members.no_email", &without_email);
     import.report.note_rows("members.undated", &undated);
     import.report.note_rows("members.redated", &redated);
@@ -187,22 +220,12 @@ pub fn read(
     Ok(import)
 }
 
-fn is_one_of(words: &str, text: &str) -> bool {
-    let text = fold(text);
-    words.split(' ').any(|word| word == text)
-}
-
-fn is_former(row: &Row<'_>) -> Result<bool, RowError> {
-    let status = row.text("status");
-    Ok(is_one_of(FORMER, status) || !is_one_of(CURRENT, status) && cells::is_void(row)?)
-}
-
 impl Reader<'_> {
     fn day(&mut self, row: &Row<'_>, field: &'static str) -> Result<Option<Day>, RowError> {
         let (text, is_end) = (cells::line(row, field)?, field == "valid_until");
         let full = match text.parse::<u16>() {
             _ if text.is_empty() => return Ok(None),
-            _ if is_end && is_one_of(FOR_LIFE, &text) => "2099-12-31".into(),
+            _ if is_end && is_in(FOR_LIFE, &fold(&text)) => "2099-12-31".into(),
             Ok(year @ 1900..=2200) => format!("{year}-{}", if is_end { "12-31" } else { "01-01" }),
             _ => text.clone(),
         };
@@ -241,7 +264,10 @@ impl Reader<'_> {
             .map_or(Ok(()), |error| Err(("", error)))?;
         let (sale, event_id) = (&self.event.sale, self.event.performance.event_id);
         cells::line(row, "member_number")?;
-        let (person, number) = (cells::person(row)?, cells::code(row, "member_number")?);
+        let (person, number) = (
+            cells::person(row, self.has_surnames)?,
+            cells::code(row, "member_number")?,
+        );
         let identity = if number.is_empty() {
             format!(
                 "member {} {}",
@@ -255,14 +281,13 @@ impl Reader<'_> {
             )
         };
         let exported = (self.find_card)(sale, event_id, row.text("onsale_card"));
+        let (id, is_erased) =
+            order_id(&self.import.changes.seller, &[event_id], &identity, &[sale]);
         let (order, place) = exported
             .and_then(|it| Some((sale.nth_order(it.order)?, it.place)))
-            .unwrap_or_else(|| {
-                (
-                    order_id(&self.import.changes.seller, &[event_id], &identity),
-                    0,
-                )
-            });
+            .filter(|(order, _)| !sale.is_undone_order(*order))
+            .unwrap_or((id, 0));
+        self.listed.insert(order);
         self.check_unique(row, format!("{} {place}", order.0))?;
         let ticket = sale
             .tickets(order)
@@ -317,7 +342,7 @@ impl Reader<'_> {
             season: Vec::new(),
         });
         let mut planned = PlannedItem::new(row.number, Item::Order { order });
-        planned.person = Some(Arc::new(person));
+        planned.person = (!is_erased).then(|| Arc::new(person));
         import.changes.add(event_id, planned);
         import.cards.push(change);
         import.report.added += 1;

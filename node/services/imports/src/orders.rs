@@ -1,12 +1,15 @@
 //! Turns the rows of guest lists, orders and season tickets into orders.
 //!
 //! An order's ID is a keyed hash of its *identity*: the order number, barcode, seat or guest name in the file. A
-//! repeated import therefore finds the same order, even after a refund or an erasure.
+//! repeated import therefore finds the same order, even after a refund or an erasure. Only undoing its import frees the
+//! identity for a new order.
 
-use std::collections::{BTreeMap, HashMap};
+mod values;
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
-use domain::PriceList;
+use domain::Sale;
 use domain::command::PaymentReference;
 use domain::ids::{OrderId, SaleId, SeatRef};
 use domain::import::{ImportedOrder, ImportedTicket, Item, Places, barcode_key};
@@ -22,15 +25,19 @@ use crate::cells;
 use crate::changes::{
     Changes, Event, PLACES_MAX, PlannedItem, Seller, single_seat, too_many_error, with_seat_indexes,
 };
+use crate::columns::Columns;
 use crate::file::File;
 use crate::report::{ImportReport, RowError};
 use crate::request::ImportKind;
 use crate::seats::{SeatIndex, Selection};
 
 pub(crate) const BARCODE_MIN: usize = 4;
+/// The payment reference of guests' orders.
+const GUEST_LIST: &str = "guest list";
 
 struct Reader<'a> {
     kind: ImportKind,
+    columns: &'a Columns,
     events: BTreeMap<u64, (&'a Event, Arc<SeatIndex>)>,
     currency: Option<Currency>,
     drafts: Vec<Draft<'a>>,
@@ -45,6 +52,11 @@ struct Reader<'a> {
     void: Vec<u32>,
     /// Skipped rows whose barcode is still valid from an earlier import.
     void_but_valid: Vec<u32>,
+    /// Rows that are skipped for their currency or their product.
+    foreign: Vec<u32>,
+    no_admission: Vec<u32>,
+    /// Rows whose email address differs from their order's.
+    other_email: Vec<u32>,
     unpriced: Vec<u32>,
     /// Rows whose price was applied to each of several tickets.
     multiplied: Vec<u32>,
@@ -68,6 +80,8 @@ struct Ticket {
     place: Place,
     imported: ImportedTicket,
     holder: String,
+    /// The name in its row, which stands for the holder if the rows of an order differ in it.
+    name: String,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -89,15 +103,22 @@ pub(crate) fn read(
     let currency = |event: &Event| Some(cells::currency(&event.sale.price_list()?.1.list));
     let mut currencies = Vec::from_iter(events.iter().map(currency));
     currencies.dedup();
-    if file.table.has("price") && currencies.contains(&None) {
+    if file.columns.table.has("price") && currencies.contains(&None) {
         return report.add_file_error(message!("import.no_prices"));
     }
     if kind != ImportKind::Guests && currencies.len() > 1 {
         return report.add_file_error(message!("import.currencies"));
     }
     let currency = currencies.pop().flatten();
+    if let Some(currency) = &currency {
+        file.columns.check_unit("price", currency, report);
+    }
     let mut reader = Reader {
         kind,
+        columns: &file.columns,
+        foreign: Vec::new(),
+        no_admission: Vec::new(),
+        other_email: Vec::new(),
         events: with_seat_indexes(events),
         // Guest tickets are free. Without a currency, no prices are read.
         currency: currency.filter(|_| kind != ImportKind::Guests),
@@ -113,14 +134,20 @@ pub(crate) fn read(
         without_barcode: Vec::new(),
     };
     for (row, event_ids) in file.rows() {
-        if let Err(error) = reader.add_row(&row, event_ids) {
+        if let Err(error) = reader.add_row(&row, event_ids, report) {
             report.add_row_error(row.number, error);
         }
         if reader.ticket_count > PLACES_MAX {
             return report.add_file_error(too_many_error());
         }
     }
-    report.note_rows("import.void", &reader.void);
+    report.skip_rows("import.void", &reader.void);
+    report.skip_rows("import.foreign", &reader.foreign);
+    report.skip_rows("import.no_admission", &reader.no_admission);
+    report.note_rows("import.other_email", &reader.other_email);
+    if file.columns.table.has("row_total") && !file.columns.table.has("price") {
+        report.notes.push(message!("import.divided").into());
+    }
     report.note_rows("import.still_valid", &reader.void_but_valid);
     report.note_rows("import.unpriced", &reader.unpriced);
     report.note_rows("import.no_barcode", &reader.without_barcode);
@@ -134,12 +161,17 @@ impl<'a> Reader<'a> {
     }
 
     /// Parses a row into tickets, and adds them to their order. Only a season ticket has several `event_ids`.
-    fn add_row(&mut self, row: &Row<'_>, event_ids: &'a [u64]) -> Result<(), RowError> {
+    fn add_row(
+        &mut self,
+        row: &Row<'_>,
+        event_ids: &'a [u64],
+        report: &mut ImportReport,
+    ) -> Result<(), RowError> {
         let is_guest = self.kind == ImportKind::Guests;
         let quantity = cells::count(row, "quantity")?;
         let companions = cells::count(row, "companions")?;
         let quantity = quantity.or(companions.map(|count| count + 1));
-        if cells::is_void(row)? || cells::has_declined(row)? || quantity == Some(0) {
+        if quantity == Some(0) || self.columns.is_skipped(row)? {
             let sale = &self.event(event_ids[0]).sale;
             let earlier = sale.imported_ticket(barcode_key(row.text("barcode")));
             if earlier.is_some_and(|number| sale.ticket(number).is_ok()) {
@@ -148,13 +180,37 @@ impl<'a> Reader<'a> {
             self.void.push(row.number);
             return Ok(());
         }
-        let (contact, barcode) = (cells::person(row)?, self.barcode(row, event_ids[0])?);
+        if let Some(currency) = &self.currency
+            && ["price", "row_total"]
+                .iter()
+                .any(|it| crate::status::is_set(cells::value(row, it)))
+            && self.columns.is_foreign(row, currency, report)?
+        {
+            self.foreign.push(row.number);
+            return Ok(());
+        }
+        let first_prices = self.event(event_ids[0]).sale.price_list().map(|(_, it)| it);
+        if first_prices
+            .as_ref()
+            .is_some_and(|it| values::is_no_admission(self.columns, row, it, report))
+        {
+            self.no_admission.push(row.number);
+            return Ok(());
+        }
+        let (contact, barcode) = (
+            cells::person(row, self.columns.has_surnames)?,
+            self.barcode(row, event_ids[0])?,
+        );
         // `None` if this import has no prices, and `Some(None)` if the row's price is missing.
         let price = match &self.currency {
             Some(currency) => Some(cells::amount(row, "price", currency)?),
             None => None,
         };
-        if price == Some(None) {
+        let total = match first_prices.filter(|_| price == Some(None)) {
+            Some(prices) => values::total(self.columns, row, &prices)?,
+            None => None,
+        };
+        if price == Some(None) && total.is_none() {
             self.unpriced.push(row.number);
         }
         if barcode == 0 && !is_guest {
@@ -167,30 +223,39 @@ impl<'a> Reader<'a> {
         };
         // Build the row's tickets in each event.
         let mut tickets_by_event = Vec::<Vec<Ticket>>::new();
-        let mut price_left = price.flatten().unwrap_or(0);
+        let mut price_left = price.flatten().or(total).unwrap_or(0);
         for (index, event_id) in event_ids.iter().enumerate() {
             // A season ticket's price is divided evenly, in multiples of the currency's smallest `step`. The last
             // performances take the remainder: 100 over three, with a step of 5, gives 30, 35 and 35.
             let step = self.currency.as_ref().map_or(1, |currency| currency.step);
-            let price = price_left / step / (event_ids.len() - index) as i64 * step;
-            price_left -= price;
+            let mut price = values::take_share(&mut price_left, event_ids.len() - index, step);
             let prices = self.event(*event_id).sale.price_list();
-            let kind = prices.map_or(Ok(0), |(_, prices)| ticket_type(row, &prices))?;
-            let imported = ImportedTicket {
-                kind,
-                price,
-                barcode,
-            };
+            let kind = prices.map_or(Ok(0), |(_, prices)| {
+                values::ticket_type(self.columns, row, &prices)
+            })?;
             let places = self.places(row, *event_id, quantity)?;
             if barcode != 0 && places.len() > 1 {
                 return Err(("barcode", message!("import.one_person").into()));
             }
-            tickets_by_event.push(Vec::from_iter(places.into_iter().map(|place| Ticket {
-                row: row.number,
-                place,
-                imported,
-                holder: holder.clone(),
-            })));
+            let tickets = (1..=places.len()).rev().zip(places).map(|(left, place)| {
+                let price = if total.is_some() {
+                    values::take_share(&mut price, left, step)
+                } else {
+                    price
+                };
+                Ticket {
+                    row: row.number,
+                    place,
+                    imported: ImportedTicket {
+                        kind,
+                        price,
+                        barcode,
+                    },
+                    holder: holder.clone(),
+                    name: contact.name.clone(),
+                }
+            });
+            tickets_by_event.push(tickets.collect());
         }
         if tickets_by_event[0].len() > 1 && price.flatten().is_some_and(|price| price > 0) {
             self.multiplied.push(row.number);
@@ -202,20 +267,24 @@ impl<'a> Reader<'a> {
             _ if is_guest && contact.name.is_empty() => {
                 return Err(("name", message!("import.name").into()));
             }
-            _ if is_guest => guest_identity(&contact.name, &contact.mail),
+            _ if is_guest => format!(
+                "guest {} {}",
+                fold(&cells::identifying_name(row)?),
+                contact.mail.to_lowercase()
+            ),
             _ if !reference.is_empty() => {
                 format!("order {}", reference.trim_start_matches('0').to_lowercase())
             }
             _ if barcode != 0 => format!("barcode {barcode}"),
             // Only numbered seats are in `seat_rows`. A standing place identifies nothing.
             Place::Named(seat) if self.seat_rows.contains_key(&(event_ids[0], seat)) => {
-                let name = fold(&contact.name);
+                let name = fold(&cells::identifying_name(row)?);
                 format!("seat {} {} {name}", seat.section, seat.seat)
             }
             _ => return Err(("order", message!("import.identity").into())),
         };
         let reference = match reference {
-            _ if is_guest => "guest list",
+            _ if is_guest => GUEST_LIST,
             "" => "import",
             number => number,
         };
@@ -253,7 +322,14 @@ impl<'a> Reader<'a> {
         event_id: u64,
         quantity: Option<usize>,
     ) -> Result<Vec<Place>, RowError> {
-        let places = match self.events[&event_id].1.find(row)? {
+        let (event, index) = &self.events[&event_id];
+        let text =
+            Some(row.text("seat")).filter(|it| quantity.is_some() || it.ends_with(" standing"));
+        let selection = match text.and_then(|it| index.find_exported(&event.map, it)) {
+            Some(places) if places.len() == quantity.unwrap_or(1) => Selection::Seats(places),
+            _ => index.find(row)?,
+        };
+        let places = match selection {
             Selection::Standing(section) => {
                 vec![Place::Named(SeatRef { section, seat: 0 }); quantity.unwrap_or(1)]
             }
@@ -266,6 +342,7 @@ impl<'a> Reader<'a> {
             Selection::Seats(seats) => {
                 if let Some(other) = seats
                     .iter()
+                    .filter(|seat| !index.is_standing(seat.section))
                     .find_map(|seat| self.seat_rows.insert((event_id, *seat), row.number))
                 {
                     return Err(("seat", message!("import.same_seat", other)));
@@ -304,6 +381,10 @@ impl<'a> Reader<'a> {
             || draft.contact.mail.is_empty() && !new.contact.mail.is_empty()
         {
             draft.contact = new.contact;
+        } else if !new.contact.mail.is_empty()
+            && !new.contact.mail.eq_ignore_ascii_case(&draft.contact.mail)
+        {
+            self.other_email.push(new.row);
         }
         for (tickets, more) in draft.tickets_by_event.iter_mut().zip(new.tickets_by_event) {
             tickets.extend(more);
@@ -315,13 +396,22 @@ impl<'a> Reader<'a> {
         let (mut drafts, mut value) = (std::mem::take(&mut self.drafts), 0_i64);
         // Guests without seats go last, so that they do not take seats that other rows list.
         drafts.sort_by_key(|draft| matches!(draft.tickets_by_event[0][0].place, Place::BestIn(_)));
-        let mut similar = Vec::new();
-        for draft in drafts {
-            let id = order_id(&changes.seller, draft.event_ids, &draft.identity);
-            match self.exists(id, &draft) {
+        let (mut similar, mut listed) = (Vec::new(), BTreeSet::new());
+        for mut draft in drafts {
+            let sales = Vec::from_iter(draft.event_ids.iter().map(|it| &self.event(*it).sale));
+            let (id, is_erased) =
+                order_id(&changes.seller, draft.event_ids, &draft.identity, &sales);
+            listed.insert(id);
+            draft.name_holders(is_erased);
+            // An export of this very event names its orders by their IDs.
+            let exported = uuid::Uuid::try_parse(&draft.reference).map(|it| OrderId(it.as_u128()));
+            let is_own = exported.is_ok_and(|it| {
+                sales[0].issued_ticket_count(it) > 0 && !sales[0].is_undone_order(it)
+            });
+            match self.exists(id, &draft).map(|exists| exists || is_own) {
                 Ok(true) => report.existing += draft.tickets_by_event[0].len(),
                 Ok(false) => {
-                    if self.resembles_earlier(&changes.seller, &draft) {
+                    if self.has_barcode_elsewhere(&draft) {
                         similar.push(draft.row);
                     }
                     report.added += draft.tickets_by_event[0].len();
@@ -334,19 +424,20 @@ impl<'a> Reader<'a> {
             }
         }
         report.note_rows("import.similar", &similar);
+        for (event, _) in self
+            .events
+            .values()
+            .filter(|_| self.kind == ImportKind::Guests)
+        {
+            crate::corrections::check(event, GUEST_LIST, &listed, changes, report);
+        }
         if let Some(currency) = self.currency {
             (report.value, report.currency) = (currency.format_amount(value), currency.code);
         }
     }
 
-    /// Returns whether a new order may be an earlier one that was edited in the file: a guest who had no email address
-    /// before, or a barcode that is already valid in one of the events.
-    fn resembles_earlier(&self, seller: &Seller, draft: &Draft<'_>) -> bool {
-        if self.kind == ImportKind::Guests {
-            let identity = guest_identity(&draft.contact.name, "");
-            let id = order_id(seller, draft.event_ids, &identity);
-            return self.event(draft.event_ids[0]).sale.issued_ticket_count(id) > 0;
-        }
+    /// Returns whether a new order's barcode is already valid in one of the events, as after a change of its date.
+    fn has_barcode_elsewhere(&self, draft: &Draft<'_>) -> bool {
         let barcode = draft.tickets_by_event[0][0].imported.barcode;
         barcode != 0
             && self.events.values().any(|(Event { sale, .. }, _)| {
@@ -476,33 +567,47 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Finds the row's ticket type by its ID or any of its names. An empty cell selects the first type.
-fn ticket_type(row: &Row<'_>, prices: &PriceList) -> Result<u16, RowError> {
-    let (input, types) = (cells::value(row, "ticket_type"), &prices.list.types);
-    let find = |is_same: &dyn Fn(&str) -> bool| {
-        types
+impl Draft<'_> {
+    /// Names each ticket after its row if the rows name different people. A person who was erased stays so.
+    fn name_holders(&mut self, is_erased: bool) {
+        let is_party = self.tickets_by_event[0]
             .iter()
-            .position(|kind| is_same(&kind.id) || kind.names.iter().any(|(_, name)| is_same(name)))
-    };
-    let found = find(&|name| input.is_empty() || name.eq_ignore_ascii_case(input))
-        .or_else(|| find(&|name| fold(name) == fold(input)));
-    found
-        .map(|at| at as u16)
-        .ok_or_else(|| ("ticket_type", message!("import.type", input)))
-}
-
-fn guest_identity(name: &str, email: &str) -> String {
-    format!("guest {} {}", fold(name), email.to_lowercase())
+            .any(|it| !it.name.is_empty() && it.name != self.contact.name);
+        for ticket in self.tickets_by_event.iter_mut().flatten() {
+            if is_erased {
+                ticket.holder.clear();
+            } else if is_party && ticket.holder.is_empty() {
+                ticket.holder = std::mem::take(&mut ticket.name);
+            }
+        }
+        if is_erased {
+            self.contact = Person::default();
+        }
+    }
 }
 
 /// Derives an order's ID, in the format of a UUIDv7. A season ticket's ID does not depend on its events, because fewer
 /// remain as the season goes on.
-pub(crate) fn order_id(seller: &Seller, event_ids: &[u64], identity: &str) -> OrderId {
+///
+/// An ID that one of the `sales` has undone leads to the next. Also returns whether such an order's buyer was erased.
+pub(crate) fn order_id(
+    seller: &Seller,
+    event_ids: &[u64],
+    identity: &str,
+    sales: &[&Sale],
+) -> (OrderId, bool) {
     let event_id = if let [only] = event_ids { *only } else { 0 };
-    let input = format!("{event_id} {identity}");
-    let hash = seller.master.derive("imported order", input.as_bytes());
-    let id = uuid::Builder::from_bytes(std::array::from_fn(|i| hash[i]))
-        .with_version(uuid::Version::SortRand)
-        .with_variant(uuid::Variant::RFC4122);
-    OrderId(id.into_uuid().as_u128())
+    let (mut input, mut is_erased) = (format!("{event_id} {identity}"), false);
+    loop {
+        let hash = seller.master.derive("imported order", input.as_bytes());
+        let id = uuid::Builder::from_bytes(std::array::from_fn(|i| hash[i]))
+            .with_version(uuid::Version::SortRand)
+            .with_variant(uuid::Variant::RFC4122);
+        let id = OrderId(id.into_uuid().as_u128());
+        let Some(sale) = sales.iter().find(|it| it.is_undone_order(id)) else {
+            return (id, is_erased);
+        };
+        is_erased |= sale.contact_number(id).is_some();
+        input = format!("after {}", id.0);
+    }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use onsale_api::problem::Problem;
 use schemars::JsonSchema;
 use serde::Serialize;
+use sheets::mapping::Proposal;
 use sheets::{Row, Table};
 use units::message;
 
@@ -13,9 +14,6 @@ use crate::fields::Field;
 const ERRORS_MAX: usize = 1_000;
 const SAMPLE_ROWS: usize = 5;
 const NOTED_ROWS: usize = 8;
-/// Words in the heading of a column that may mark rows as no longer valid.
-const VOID_HEADINGS: &str =
-    "refunded cancelled canceled void voided redeemed used spent storniert eingelost 已退款 已使用";
 
 #[derive(Debug, Default, Serialize, JsonSchema)]
 pub struct ImportReport {
@@ -42,6 +40,13 @@ pub struct ImportReport {
     pub added: usize,
     /// Those that are there already, and stay as they are.
     pub existing: usize,
+    /// The rows of data that are left out, for example because they are cancelled. `notes` has the reasons.
+    pub skipped: usize,
+    /// The ID by which the import can be undone. Absent in a preview, and if it cannot be undone.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub import_id: Option<String>,
+    #[doc(hidden)]
+    pub mapping: Proposal,
     /// The value of the new ones, as a decimal. Empty if they have none.
     pub value: String,
     pub currency: String,
@@ -134,17 +139,6 @@ impl ImportReport {
             let note = message!("import.encoding", encoding, cell.text);
             report.notes.push(note);
         }
-        // Warn of an ignored column such as "Refunded", because its rows would be imported as valid.
-        for column in &report.columns {
-            let heading = &column.heading;
-            let words = units::text::words(heading);
-            let has_word = |word: &str| words.iter().any(|it| it == word);
-            if VOID_HEADINGS.split(' ').any(has_word)
-                && report.fields.iter().all(|it| it.column != column.number)
-            {
-                report.notes.push(message!("import.void_column", heading));
-            }
-        }
         if report.sheets.len() > 1 {
             let note = message!("import.sheet_only", report.sheet);
             report.notes.push(note);
@@ -173,6 +167,33 @@ impl ImportReport {
 
     pub(crate) fn has_file_error(&self) -> bool {
         self.failed.contains(&0)
+    }
+
+    /// Lists a value among those of its column that need one of the `meanings`.
+    pub(crate) fn observe(
+        &mut self,
+        column: u32,
+        text: &str,
+        meaning: Option<&str>,
+        meanings: impl FnOnce() -> Vec<String>,
+    ) {
+        if let Some(column) = self
+            .mapping
+            .columns
+            .iter_mut()
+            .find(|it| it.number == column)
+        {
+            if column.meanings.is_empty() {
+                column.meanings = meanings();
+            }
+            column.observe(text, meaning);
+        }
+    }
+
+    /// Counts these rows as skipped, and adds a note with the reason.
+    pub(crate) fn skip_rows(&mut self, message_id: &str, rows: &[u32]) {
+        self.skipped += rows.len();
+        self.note_rows(message_id, rows);
     }
 
     /// Adds a note that lists the first few of these rows.

@@ -14,6 +14,19 @@ pub enum ImportKind {
     Vouchers,
 }
 
+impl ImportKind {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            ImportKind::HouseSeats => "house-seats",
+            ImportKind::Guests => "guests",
+            ImportKind::PromoCodes => "promo-codes",
+            ImportKind::Orders => "orders",
+            ImportKind::SeasonTickets => "season-tickets",
+            ImportKind::Vouchers => "vouchers",
+        }
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum DateOrder {
@@ -46,6 +59,23 @@ pub struct ImportQuery {
     pub rule: Option<String>,
     /// For promo codes: the ID of the ticket type that they unlock, instead of a rule.
     pub ticket_type: Option<String>,
+}
+
+/// The options that `ImportQuery` has gained since its release.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct ImportOptions {
+    /// The fields of columns and the meanings of values, as JSON. An import saves it for files with the same headings.
+    pub mapping: Option<String>,
+    /// For vouchers: make them gift cards, which pay for any event of the organiser.
+    pub gift_cards: bool,
+}
+
+/// The option that `SeatListQuery` has gained since its release.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+pub struct MappingOption {
+    /// The fields of columns, as JSON.
+    pub mapping: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 
 use domain::ids::SeatRef;
 use domain::price::TICKETS_MAX;
+use plan::names::SeatRange;
 use proto::channel::v1::SeatMap;
 use sheets::Row;
 use units::message;
@@ -89,6 +90,44 @@ impl SeatIndex {
             index.sections.entry(section_key).or_insert(section);
         }
         index
+    }
+
+    pub fn is_standing(&self, section: u16) -> bool {
+        self.standing.contains(&section)
+    }
+
+    /// Resolves places as Onsale exports them, such as `Stalls/A/1-4, Floor: 2 standing`. A standing place has seat 0.
+    pub fn find_exported(&self, map: &SeatMap, text: &str) -> Option<Vec<SeatRef>> {
+        let resolve = |name: &str| {
+            if let Some(standing) = name.strip_suffix(" standing") {
+                let (section, count) = standing.rsplit_once(": ")?;
+                let section = *self
+                    .sections
+                    .get(&key(section))
+                    .filter(|it| self.is_standing(**it))?;
+                let count = count.parse().ok().filter(|it| *it <= TICKETS_MAX)?;
+                return Some(vec![SeatRef { section, seat: 0 }; count]);
+            }
+            let name = Some(name).filter(|it| it.matches('/').count() >= 2)?;
+            let SeatRange {
+                section,
+                first,
+                count,
+            } = plan::names::resolve(map, name).ok()?;
+            Some(Vec::from_iter(
+                (first..first + count).map(|seat| SeatRef { section, seat }),
+            ))
+        };
+        // A section's name can contain the separator.
+        let (mut places, mut name) = (Vec::new(), String::new());
+        for part in text.split_inclusive(", ") {
+            name.push_str(part);
+            if let Some(found) = resolve(name.trim_end_matches(", ")) {
+                places.extend(found);
+                name.clear();
+            }
+        }
+        name.is_empty().then_some(places)
     }
 
     /// Resolves the row's section, row and seat cells.

@@ -3,7 +3,9 @@
 
 mod after_import;
 mod atomicity;
+mod doubts;
 mod parsing;
+mod undo;
 
 use std::sync::{Arc, Mutex};
 
@@ -26,6 +28,7 @@ use onsale_api::time_zone::Zone;
 use onsale_engine::privacy::MasterKeys;
 use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
+use sheets::mapping::{Mapping, Mappings};
 use tokio::sync::Notify;
 
 use super::*;
@@ -167,16 +170,35 @@ impl Theatre {
             .map(|it| [it.sold, it.held, it.blocked])
     }
 
-    /// Validates a file for the first event, without importing it.
-    fn preview(&self, query: Value, file: impl AsRef<[u8]>) -> (ImportReport, Changes) {
+    /// Validates a file for the first event, without importing it. The query's `map` has rules as for `--map`.
+    fn preview(&self, mut query: Value, file: impl AsRef<[u8]>) -> (ImportReport, Changes) {
         let performances = [1, 2, 3].map(|day: i8| Performance {
             event_id: day as u64,
             name: "Hamlet".into(),
             starts_at: Some(jiff::civil::date(2027, 3, day).at(19, 30, 0, 0)),
         });
+        let rules = query
+            .as_object_mut()
+            .unwrap()
+            .remove("map")
+            .unwrap_or(json!([]));
+        let rules: Vec<String> = serde_json::from_value(rules).unwrap();
+        let mappings = Mappings {
+            given: Mapping::from_rules(&rules).unwrap(),
+            ..Mappings::default()
+        };
         let query = serde_json::from_value(query).unwrap();
         let (bytes, zone) = (file.as_ref(), Zone::find("Europe/Berlin").unwrap());
-        let file = File::read(bytes, query, 1, performances.into(), &zone, START_MS).unwrap();
+        let file = File::read_mapped(
+            bytes,
+            query,
+            &mappings,
+            1,
+            performances.into(),
+            &zone,
+            START_MS,
+        )
+        .unwrap();
         let event = |performance: Performance| Event {
             sale: self.sale(performance.event_id as usize - 1),
             map: Arc::clone(&self.map),

@@ -281,6 +281,11 @@ impl Route {
             "{sequence}" => send_order_email(node, *event),
             "{discrepancy_id}" => format!("{}-0-0", node.add_event(OPERA)),
             "{index}" => "0".into(),
+            "{import_id}" => {
+                let path = format!("/v1/events/{}/imports?kind=guests", *event);
+                let report = node.post(&path, "Name\nAda Byron\n");
+                report["import_id"].as_str().unwrap().into()
+            }
             "{card_number}" => crate::admin::gift_cards::add_card(node).number.to_string(),
             "{report}" => "sections".into(),
             "{account}" => {
@@ -494,7 +499,7 @@ impl Route {
             (_, "/orders/{order_id}/gift-card-refund") => json!({ "reason": "ill" }),
             (_, "/counter/members") => json!({ "q": "Ada" }),
             (_, tail) if tail.ends_with("/membership") => json!({ "is_ended": true }),
-            (_, "/imports" | "/imports/check") => return "Name\nAda Byron\n".into(),
+            ("POST", "/imports" | "/imports/check") => return "Name\nAda Byron\n".into(),
             (_, "/v1/plans/seat-list") => return "Row,Seat\nA,1-4\n".into(),
             (_, "/codes/import") => return "code\nAB-12\n".into(),
             ("PUT", "/codes/shared") => json!({ "rule": "guests", "scope": "series" }),

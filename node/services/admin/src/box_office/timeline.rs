@@ -67,6 +67,7 @@ enum Kind {
     #[default]
     Sold,
     Imported,
+    ImportUndone,
     Reversal,
     Payment,
     RefundPaid,
@@ -176,6 +177,12 @@ fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Opti
         exchange: old.map(|((event, order), _)| RelatedOrder::new(event.0, order)),
         ..step_with_clerk(sale.order(order)?.placed_at_ms, origin)
     }];
+    if sale.is_undone_order(order) {
+        let mut imports = sale.extensions().imports.iter();
+        let import = imports.rfind(|it| it.orders.binary_search(&order).is_ok());
+        let at_ms = import.and_then(|it| it.undone_at_ms);
+        steps.extend(at_ms.map(|at_ms| Step::new(at_ms, Kind::ImportUndone)));
+    }
     // A reversal takes tickets back, in a refund or an exchange. For an exchange, the order's after-sale record names
     // the new order: under `exchanges` if it is in this event, and under `rebooked` if it is in another.
     for (index, reversal) in (0_u32..).zip(sale.reversals(order)) {

@@ -1,26 +1,40 @@
 //! Imports spreadsheets into an event and the other dates of its series or season. `onsale_imports` does the work.
 
+mod undo;
+
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+use cluster::map::{SaleEntry, SaleState};
+use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use domain::organiser::customers::NodeCall;
 use domain::rejection::Rejection;
+use domain::stored::Stored;
 use domain::{Feature, Sale};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::promo_codes::CodeFile;
+use onsale_api::text::id_text;
 use onsale_engine::privacy_search::verified_master_keys;
 use onsale_engine::season::{OtherEvents, SaleAccess};
 use onsale_imports::{
-    Changes, Event, File, ImportKind, ImportQuery, ImportReport, Performance, SeatListQuery, Seller,
+    Changes, Event, File, ImportKind, ImportOptions, ImportQuery, ImportReport, Performance,
+    SeatListQuery, Seller,
 };
+use sheets::mapping::Mappings;
 use units::message::Collector;
 
 use crate::refusals::{internal, map_change_failed};
 use crate::{Admin, shop};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
+const DAY_MS: i64 = 86_400_000;
+
+fn has_ended(entry: &SaleEntry, at_ms: u64) -> bool {
+    let last_ms = entry.starts_at_ms.max(entry.details.ends_at_ms);
+    last_ms != 0 && last_ms.saturating_add(DAY_MS) < at_ms as i64
+}
 
 impl Admin {
     pub async fn read_seat_list(
@@ -29,8 +43,20 @@ impl Admin {
         query: SeatListQuery,
         bytes: Bytes,
     ) -> Answer<ImportReport> {
+        self.read_mapped_seat_list(caller, query, None, bytes).await
+    }
+
+    #[doc(hidden)]
+    pub async fn read_mapped_seat_list(
+        &self,
+        caller: &Operator,
+        query: SeatListQuery,
+        mapping: Option<String>,
+        bytes: Bytes,
+    ) -> Answer<ImportReport> {
         let organiser = caller.organiser.as_deref().unwrap_or_default();
-        let read = move || onsale_imports::seat_list(&bytes, query);
+        let mappings = self.mappings(organiser, mapping.as_deref()).await?;
+        let read = move || onsale_imports::mapped_seat_list(&bytes, query, &mappings);
         Ok(self.parse_for(organiser, read).await??)
     }
 
@@ -43,28 +69,63 @@ impl Admin {
         query: ImportQuery,
         bytes: Bytes,
     ) -> Answer<ImportReport> {
+        self.import_mapped_file(
+            caller,
+            event_id,
+            key,
+            query,
+            ImportOptions::default(),
+            bytes,
+        )
+        .await
+    }
+
+    #[doc(hidden)]
+    pub async fn import_mapped_file(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        key: Option<IdempotencyKey>,
+        query: ImportQuery,
+        options: ImportOptions,
+        bytes: Bytes,
+    ) -> Answer<ImportReport> {
         self.require_feature(Feature::Imports)?;
         // Check this before parsing, because a client waits for a long import by repeating its request.
         let no_import = self.query(event_id, |sale, _| sale.check_no_import());
         no_import.await?.map_err(Problem::rejected)?;
         let (performances, zone) = (self.related_performances(event_id)?, self.zone(event_id));
         let (kind, now_ms) = (query.kind, self.now_ms());
-        let read = move || File::read(&bytes, query, event_id, performances, &zone, now_ms);
+        let organiser = self.event_entry(event_id)?.organiser;
+        let mappings = Arc::new(
+            self.mappings(&organiser, options.mapping.as_deref())
+                .await?,
+        );
+        let shared = Arc::clone(&mappings);
+        let read = move || {
+            File::read_mapped(
+                &bytes,
+                query,
+                &shared,
+                event_id,
+                performances,
+                &zone,
+                now_ms,
+            )
+        };
         let mut file = self.parse(event_id, read).await??;
         if kind == ImportKind::PromoCodes {
-            return self.import_code_file(caller, event_id, key, file).await;
-        }
-        // Refuse vouchers that a related event already has.
-        if kind == ImportKind::Vouchers {
-            for other in self.related_performances(event_id)? {
-                if other.event_id != event_id
-                    && let Ok(replica) = self.replica(other.event_id)
-                {
-                    let sale = self.read(&replica, |sale, _| Sale::clone(sale)).await?;
-                    let check = move || onsale_imports::refuse_vouchers_of(file, &other, &sale);
-                    file = self.parse(event_id, check).await?;
-                }
+            let report = self.import_code_file(caller, event_id, key, file).await?;
+            if key.is_some() {
+                self.save_import_mapping(&organiser, &mappings, &report)
+                    .await?;
             }
+            return Ok(report);
+        }
+        if kind == ImportKind::Vouchers {
+            file = self
+                .find_issued_vouchers(event_id, file, options.gift_cards)
+                .await?;
         }
         // Buyers' details are stored encrypted. Check that every event in the file accepts this node's master key.
         let master = verified_master_keys(Arc::clone(self.router()) as _)
@@ -90,10 +151,12 @@ impl Admin {
             master,
         };
         let check = move || onsale_imports::check(file, events, seller);
-        let (report, changes) = self.parse(event_id, check).await??;
+        let (mut report, changes) = self.parse(event_id, check).await??;
         // A dry run only reports. A real import is refused if the report has errors.
         if let Some(key) = key {
             report.must_be_clean()?;
+            self.save_import_mapping(&organiser, &mappings, &report)
+                .await?;
             for id in without_secret {
                 let secret = onsale_auth::secret::random().map_err(internal)?;
                 let set = domain::command::Command::SetTicketSecret { secret };
@@ -101,7 +164,10 @@ impl Admin {
             }
             if report.added > 0 {
                 self.add_shop_partner().await.map_err(map_change_failed)?;
-                self.commit_import(changes).await?;
+                report.import_id = self.commit_import(changes).await?;
+                if options.gift_cards {
+                    self.await_delivery(event_id).await;
+                }
             }
         }
         Ok(report)
@@ -132,20 +198,131 @@ impl Admin {
             master,
         };
         let (is_preview, zone, now_ms) = (query.preview, self.zone(event_id), self.now_ms());
+        let organiser = self.event_entry(event_id)?.organiser;
+        let mappings = Arc::new(self.mappings(&organiser, query.mapping.as_deref()).await?);
+        let shared = Arc::clone(&mappings);
         let read = move || {
             let find_card = tickets::TicketId::find;
-            onsale_imports::members::read(&bytes, query, event, seller, (&zone, now_ms), find_card)
+            onsale_imports::members::read(
+                &bytes,
+                query,
+                &shared,
+                event,
+                seller,
+                (&zone, now_ms),
+                find_card,
+            )
         };
-        let import = self.parse(event_id, read).await??;
+        let mut import = self.parse(event_id, read).await??;
         if !is_preview {
             import.report.must_be_clean()?;
+            self.save_import_mapping(&organiser, &mappings, &import.report)
+                .await?;
             self.change_cards(event_id, &import.cards).await?;
             if import.has_orders() {
                 self.add_shop_partner().await.map_err(map_change_failed)?;
-                self.commit_import(import.changes).await?;
+                import.report.import_id = self.commit_import(import.changes).await?;
             }
         }
         Ok(import.report)
+    }
+
+    /// Saves nothing for a file without headings, because the next one may have other columns.
+    async fn save_import_mapping(
+        &self,
+        organiser: &str,
+        mappings: &Mappings,
+        report: &ImportReport,
+    ) -> Answer<()> {
+        if report.header_row == 0 {
+            return Ok(());
+        }
+        self.save_mapping(organiser, mappings, &report.mapping.layout)
+            .await
+    }
+
+    /// Marks the codes that are gift cards, or vouchers of another event in which they can be spent.
+    async fn find_issued_vouchers(
+        &self,
+        event_id: u64,
+        mut file: File,
+        as_cards: bool,
+    ) -> Answer<File> {
+        let (own, related) = (
+            self.event_entry(event_id)?,
+            self.related_performances(event_id)?,
+        );
+        for other in self.other_events_since(&own, 0) {
+            let is_related = related.iter().any(|it| it.event_id == other.sale_id);
+            if !is_related && has_ended(&other, self.now_ms()) {
+                continue;
+            }
+            // A node of release 0.3 cannot be asked.
+            let keys: Vec<u128> = if self.has_feature(Feature::Customers) {
+                self.ask_other_event(other.sale_id, NodeCall::Vouchers)
+                    .await?
+            } else if let Ok(replica) = self.replica(other.sale_id) {
+                self.read(&replica, |sale, _| sale.issued_vouchers())
+                    .await?
+            } else {
+                Vec::new()
+            };
+            if !keys.is_empty() {
+                let other = self.import_performance(&other);
+                let check = move || onsale_imports::refuse_voucher_keys(file, &other, keys);
+                file = self.parse(event_id, check).await?;
+            }
+        }
+        if as_cards || self.has_feature(Feature::Organisers) {
+            self.require_feature(Feature::Organisers)?;
+            let cards = self.find_gift_cards(event_id, file.card_keys()).await?;
+            let issued = cards
+                .into_iter()
+                .flatten()
+                .filter(|it| it.issued > 0)
+                .map(|it| it.key);
+            file.set_gift_cards(
+                as_cards.then(|| SaleId::of_organiser(&own.organiser, 0)),
+                issued.collect(),
+            );
+        }
+        Ok(file)
+    }
+
+    async fn ask_other_event<T: Stored>(
+        &self,
+        event_id: u64,
+        call: NodeCall,
+    ) -> Result<T, Problem> {
+        let client = self.customer_client()?;
+        let unavailable = |_| {
+            Problem::new(Reason::NoLeader, units::message!("import.unavailable"))
+                .with("event_id", event_id)
+        };
+        client.ask_event(event_id, call).await.map_err(unavailable)
+    }
+
+    /// Returns the other events with the same organiser and mode that had not ended at a time.
+    fn other_events_since(&self, own: &SaleEntry, since_ms: u64) -> Vec<SaleEntry> {
+        let map = self.map();
+        let others = map.sales.values().filter(|it| {
+            it.sale_id != own.sale_id
+                && it.state != SaleState::Reserved
+                && (&it.organiser, it.test_mode) == (&own.organiser, own.test_mode)
+                && !has_ended(it, since_ms)
+        });
+        others.cloned().collect()
+    }
+
+    /// Waits briefly until the event's messages have arrived, so that the organiser knows its gift cards.
+    async fn await_delivery(&self, event_id: u64) {
+        for _ in 0..250 {
+            let is_waiting = self.query(event_id, |sale, _| !sale.protocol().outgoing.is_empty());
+            if !matches!(is_waiting.await, Ok(true)) {
+                return;
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
     }
 
     async fn import_code_file(
@@ -190,14 +367,18 @@ impl Admin {
                 || !season.is_empty() && other.details.season == *season;
             is_related && (&other.organiser, other.test_mode) == (&own.organiser, own.test_mode)
         });
-        Ok(Vec::from_iter(related.map(|entry| {
-            Performance {
-                event_id: entry.sale_id,
-                name: entry.name.clone(),
-                starts_at: (entry.starts_at_ms != 0)
-                    .then(|| self.zone(entry.sale_id).civil(entry.starts_at_ms)),
-            }
-        })))
+        Ok(related
+            .map(|entry| self.import_performance(entry))
+            .collect())
+    }
+
+    fn import_performance(&self, entry: &SaleEntry) -> Performance {
+        Performance {
+            event_id: entry.sale_id,
+            name: entry.name.clone(),
+            starts_at: (entry.starts_at_ms != 0)
+                .then(|| self.zone(entry.sale_id).civil(entry.starts_at_ms)),
+        }
     }
 
     /// Copies a sale for validation. A follower's copy is enough, because each item is checked again when it is
@@ -220,8 +401,8 @@ impl Admin {
         })
     }
 
-    /// Returns once this node's replicas have applied or undone the import.
-    async fn commit_import(&self, changes: Changes) -> Answer<()> {
+    /// Returns once this node's replicas have applied or aborted the import, with its ID if it can be undone.
+    async fn commit_import(&self, changes: Changes) -> Answer<Option<String>> {
         let id = onsale_auth::secret::random().map_err(internal)?;
         let id = u128::from_le_bytes(id);
         let access = Arc::new(SaleAccess {
@@ -277,7 +458,7 @@ impl Admin {
         }
         result?;
         match is_committed {
-            Some(true) => Ok(()),
+            Some(true) => Ok(is_transaction.then(|| id_text(id))),
             Some(false) => Err(Problem::rejected(Rejection::ImportAborted).into()),
             None => Err(Problem::unknown_outcome().into()),
         }

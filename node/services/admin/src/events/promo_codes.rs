@@ -72,8 +72,15 @@ impl Admin {
         let target = code_target(&request.rule, &request.ticket_type)?;
         let locked = self.lock_target_codes(caller, event_id, target).await?;
         let key = (!request.dry_run).then_some(key);
-        self.add_codes(locked, key, move || read_file(&file, &request))
-            .await
+        let organiser = self.event_entry(event_id)?.organiser;
+        let mappings = self.mappings(&organiser, None).await?;
+        let today = self.zone(event_id).civil(self.now_ms() as i64).date();
+        let target = locked.target.clone();
+        let read = move || {
+            let found = read_file(&file, &request)?;
+            onsale_imports::screen_codes(&file, request.sheet, &target, (&mappings, today), found)
+        };
+        self.add_codes(locked, key, read).await
     }
 
     /// Adds the codes that `make` returns. Without an idempotency key, this is a dry run.

@@ -127,7 +127,7 @@ fn every_invalid_row_is_reported_with_its_cause() {
     let theatre = Theatre::new();
     let lines = rows.map(|row| row.0).join("\n");
     let file = format!("Barcode,Date,Seat,Price,Status,Email\n{lines}");
-    let (report, _) = theatre.preview(kind("orders"), file);
+    let (report, _) = theatre.preview(json!({ "kind": "orders", "map": ["5:=valid"] }), file);
     assert_eq!(report.error_count, rows.len() - 1, "{:?}", report.errors);
     for error in &report.errors {
         // Row 1 is the header, and row 2 is the only valid one.
@@ -164,14 +164,6 @@ fn every_invalid_row_is_reported_with_its_cause() {
 }
 
 #[test]
-fn guests_who_declined_get_no_tickets() {
-    let file = "Name,RSVP\nAda,Yes\nBo,no\nCy,Cancelled\nDi,\nEd,maybe\n";
-    let (report, _) = Theatre::new().preview(kind("guests"), file);
-    assert_eq!((report.added, report.error_count), (2, 1));
-    assert_eq!(report.errors[0].row, 6, "\"maybe\" is an error");
-}
-
-#[test]
 fn costly_assumptions_are_noted() {
     let theatre = Theatre::new();
     for (name, file, note) in [
@@ -184,11 +176,6 @@ fn costly_assumptions_are_noted() {
             "orders",
             "Order #,Row #,Seat #,Amount\n1,B,1-3,96\n".into(),
             "for each ticket",
-        ),
-        (
-            "vouchers",
-            "Code,Value,Redeemed on\nGIFT-0001,5,May\n".into(),
-            "\"Redeemed on\" is left out",
         ),
         ("house-seats", "Row,From,To\nB,1,4\n".into(), "whole row"),
     ] {

@@ -1,0 +1,457 @@
+//! Decides what each column of a file holds, and from that which rows are valid.
+//!
+//! A column gets its field from, in rising precedence: its heading, one of the known `layouts`, the organiser's mapping,
+//! and the option `columns`. Those that remain `unknown` are judged by their values.
+
+mod layouts;
+mod unknown;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::civil::Date;
+use onsale_api::problem::Problem;
+use prices::Currency;
+use sheets::mapping::{self, Column, IGNORE, Mapping, Mappings, Proposal};
+use sheets::{Options, Row, Table};
+use units::message;
+use units::text::fold;
+
+use self::unknown::{Judgement, Unknown};
+use crate::cells::unless_blank;
+use crate::fields::Field;
+use crate::report::{ImportReport, RowError};
+use crate::status::{self, Kind, is_in};
+
+const ROWS_MAX: usize = 100_000;
+// Several columns can have these two fields.
+const STATUS: &str = "status";
+const SKIP_IF_SET: &str = "skip_if_set";
+// The meanings of values.
+pub(crate) const SKIP: &str = "skip";
+const VALID: &str = "valid";
+
+/// How to read a file.
+pub(crate) struct Source<'a> {
+    pub kind: Kind,
+    pub fields: &'a [Field],
+    pub sheet: Option<String>,
+    pub header_row: Option<u32>,
+    /// The option `columns`, such as `name:2,email:C`.
+    pub columns: Option<&'a str>,
+    pub mappings: &'a Mappings,
+    pub today: Date,
+}
+
+pub(crate) struct Columns {
+    pub table: Table,
+    /// Whether the heading of the field `name` says that it holds only surnames.
+    pub has_surnames: bool,
+    kind: Kind,
+    headings: BTreeMap<u32, String>,
+    mapping: Mapping,
+    /// The field of each column that has one, or `IGNORE`.
+    fields: BTreeMap<u32, &'static str>,
+    /// The meaning of each value in the columns of statuses.
+    statuses: BTreeMap<u32, BTreeMap<String, Option<bool>>>,
+    /// The values that stop a row, in the columns about which nobody has decided.
+    doubts: BTreeMap<u32, BTreeSet<String>>,
+}
+
+fn text_in<'a>(row: &Row<'a>, column: u32) -> &'a str {
+    let cell = row.cells.iter().find(|cell| cell.column == column);
+    cell.map_or("", |cell| unless_blank(&cell.text))
+}
+
+/// Returns the cells of each column that are not blank.
+fn cells_by_column(table: &Table) -> BTreeMap<u32, Vec<&str>> {
+    let mut columns = BTreeMap::<u32, Vec<&str>>::new();
+    for cell in table.rows().flat_map(|row| row.cells) {
+        if !unless_blank(&cell.text).is_empty() {
+            columns.entry(cell.column).or_default().push(&cell.text);
+        }
+    }
+    columns
+}
+
+impl Columns {
+    /// Parses a spreadsheet, and begins the report on it.
+    pub fn read(bytes: &[u8], source: &Source<'_>) -> Result<(Columns, ImportReport), Problem> {
+        let options = Options {
+            sheet: source.sheet.clone(),
+            header_row: source.header_row,
+            ..Options::default()
+        };
+        let table = Table::read(bytes, source.fields, &options)
+            .map_err(|error| Problem::bad_request(error.to_string()))?;
+        if table.rows().len() > ROWS_MAX {
+            return Err(Problem::bad_request(message!("import.many_rows", ROWS_MAX)));
+        }
+        let headings = BTreeMap::from_iter(
+            table
+                .headings()
+                .into_iter()
+                .map(|(at, text)| (at, format!("{text:.100}"))),
+        );
+        let width = headings.keys().max().copied().unwrap_or(0);
+        let layout = mapping::layout(
+            source.kind,
+            (1..=width).map(|at| headings.get(&at).map_or("", String::as_str)),
+        );
+        let mut names = Vec::from_iter(source.fields.iter().map(|(name, _)| *name));
+        let mut columns = Columns {
+            fields: names
+                .iter()
+                .filter_map(|name| Some((table.column(name)?, *name)))
+                .collect(),
+            table,
+            has_surnames: false,
+            kind: source.kind,
+            headings,
+            mapping: source.mappings.for_layout(&layout),
+            statuses: BTreeMap::new(),
+            doubts: BTreeMap::new(),
+        };
+        if names.contains(&columns.status_field()) {
+            names.push(SKIP_IF_SET);
+        }
+        columns
+            .mapping
+            .check(&names, width)
+            .map_err(Problem::bad_request)?;
+
+        let is_known = columns.apply_layout(&names);
+        // The mapping that came with the file goes last, so that it can take a field from a saved column.
+        for chosen in [&columns.mapping.clone(), &source.mappings.given] {
+            for (column, field) in &chosen.columns {
+                columns.assign(
+                    *column,
+                    names
+                        .iter()
+                        .copied()
+                        .find(|it| it == field)
+                        .unwrap_or(IGNORE),
+                );
+            }
+        }
+        columns.apply_option(source.columns.unwrap_or_default(), &names)?;
+        let notes = columns.judge_unknown(is_known, source.today);
+        columns.has_surnames = is_in(
+            "lastname surname familyname nachname",
+            &fold(columns.heading_of("name")),
+        );
+        columns.read_statuses();
+
+        let mut report = ImportReport::from_table(&columns.table, source.fields);
+        report.notes.extend(notes);
+        report.mapping = Proposal {
+            is_saved: source.mappings.saved.contains_key(&layout),
+            layout,
+            fields: names.into_iter().map(Into::into).collect(),
+            columns: columns
+                .headings
+                .keys()
+                .map(|it| columns.describe(*it))
+                .collect(),
+            ..Proposal::default()
+        };
+        Ok((columns, report))
+    }
+
+    /// Returns whether any column says that a row is not valid. Fails if none does, and one leaves doubt.
+    pub fn is_skipped(&self, row: &Row<'_>) -> Result<bool, RowError> {
+        let meanings = || {
+            self.statuses
+                .iter()
+                .map(|(column, all)| (*column, all[text_in(row, *column)]))
+        };
+        let mut flags = self
+            .fields
+            .iter()
+            .filter(|(_, field)| **field == SKIP_IF_SET);
+        if meanings().any(|(_, it)| it == Some(false))
+            || flags.any(|(column, _)| status::is_set(text_in(row, *column)))
+        {
+            return Ok(true);
+        }
+        if let Some((column, _)) = meanings().find(|(_, it)| it.is_none()) {
+            let field =
+                Some(self.status_field()).filter(|it| self.table.column(it) == Some(column));
+            let error = match text_in(row, column) {
+                "" => message!("import.no_status", self.name(column)),
+                text => message!("import.status", text, self.name(column)),
+            };
+            return Err((field.unwrap_or_default(), error));
+        }
+        match self
+            .doubts
+            .iter()
+            .find(|(column, values)| values.contains(text_in(row, **column)))
+        {
+            Some((column, _)) => Err((
+                "",
+                message!("import.doubt", text_in(row, *column), self.name(*column)),
+            )),
+            None => Ok(false),
+        }
+    }
+
+    /// Returns whether a row is skipped for its currency. Fails unless it is skipped or in the event's currency.
+    pub fn is_foreign(
+        &self,
+        row: &Row<'_>,
+        own: &Currency,
+        report: &mut ImportReport,
+    ) -> Result<bool, RowError> {
+        let Some(column) = self.table.column("currency") else {
+            return Ok(false);
+        };
+        let text = text_in(row, column);
+        let is_code = units::currency::exponent(&text.to_uppercase()).is_some();
+        let meaning = match self.mapping.meaning(column, text) {
+            _ if is_unit_of(text, own) => Some(own.code.as_str()),
+            Some(SKIP) => Some(SKIP),
+            Some(code) if code == own.code && !is_code => Some(own.code.as_str()),
+            _ => None,
+        };
+        report.observe(column, text, meaning, || {
+            vec![own.code.clone(), SKIP.into()]
+        });
+        meaning.map(|it| it == SKIP).ok_or_else(|| {
+            (
+                "currency",
+                message!("import.currency", self.name(column), text, own.code),
+            )
+        })
+    }
+
+    /// Reports a heading such as "Balance (CZK)" or "Price (cents)", whose amounts are not in the event's currency.
+    pub fn check_unit(&self, field: &str, own: &Currency, report: &mut ImportReport) {
+        let heading = self.heading_of(field);
+        let is_unit = |word: &&str| {
+            units::currency::exponent(word).is_some()
+                || is_in("€ $ £ ¥ cent cents pence", &word.to_lowercase())
+        };
+        let mut named = heading
+            .split([' ', '_', '(', ')', '[', ']', '（', '）'])
+            .filter(is_unit);
+        if named.any(|unit| !is_unit_of(unit, own)) {
+            report.add_file_error(message!("import.unit", heading, own.code));
+        }
+    }
+
+    /// Returns the meaning that a person has given to a row's value.
+    pub fn chosen_meaning(&self, row: &Row<'_>, field: &str) -> Option<&str> {
+        self.mapping
+            .meaning(self.table.column(field)?, unless_blank(row.text(field)))
+    }
+
+    pub fn heading_of(&self, field: &str) -> &str {
+        let heading = self
+            .table
+            .column(field)
+            .and_then(|it| self.headings.get(&it));
+        heading.map_or("", String::as_str)
+    }
+
+    /// Names a column by its heading, or else by its number.
+    fn name(&self, column: u32) -> String {
+        let heading = self.headings.get(&column).filter(|it| !it.is_empty());
+        heading.cloned().unwrap_or_else(|| column.to_string())
+    }
+
+    fn status_field(&self) -> &'static str {
+        if self.kind == "guests" {
+            "rsvp"
+        } else {
+            STATUS
+        }
+    }
+
+    fn assign(&mut self, column: u32, field: &'static str) {
+        let field = if field == STATUS {
+            self.status_field()
+        } else {
+            field
+        };
+        let is_status = field == self.status_field();
+        let is_single = !is_status && field != IGNORE && field != SKIP_IF_SET;
+        self.fields.retain(|_, it| !is_single || *it != field);
+        self.fields.insert(column, field);
+        let is_first_status = is_status && self.table.column(field).is_none_or(|it| it == column);
+        self.table
+            .assign(column, (is_single || is_first_status).then_some(field));
+    }
+
+    /// Returns whether the layout is known.
+    fn apply_layout(&mut self, names: &[&'static str]) -> bool {
+        let Some(layout) = layouts::find(&self.headings) else {
+            return false;
+        };
+        let (cells, mut chosen) = (cells_by_column(&self.table), Vec::new());
+        let has_status = names.contains(&self.status_field());
+        for (column, heading) in &self.headings {
+            let (heading, cells) = (
+                fold(heading),
+                cells.get(column).map_or(&[][..], Vec::as_slice),
+            );
+            // In an export of several productions, a person chooses which to import.
+            let is_choice =
+                layout.is_own && heading == "event" && cells.iter().any(|it| *it != cells[0]);
+            let field = layout
+                .fields
+                .iter()
+                .find(|it| it.0 == heading)
+                .map(|it| it.1);
+            // An answer's heading can repeat that of an earlier column.
+            let field = field
+                .filter(|field| chosen.iter().all(|(_, it)| it != field))
+                .or(is_choice.then_some(STATUS));
+            let field = field.filter(|it| {
+                !cells.is_empty() && (names.contains(it) || *it == STATUS && has_status)
+            });
+            chosen.extend(
+                field
+                    .or(layout.is_own.then_some(IGNORE))
+                    .map(|field| (*column, field)),
+            );
+        }
+        for (column, field) in chosen {
+            self.assign(column, field);
+        }
+        true
+    }
+
+    fn apply_option(&mut self, option: &str, names: &[&'static str]) -> Result<(), Problem> {
+        let mut chosen = Vec::new();
+        for pair in option.split_terminator(',') {
+            let (field, column) = pair.trim().split_once(':').unwrap_or_default();
+            let column = column
+                .parse()
+                .ok()
+                .or_else(|| sheets::column_number(column));
+            let Some((column, field)) = column.zip(names.iter().copied().find(|it| *it == field))
+            else {
+                return Err(Problem::bad_request(format!(
+                    "columns: write FIELD:NUMBER or FIELD:LETTER. The fields are {}",
+                    names.join(", ")
+                )));
+            };
+            // The option replaces the detected column, and 0 only dismisses it.
+            if let Some(detected) = self.table.column(field) {
+                self.assign(detected, IGNORE);
+            }
+            if column > 0 {
+                self.assign(column, IGNORE);
+                chosen.push((column, field));
+            }
+        }
+        // This option can give one column to several fields.
+        for (column, field) in chosen {
+            self.fields.insert(column, field);
+            self.table.share(column, field);
+        }
+        Ok(())
+    }
+
+    /// Assigns or dismisses the remaining columns where that is safe, and returns notes about them.
+    fn judge_unknown(&mut self, is_known: bool, today: Date) -> Vec<String> {
+        let (cells, mut chosen) = (cells_by_column(&self.table), Vec::new());
+        let (mut notes, mut left_out) = (Vec::new(), Vec::new());
+        let balance = fold(self.heading_of("balance"));
+        let is_face_value = ["value", "amount", "wert", "betrag", "金额"]
+            .iter()
+            .any(|it| balance.starts_with(it));
+        chosen.extend(
+            self.table
+                .column("currency")
+                .filter(|it| !cells.contains_key(it))
+                .map(|it| (it, IGNORE)),
+        );
+        for (column, heading) in self
+            .headings
+            .iter()
+            .filter(|(it, _)| !self.fields.contains_key(it))
+        {
+            let unknown = Unknown {
+                kind: self.kind,
+                heading,
+                cells: cells.get(column).map_or(&[][..], Vec::as_slice),
+                table: &self.table,
+                has_remainders: self.table.has("balance") && !is_face_value,
+                today,
+            };
+            match unknown.judge() {
+                Judgement::Field(field) => chosen.push((*column, field)),
+                Judgement::Doubt(values) => _ = self.doubts.insert(*column, values),
+                Judgement::Unclear if !is_known => {
+                    notes.push(message!("import.unclear", self.name(*column)))
+                }
+                Judgement::Unclear | Judgement::Harmless => {
+                    chosen.push((*column, IGNORE));
+                    left_out.extend(cells.contains_key(column).then(|| self.name(*column)));
+                }
+            }
+        }
+        for (column, field) in chosen {
+            self.assign(column, field);
+        }
+        if !left_out.is_empty() {
+            notes.push(message!("import.left_out", left_out.join(", ")));
+        }
+        notes
+    }
+
+    fn read_statuses(&mut self) {
+        let field = self.status_field();
+        for (column, _) in self.fields.iter().filter(|(_, it)| **it == field) {
+            let values = BTreeSet::from_iter(self.table.rows().map(|row| text_in(&row, *column)));
+            let is_confirming = unknown::is_confirming(&self.name(*column));
+            let is_denying = unknown::is_denying(&self.name(*column));
+            let meaning = |text: &str| match self.mapping.meaning(*column, text) {
+                Some(VALID) => Some(true),
+                Some(SKIP) => Some(false),
+                Some(_) => None,
+                None if text.is_empty() => (values.len() == 1).then_some(true),
+                // "Yes" is not an acceptance under a heading such as "Declined".
+                None if is_denying && status::yes_or_no(text).is_some() => None,
+                None => status::is_valid(self.kind, text)
+                    .or(status::yes_or_no(text).filter(|_| is_confirming)),
+            };
+            let meanings = values
+                .iter()
+                .map(|text| ((*text).to_owned(), meaning(text)))
+                .collect();
+            self.statuses.insert(*column, meanings);
+        }
+    }
+
+    fn describe(&self, number: u32) -> Column {
+        let (field, statuses) = (
+            self.fields.get(&number).copied(),
+            self.statuses.get(&number),
+        );
+        let (meanings, rows): (&[&str], _) = if statuses.is_some() {
+            (&[VALID, SKIP], ROWS_MAX)
+        } else {
+            (&[], 100)
+        };
+        let mut column = Column::new(number, &self.headings[&number], field, meanings);
+        for text in self.doubts.get(&number).into_iter().flatten().take(2) {
+            column.observe(text, None);
+        }
+        for row in self.table.rows().take(rows) {
+            let text = text_in(&row, number);
+            let is_valid = statuses.and_then(|all| all[text]);
+            column.observe(text, is_valid.map(|it| if it { VALID } else { SKIP }));
+        }
+        column
+    }
+}
+
+/// Returns whether a text is the code or a sign of the currency.
+fn is_unit_of(text: &str, currency: &Currency) -> bool {
+    text.eq_ignore_ascii_case(&currency.code)
+        || !fold(text).is_empty()
+            && !text.contains(char::is_numeric)
+            && prices::amount(&format!("0 {text}"), currency).is_ok()
+}

@@ -1,0 +1,206 @@
+//! Judges a column that no field has claimed, by its heading and its values.
+
+use std::collections::BTreeSet;
+
+use jiff::civil::Date;
+use onsale_api::time_zone::Zone;
+use sheets::{Row, Table};
+use units::text::{fold, words};
+
+use super::{SKIP_IF_SET, STATUS};
+use crate::dates::ParsedDate;
+use crate::request::DateOrder;
+use crate::status::{self, Kind, is_in, is_set, yes_or_no};
+
+/// Words that may surround the deciding one in a heading, as in "Is the ticket blocked".
+const SUBJECTS: &str = "is the order ticket attendee guest booking registration approval payment item card gift voucher \
+    code member membership rsvp mode";
+/// Headings under which "yes" means valid.
+const CONFIRMING: &str =
+    "valid active enabled paid approved confirmed attending gultig aktiv bezahlt 是否有效";
+/// Headings under which "yes" means not valid.
+const DENYING: &str = "blocked refunded cancelled canceled void voided deleted revoked expired declined test testmode \
+    gesperrt storniert erstattet testgutschein testmodus 已退款";
+const ADD_ON: &str = "addontopositionid addonto zusatzproduktzuposition";
+// The remaining lists have the beginnings of words.
+const ENDING: &str = "refunded refunds cancel void blocked banned blacklist revok delet expired declin reject returned \
+    chargeback disput fraud suspend deactiv inactiv invalid stolen waitlist unpaid sperr gesperrt storn erstatt annul anul \
+    rembours bloqu 退款 退票 取消 作废";
+const SPENDING: &str = "used redeem redemption spent scanned checked eingelost 已使用";
+const EXPIRY: &str = "expir valid ablauf verfall gultig 有效期";
+const COUNTING: &str = "guests tickets seats people persons personen pax party adults children kids companion attendees \
+    quantit qty anzahl menge 人数";
+const NUMBERING: &str = "# no nr id index position group table tisch room floor gate age year grade class level tier \
+    priority rank rating day 序号 编号 桌号";
+const PARTY_MAX: u32 = 12;
+
+pub(super) enum Judgement {
+    Field(&'static str),
+    /// Rows with these values stop until a person decides about the column.
+    Doubt(BTreeSet<String>),
+    /// It divides the rows into groups, but nothing suggests that this matters.
+    Unclear,
+    Harmless,
+}
+
+pub(super) struct Unknown<'a> {
+    pub kind: Kind,
+    pub heading: &'a str,
+    /// The cells that are not blank, from the top.
+    pub cells: &'a [&'a str],
+    pub table: &'a Table,
+    /// Whether the file gives what is left of each voucher, so that past spending does not matter.
+    pub has_remainders: bool,
+    pub today: Date,
+}
+
+/// Returns the one word that a heading has besides its subject.
+fn keyword(heading: &str) -> String {
+    let mut words = words(heading);
+    words.retain(|word| !is_in(SUBJECTS, word));
+    words.concat()
+}
+
+/// Returns whether "yes" under this heading means that a row is valid.
+pub(super) fn is_confirming(heading: &str) -> bool {
+    is_in(CONFIRMING, &keyword(heading))
+}
+
+pub(super) fn is_denying(heading: &str) -> bool {
+    is_in(DENYING, &keyword(heading))
+}
+
+impl Unknown<'_> {
+    pub fn judge(&self) -> Judgement {
+        if self.cells.is_empty() || matches!(self.kind, "seats" | "house-seats") {
+            return Judgement::Harmless;
+        }
+        let values = BTreeSet::from_iter(self.cells.iter().copied());
+        if let Some(field) = self.certain_field(&values) {
+            return Judgement::Field(field);
+        }
+        let doubtful = self.doubtful_values(&values);
+        if !doubtful.is_empty() {
+            return Judgement::Doubt(doubtful);
+        }
+        let varies = values.len() > 1 || self.cells.len() < self.table.rows().len();
+        let is_flag = values.iter().all(|it| yes_or_no(it).is_some());
+        let could_be_status = !self.table.has("status")
+            && !self.table.has("rsvp")
+            && (2..=(self.cells.len() / 2).min(4)).contains(&values.len())
+            && values.iter().all(|it| it.chars().all(char::is_alphabetic));
+        let is_count = self.mentions(COUNTING) && values.iter().all(|it| it.parse::<u8>().is_ok());
+        if varies
+            && (is_flag || is_count || could_be_status || fold(self.heading).contains("status"))
+        {
+            Judgement::Unclear
+        } else {
+            Judgement::Harmless
+        }
+    }
+
+    fn mentions(&self, stems: &str) -> bool {
+        let words = words(self.heading);
+        // Chinese has no spaces between words.
+        stems.split(' ').any(|stem| {
+            words
+                .iter()
+                .any(|it| it.starts_with(stem) || !stem.is_ascii() && it.contains(stem))
+        })
+    }
+
+    fn certain_field(&self, values: &BTreeSet<&str>) -> Option<&'static str> {
+        let (keyword, has) = (keyword(self.heading), |field| self.table.has(field));
+        // Under "Paid", 0 and 1 could be amounts.
+        let is_flag = values
+            .iter()
+            .all(|it| yes_or_no(it).is_some() && (keyword != "paid" || *it != "0"));
+        let is_currency = |it: &&str| {
+            let code = it.to_uppercase();
+            units::currency::exponent(&code).is_some() && !is_in("ALL TOP CUP BOB", &code)
+                || is_in("€ $ £ ¥", it)
+        };
+        if is_flag && is_in(DENYING, &keyword) || is_in(ADD_ON, &keyword) {
+            Some(SKIP_IF_SET)
+        } else if keyword == "status" || is_flag && is_in(CONFIRMING, &keyword) {
+            Some(STATUS)
+        } else if (has("price") || has("balance"))
+            && !has("currency")
+            && values.iter().all(is_currency)
+        {
+            Some("currency")
+        } else {
+            None
+        }
+    }
+
+    fn doubtful_values(&self, values: &BTreeSet<&str>) -> BTreeSet<String> {
+        let is_ending = (self.mentions(ENDING) || words(self.heading).contains(&"refund".into()))
+            && !self.mentions("policy insurance protection deadline terms");
+        let is_spending =
+            self.mentions(SPENDING) && matches!(self.kind, "orders" | "vouchers" | "promo-codes");
+        let is_expiry =
+            self.mentions(EXPIRY) && !self.mentions("from since start ab von order payment");
+        let (is_party, zone) = (self.is_party_size(), Zone::default());
+        // Beside a word such as "paid", every other value is a status too.
+        let is_valid = |text: &str| status::is_valid("orders", text) == Some(true);
+        let is_status = values.len() <= 10
+            && !self.mentions("note comment remark bemerkung 备注")
+            && values
+                .iter()
+                .any(|it| it.len() > 2 && is_valid(it) && !is_in("free comp printed", &fold(it)));
+        let is_past = |text: &str| {
+            let parsed = ParsedDate::parse(text, &zone);
+            [DateOrder::DayFirst, DateOrder::MonthFirst]
+                .into_iter()
+                .any(|order| {
+                    parsed
+                        .and_then(|it| it.date(Some(order)))
+                        .is_some_and(|date| date < self.today)
+                })
+        };
+        let is_spent = |text: &str| {
+            yes_or_no(text) == Some(true)
+                || is_set(text) && !self.has_remainders && (self.kind != "orders" || is_past(text))
+        };
+        let is_doubtful = |text: &&str| {
+            status::is_warning(text)
+                || is_status && !is_valid(text)
+                || is_ending && is_set(text)
+                || is_spending && is_spent(text)
+                || is_expiry && is_past(text)
+                || is_party && *text != "1"
+        };
+        values
+            .iter()
+            .copied()
+            .filter(is_doubtful)
+            .map(str::to_owned)
+            .collect()
+    }
+
+    /// Returns whether the column could hold the number of tickets, in a file that does not otherwise give it.
+    fn is_party_size(&self) -> bool {
+        let is_counted = |row: Row<'_>| ["barcode", "seat"].iter().any(|it| row.cell(it).is_some());
+        if !matches!(self.kind, "guests" | "orders" | "season-tickets")
+            || self.table.has("quantity")
+            || self.table.has("companions")
+            || self.table.rows().all(is_counted)
+        {
+            return false;
+        }
+        let numbers = Vec::from_iter(self.cells.iter().filter_map(|it| it.parse::<u32>().ok()));
+        if self.mentions(COUNTING) {
+            return !numbers.is_empty();
+        }
+        let is_numbering = numbers.iter().copied().eq(1..=numbers.len() as u32)
+            || words(self.heading).iter().any(|it| is_in(NUMBERING, it));
+        self.kind == "guests"
+            && !is_numbering
+            && numbers.len() == self.cells.len()
+            && numbers
+                .iter()
+                .max()
+                .is_some_and(|it| (2..=PARTY_MAX).contains(it))
+    }
+}
