@@ -44,10 +44,10 @@ test("orders are mapped, corrected and imported once, and their barcodes admit",
   await press(page, /^Orders/);
   await inspect(page, "imports-start");
   await choose(page, file(99, "ask"), "latin1");
-  await page.getByLabel("Import EAN as").selectOption("Barcode");
+  await page.getByLabel("EAN", { exact: true }).selectOption("Barcode");
   await page.getByText("The file cannot be imported yet.").waitFor();
   assert.deepEqual(await page.locator(".import-errors strong").allInnerTexts(), ["Row 5, column F", "Row 6, column G"]);
-  await page.getByRole("cell", { name: "<b>Bo</b>" }).waitFor();
+  await page.getByText("<b>Bo</b>").waitFor();
   await inspect(page, "imports-errors");
 
   await choose(page, file(6, "34,50"), "latin1");
@@ -69,6 +69,33 @@ test("orders are mapped, corrected and imported once, and their barcodes admit",
   await page.fill("[name=ticket]", "0040063820");
   await page.press("[name=ticket]", "Enter");
   await page.locator(".verdict", { hasText: texts("en")["gate.passes"] }).waitFor();
+});
+
+test("doubts are decided once, and an undone import makes room for the corrected file", async (t) => {
+  const [id, page] = await start(t, "Aida");
+  const file = (name) => `Name,Email,Aantal,RSVP\n${name},ada@example.org,2,yes\nBo Lee,,3,perhaps\n`;
+  await press(page, /^Guest list/);
+  await choose(page, file("Ada Biron"));
+  await page.getByText("2 rows have errors").waitFor();
+  await inspect(page, "imports-doubts");
+  await page.getByLabel("Aantal", { exact: true }).selectOption("Number of tickets");
+  await page.getByText("1 row has an error").waitFor();
+  await page.getByLabel("perhaps", { exact: true }).selectOption("Skip these rows");
+  assert.equal(await figure(page, "Skipped rows"), "1");
+  await press(page, "Import 2 guest tickets");
+  await finish(page);
+
+  await press(page, "Undo");
+  await inspect(page, "imports-undo");
+  await press(page, "Undo the import");
+  await page.getByText("Undone", { exact: true }).waitFor();
+  assert.equal((await seats(id)).sold, 0);
+  await press(page, /^Guest list/);
+  await choose(page, file("Ada Byron"));
+  await press(page, "Import 2 guest tickets");
+  await finish(page);
+  await inspect(page, "imports-history");
+  assert.equal((await seats(id)).sold, 2);
 });
 
 test("each example file imports, even if the answer is lost", async (t) => {
@@ -130,7 +157,7 @@ test("a seat list with an unknown heading opens in the hall editor", async (t) =
   await choose(page, texts("en")["import.seats.example"].replace("Seat,", "Chair,"));
   await page.getByText("choose the column with the seats").waitFor();
   await inspect(page, "imports-seats");
-  await page.getByLabel("Import Chair as").selectOption("Seat");
+  await page.getByLabel("Chair", { exact: true }).selectOption("Seat");
   await press(page, "Import 4 seats");
   await page.locator(".hall-editor").waitFor();
 });

@@ -5,7 +5,7 @@ import { fill, h, mutedText, select } from "./dom.js";
 import { detail, number, t, word } from "./text.js";
 
 /** Fields that several columns can have, besides those whose values have meanings. */
-const SHARED_FIELDS = ["ignore", "text", "other"];
+const SHARED_FIELDS = ["ignore", "text", "other", "skip_if_set"];
 
 /** @param {Api["MappedColumn"]} column */
 const isDecided = (column) => Boolean(column.field) && column.values.every((value) => value.meaning);

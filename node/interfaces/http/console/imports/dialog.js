@@ -8,8 +8,9 @@ import { dialog, isUnknownOutcome, notify, problemBox, showMessage } from "../as
 import { callout, empty, saveFile } from "../components.js";
 import { bar, button, fill, h, mutedText } from "../dom.js";
 import { icon } from "../icons.js";
-import { t } from "../text.js";
-import { findings, mapping, options } from "./preview.js";
+import { mappingStep } from "../mapping.js";
+import { t, word } from "../text.js";
+import { findings, options } from "./preview.js";
 
 const BYTES_MAX = 16 << 20;
 const RETRY_MS = 3000;
@@ -137,6 +138,14 @@ function open(job, first) {
   let shown;
   /** Counts the checks, so that a late answer is ignored. */
   let latestCheck = 0;
+  const step = mappingStep({
+    label: (name) => t(`import.field.${name}`),
+    meaningLabel: (meaning) =>
+      meaning.startsWith("type:")
+        ? t("import.meaning.type", { name: meaning.slice(5) })
+        : word("import.meaning", meaning),
+    onChange: () => change({}),
+  });
 
   /** @param {File} [chosen] */
   async function choose(chosen) {
@@ -158,13 +167,13 @@ function open(job, first) {
     fill(body);
     // A corrected file keeps the choices, as long as its headings are the same.
     const before = shown;
-    const isMapped = ["sheet", "header_row", "columns"].some((name) => query[name] != null);
+    const isMapped = ["sheet", "header_row", "mapping"].some((name) => query[name] != null);
     /** @param {Api["ImportReport"]} [report] */
     const headings = (report) => String(report?.columns.map((column) => column.heading));
     const thisCheck = latestCheck + 1;
     const after = await change({});
     if (isMapped && latestCheck === thisCheck && headings(after) !== headings(before)) {
-      await change({ sheet: null, header_row: null, columns: null });
+      await change({ sheet: null, header_row: null });
     }
   }
 
@@ -192,7 +201,8 @@ function open(job, first) {
    */
   async function change(changes) {
     const thisCheck = ++latestCheck;
-    query = { ...query, ...changes };
+    if ("header_row" in changes) step.reset();
+    query = { ...query, ...changes, mapping: step.query() ?? null };
     status.textContent = t("import.checking");
     fill(outcome);
     fill(buttons, h("button", { class: "primary", disabled: true }, t("import.go")), cancel);
@@ -219,16 +229,18 @@ function open(job, first) {
   /** @param {Api["ImportReport"]} report */
   function show(report) {
     const focused = body.contains(document.activeElement) && document.activeElement?.getAttribute("name");
-    const { added: count, error_count: errors } = report;
-    const isReady = !report.error_count && Boolean(report.added || report.plan);
+    step.show(report.mapping);
+    const [count, isBlocked] = [report.added, report.error_count > 0 || !step.isComplete()];
+    const isReady = !isBlocked && Boolean(report.added || report.plan);
+    step.element.open ||= isBlocked;
     shown = report;
     root.classList.add("wide");
-    fill(body, findings(report, kind), options(report, kind, query, change), mapping(report, change));
+    fill(body, findings(report, kind), options(report, kind, query, change), step.element);
     if (focused) /** @type {HTMLElement | null} */ (body.querySelector(`[name="${focused}"]`))?.focus();
     const label =
       isReady && count ? t("import.go.count", { what: t(`import.${kind}.count`, { count }) }) : t("import.go");
     fill(buttons, h("button", { class: "primary", disabled: !isReady, onclick: () => commit(report) }, label), cancel);
-    status.textContent = t(errors ? "import.blocked" : isReady ? "import.ready" : "import.nothing");
+    status.textContent = t(isBlocked ? "import.blocked" : isReady ? "import.ready" : "import.nothing");
   }
 
   /** @param {Api["ImportReport"]} report */

@@ -1,7 +1,7 @@
-// Shows what the node has read from a file: counts, errors by row, options, and the field of each column.
+// Shows what the node has read from a file: counts, errors by row, and options.
 
 import { callout, stats } from "../components.js";
-import { field, h, mutedText, select } from "../dom.js";
+import { field, h, select } from "../dom.js";
 import { decimal, detail, nameWithDate, number, t } from "../text.js";
 
 /** @typedef {Record<string, string | number | boolean | null>} Query */
@@ -49,6 +49,7 @@ export function findings(report, kind) {
     { label: t(`import.${kind}.added`), value: number(report.added) },
   ];
   if (report.existing) tiles.push({ label: t("import.existing"), value: number(report.existing) });
+  if (report.skipped) tiles.push({ label: t("import.skipped"), value: number(report.skipped) });
   if (report.value) tiles.push({ label: t("import.value"), value: decimal(report.value, report.currency) });
   return [
     count === 0
@@ -133,10 +134,11 @@ export function options(report, kind, query, change) {
           "sheet",
           report.sheets.map((name) => [name, name]),
           report.sheet,
-          (sheet) => ({ sheet, header_row: null, columns: null }),
+          (sheet) => ({ sheet, header_row: null }),
         ),
-      choice("header_row", headers, report.header_row, (header_row) => ({ header_row, columns: null })),
+      choice("header_row", headers, report.header_row, (header_row) => ({ header_row })),
     ),
+    "gift_cards" in query && checkbox("gift_cards"),
     report.has_other_dates && checkbox("skip_other_dates"),
     kind !== "season-tickets" &&
       report.fields.some(({ name, column }) => name === "email" && column) &&
@@ -181,80 +183,6 @@ function performanceChoice(all, change) {
       { class: "import-dates" },
       all.map((one, index) =>
         h("label", { class: "check" }, boxes[index], nameWithDate(one.name, one.starts_at_local)),
-      ),
-    ),
-  );
-}
-
-/**
- * @param {Api["ImportReport"]} report
- * @param {Change} change
- */
-export function mapping({ columns, fields, sample_rows }, change) {
-  const names = [["", t("import.ignore")], ...fields.map(({ name }) => [name, t(`import.field.${name}`)])];
-  const titles = columns.map(
-    (column) => column.heading || t("import.column", { column: columnLetters(column.number) }),
-  );
-  /** @type {HTMLSelectElement[]} */
-  const choices = columns.map((column, index) =>
-    select(
-      {
-        name: `column-${column.number}`,
-        "aria-label": t("import.column.as", { column: titles[index] }),
-        onchange: () => onFieldChosen(choices[index]),
-      },
-      names,
-      fields.find((one) => one.column === column.number)?.name ?? "",
-    ),
-  );
-
-  /** @param {HTMLSelectElement} changed */
-  function onFieldChosen(changed) {
-    // A field comes from one column only. The mapping is sent as `FIELD:COLUMN` pairs, with 0 for no column.
-    for (const other of choices) if (other !== changed && other.value === changed.value) other.value = "";
-    change({
-      columns: fields
-        .map(({ name }) => `${name}:${columns[choices.findIndex((one) => one.value === name)]?.number ?? 0}`)
-        .join(","),
-    });
-  }
-  /** @param {number} at */
-  const className = (at) => (choices[at].value ? null : "quiet");
-  return h(
-    "div",
-    {},
-    h("h3", {}, t("import.mapping")),
-    mutedText(t("import.mapping.hint")),
-    h(
-      "div",
-      { class: "import-sheet", role: "group", "aria-label": t("import.mapping"), tabindex: 0 },
-      h(
-        "table",
-        {},
-        h(
-          "thead",
-          {},
-          h(
-            "tr",
-            {},
-            h("td"),
-            titles.map((title, index) =>
-              h("th", { scope: "col", class: className(index) }, h("span", {}, title), choices[index]),
-            ),
-          ),
-        ),
-        h(
-          "tbody",
-          {},
-          sample_rows.map((row, index) =>
-            h(
-              "tr",
-              {},
-              h("th", { scope: "row" }, row),
-              columns.map((column, at) => h("td", { class: className(at) }, column.sample[index])),
-            ),
-          ),
-        ),
       ),
     ),
   );

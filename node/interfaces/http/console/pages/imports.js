@@ -1,9 +1,11 @@
-// The spreadsheets that an event can import.
+// The spreadsheets that an event can import, and its earlier imports.
 
+import { get } from "../api.js";
 import { panel } from "../components.js";
 import { h, mutedText } from "../dom.js";
 import { icon } from "../icons.js";
 import { importDialog } from "../imports/dialog.js";
+import { importHistory } from "../imports/history.js";
 import { t } from "../text.js";
 
 /** Each kind with its icon, by panel. */
@@ -21,12 +23,16 @@ const KINDS = {
 };
 
 /** @param {Page} page */
-export function open(page) {
+export async function open(page) {
+  const { imports, has_gift_cards } = await get(`${page.path}/imports`, page.signal);
   /** @param {string[]} entry */
   const tile = ([kind, name]) =>
     h(
       "button",
-      { type: "button", onclick: () => importDialog(page, kind) },
+      {
+        type: "button",
+        onclick: () => importDialog(page, kind, kind === "vouchers" && has_gift_cards ? { gift_cards: true } : {}),
+      },
       h("span", { class: "emblem" }, icon(name)),
       h("span", {}, h("strong", {}, t(`import.${kind}`)), h("small", {}, t(`import.${kind}.hint`))),
     );
@@ -38,5 +44,6 @@ export function open(page) {
       ),
     ),
     mutedText(t("import.promise")),
+    importHistory(page, page.event.event_id, imports, "orders"),
   ];
 }

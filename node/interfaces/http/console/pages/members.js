@@ -6,6 +6,7 @@ import { badge, callout, chips, empty, panel, saveFile } from "../components.js"
 import { bar, button, card, h, link, select } from "../dom.js";
 import { icon } from "../icons.js";
 import { importMembers } from "../imports/dialog.js";
+import { importHistory } from "../imports/history.js";
 import { cardTable, period } from "../members/cards.js";
 import { planDialog } from "../members/plan-form.js";
 import { t } from "../text.js";
@@ -38,6 +39,7 @@ export async function open(page) {
   const path = /** @type {const} */ (`/v1/events/${plan.event_id}/members`);
   const { members, next_page } = await get(withQuery(path, { q, status, page: start }), page.signal);
   const [here, event, label] = [`#/members/${plan.event_id}`, `#/events/${plan.event_id}`, t("members.search")];
+  const past = mayManage && (await get(`/v1/events/${plan.event_id}/imports`, page.signal));
   const download = async () => saveFile("members.csv", await getFile(withQuery(`${path}/export`, { q, status })));
   return [
     plans.length > 1 &&
@@ -76,5 +78,6 @@ export async function open(page) {
       members.length > 0 ? cardTable(page, members) : empty("users", t("members.none"), t("members.none.hint")),
       Boolean(next_page) && bar(link(t("next"), withQuery(here, { q, status, page: next_page }), "button")),
     ),
+    past && importHistory(page, plan.event_id, past.imports, "members"),
   ];
 }
