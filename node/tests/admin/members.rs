@@ -140,7 +140,7 @@ fn imported_members_follow_their_customers() {
     let node = &TestNode::start();
     let (plan, event) = (add_plan(node), node.add_event(OPERA));
     let path = format!("/v1/events/{plan}/members");
-    let file = "Member No;First name;Surname;E-mail;Expires;Status;Card number\n\
+    let file = "Member No;First name;Surname;E-mail;Last day;Status;Card number\n\
         7;Ada;Byron;ada@buyer.example;31/12/2090;Current;88001\n\
         8;Bob;Lee;bob@buyer.example;01/02/2020;Active;88002\n\
         9;Cy;Old;;;Lapsed;\n";
@@ -152,6 +152,7 @@ fn imported_members_follow_their_customers() {
         .text()
         .to_string();
     assert_eq!(import(&exported), 0);
+    assert_eq!(import(&exported.replace("2020-", "2021-")), 1);
     assert_eq!(import(&file.replace("2020", "2090")), 1);
     assert_eq!(scan(node, event, "88002"), "");
 

@@ -36,9 +36,9 @@ const FIELDS: [Field; 8] = [
     ("name", &["full name", "member name", "last name", "surname", "family name", "member", "customer name", "nachname", "mitglied", "nom", "姓名", "会员姓名"]),
     ("member_number", &["membership number", "member no", "membership no", "member id", "membership id", "number", "id", "mitgliedsnummer", "mitgliedsnr", "会员号", "会员编号"]),
     ("barcode", &["card barcode", "card number", "card no", "qr code", "kartennummer", "卡号", "会员卡号", "条码"]),
-    ("valid_from", &["start date", "start", "starts", "from", "gültig ab", "gültig von", "beginn", "生效日期", "开始日期"]),
+    ("valid_from", &["first day", "start date", "start", "starts", "from", "gültig ab", "gültig von", "beginn", "生效日期", "开始日期"]),
     ("valid_until", &["valid to", "valid through", "expires", "expires on", "expiry", "expiry date", "expiration", "expiration date", "end date", "end", "ends", "until",
-        "paid until", "renewal date", "renewal due", "gültig bis", "ablauf", "ende", "有效期至", "有效期", "到期日", "到期日期"]),
+        "last day", "paid through", "paid to", "paid until", "renewal date", "renewal due", "gültig bis", "ablauf", "ende", "有效期至", "有效期", "到期日", "到期日期"]),
     ("status", &["membership status", "member status", "active", "statut", "状态"]),
     ("membership", &["membership type", "membership level", "member type", "level", "tier", "plan", "type", "mitgliedschaft", "会员类型", "会员等级"]),
     ("onsale_card", &[]),
@@ -186,7 +186,14 @@ pub fn read(
                 vec![this_plan.clone(), SKIP.into()]
             });
         }
-        let result = match (columns.is_skipped(&row), is_own) {
+        // An export lists expired cards too, so that they can be extended.
+        let card = find_card(
+            &event.sale,
+            event.performance.event_id,
+            row.text("onsale_card"),
+        );
+        let is_skipped = columns.is_skipped(&row).map(|it| it && card.is_none());
+        let result = match (is_skipped, is_own) {
             (Ok(true), _) | (_, Some(false)) => {
                 skipped.push(row.number);
                 Ok(())
