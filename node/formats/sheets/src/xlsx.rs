@@ -8,7 +8,7 @@ use crate::archive::{Archive, Tag, attribute};
 use crate::workbook::{Value, Workbook};
 use crate::{check_cell_count, column_number, damaged, trimmed, unsupported};
 
-/// Bounds the folder name that is put before every relationship's target.
+/// Bounds the directory name that is put before every relationship's target.
 const PATH_BYTES_MAX: usize = 64;
 
 /// The parts that one part refers to: the type and path of each, by its ID.
@@ -16,13 +16,13 @@ struct Relationships(BTreeMap<String, (String, String)>);
 
 impl Relationships {
     fn read(archive: &mut Archive<'_>, part: &str) -> io::Result<Relationships> {
-        let (folder, file) = part.rsplit_once(['/', '\\']).unwrap_or(("", part));
+        let (directory, file) = part.rsplit_once(['/', '\\']).unwrap_or(("", part));
         let mut found = BTreeMap::new();
-        archive.walk(&format!("{folder}/_rels/{file}.rels"), |name, tag| {
+        archive.walk(&format!("{directory}/_rels/{file}.rels"), |name, tag| {
             if let ("Relationship", Tag::Open(tag)) = (name, tag) {
                 let mut path = attribute(tag, "Target");
                 if !path.starts_with('/') {
-                    path = format!("{folder}/{path}");
+                    path = format!("{directory}/{path}");
                 }
                 found.insert(attribute(tag, "Id"), (attribute(tag, "Type"), path));
             }

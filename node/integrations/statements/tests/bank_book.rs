@@ -133,7 +133,7 @@ fn check(euros: i64, open: &[Reason], cases: &[&str]) {
 }
 
 #[test]
-fn booking_counts_once_whoever_brings_it() {
+fn booking_counts_once_from_any_source() {
     check(
         50,
         &[],

@@ -43,7 +43,7 @@ impl Draft<'_> {
             &DOUBTFUL,
             &mut taken,
         );
-        // The bookings that are still to be decided, and the credits that no event has been told of.
+        // The bookings that are still to be decided, and the credits that have reached no event.
         let mut later: HashSet<u32> = undecided.iter().map(|it| it.1).collect();
         let mut unsent = HashSet::new();
         for ((line, number), original) in undecided.into_iter().zip(originals) {
