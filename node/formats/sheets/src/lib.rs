@@ -4,6 +4,7 @@
 
 mod archive;
 mod csv;
+mod currency;
 mod dates;
 #[doc(hidden)]
 pub mod mapping;

@@ -88,12 +88,19 @@ fn count(tag: &BytesStart<'_>, name: &str) -> u32 {
 
 /// Returns `None` for a blank cell. `shown` is the text that a spreadsheet program displayed.
 fn value(tag: &BytesStart<'_>, shown: &str, book: &Workbook) -> Option<Value> {
+    let has_no_result = shown.is_empty() && attribute(tag, "value").is_empty();
     let (shown, formula) = (trimmed(shown), attribute(tag, "formula"));
     let days = |span: SignedDuration| book.date(&(span.as_secs_f64() / 86_400.0).to_string());
     let typed = match attribute(tag, "value-type").as_str() {
         _ if !formula.is_empty() && (shown.starts_with('#') || shown.starts_with("Err:")) => Some(
             Value::Inexact(format!("#{}", shown.trim_start_matches('#')).into()),
         ),
+        "" | "float" | "currency" if has_no_result && !formula.is_empty() => Some(Value::Inexact(
+            format!("={:.40}", formula.split_once('=').unwrap_or_default().1).into(),
+        )),
+        "currency" if !attribute(tag, "currency").is_empty() => {
+            Value::money(&attribute(tag, "value"), &attribute(tag, "currency"))
+        }
         "date" => {
             let at = attribute(tag, "date-value").parse::<DateTime>().ok();
             at.and_then(|at| days(at.duration_since(date(1899, 12, 30).into())))

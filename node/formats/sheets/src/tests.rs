@@ -125,7 +125,28 @@ fn subtotals_are_skipped_and_similar_names_are_not() {
     ] {
         assert_eq!(count(line), 4, "{line}");
     }
+    assert_eq!(rows("name,price\nA,2\nB,3\nInsgesamt,5").len(), 2);
     assert_eq!(count("Ann,Total,1\nBo,Total,1"), 5);
+}
+
+#[test]
+fn amounts_keep_the_currency_of_their_format() {
+    use crate::workbook::{Value, Workbook};
+    for (format, expected) in [
+        ("#,##0.00 [$CZK]", "12.5 CZK"),
+        ("[Red][$Kč-405]0;-0", "12.5 Kč"),
+        (r#"_-* 0.00\ "€"_-"#, "12.5 €"),
+        (r"0.00\ _€", "12.501"),
+        (r#"0 "seats""#, "12.501"),
+    ] {
+        let mut book = Workbook::new(60);
+        book.add_format(200, format);
+        book.add_style(200).unwrap();
+        assert!(
+            matches!(book.number("12.501", 0), Value::Inexact(text) if &*text == expected),
+            "{format}"
+        );
+    }
 }
 
 #[test]
@@ -148,15 +169,17 @@ fn open_document_cells_are_read_by_value_and_bounded() {
     let file = ods("<table-row>
         <table-cell value-type='float' value='7'><p>007</p></table-cell>
         <table-cell number-rows-spanned='2'><annotation><p>x</p></annotation><p>a<s/><span>b</span>c</p></table-cell>
-        <table-cell value-type='currency' value='1200.5'><p>1.200,50</p></table-cell>
+        <table-cell value-type='currency' currency='CZK' value='1200.5'><p>1.200,50</p></table-cell>
         <table-cell value-type='date' date-value='2027-02-01'><p>1/2/27</p></table-cell>
         <table-cell value-type='time' time-value='PT19H30M00S' number-columns-repeated='2'/></table-row>
         <table-row><table-cell><p>B</p></table-cell><covered-table-cell/></table-row>
         <table-row number-rows-repeated='1000000'><table-cell number-columns-repeated='16000'/></table-row>");
     assert_eq!(
         rows(file),
-        ["007|a bc|1200.5|2027-02-01|19:30|19:30", "B|a bc"]
+        ["007|a bc|1200.5 CZK|2027-02-01|19:30|19:30", "B|a bc"]
     );
+    let formula = "<table-row><table-cell formula='of:=2+2'/></table-row>";
+    assert!(rows(ods(formula)).concat().contains("no usable result"));
     let large =
         "<table-row number-rows-repeated='3000000'><table-cell><p>a</p></table-cell></table-row>";
     assert!(refusal(&ods(large)).contains("cells"));

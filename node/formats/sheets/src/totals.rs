@@ -7,7 +7,8 @@ use crate::Cell;
 /// The folded words that mark a row of totals, separated by spaces.
 pub const TOTALS: &str = "total totals subtotal grandtotal totalrows totalofrows summe zwischensumme gesamt gesamtsumme totale 合计 总计 小计";
 /// Further words that spreadsheet programs put beside the name of a group.
-const SUBTOTALS: &str = "soustotal subtotale ergebnis gesamtergebnis insgesamt totaal 汇总";
+const SUBTOTALS: &str =
+    "soustotal subtotale ergebnis gesamtergebnis insgesamt totaal celkem razem 汇总";
 const COUNTED: &str = "seats places capacity tickets guests orders amount général general plätze";
 const LABEL_BYTES_MAX: usize = 100;
 
@@ -73,7 +74,7 @@ impl<'a> Totals<'a> {
         if is_unlabelled {
             row.iter().all(is_sum)
         } else if groups.iter().any(String::is_empty) {
-            (labels.len() == 1 && is_short)
+            (labels.len() == 1 && (is_short || row.iter().any(is_sum)))
                 || labels
                     .iter()
                     .any(|cell| groups_in(cell).is_empty() && is_known(&label(cell)))
@@ -129,6 +130,12 @@ fn groups_in(cell: &Cell) -> Vec<String> {
 
 fn hundredths(cell: &Cell) -> Option<i64> {
     let text = Some(&cell.text).filter(|text| text.len() <= LABEL_BYTES_MAX)?;
+    // A workbook's amount may be followed by its currency.
+    let text = text
+        .split(' ')
+        .next()
+        .filter(|_| !cell.is_exact)
+        .unwrap_or(text);
     let number = text.replace(',', ".").parse::<f64>().ok()?;
     (number.abs() < 1e9).then(|| (number * 100.0).round() as i64)
 }

@@ -7,8 +7,10 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
+use units::currency::signs::matches_currency;
+
 use crate::merged::MergedRows;
-use crate::{Cell, Sheet, check_cell_count, dates, too_large};
+use crate::{Cell, Sheet, check_cell_count, currency, dates, too_large};
 
 const SHEETS_MAX: usize = 256;
 /// Spreadsheets keep 15 digits of a number, and replace the others with zeros.
@@ -29,11 +31,13 @@ pub(crate) struct Workbook {
 }
 
 /// How a cell's style shows a number.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 enum Format {
     /// As digits, padded with zeros to this width.
     Digits(usize),
     Date,
+    /// With a currency's code or sign.
+    Money(Arc<str>),
     Other,
 }
 
@@ -44,6 +48,25 @@ pub(crate) enum Value {
     Date(Arc<str>),
     /// A number that may be displayed differently, an error, or a formula without a result.
     Inexact(Arc<str>),
+}
+
+impl Value {
+    /// Keeps the currency beside the amount, so that it is not taken for another.
+    pub fn money(amount: &str, sign: &str) -> Option<Value> {
+        let amount = amount
+            .parse::<f64>()
+            .ok()
+            .filter(|it| it.abs() < EXACT_BELOW)?;
+        let mut with_three_decimals = ["BHD", "IQD", "JOD", "KWD", "LYD", "OMR", "TND"].into_iter();
+        let scale = if with_three_decimals.any(|code| matches_currency(code, sign)) {
+            1e3
+        } else {
+            1e2
+        };
+        Some(Value::Inexact(
+            format!("{} {sign:.8}", (amount * scale).round() / scale).into(),
+        ))
+    }
 }
 
 impl Workbook {
@@ -63,6 +86,8 @@ impl Workbook {
             self.formats.insert(id, Format::Digits(0));
         } else if code.len() <= PADDING_MAX && code.bytes().all(|it| it == b'0') {
             self.formats.insert(id, Format::Digits(code.len()));
+        } else if let Some(sign) = currency::of_format(code).filter(|_| code.contains(['0', '#'])) {
+            self.formats.insert(id, Format::Money(sign.into()));
         } else if dates::is_format(code) {
             self.formats.insert(id, Format::Date);
         }
@@ -70,7 +95,7 @@ impl Workbook {
 
     /// Adds a style with this number format. Cells refer to styles by position.
     pub fn add_style(&mut self, format: u32) -> io::Result<()> {
-        let format = self.formats.get(&format).copied();
+        let format = self.formats.get(&format).cloned();
         self.styles.push(format.unwrap_or(Format::Other));
         check_cell_count(self.styles.len())
     }
@@ -125,6 +150,7 @@ impl Workbook {
     pub fn number(&self, text: &str, style: usize) -> Value {
         let format = self.styles.get(style).unwrap_or(&Format::Digits(0));
         let value = match (format, text.parse::<f64>()) {
+            (Format::Money(sign), _) => Value::money(text, sign),
             (Format::Date, _) => self.date(text),
             (&Format::Digits(width), Ok(number))
                 if number.fract() == 0.0 && number.abs() < EXACT_BELOW =>

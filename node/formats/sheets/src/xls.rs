@@ -78,16 +78,25 @@ pub(crate) fn read(file: &[u8], book: &mut Workbook) -> io::Result<()> {
 
 fn read_sheet(rest: &mut &[u8], strings: &[Arc<str>], book: &mut Workbook) -> io::Result<()> {
     let (mut depth, mut row, mut column) = (0, 0, 0);
+    // Libraries leave the result of every formula empty.
+    let (mut empty_formulas, mut is_calculated) = (Vec::new(), false);
     loop {
         let (kind, mut record) = Record::next(rest)?;
         match kind {
             BOF => depth += 1,
-            EOF if depth <= 1 => return Ok(()),
+            EOF if depth <= 1 => break,
             EOF => depth -= 1,
             // An embedded chart has cells of its own.
             _ if depth > 1 => {}
             FORMULA | MUL_RK | RICH_STRING | LABEL_SST | NUMBER | LABEL | BOOL_ERR | RK => {
                 (row, column) = (record.position()?, record.position()?);
+                if kind == FORMULA {
+                    if matches!(record.data.get(2..10), Some([3, .., 0xff, 0xff])) {
+                        empty_formulas.push((row, column));
+                    } else {
+                        is_calculated = true;
+                    }
+                }
                 // A run has six bytes for each cell.
                 let count = if kind == MUL_RK {
                     record.data.len() as u32 / 6
@@ -110,6 +119,10 @@ fn read_sheet(rest: &mut &[u8], strings: &[Arc<str>], book: &mut Workbook) -> io
             _ => {}
         }
     }
+    for (row, column) in empty_formulas.into_iter().filter(|_| !is_calculated) {
+        book.add_cell(row, column, Value::Inexact("=…".into()))?;
+    }
+    Ok(())
 }
 
 fn value(

@@ -113,6 +113,16 @@ pub fn matches_currency(code: &str, text: &str) -> bool {
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::matches_currency as is_of;
 
+/// Returns whether a text is some currency's sign. Most signs in ASCII letters, such as `km`, mean other things too.
+#[doc(hidden)]
+pub fn is_sign(text: &str) -> bool {
+    let text = text.trim_end_matches('.').to_lowercase();
+    let is_distinct = !text.bytes().all(|it| it.is_ascii_alphabetic())
+        || ["kr", "fr", "sfr", "ft", "lei"].contains(&text.as_str());
+    let mut signs = SIGNS.iter().flat_map(|(_, signs)| signs.split(' '));
+    is_distinct && signs.any(|sign| sign.trim_end_matches('.') == text)
+}
+
 /// Returns the thousands separator of a currency whose users all agree on one.
 pub fn thousands_separator(code: &str) -> Option<char> {
     const COMMA: &str = "AED AUD BDT CNY EGP GBP GHS HKD ILS INR KES LKR MXN MYR NGN NPR NZD PHP PKR SAR SGD THB TWD USD";
