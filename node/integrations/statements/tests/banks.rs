@@ -49,6 +49,50 @@ fn with_column(heading: &str, value: &str) -> String {
 }
 
 #[test]
+fn titles_and_further_headers_apply_to_the_rows_below() {
+    let file =
+        |between: &str| format!("Date;Text;Amount\n@;Rent;-4.00\n\n{between}\n@;Tickets;40.00");
+    for title in [
+        "Pending transactions",
+        "Vorgemerkte Umsätze\nDate;Text;Amount",
+    ] {
+        assert_eq!(amounts(&file(title), &[]), [-400]);
+    }
+    for title in ["Pending transactions are left out", "Pending\nBooked"] {
+        assert_eq!(amounts(&file(title), &[]), [-400, 4000]);
+    }
+    for title in [
+        "Currency:;CZK",
+        "All amounts in CZK",
+        "Date;Text;Amount (CZK)",
+    ] {
+        assert_eq!(read(&file(title), &[]).bookings[1].row.currency, "CZK");
+    }
+    assert!(
+        read(&file("Date;Text;Debit;Credit"), &[]).unreadable[0]
+            .cause
+            .contains("other columns")
+    );
+}
+
+#[test]
+fn negated_statuses_foreign_signs_and_returns_are_not_payments() {
+    for (heading, value) in [
+        ("X", "Non contabilizzato"),
+        ("X", "Kč"),
+        ("Buchungstext", "Rücküberweisung"),
+    ] {
+        let read = read(&with_column(heading, value).replace("40", "+40"), &[]);
+        assert!(
+            read.bookings
+                .iter()
+                .all(|it| it.row.kind == RowKind::Returned),
+            "{value}"
+        );
+    }
+}
+
+#[test]
 fn known_directions_and_harmless_columns_need_no_mapping() {
     for (heading, value, amount) in [
         ("Transaction Type", "Withdrawal", -4000),

@@ -13,9 +13,9 @@ use units::message;
 
 use self::balances::Balances;
 use self::cells::Reader;
-use self::columns::DATES;
 use self::columns::Field::*;
-use self::header::{Sample, is_date, is_number, unwrapped};
+use self::columns::{AMOUNTS, DATES};
+use self::header::{Heading, Sample, is_date, is_number, unwrapped};
 use self::words::is_among;
 use super::Context;
 use crate::statement::{Booking, LINES_MAX, Skip};
@@ -42,13 +42,17 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
         open: None,
         parts: Vec::new(),
         assumed_currency: None,
+        is_pending_block: false,
+        other_header: None,
     };
     let mut table = Table::new(text, sample.delimiter, sample.width());
     while let Some(record) = table.next_record()? {
         context.line = record.line;
         let outcome = record.cells.map(unwrapped).and_then(|row| {
             let is_header = !sample.header.is_empty() && row.starts_with(&sample.header);
-            if row.iter().all(String::is_empty) || (is_header && record.line == sample.first_line) {
+            let outcome = if row.iter().all(String::is_empty)
+                || (is_header && record.line == sample.first_line)
+            {
                 Ok(None)
             } else if is_header {
                 Ok(Some(Skip::Remark))
@@ -58,7 +62,11 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
                 ))
             } else {
                 bank.read_row(&row, context)
+            };
+            if matches!(outcome, Ok(Some(Skip::Remark))) {
+                bank.read_remark(&row, &sample, record.line);
             }
+            outcome
         });
         match outcome {
             Ok(None) => {}
@@ -86,6 +94,10 @@ struct Bank {
     /// The transfers that are listed below it.
     parts: Vec<Row>,
     assumed_currency: Option<String>,
+    /// Whether the latest title says that the rows below it are not booked.
+    is_pending_block: bool,
+    /// The line of a later header with other columns, while it applies.
+    other_header: Option<u64>,
 }
 
 impl Bank {
@@ -97,6 +109,34 @@ impl Bank {
     /// Recognises a booking above the header, where sorting a sheet can put it.
     fn has_date_and_amount(&self, row: &[String]) -> bool {
         is_date(self.reader.get(row, DATES)) && is_number(self.amount_text(row))
+    }
+
+    /// Applies a title or a further header to the rows below it.
+    fn read_remark(&mut self, row: &[String], sample: &Sample, line: u64) {
+        let cells = Vec::from_iter(row.iter().filter(|it| !it.is_empty()));
+        if let [title] = cells[..] {
+            self.is_pending_block = words::is_pending_title(title);
+        }
+        if line <= sample.first_line {
+            return;
+        }
+        let currency = if header::is_known_header(row) {
+            let (headings, columns) = (
+                Vec::from_iter(row.iter().map(|it| Heading::new(it))),
+                &self.reader.columns,
+            );
+            let is_same = headings
+                .iter()
+                .zip(&columns.all)
+                .all(|(new, old)| new.stem == old.heading.stem);
+            self.other_header = (!is_same).then_some(line);
+            columns
+                .each(AMOUNTS)
+                .find_map(|at| headings.get(at)?.currency.clone())
+        } else {
+            header::currency_in(&cells).filter(|_| cells.len() <= 2)
+        };
+        self.reader.file_currency = currency.or(self.reader.file_currency.take());
     }
 
     /// Returns why a row is skipped, if it is.
@@ -139,6 +179,14 @@ impl Bank {
     }
 
     fn read_booking(&mut self, row: &[String], line: u64) -> Result<Option<Skip>, String> {
+        if self.is_pending_block {
+            return Ok(Some(Skip::NotBooked));
+        }
+        if let Some(header) = self.other_header {
+            return Err(format!(
+                "line {header} starts a table with other columns. Save each table as a separate file"
+            ));
+        }
         self.reader.observe(row);
         let status = self.reader.status(row)?;
         let date = self.reader.get(row, DATES);
@@ -181,7 +229,9 @@ impl Bank {
             camt: 0,
             row: Row {
                 line,
-                kind: if status == "reversed" {
+                kind: if status == "reversed"
+                    || (amount > 0 && self.reader.is_labelled_as_return(row))
+                {
                     RowKind::Returned
                 } else {
                     RowKind::Bank

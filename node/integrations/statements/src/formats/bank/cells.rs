@@ -249,6 +249,13 @@ impl Reader {
             .unwrap_or_else(|| Ok("booked".into()))
     }
 
+    /// Returns whether a booking text is only a word such as "Reversal".
+    pub fn is_labelled_as_return(&self, row: &[String]) -> bool {
+        self.columns
+            .each(&[Text])
+            .any(|at| words::status(&words::value(cell(row, at))) == Some("reversed"))
+    }
+
     fn currency_code(&self, text: &str) -> Option<String> {
         let own = self.default_currency.clone();
         // A sign such as `$` is taken for the account's currency if it can be.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use sheets::mapping::{IGNORE, Mapping};
+use units::currency::signs::is_sign;
 
 use self::Field::*;
 use super::header::{Heading, Sample, is_date};
@@ -235,7 +236,7 @@ impl Columns {
         if sample.holds(at, is_date) && !has_part(&heading.stem, words::TEXT_PARTS) {
             Ignore
         } else if has_part(&heading.whole, words::STATUS_PARTS)
-            || heading.is_among("state stato etat result outcome")
+            || heading.is_among("state stato stav stan etat result outcome")
             || is_status(&heading.stem)
         {
             Status
@@ -253,7 +254,8 @@ impl Columns {
             && (heading.is_among("valuta")
                 || has_part(&heading.whole, "currency wahrung waehrung 币种")
                 || sample.holds(at, |it| {
-                    it == it.to_uppercase() && words::currency(it).is_some()
+                    (it == it.to_uppercase() && words::currency(it).is_some())
+                        || (!it.is_ascii() && is_sign(it))
                 }))
         {
             Currency

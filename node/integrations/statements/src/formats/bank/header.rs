@@ -112,20 +112,23 @@ impl Sample {
         only(parts.filter_map(words::iban))
     }
 
-    /// Returns the only currency above the table that is a whole value, or stands beside a number.
+    /// Returns the currency above the table.
     pub fn currency(&self) -> Option<String> {
-        let values = self
-            .titles
-            .iter()
-            .flatten()
-            .filter_map(|it| it.rsplit(':').next());
-        let codes = values.map(|it| it.trim_matches(|letter: char| !letter.is_alphabetic()));
-        only(
-            codes
-                .filter(|it| *it == it.to_uppercase())
-                .filter_map(words::currency),
-        )
+        currency_in(&Vec::from_iter(self.titles.iter().flatten()))
     }
+}
+
+/// Returns the only currency that is a whole value, stands beside a number, or follows "in".
+pub fn currency_in(cells: &[&String]) -> Option<String> {
+    let values = cells
+        .iter()
+        .filter_map(|it| it.rsplit(':').next()?.rsplit(" in ").next());
+    let codes = values.map(|it| it.trim_matches(|letter: char| !letter.is_alphabetic()));
+    only(
+        codes
+            .filter(|it| *it == it.to_uppercase())
+            .filter_map(words::currency),
+    )
 }
 
 fn only(values: impl Iterator<Item = String>) -> Option<String> {
@@ -147,7 +150,7 @@ fn filled(row: &[String]) -> usize {
     row.iter().filter(|it| !it.is_empty()).count()
 }
 
-fn is_known_header(row: &[String]) -> bool {
+pub fn is_known_header(row: &[String]) -> bool {
     if row.len() < 3 {
         return false;
     }

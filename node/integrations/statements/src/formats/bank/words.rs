@@ -55,7 +55,7 @@ pub const HARMLESS_PARTS: &str = "account konto compte conto iban bic swift bank
 
 // Values.
 const INCOMING: &str = "incoming inbound inflow received deposit gutschrift gutschr eingang zahlungseingang einzahlung \
-    accredito entrata ingreso 收入 转入";
+    accredito entrata ingreso recibida recu ricevuto 收入 转入";
 const OUTGOING: &str = "outgoing outbound outflow sent withdrawal debit belastung lastschrift ausgang zahlungsausgang \
     expense ausgabe abgang auszahlung abbuchung retrait addebito uscita 支出 转出";
 /// These count only if a cell has no other word: a "credit transfer" can go either way.
@@ -67,7 +67,8 @@ const BOOKED: &str = "booked book posted completed complete cleared settled exec
 const NOT_BOOKED: &str = "pending pdng processing scheduled declined failed rejected rjct cancelled canceled vorgemerkt \
     umsatzvorgemerkt offen ausstehend abgelehnt enattente rejete refuse annule insospeso rifiutato annullato 失败 \
     交易失败 处理中";
-const REVERSED: &str = "reversed reversal reverted returned recalled storno storniert zuruckgebucht stornato 冲正 已退回";
+const REVERSED: &str = "reversed reversal reverted returned recalled storno storniert zuruckgebucht stornato \
+    ruckuberweisung rueckueberweisung ruckbuchung rueckbuchung retoure 冲正 已退回";
 pub const OPENING: &str = "openingbalance balancebroughtforward alterkontostand anfangssaldo soldeinitial saldoiniziale 期初余额";
 pub const CLOSING: &str = "closingbalance balancecarriedforward neuerkontostand endsaldo schlusssaldo soldefinal saldofinale 期末余额";
 /// No listed value is longer, so longer cells need not be folded.
@@ -99,7 +100,8 @@ pub fn direction(cell: &str) -> Option<&'static str> {
     let is_outgoing = matches!(cell, "-" | "−") || has(OUTGOING) || has_only(OUTGOING_ALONE);
     // Any further word can turn a credit round, as in "Deposit refund".
     let is_neutral = |word: &String| {
-        let neutral = "transfer payment sepa bank cash wire uberweisung ueberweisung per date";
+        let neutral = "transfer payment sepa bank cash wire uberweisung ueberweisung per date \
+            transferencia virement bonifico";
         [INCOMING, INCOMING_ALONE, neutral]
             .iter()
             .any(|list| is_among(word, list))
@@ -132,6 +134,12 @@ pub fn is_booked(cell: &str) -> bool {
 }
 
 pub fn status(folded: &str) -> Option<&'static str> {
+    let mut negated = ["not", "non", "nicht", "niet", "un"]
+        .iter()
+        .filter_map(|it| folded.strip_prefix(it));
+    if negated.any(|rest| is_among(rest, BOOKED)) {
+        return Some("not_booked");
+    }
     let lists = [
         (BOOKED, "booked"),
         (NOT_BOOKED, "not_booked"),
@@ -140,6 +148,19 @@ pub fn status(folded: &str) -> Option<&'static str> {
     lists
         .into_iter()
         .find_map(|(list, meaning)| is_among(folded, list).then_some(meaning))
+}
+
+/// Recognises a title such as "Pending transactions".
+pub fn is_pending_title(title: &str) -> bool {
+    let nouns = "transactions payments transfers umsatze umsaetze buchungen zahlungen operations movimenti 交易";
+    let folded = value(title.trim_end_matches(':'));
+    let rest = nouns
+        .split(' ')
+        .fold(folded, |rest, noun| rest.replace(noun, ""));
+    // An adjective may have a plural ending.
+    [&rest, rest.trim_end_matches(['e', 's'])]
+        .iter()
+        .any(|it| status(it) == Some("not_booked"))
 }
 
 pub fn currency(text: &str) -> Option<String> {
