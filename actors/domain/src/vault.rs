@@ -285,12 +285,17 @@ impl Vault {
         entry.at_ms.max(ends_ms).saturating_add(keep_ms)
     }
 
+    /// Returns the envelopes of one purpose, oldest first.
+    pub(crate) fn with_purpose(&self, purpose: Purpose) -> impl Iterator<Item = u32> {
+        let all = self.by_purpose.range((purpose, 0)..=(purpose, u32::MAX));
+        all.map(|(_, number)| *number)
+    }
+
     /// Returns the envelopes whose retention has ended.
     pub fn overdue(&self, ends_ms: u64, now_ms: u64) -> impl Iterator<Item = u32> {
         Purpose::ALL.into_iter().flat_map(move |purpose| {
             // Envelopes are numbered in time order, so within one purpose the overdue ones come first.
-            let all = self.by_purpose.range((purpose, 0)..=(purpose, u32::MAX));
-            all.map(|(_, number)| *number).take_while(move |number| {
+            self.with_purpose(purpose).take_while(move |number| {
                 self.get(*number)
                     .is_some_and(|entry| self.retained_until_ms(entry, ends_ms) <= now_ms)
             })

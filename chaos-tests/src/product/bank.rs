@@ -33,6 +33,7 @@ pub fn book(d: &Draw<'_>, order: OrderId, amount: i64) -> Option<()> {
     d.send(Service::WriteBookings {
         version: organiser.bank.version(),
         bookings: vec![booking.into()],
+        texts: [(id, d.person())].into(),
     })
 }
 

@@ -560,8 +560,8 @@ commands! {
         { offer: Serial }
         seasons: Ok(()), apply: sale.end_offer(*offer);
     214 WriteBookings "write_bookings" Operator Neither Repeated Other 4 =>
-        { version: u64, bookings: Vec<Arc<crate::organiser::bank::Booking>> }
-        seasons: Ok(()), apply: sale.write_bookings(*version, bookings);
+        { version: u64, bookings: Vec<Arc<crate::organiser::bank::Booking>>, texts: crate::organiser::bank::Texts }
+        seasons: Ok(()), apply: sale.write_bookings(*version, bookings, texts);
     218 SaveMapping "save_mapping" Operator Neither Repeated Other 4 =>
         { layout: String, mapping: String }
         seasons: Ok(()), apply: sale.save_mapping(layout, mapping);

@@ -8,7 +8,7 @@ use crate::ids::{OrderId, SaleId};
 use crate::orders::{
     ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment,
 };
-use crate::organiser::bank::{Booking, CHANGED, Share, Transfer};
+use crate::organiser::bank::{Booking, CHANGED, Share, Texts, Transfer};
 use crate::payment_reference::PaymentReference;
 use crate::protocol::Message;
 use crate::rejection::Rejection;
@@ -21,12 +21,13 @@ impl Sale {
         &mut self,
         version: u64,
         bookings: &[Arc<Booking>],
+        texts: &Texts,
     ) -> SeatsResult {
         let organiser = self.organiser();
         let book = &organiser
             .ok_or(Rejection::PhaseForbids { phase: self.phase })?
             .bank;
-        check_len(bookings.len(), BOOKINGS_MAX)?;
+        check_len(bookings.len().max(texts.len()), BOOKINGS_MAX)?;
         if book.version() != version {
             let is_retry = bookings.iter().all(|it| book.get(it.number) == Some(it));
             return if is_retry { no_seats() } else { Err(CHANGED) };
@@ -42,6 +43,7 @@ impl Sale {
 
         let now_ms = self.now_ms;
         Arc::make_mut(&mut self.organiser_mut()?.bank).write(bookings, now_ms);
+        self.store_booking_texts(texts);
         for booking in bookings {
             self.send_booking(booking);
         }

@@ -4,8 +4,10 @@
 //! decides, and writes its result on condition that the book's version is unchanged.
 
 mod event;
+mod texts;
 
 pub use event::{GetTransfers, Transfer};
+pub use texts::Texts;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,6 +22,7 @@ use crate::protocol::Message;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::stored::Stored;
+use crate::vault::Vault;
 use crate::violation::InvariantReporter;
 
 /// The book has changed since the command was prepared.
@@ -58,8 +61,6 @@ pub struct Booking {
     pub orders: Vec<EventOrder>,
     pub shares: Vec<Share>,
     pub status: Status,
-    /// The payer's name and text, encrypted. Only an open booking has them.
-    pub text: Vec<u8>,
     /// The idempotency key of the last decision about it.
     pub decision: u128,
 }
@@ -131,7 +132,7 @@ pub enum Key {
     Text { day: i64, money: Money, text: u32 },
 }
 
-stored!(Booking: number id account day money sources orders shares status text decision);
+stored!(Booking: number id account day money sources orders shares status decision);
 stored!(Source: layout row bank_id text words);
 stored!(Share: order name amount);
 stored!(Status: 1 Open { reason }, 2 Recorded, 3 Refund, 4 Cancelled, 5 Replaced, 6 PaidBack, 7 Dismissed);
@@ -194,7 +195,6 @@ impl Booking {
                 .shares
                 .iter()
                 .all(|it| fits(it.amount) && is_event(it.order.0))
-            && (self.text.is_empty() || self.reason().is_some())
             && self.to_bytes().len() <= BOOKING_BYTES_MAX
     }
 
@@ -360,6 +360,8 @@ pub struct Excerpt {
     pub count: u32,
     pub open_count: u32,
     pub bookings: Vec<Arc<Booking>>,
+    /// Those of the open bookings in a list.
+    pub texts: Texts,
 }
 
 pub enum ReadBook {
@@ -371,11 +373,22 @@ pub enum ReadBook {
     All { skip: u32, limit: u32 },
 }
 
-stored!(Excerpt: version count open_count bookings);
+stored!(Excerpt: version count open_count bookings texts);
 stored!(ReadBook: 1 Keys { keys }, 2 Open { skip limit }, 3 All { skip limit });
 
 impl Query for ReadBook {
     type Output = Excerpt;
+
+    fn run_with_vault(&self, organiser: &Organiser, vault: &Vault) -> Excerpt {
+        let mut excerpt = self.run(organiser);
+        if !matches!(self, ReadBook::Keys { .. }) {
+            let open = excerpt.bookings.iter().filter(|it| it.reason().is_some());
+            excerpt.texts = open
+                .filter_map(|it| Some((it.id, Arc::clone(vault.booking_text(it.id)?))))
+                .collect();
+        }
+        excerpt
+    }
 
     fn run(&self, Organiser { bank, .. }: &Organiser) -> Excerpt {
         let numbers = match *self {
@@ -392,6 +405,7 @@ impl Query for ReadBook {
                 .collect(),
         };
         Excerpt {
+            texts: Texts::new(),
             version: bank.version,
             count: bank.count(),
             open_count: bank.open_count,

@@ -115,7 +115,7 @@ pub(super) fn all() -> Vec<Service> {
         AppendToTill { change: Box::new(domain::organiser::tills::Session { steps: vec![Default::default()], ..Default::default() }) },
         PutHall { hall: Box::default() },
         RemoveHall { id: "studio".into() },
-        WriteBookings { version: 0, bookings: vec![Default::default()] },
+        WriteBookings { version: 0, bookings: vec![Default::default()], texts: [(1, Arc::default())].into() },
         SaveMapping { layout: "statement/1".into(), mapping: "{}".into() },
         UpdateCustomers { update: Box::new(domain::organiser::customers::Update { blocks: vec![Default::default()], ..Default::default() }) },
         EraseCustomers { update: Box::default() },

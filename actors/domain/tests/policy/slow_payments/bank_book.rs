@@ -37,6 +37,7 @@ fn write(number: u32, order: OrderId, amount: i64) -> Service {
     Service::WriteBookings {
         version: number.into(),
         bookings: vec![booking.into()],
+        texts: [(number.into(), email("Ada"))].into(),
     }
 }
 
@@ -86,6 +87,17 @@ fn reversal_cancels_only_tickets_that_are_no_longer_paid_for() {
     ] {
         assert_eq!(after(amounts), expected, "{amounts:?}");
     }
+}
+
+#[test]
+fn text_of_a_booking_is_erased_after_60_days() {
+    let mut organiser = Sale::named_organiser("Opera", 1).unwrap();
+    apply(&mut organiser, write(0, OrderId(1), 5));
+    let [early, numbers] =
+        [59, 60].map(|days| organiser.expired_booking_texts(START_MS + days * DAY_MS));
+    assert_eq!((early.len(), numbers.len()), (0, 1));
+    apply(&mut organiser, Service::EraseEnvelopes { numbers });
+    assert_eq!(organiser.vault().live_count(), 0);
 }
 
 #[test]

@@ -83,13 +83,6 @@ impl<'a> Draft<'a> {
             .collect()
     }
 
-    /// Gives an open booking its encrypted text, unless it has one.
-    pub fn describe(&mut self, number: u32, text: impl FnOnce(&Booking) -> Vec<u8>) {
-        if self.get(number).reason().is_some() && self.get(number).text.is_empty() {
-            self.change(number, |it| it.text = text(it));
-        }
-    }
-
     /// Returns the amount of a manual entry that a booking may repeat.
     pub fn manual_amount(&self, booking: &Booking) -> Option<i64> {
         let mut entries = booking
@@ -127,9 +120,6 @@ impl<'a> Draft<'a> {
     fn change(&mut self, number: u32, change: impl FnOnce(&mut Booking)) {
         let mut booking = self.get(number).clone();
         change(&mut booking);
-        if booking.reason().is_none() {
-            booking.text.clear();
-        }
         if booking != *self.get(number) {
             self.changed.insert(number);
             self.put(booking.into());

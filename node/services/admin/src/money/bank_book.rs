@@ -6,14 +6,16 @@ use std::time::Duration;
 
 use domain::command::{Command, PaymentReference, Service};
 use domain::exchange::queries::EventQuery as _;
-use domain::ids::{IdempotencyKey, OrderId, SaleId};
+use domain::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
 use domain::organiser::bank::{
-    Booking, CHANGED, EventOrder, Excerpt, GetTransfers, ReadBook, Share, Transfer,
+    Booking, CHANGED, EventOrder, Excerpt, GetTransfers, ReadBook, Share, Texts, Transfer,
 };
 use domain::price::ShortString;
+use domain::vault::{Envelope, Tags};
 use domain::{ChargeName, Feature, Money, Payment, Sale};
 use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::operation::{Answer, Operator, Refusal};
+use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::customers::events_by_organiser;
@@ -44,11 +46,6 @@ pub(super) struct Book<'a> {
 
 pub(super) fn decimals(currency: &str) -> u32 {
     units::currency::exponent(currency).unwrap_or(2)
-}
-
-/// Returns the encryption context of a booking's text.
-pub(super) fn text_context(booking: &Booking) -> String {
-    format!("bank booking {:x}", booking.id)
 }
 
 /// Returns the organisers whose books the caller may see.
@@ -198,12 +195,13 @@ impl<'a> Book<'a> {
     }
 
     /// Applies an edit to the bookings with these keys, again if another node was faster. Returns the bookings that it
-    /// names, and the shares that were sent to events.
+    /// names, and the shares that were sent to events. `texts` are the payers' texts of those bookings.
     pub async fn update(
         &self,
         (keys, transfers): (BTreeSet<u64>, &Arc<Transfers>),
         is_dry_run: bool,
         edit: Edit,
+        texts: &[String],
     ) -> Answer<(Vec<Option<Booking>>, Vec<Share>)> {
         let _guard = self
             .admin
@@ -243,7 +241,16 @@ impl<'a> Book<'a> {
             if is_dry_run {
                 return Ok((named, Vec::new()));
             }
-            match self.write(version, &changes).boxed().await {
+            let mut open = BTreeMap::new();
+            for (booking, text) in named.iter().zip(texts) {
+                open.extend(
+                    booking
+                        .as_ref()
+                        .filter(|it| it.reason().is_some())
+                        .map(|it| (it.id, text.clone())),
+                );
+            }
+            match self.write(version, &changes, open).boxed().await {
                 Err(Refusal::Problem(it)) if it.reason == Problem::rejected(CHANGED).reason => {
                     continue;
                 }
@@ -262,7 +269,12 @@ impl<'a> Book<'a> {
         Err(Problem::new(Reason::Busy, reason).into())
     }
 
-    async fn write(&self, mut version: u64, changes: &[Arc<Booking>]) -> Answer<()> {
+    async fn write(
+        &self,
+        mut version: u64,
+        changes: &[Arc<Booking>],
+        mut texts: BTreeMap<u128, String>,
+    ) -> Answer<()> {
         if !self.is_stored {
             let mut by_order = BTreeMap::<EventOrder, Vec<_>>::new();
             for booking in changes {
@@ -287,10 +299,37 @@ impl<'a> Book<'a> {
                 .try_collect()
                 .await;
         }
+        // Without the master key, the list has no texts.
+        let master = if texts.is_empty() {
+            None
+        } else {
+            self.admin.shop_master().await.ok()
+        };
+        let actor = SaleId::of_organiser(&self.organiser, 0);
+        let mut encrypt = |id: u128| {
+            let payer = Person {
+                name: texts.remove(&id)?,
+                ..Person::default()
+            };
+            let envelope = master
+                .as_ref()?
+                .encrypt_person(actor.0, PartnerId(0), &payer)
+                .ok()?;
+            Some((
+                id,
+                Arc::new(Envelope {
+                    print: 0,
+                    tags: Tags::default(),
+                    ..envelope
+                }),
+            ))
+        };
         for chunk in changes.chunks(BOOKINGS_PER_COMMAND) {
+            let texts = Texts::from_iter(chunk.iter().filter_map(|it| encrypt(it.id)));
             let command = Service::WriteBookings {
                 version,
                 bookings: chunk.to_vec(),
+                texts,
             };
             self.admin
                 .run_for_organiser(&self.organiser, IdempotencyKey(0), command)

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use domain::Feature;
 use domain::ids::{IdempotencyKey, OrderId, SaleId};
-use domain::organiser::bank::{Booking, Key, ReadBook, Reason, Status};
+use domain::organiser::bank::{Booking, Key, ReadBook, Reason, Status, Texts};
 use futures::FutureExt as _;
 use futures::future::join_all;
 use onsale_api::operation::{Answer, Operator};
@@ -22,7 +22,7 @@ use statements::transfers::book::Decision;
 use statements::transfers::date_of;
 
 use crate::Admin;
-use crate::money::bank_book::{Book, Edit, decimals, organisers, text_context};
+use crate::money::bank_book::{Book, Edit, decimals, organisers};
 
 const PAGE_SIZE: u32 = 100;
 const ATTENTION_TIMEOUT: Duration = Duration::from_secs(1);
@@ -69,7 +69,7 @@ pub struct BankBooking {
     /// Why it is open: `no_match`, `similar`, `ambiguous`, `possible_duplicate`, `returned`, `debit`, `other_event` or
     /// `refused`.
     pub reason: Option<&'static str>,
-    /// The payer's name and text, while it is open, for callers who may decide it.
+    /// The payer's name and text, in a list for a caller who may decide it, while it is open and for at most 60 days.
     pub text: String,
     /// The orders that count it, and those that its text suggests.
     pub orders: Vec<BookingOrder>,
@@ -132,7 +132,7 @@ pub async fn list(admin: &Admin, caller: &Operator, query: BookingQuery) -> Answ
         excerpt.open_count
     };
     Ok(BankBookings {
-        bookings: views(&book, caller, &excerpt.bookings).await,
+        bookings: views(&book, caller, &excerpt.bookings, &excerpt.texts).await,
         organiser: book.organiser,
         organisers,
         open: excerpt.open_count,
@@ -175,10 +175,10 @@ pub async fn decide(
             .decide(number, decision, key.0)
             .map(|()| vec![Some(number)])
     });
-    let (mut decided, sent) = book.update((keys, &transfers), false, edit).await?;
+    let (mut decided, sent) = book.update((keys, &transfers), false, edit, &[]).await?;
     book.wait_for(&sent).await?;
     let decided = decided.pop().flatten().map(Arc::new);
-    Ok(views(&book, caller, decided.as_slice())
+    Ok(views(&book, caller, decided.as_slice(), &Texts::new())
         .await
         .pop()
         .ok_or_else(unknown)?)
@@ -213,15 +213,20 @@ fn decision_of(request: &BookingDecision, is_credit: bool) -> Result<Decision, P
     }
 }
 
-async fn views(book: &Book<'_>, caller: &Operator, bookings: &[Arc<Booking>]) -> Vec<BankBooking> {
+async fn views(
+    book: &Book<'_>,
+    caller: &Operator,
+    bookings: &[Arc<Booking>],
+    texts: &Texts,
+) -> Vec<BankBooking> {
     let orders = Vec::from_iter(bookings.iter().flat_map(|it| it.all_orders()));
     // An event that does not answer must not hide the list.
     let transfers = book.transfers_of(orders).await.unwrap_or_default();
-    let has_texts = caller.role.may(Right::Refund) && bookings.iter().any(|it| !it.text.is_empty());
+    let has_texts = caller.role.may(Right::Refund) && !texts.is_empty();
     let master = has_texts
         .then(|| book.admin.router().master_file().open().ok())
         .flatten();
-    let map = book.admin.map();
+    let (map, actor) = (book.admin.map(), SaleId::of_organiser(&book.organiser, 0));
     let view = |booking: &Arc<Booking>| {
         let mut shares = BTreeMap::from_iter(booking.orders.iter().map(|it| (*it, 0)));
         for share in &booking.shares {
@@ -244,9 +249,13 @@ async fn views(book: &Book<'_>, caller: &Operator, bookings: &[Arc<Booking>]) ->
             }
         });
         let mut ids = booking.sources.iter().map(|it| &it.bank_id);
-        let text = master
-            .as_ref()
-            .and_then(|it| it.decrypt_secret(&text_context(booking), &booking.text));
+        let text = master.as_ref().and_then(|it| {
+            Some(
+                it.decrypt_person(actor.0, texts.get(&booking.id)?)
+                    .ok()?
+                    .name,
+            )
+        });
         BankBooking {
             booking_id: id_text(booking.id),
             account: booking.account.clone(),

@@ -1,5 +1,5 @@
 //! Adds an uploaded bank statement to the organiser's bank book, and reports what each line did. The file is not
-//! stored. A line's text is kept, encrypted, only while its booking is open.
+//! stored. Only the texts of open bookings are, encrypted.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use statements::{Options, Row};
 use tokio::sync::Semaphore;
 
 use crate::Admin;
-use crate::money::bank_book::{Book, Edit, decimals, text_context};
+use crate::money::bank_book::{Book, Edit, decimals};
 use crate::type_erased::blocking;
 
 /// The code for no currency.
@@ -206,27 +206,12 @@ async fn add_to_book(
         }
     }
     let (keys, kept) = blocking(move || (lines::keys(&kept), Arc::new(kept))).await?;
-    // Without the master key, the list has no texts.
-    let master = if book.is_stored && !options.dry_run {
-        book.admin.shop_master().await.ok()
-    } else {
-        None
-    };
+    let texts = Vec::from_iter(kept.iter().map(|it| text_of(&it.row)));
     let to_add = Arc::clone(&kept);
-    let edit: Edit = Arc::new(move |draft| {
-        let numbers = draft.add_statement(&to_add);
-        for (line, number) in to_add.iter().zip(&numbers) {
-            if let Some((number, master)) = number.zip(master.as_ref()) {
-                draft.describe(number, |it| {
-                    master
-                        .encrypt_secret(&text_context(it), &text_of(&line.row))
-                        .unwrap_or_default()
-                });
-            }
-        }
-        Ok(numbers)
-    });
-    let (bookings, sent) = book.update((keys, &before), options.dry_run, edit).await?;
+    let edit: Edit = Arc::new(move |draft| Ok(draft.add_statement(&to_add)));
+    let (bookings, sent) = book
+        .update((keys, &before), options.dry_run, edit, &texts)
+        .await?;
     book.wait_for(&sent).await?;
     let orders = Vec::from_iter(sent.iter().map(|it| it.order));
     let after = book.transfers_of(orders).await?;

@@ -172,7 +172,7 @@ pub async fn record_by_hand(
         draft.add_manual(&entry);
         Ok(Vec::new())
     });
-    let (_, sent) = book.update((keys, &transfers), false, edit).await?;
+    let (_, sent) = book.update((keys, &transfers), false, edit, &[]).await?;
     book.wait_for(&sent).await?;
     let payment = read(admin, event_id, order).await?;
     let transfer = Transfer::of(&payment).unwrap_or_default();
@@ -206,21 +206,22 @@ pub(crate) fn qr_iban_problem(policy: &domain::policy::Policy) -> Option<String>
 fn view(payment: &Payment) -> BankTransfer {
     let charges = payment.charges.iter();
     let same_currency = charges.filter(|it| it.money.currency == payment.money.currency);
-    let reversed = same_currency
+    let reversed: i64 = same_currency
         .clone()
         .filter(|it| it.is_lost())
-        .map(|it| it.disputed());
+        .map(|it| it.disputed())
+        .sum();
     BankTransfer {
         order_id: id_text(payment.order.0),
         hold_id: id_text(payment.hold.0),
         reference: reference(payment).into(),
         state: match payment.stage {
             Stage::Awaiting => "awaiting",
-            Stage::Paid => "paid",
-            Stage::Over | Stage::Unknown => "over",
+            Stage::Paid if reversed == 0 => "paid",
+            Stage::Paid | Stage::Over | Stage::Unknown => "over",
         },
         amount: payment.money.amount,
-        received: payment.received() - reversed.sum::<i64>(),
+        received: payment.received() - reversed,
         refund_due: same_currency.map(|it| it.owed()).sum(),
         currency: payment.money.currency().into(),
         deadline: time_text(payment.slow_deadline_ms()),

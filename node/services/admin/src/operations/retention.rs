@@ -33,7 +33,7 @@ impl Admin {
             tokio::time::sleep(interval).await;
             for organiser in self.map().organisers.values() {
                 // If it fails, it is still due in the next round.
-                let _retried = self.expire_invoices(organiser).await;
+                let _retried = self.expire_records(organiser).await;
             }
             for sale in self.router().sales.all() {
                 let event_id = sale.id().0;
@@ -109,8 +109,8 @@ impl Admin {
         self.drop_checkouts(event_id).await
     }
 
-    /// Deletes the invoices whose retention has ended, if this node leads their organiser.
-    async fn expire_invoices(&self, organiser: &SaleEntry) -> Answer<()> {
+    /// Deletes the invoices and the payers' texts whose retention has ended, if this node leads their organiser.
+    async fn expire_records(&self, organiser: &SaleEntry) -> Answer<()> {
         let cluster = &self.parts.cluster;
         let may_erase = cluster.leader(organiser.group) == Some(cluster.node_id())
             && self.parts.components.wall.is_confirmed();
@@ -121,6 +121,14 @@ impl Admin {
         else {
             return Ok(());
         };
+        let now_ms = self.confirmed_ms();
+        let expired = self.read(&replica, move |host, _| host.expired_booking_texts(now_ms));
+        let numbers = expired.await?;
+        if !numbers.is_empty() {
+            let erase = Service::EraseEnvelopes { numbers };
+            self.run_for_actor(organiser.sale_id, IdempotencyKey(0), erase)
+                .await?;
+        }
         // A day later, the year has ended in every time zone.
         let year = Zone::default()
             .civil(self.confirmed_ms() as i64 - 86_400_000)
