@@ -40,8 +40,13 @@ pub(super) const SAME: [Rule; 5] = [
     }),
 ];
 
-pub(super) const DOUBTFUL: [Rule; 4] = [
+pub(super) const DOUBTFUL: [Rule; 5] = [
     (row, |_, _| true),
+    // A buyer is given one account, so one of the two may be mistyped.
+    (order, |line, old| {
+        (old.day, old.money) == (line.booking.day, line.booking.money)
+            && !is_same_account(line, old)
+    }),
     (order, |line, old| {
         let day = line.booking.day;
         // Another layout may give the value date.
