@@ -127,6 +127,8 @@ async fn page(cx: Context) -> Reply {
     let is_sold_out = visit.is_open && visit.sale.offer.tickets == 0 && inventory.stops.is_empty();
     let title = if is_sold_out && products.iter().map(|product| product.left).max() == Some(0) {
         "seats.none_left"
+    } else if visit.sale.offer.sells_gift_cards {
+        "gift_card.choose"
     } else {
         "kinds.title"
     };

@@ -54,6 +54,9 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
         Some(("waitlist", _)) if has_resale => Some(("resale", cx.t("browse.event.resale"))),
         Some(("waitlist", _)) if !sale.offer.sends_email => None,
         Some(("tickets", _)) if !status::is_payable(&cx, &sale) => None,
+        Some(("tickets", _)) if sale.offer.sells_gift_cards => {
+            Some(("tickets", cx.t("gift_card.buy")))
+        }
         action => action,
     };
     let body = html! {
@@ -89,11 +92,11 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
                     }
                 }
                 (dates)
-                @if !terms.0.is_empty() { section.card { h2 { (cx.t("browse.event.refunds")) } (terms) } }
+                @if !terms.0.is_empty() && !sale.offer.sells_gift_cards { section.card { h2 { (cx.t("browse.event.refunds")) } (terms) } }
             }
             @if !is_over {
                 div.stack.beside {
-                    (good_to_know(&cx, &sale))
+                    @if !sale.offer.sells_gift_cards { (good_to_know(&cx, &sale)) }
                     @if !is_preview { (share(&cx, event)) }
                 }
             }

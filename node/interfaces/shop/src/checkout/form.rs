@@ -298,7 +298,14 @@ impl Form<'_> {
                 "gift_card.applied",
                 &[("amount", &held.money(cx, card.balance))],
             )),
-            None => (held.credit > 0).then(|| cx.t("checkout.voucher").to_owned()),
+            None => Some(
+                cx.t(if held.credit > 0 {
+                    "checkout.voucher"
+                } else {
+                    "gift_card.unused"
+                })
+                .to_owned(),
+            ),
         };
         let voucher = voucher.filter(|_| !basket.voucher.is_empty());
         html! {

@@ -68,7 +68,12 @@ impl HeldBasket {
 
     /// Lets a gift card pay for the parts that have no voucher of their own too, as far as its balance goes.
     async fn share_gift_cards(&mut self, cx: &Context, basket: &Basket) -> Result<(), Error> {
-        let Some((code, _)) = self.parts().find_map(|it| it.gift_card.clone()) else {
+        // The part with the code may get nothing, because an earlier attempt has reserved the card for the others.
+        let entered = basket
+            .parts()
+            .zip(self.parts())
+            .find(|(part, held)| !part.voucher.is_empty() && !held.has_own_voucher());
+        let Some(code) = entered.map(|(part, _)| part.voucher.clone()) else {
             return Ok(());
         };
         let (mut others, mut unreserved) = (std::mem::take(&mut self.others), BTreeMap::new());

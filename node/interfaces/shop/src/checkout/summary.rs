@@ -112,6 +112,8 @@ async fn part_conditions(cx: &Context, basket: &Basket, held: &HeldBasket) -> (M
     let event = &held.sale.event;
     let terms = if basket.id.is_season() {
         html! { p { (cx.t("checkout.season_terms")) " " (cx.t("after.return.season_hint")) } }
+    } else if held.sale.offer.sells_gift_cards {
+        html! { p { (cx.t("gift_card.terms")) } }
     } else {
         terms::for_hold(cx, event.event_id, &basket.id.hold, &event.time_zone).await
     };

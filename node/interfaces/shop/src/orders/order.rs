@@ -29,6 +29,9 @@ pub async fn page(cx: Context) -> Reply {
     let terms = async {
         match order.details.season_event_id {
             _ if order.details.is_read_only => Markup::default(),
+            _ if order.tickets.iter().any(|it| !it.gift_card_code.is_empty()) => {
+                html! { p { (cx.t("gift_card.terms")) } }
+            }
             // 0 means that the order is not part of a season ticket.
             0 => terms::for_order(&cx, link.event_id, &link.order_id, &event.time_zone).await,
             _ => terms::for_season_order(&cx, link.event_id, link.id(), &event.time_zone).await,
