@@ -19,6 +19,11 @@ impl GiftCards {
         })
     }
 
+    /// Removes the secret of the codes, and returns whether there was one.
+    pub fn remove_secret(&mut self) -> bool {
+        self.secret.take().is_some()
+    }
+
     /// Keeps the settings through a point-in-time restore, so that reinstated cards have their codes.
     pub fn keep_later(&mut self, later: &GiftCards) {
         (self.organiser, self.secret) = (later.organiser, later.secret.or(self.secret));

@@ -90,6 +90,15 @@ impl Recording {
     /// Works like [`Recording::new`], with the state that events have gained since release 0.3.
     #[doc(hidden)]
     pub fn of_actor(base: ActorState, recorded: ActorState) -> Option<Recording> {
+        let (mut base, mut recorded) = (base, recorded);
+        // A recording has the secret of gift card codes only if the event may have lost it.
+        if let (Some(first), Some(last)) = (
+            &mut base.extensions.gift_cards,
+            &mut recorded.extensions.gift_cards,
+        ) && Arc::make_mut(first).remove_secret()
+        {
+            Arc::make_mut(last).remove_secret();
+        }
         let [base, recorded] = [base, recorded].map(|mut state| {
             state.gate.secret = state.gate.secret.map(record::fingerprint);
             state.extensions.season_cards = Arc::new(state.extensions.season_cards.without_keys());

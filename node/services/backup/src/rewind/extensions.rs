@@ -75,7 +75,12 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         undone.list_and_pause("membership terms", own.plan != later.plan);
     }
     if let Some(later) = &last.gift_cards {
-        Arc::make_mut(gift_cards.get_or_insert_default()).keep_later(later);
+        let own = Arc::make_mut(gift_cards.get_or_insert_default());
+        own.keep_later(later);
+        // A converted voucher has its old balance again, although its card may have been spent elsewhere.
+        let [before, after] =
+            [&*own, &**later].map(|it| it.entries().filter(|(id, _)| id.0 == OrderId(0)).count());
+        undone.list_and_pause("converted or imported gift cards", after > before);
     }
     let has_new_period = renewals.offers.period != last.renewals.offers.period;
     undone.list_and_pause("season ticket renewals", has_new_period);
