@@ -5,6 +5,7 @@ import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 
 import { Node, read } from "../support/node.mjs";
+import { smtpServer } from "../support/smtp.mjs";
 import { go, inspect, press, tab } from "./browser.mjs";
 
 const POLICY = '[bank_transfer]\naccount_holder = "Opera"\niban = "DE89370400440532013000"\npay_within = "7 days"';
@@ -18,6 +19,9 @@ async function download(page, name) {
 test("invoices", async (t) => {
   const node = await Node.start();
   t.after(() => node.stop());
+  const { port, messages } = await smtpServer(t);
+  const server = { host: "127.0.0.1", port, security: "none", sender: "office@opera.example" };
+  await node.call("PUT", "/v1/mail-server?organiser=Opera", server);
   const about = new URLSearchParams({ name: "Aida", organiser: "Opera", starts_at: "2099-02-01T19:30:00+01:00" });
   const { event_id: id } = await node.call("POST", `/v1/events?${about}`, read("config/plans/theatre.json"));
   const api = `/v1/events/${id}`;
@@ -97,4 +101,5 @@ test("invoices", async (t) => {
   await inspect(office, "invoices-list");
   assert.equal(await download(office, "PDF INV-00001"), pdf);
   assert.equal((await download(office, "Export CSV")).trim().split("\n").length, 4);
+  assert.ok(messages.some((text) => text.includes("INV-00001.pdf")));
 });

@@ -50,6 +50,11 @@ impl Notice {
         let (wording, organiser) = (Wording::new(self), &self.details.organiser);
         let (mut inline, mut attachments) = self.files();
         for (number, section) in (2..).zip(sections) {
+            // A section without text only adds files, whose names are unique.
+            if section.text.is_empty() {
+                attachments.extend_from_slice(&section.attachments);
+                continue;
+            }
             inline.extend_from_slice(&section.inline);
             attachments.extend(section.attachments.iter().map(|file| Attachment {
                 name: file.name.replace('.', &format!("-{number}.")),

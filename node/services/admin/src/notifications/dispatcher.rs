@@ -8,6 +8,7 @@
 
 mod basket;
 mod destination;
+mod invoices;
 mod mail_servers;
 mod metrics;
 mod priority;

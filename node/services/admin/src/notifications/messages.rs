@@ -242,6 +242,19 @@ impl Draft {
         }
     }
 
+    /// Returns the order, partner and time of a notice that may bring a buyer an invoice or a credit note.
+    pub(super) fn billed_order(&self) -> Option<(OrderId, PartnerId, u64)> {
+        let Subject::Notice(_, contact, partner, _) = &self.subject else {
+            return None;
+        };
+        let order = match self.entry.what {
+            OutboxTopic::Addressed { .. } | OutboxTopic::Reversed { .. } => self.order?,
+            OutboxTopic::SlowPayment { order, .. } => OrderId(u128::from_be_bytes(order)),
+            _ => return None,
+        };
+        (contact.tags.invoice_to != 0).then_some((order, *partner, self.entry.at_ms))
+    }
+
     /// Returns the order that the message is about, even if it goes to the recipient of a gift.
     pub fn order(&self) -> Option<OrderId> {
         self.order

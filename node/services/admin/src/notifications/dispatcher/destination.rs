@@ -18,8 +18,8 @@ use tokio::time::{Instant, sleep_until};
 
 use super::basket::{self, Sections};
 use super::metrics::DeliveryMetrics;
-use super::priority;
 use super::queue::{Job, Outcome};
+use super::{invoices, priority};
 use crate::locks::lock;
 use crate::notifications::links::OwnShop;
 use crate::notifications::messages::{Draft, RenderContext};
@@ -163,11 +163,24 @@ impl Destination {
         if hall_move != event.hall_move {
             return Err(unavailable("the event has just moved to another hall"));
         }
-        let sections = self.sections(&event, &mut draft).await?;
+        let mut sections = self.sections(&event, &mut draft).await?;
+        let mut billed = None;
+        if kind == PayloadKind::Mail && !is_webhook(&self.config) {
+            billed = invoices::find(&event.router, event.sale.id(), &draft).await;
+        }
         // Rendering lowers the thread's priority for good, so it gets a new thread instead of one from the pool.
         let (sender, receiver) = oneshot::channel();
         let thread = std::thread::Builder::new().name("notification".into());
         let send = move || {
+            if let Some(billed) = billed
+                && let Ok(context) = event.context.as_ref()
+            {
+                sections.extend(
+                    billed
+                        .iter()
+                        .map(|it| invoices::attach(&context.resources, it)),
+                );
+            }
             let result = self.send(&event, draft, &sections, job.previous, render_permit);
             drop(connection);
             let _abandoned = sender.send(result);
