@@ -85,7 +85,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     match verb {
         Verb::List { period, page } => {
             let list = client.get(&period.url("", ("page", page)))?;
-            let columns = "number kind issued_on customer total currency event invoice_id";
+            let columns = "number kind issued_on customer total event invoice_id";
             Ok(report(
                 list,
                 "organiser missing zero_rate_reason next_page",

@@ -68,7 +68,7 @@ fn invoices_never_change_and_a_restore_starts_a_new_series() {
         call(
             &local,
             "PUT",
-            "/v1/profile",
+            "/v1/profile?organiser=onsale",
             json!({ "name": "Opera", "address": "1 Old Street", "vat_number": vat_number }),
         );
         get(&local, &format!("/v1/events/{event}/checklist"))["missing_for_invoices"].take()

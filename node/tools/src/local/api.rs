@@ -252,7 +252,7 @@ impl Api {
     }
 
     pub(crate) fn set_profile(&self, json: &str) -> anyhow::Result<()> {
-        self.call_raw(Method::Put, "/v1/profile", json.as_bytes())
+        self.call_raw(Method::Put, "/v1/profile?organiser=onsale", json.as_bytes())
             .map(drop)
     }
 

@@ -105,7 +105,7 @@ impl Books {
 }
 
 fn company(address: &str) -> Arc<Envelope> {
-    crate::policy::vault::envelope(address, |tags, tag| tags.invoice_to = tag)
+    crate::policy::vault::envelope(address, |tags, tag| (tags.name, tags.invoice_to) = (1, tag))
 }
 
 fn invoice_first(shop: &mut Shop, books: &mut Books) -> OrderId {

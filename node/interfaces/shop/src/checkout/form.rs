@@ -370,6 +370,7 @@ impl Form<'_> {
                     .value(&details.name).error(problems.get("name")))
                 (Field::new(cx, "email", cx.t("checkout.email")).kind("email").autocomplete("email").required()
                     .max(254).hint(hint).value(&email).error(problems.get("email")))
+                (self.privacy_note(held.sale.offer.contact_use.as_ref()))
                 @if held.parts().any(|part| part.price.total > 0) {
                     details id="billing" open[details.billing != Default::default()] {
                         summary { (cx.t("orders.invoice.wanted")) }
@@ -382,7 +383,6 @@ impl Form<'_> {
                         }
                     }
                 }
-                (self.privacy_note(held.sale.offer.contact_use.as_ref()))
             }
         }
     }

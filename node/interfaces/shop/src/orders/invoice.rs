@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use super::{back_to_order, event};
-use crate::order_link::{Order, OrderLink, is_unsupported};
+use super::{back_to_order, event, ticket_card};
+use crate::order_link::{Order, OrderLink, is_unsupported, tickets};
 use crate::prelude::*;
 
 /// The tickets of an order do not wait longer for its invoices.
@@ -55,6 +55,7 @@ async fn unnumbered(cx: &Context, link: OrderLink) -> Result<Vec<api::Invoice>, 
     let price = details.order.and_then(|it| it.price).unwrap_or_default();
     let event = event(cx, link.event_id).await;
     let seller = cx.profile(link.event_id, cx.language()).await;
+    let tickets = tickets(cx, link.event_id, link.id(), Vec::new()).await?;
     for document in &mut details.invoices {
         document.heading = Some(api::InvoiceHeading {
             seller_name: seller.name.clone(),
@@ -68,7 +69,13 @@ async fn unnumbered(cx: &Context, link: OrderLink) -> Result<Vec<api::Invoice>, 
             is_test: event.test_mode,
         });
         for line in &mut document.lines {
-            line.description = cx.name(&event, &line.name).into();
+            let unlisted = api::Ticket {
+                ticket_type: line.name.clone(),
+                ticket_type_name: line.name.clone(),
+                ..Default::default()
+            };
+            let ticket = tickets.iter().find(|it| it.ticket_type == line.name);
+            line.description = ticket_card::type_name(cx, &event, ticket.unwrap_or(&unlisted));
         }
     }
     Ok(details.invoices)
@@ -93,7 +100,7 @@ pub async fn links(cx: &Context, link: OrderLink, event_ids: Vec<u64>) -> Markup
         @for (path, documents) in found {
             @for (index, document) in documents.iter().enumerate() {
                 a href={ (path) "/invoice/" (index + 1) } {
-                    (ui::icon("download")) (title(cx, document))
+                    (ui::icon("download")) " " (title(cx, document))
                     @if document.number != document.id { " " (document.number) }
                     " · " (money(cx, document, document.total))
                 }
@@ -204,12 +211,16 @@ pub async fn page(cx: Context) -> Reply {
             @if !heading.zero_rate_reason.is_empty() { p { (heading.zero_rate_reason) } }
             @if document.is_advance { p.muted { (cx.t("orders.invoice.advance")) } }
         }
-        @if document.number.is_empty() {
-            p.no-print.js-only { button.button.primary type="button" data-print { (ui::icon("print")) (cx.t("orders.print")) } }
-        } @else if document.customer.is_some() {
-            p.no-print { a.button.primary href={ (cx.path()) "/pdf" } { (ui::icon("download")) (cx.t("orders.invoice.pdf")) } }
-        } @else {
+        @if document.customer.is_none() && !document.number.is_empty() {
             (ui::notice(Tone::Info, cx.t("orders.invoice.erased")))
+        } @else {
+            div.row.no-print {
+                @if !document.number.is_empty() {
+                    a.button.primary href={ (cx.path()) "/pdf" } { (ui::icon("download")) (cx.t("orders.invoice.pdf")) }
+                }
+                // The browser may have fonts that the node lacks.
+                button.button.js-only type="button" data-print { (ui::icon("print")) (cx.t("orders.print")) }
+            }
         }
     };
     Page::new(&cx, title(&cx, document))

@@ -259,6 +259,7 @@ impl Composer {
                 ..
             } => {
                 let place = ticket_seat_name(&self.seats, SeatRef { section, seat }, last_section);
+                let place = place.trim_end_matches(": 1 standing").to_owned();
                 let Some(kind) = list.and_then(|it| it.types.get(usize::from(kind?))) else {
                     return Some(place);
                 };
@@ -274,7 +275,10 @@ impl Composer {
                 let name = name.map_or(self.performance.translate(&kind.id, language), |it| {
                     it.1.as_str()
                 });
-                Some(format!("{name}, {place}"))
+                let mut letters = name.chars();
+                let initial =
+                    String::from_iter(letters.next().into_iter().flat_map(char::to_uppercase));
+                Some(format!("{initial}{}, {place}", letters.as_str()))
             }
             InvoiceItem::Fee { index } => {
                 let fee = list?.fees.get(usize::from(index))?;
