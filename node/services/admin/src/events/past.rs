@@ -24,6 +24,12 @@ fn closed_until_ms(sale: &Sale) -> u64 {
     closed_ms.last().copied().unwrap_or(0)
 }
 
+fn has_unpaid_invoice(sale: &Sale) -> bool {
+    let all = sale.extensions().invoices.values();
+    let mut latest = all.filter_map(|filed| filed.documents.last());
+    latest.any(|it| !it.is_credit_note && sale.is_awaited(it.order))
+}
+
 /// Returns why a new organiser would have to pay the debts of the old one.
 fn obstacle(sale: &Sale, leaves_cash_behind: bool) -> Option<&'static str> {
     let mut debtors = sale
@@ -36,6 +42,8 @@ fn obstacle(sale: &Sale, leaves_cash_behind: bool) -> Option<&'static str> {
         && !sale.rules().test_mode
     {
         Some("its counter still owes refunds. Pay them first: see `onsale ctl money owed`")
+    } else if leaves_cash_behind && has_unpaid_invoice(sale) && !sale.rules().test_mode {
+        Some("it has unpaid invoices. Wait for their bank transfers, or cancel them")
     } else {
         None
     }
