@@ -153,7 +153,9 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output
                 "none of these events uses the account {:?}. Check its name or IBAN",
                 request.account
             );
-            report(json!({ "events": changed }), "events", &[])
+            let mut output = report(json!({ "events": changed }), "events", &[]);
+            output.table += "\nThis includes all earlier payments. Check `money settle`.";
+            output
         }
         Money::Debts(verb) => debts::run(client, verb)?,
         Money::Reconcile(args) => reconcile(client, args, as_json)?,

@@ -55,12 +55,17 @@ impl Sale {
                     .copied()
                     .unwrap_or(0);
             }
-            self.derive_all(-1);
             self.extensions.holders = Arc::new(holders);
-            self.derive_all(1);
-            self.post(Cause::Transfer, OrderId(0));
+            self.reconcile_holders();
         }
         no_seats()
+    }
+
+    /// Posts whatever the ledger lacks to agree with the holders.
+    #[doc(hidden)]
+    pub fn reconcile_holders(&mut self) {
+        self.derive_all();
+        self.post(Cause::Transfer, OrderId(0));
     }
 
     /// Returns when an operator last recorded a fee or a payout of an account.
@@ -77,24 +82,22 @@ impl Sale {
         let holders = Arc::make_mut(&mut self.extensions.holders);
         holders.records.retain(|it| it.is_override);
         holders.closed_ms = 0;
-        self.derive_all(1);
+        self.derive_all();
     }
 
-    /// Drafts the derived legs of all payments and transfers, multiplied by `sign`.
-    fn derive_all(&mut self, sign: i64) {
+    /// Drafts the derived legs of all payments and transfers, less those that are posted.
+    fn derive_all(&mut self) {
         let (ledger, holders) = (&mut self.after_sale.ledger, &self.extensions.holders);
         // Accounts are numbered at their first use, so all replicas must visit the payments in the same order.
         let mut payments =
             Vec::from_iter(self.orders.payments().into_iter().flat_map(Payments::all));
         payments.sort_unstable_by_key(|payment| payment.order);
         for payment in payments {
-            ledger.derive_payment(holders, payment, sign);
+            ledger.derive_payment(holders, payment, 1);
         }
-        let transfers = ledger
-            .postings()
-            .filter(|it| (it.cause, it.order) == (Cause::Transfer, OrderId(0)));
+        let transfers = ledger.postings().filter(|it| it.cause == Cause::Transfer);
         for posting in Vec::from_iter(transfers.cloned()) {
-            ledger.derive_transfer(holders, &posting.legs, posting.at_ms, sign);
+            ledger.derive_again(holders, &posting);
         }
     }
 }

@@ -12,9 +12,11 @@ use crate::orders::{Charge, Payment};
 use crate::price::{ShortString, prorate, sum};
 use crate::sale::Sale;
 
-// The released `Account` cannot grow, so these two are numbered like providers. No provider's name has an underscore.
+// The released `Account` cannot grow, so these are numbered like providers. No provider's name has an underscore.
 /// What an organiser has received in its own bank account, or spent on its own providers' fees.
 pub const OWN_FUNDS: &str = "organiser_funds";
+/// What the platform has paid an organiser after the event moved to another.
+pub const FORMER_ORGANISER: &str = "former_organiser";
 /// The unspent value of gift cards, which the organiser has been credited with in advance.
 pub const GIFT_CARD_COVER: &str = "gift_card_cover";
 
@@ -60,6 +62,11 @@ pub fn sub_account(name: &str, organiser: &str) -> ShortString {
     ShortString::new(&format!("{name:.38}#{hash:08x}")).unwrap_or_default()
 }
 
+/// Returns the name of the account for payments between the platform and an event's former organiser.
+pub fn payout_account(organiser: &str) -> ShortString {
+    sub_account(FORMER_ORGANISER, organiser)
+}
+
 impl PlatformFee {
     /// Returns what the platform keeps of a charge. Only the refunds that Onsale requests return a part of the fee.
     fn kept(self, charge: &Charge) -> i64 {
@@ -80,7 +87,7 @@ impl Holders {
     pub fn holder(&self, account: ShortString) -> Option<&str> {
         let first = self.records.iter().find(|it| it.provider == account);
         let is_part = |it: &&Holding| {
-            [it.provider.as_str(), OWN_FUNDS]
+            [it.provider.as_str(), OWN_FUNDS, FORMER_ORGANISER]
                 .iter()
                 .any(|name| sub_account(name, &it.organiser) == account)
         };
@@ -177,27 +184,44 @@ impl Ledger {
     }
 
     /// Drafts the derived legs of a provider's fee, payout or voucher that an operator has recorded, if these are one.
-    pub(crate) fn derive_transfer(
-        &mut self,
-        holders: &Holders,
-        legs: &[Leg],
-        at_ms: u64,
-        sign: i64,
-    ) {
+    fn derive_transfer(&mut self, holders: &Holders, legs: &[Leg], at_ms: u64) {
         if let [first, second] = legs
             && let Some(name) = self
                 .provider_name(first.account)
                 .xor(self.provider_name(second.account))
             && let Some(holding) = holders.holding(name, "", at_ms)
         {
-            self.derive_legs(holders, holding, legs, sign);
+            self.derive_legs(holders, holding, legs, 1);
+        }
+    }
+
+    /// Drafts the reversal of a transfer's legs if they follow from the holders, and otherwise derives those that do.
+    pub(crate) fn derive_again(&mut self, holders: &Holders, posting: &Posting) {
+        let is_derived = posting.legs.iter().any(|leg| {
+            let name = self.provider_name(leg.account).unwrap_or_default();
+            leg.account == Account::FeeIncome
+                || name
+                    .as_str()
+                    .split_once('#')
+                    .is_some_and(|it| it.0 != FORMER_ORGANISER)
+        });
+        if !is_derived {
+            return self.derive_transfer(holders, &posting.legs, posting.at_ms);
+        }
+        for leg in posting.legs.iter() {
+            if self
+                .provider_name(leg.account)
+                .is_none_or(|it| !it.is(GIFT_CARD_COVER))
+            {
+                self.derive(Account::Organiser, leg.account, leg.currency, leg.amount);
+            }
         }
     }
 
     /// Works like `derive_transfer` for the current draft.
     pub(crate) fn derive_drafted_transfer(&mut self, holders: &Holders, now_ms: u64) {
         let legs = self.drafted.clone();
-        self.derive_transfer(holders, &legs, now_ms, 1);
+        self.derive_transfer(holders, &legs, now_ms);
     }
 
     /// Moves legs to their holder's accounts. Returns the holder's number as a provider.

@@ -74,9 +74,13 @@ pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Output> {
             if rows(&owed["transfer_refunds"]).next().is_none() {
                 return Ok(report(owed, "total", &[columns]));
             }
-            let transfers = ("transfer_refunds", "event_id order_id amount reference");
+            let transfers = (
+                "transfer_refunds",
+                "event_id order_id amount reference pay_from",
+            );
             let mut output = report(owed.clone(), "transfer_refunds_total", &[transfers]);
-            output.table += "\nTransfer these back, and record each with `payments record-refund EVENT_ID ORDER_ID`.";
+            output.table += "\nTransfer these back from the account that received them.\n\
+                Record each with `payments record-refund EVENT_ID ORDER_ID`.";
             if owed["count"] != 0 {
                 output.table = format!(
                     "{}\n\n{}",

@@ -95,8 +95,9 @@ impl Admin {
         let debts = match until_ms {
             Some(_) => json!([]),
             None => {
-                self.query(event_id, |sale, _| {
-                    DebtTotals::read(sale).with_transfers(sale).json()
+                let owner = event.organiser.clone();
+                self.query(event_id, move |sale, _| {
+                    DebtTotals::read(sale).json(sale, &owner)
                 })
                 .await?
             }
@@ -112,7 +113,7 @@ impl Admin {
             "parties": settlement["parties"].take(),
             "payouts": settlement["payouts"].take(),
             "debts": debts,
-            "unknown_holders": unknown_holders,
+            "unknown_holders": self.has_feature(domain::Feature::AccountHolders).then_some(unknown_holders),
         }))
     }
 

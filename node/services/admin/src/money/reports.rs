@@ -234,7 +234,17 @@ impl Admin {
     /// Returns the accounts of a period's settlement as table rows.
     async fn settlement_rows(&self, event_id: u64, until: Option<String>) -> Answer<Vec<Row>> {
         let period = Period { from: None, until };
-        let accounts = self.settlement(event_id, period).await?["accounts"].take();
+        let mut settlement = self.settlement(event_id, period).await?;
+        let mut accounts = settlement["accounts"].take();
+        // A former organiser has accounts with the same names as the current one's.
+        for row in accounts.as_array_mut().into_iter().flatten() {
+            if let Some((name, organiser)) = row["name"].as_str().zip(row["organiser"].as_str())
+                && settlement["organiser"] != organiser
+                && (row["account"] == "organiser" || row["account"] == "partner:0")
+            {
+                row["name"] = format!("{name} ({organiser})").into();
+            }
+        }
         let rows = accounts.as_array().into_iter().flatten().map(|party| {
             let currency =
                 prices::Currency::from_code(party["currency"].as_str().unwrap_or_default());

@@ -6,7 +6,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use domain::ledger::holders::{GIFT_CARD_COVER, Holders, OWN_FUNDS, sub_account};
+use domain::ledger::holders::{
+    FORMER_ORGANISER, GIFT_CARD_COVER, Holders, OWN_FUNDS, payout_account,
+};
 use domain::ledger::{Account, Cause, Ledger};
 use domain::till::{HOUSE_BOX_OFFICE, counter_of};
 use serde_json::{Value, json};
@@ -88,9 +90,13 @@ impl Parties {
                     _ => *held = held.wrapping_sub(owed),
                 }
             }
+            let mut name = account_title(ledger, account, &self.partners);
+            if let Some(holder) = organiser.filter(|_| account.provider().is_some()) {
+                name += &format!(" ({holder})");
+            }
             let row = json!({
                 "account": account_name(ledger, account),
-                "name": account_title(ledger, account, &self.partners),
+                "name": name,
                 "organiser": organiser,
                 "currency": currency_name(currency),
                 "before": sums.before,
@@ -125,7 +131,7 @@ impl Parties {
         let is_recorded = end_ms > self.holders.closed_ms;
         let holders = ledger.providers().iter().map(|&account| {
             let mut organisers = self.organisers.iter().map(|(_, name)| name.as_str());
-            let owner = organisers.find(|name| sub_account(OWN_FUNDS, name) == account);
+            let owner = organisers.find(|name| payout_account(name) == account);
             owner.or(self
                 .holders
                 .holder(account)
@@ -149,6 +155,7 @@ fn account_title(ledger: &Ledger, account: Account, partners: &BTreeMap<u32, Str
     let (_, suffix) = name.split_once(':').unwrap_or_default();
     let suffix = suffix.split('#').next().unwrap_or_default();
     match account {
+        _ if suffix == FORMER_ORGANISER => "Paid to a former organiser".into(),
         _ if suffix == OWN_FUNDS => "Organiser's own funds".into(),
         _ if suffix == GIFT_CARD_COVER => "Gift card money credited to the organiser".into(),
         Account::Provider { .. } => format!("Held by {suffix}"),

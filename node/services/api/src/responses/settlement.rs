@@ -2,8 +2,6 @@
 
 use schemars::JsonSchema;
 
-use super::DebtTotal;
-
 #[derive(JsonSchema)]
 pub struct Settlement {
     pub event_id: u64,
@@ -19,7 +17,8 @@ pub struct Settlement {
     /// Money that is owed to buyers now. The accounts already include it. Empty if `until` is set.
     pub debts: Vec<DebtTotal>,
     /// Payment accounts that were removed before their holder was recorded. They count as the platform's.
-    pub unknown_holders: Vec<String>,
+    /// Null below log level 4, where all accounts do.
+    pub unknown_holders: Option<Vec<String>>,
 }
 
 /// What the platform must pay an organiser, which keeps the money that it holds.
@@ -44,6 +43,14 @@ pub struct Party {
 }
 
 #[derive(JsonSchema)]
+pub struct DebtTotal {
+    /// For refunds by bank transfer, the organiser that holds the money and must pay. Empty for the platform.
+    pub organiser: Option<String>,
+    #[serde(flatten)]
+    pub total: super::DebtTotal,
+}
+
+#[derive(JsonSchema)]
 pub struct DebtList {
     #[serde(flatten)]
     pub debts: super::DebtList,
@@ -63,6 +70,8 @@ pub struct TransferRefund {
     pub currency: String,
     /// The payment's reference, if this event has the payment.
     pub reference: String,
+    /// The holder and IBAN of the account that must pay, if this event has the payment.
+    pub pay_from: Option<String>,
 }
 
 #[derive(JsonSchema)]

@@ -256,6 +256,7 @@ pub fn reinstate(
     merged.reinstate_renewals(renewals, changed);
     merged.reinstate_checkout_terms(checkout_terms, changed);
     merged.reinstate_exchange_requests(exchange_requests);
+    merged.reconcile_holders();
     merged.queue_cancelled_orders();
     // Before log level 4 both are empty, and must stay so.
     if [recorded, merged.extensions()] != [&Extensions::default(); 2] {

@@ -185,6 +185,62 @@ async fn later_plan_is_undone_and_comes_back_with_its_orders() {
 }
 
 #[tokio::test]
+async fn reinstated_payments_have_their_platform_fee_once() {
+    use domain::ledger::holders::{Holding, PlatformFee};
+    let provider = domain::price::ShortString::new("stripe").unwrap();
+    let pay = |sale: &mut Sale, order: u8| {
+        let reference = domain::command::PaymentReference::new(&[order]).unwrap();
+        let command = Command::RecordCharge {
+            order: OrderId(order.into()),
+            charge: Box::new(domain::ChargeName {
+                provider,
+                reference,
+            }),
+            money: domain::Money::new("EUR", 1_000),
+            is_open: false,
+        };
+        apply(sale, PartnerId(0), command);
+    };
+    let record = |sale: &mut Sale| {
+        let holdings = vec![Holding {
+            provider,
+            fee: Some(PlatformFee {
+                basis_points: 0,
+                fixed: 30,
+                step: 1,
+            }),
+            ..Holding::default()
+        }];
+        apply(
+            sale,
+            PartnerId(0),
+            Service::RecordHolders { holdings }.into(),
+        );
+    };
+    let Scenario(state) = Scenario::new().await;
+    for is_recorded_again in [false, true] {
+        let mut sale = unpack(&state.later_groups[&1].sales[0]).unwrap();
+        pay(&mut sale, 70);
+        let base = sale.actor_state();
+        pay(&mut sale, 71);
+        record(&mut sale);
+        let recording = crate::reapply::Recording::of_actor(base.clone(), sale.actor_state());
+        let mut restored = Sale::from_state(base).unwrap();
+        if is_recorded_again {
+            record(&mut restored);
+        }
+        let (merged, _) = recording
+            .unwrap()
+            .merge_actor(&restored.actor_state(), &Default::default(), 0)
+            .unwrap();
+        let mut balances = merged.ledger().balances();
+        let fees = balances.find(|leg| leg.account == domain::ledger::Account::FeeIncome);
+        assert_eq!(fees.map(|leg| leg.amount), Some(-60));
+        assert_eq!(merged.extensions().holders, sale.extensions().holders);
+    }
+}
+
+#[tokio::test]
 async fn later_plan_comes_back_without_orders_unless_it_was_replaced() {
     let revise = |sale: &mut Sale, layout: u8| {
         let revision = Arc::new(domain::plan::PlanRevision {

@@ -11,6 +11,7 @@ use onsale_api::requests::{self, DebtQuery};
 use onsale_api::text::id_text;
 use serde_json::{Value, json};
 
+use super::holders::iban_holder;
 use crate::Admin;
 use crate::money::payment_list::ROWS_MAX;
 
@@ -44,24 +45,36 @@ impl DebtTotals {
         }
     }
 
-    /// Adds the bank transfers to this event that must be paid back, to the refunds.
-    pub(super) fn with_transfers(mut self, sale: &Sale) -> DebtTotals {
-        for (_, money) in owed_transfers(sale).filter(|(_, it)| it.currency() == self.currency) {
-            let (count, sum) = self.kinds.entry(DebtKind::Refund).or_default();
-            (*count, *sum) = (*count + 1, sum.saturating_add(money.amount));
-        }
-        self
-    }
-
     pub(crate) fn count(&self, kind: DebtKind) -> u64 {
         self.kinds.get(&kind).map_or(0, |(count, _)| *count)
     }
 
-    pub(crate) fn json(&self) -> Value {
+    /// Returns the totals, then the bank transfers that each holder must pay back. `owner` is the event's organiser.
+    pub(super) fn json(&self, sale: &Sale, owner: &str) -> Value {
         let rows = self.kinds.iter().map(|(kind, (count, amount))| {
             json!({ "kind": kind, "currency": self.currency, "count": count, "amount": amount })
         });
-        rows.collect()
+        let mut transfers = BTreeMap::<_, (u64, i64)>::new();
+        for (payment, money) in owed_transfers(sale) {
+            let key = (
+                holder(sale, payment).unwrap_or(owner),
+                money.currency().to_owned(),
+            );
+            let (count, sum) = transfers.entry(key).or_default();
+            (*count, *sum) = (*count + 1, sum.saturating_add(money.amount));
+        }
+        let transfers = transfers
+            .into_iter()
+            .map(|((organiser, currency), (count, amount))| {
+                json!({
+                    "kind": DebtKind::Refund,
+                    "organiser": organiser,
+                    "currency": currency,
+                    "count": count,
+                    "amount": amount,
+                })
+            });
+        rows.chain(transfers).collect()
     }
 }
 
@@ -121,6 +134,14 @@ fn payer(sale: &Sale, debt: &Debt) -> Option<PartnerId> {
     Some(sale.refunding_counter(order).unwrap_or(partner))
 }
 
+/// Returns the recorded holder of the account into which a transfer was paid.
+fn holder<'a>(sale: &'a Sale, payment: &Payment) -> Option<&'a str> {
+    iban_holder(
+        &sale.extensions().holders,
+        &payment.transfer()?.account.iban,
+    )
+}
+
 /// Returns what must be paid back of each bank transfer to this event.
 fn owed_transfers(sale: &Sale) -> impl Iterator<Item = (&Payment, Money)> {
     sale.owing_payments().flat_map(|payment| {
@@ -152,7 +173,12 @@ fn transfer_rows(sale: &Sale, event_id: u64, order: Option<u128>) -> Vec<Value> 
     let (mut rows, currency) = (Vec::new(), crate::money::currency(sale).0);
     for (payment, money) in owed_transfers(sale).filter(|(it, _)| is_wanted(it.order.0)) {
         let reference = payment.transfer().map_or("", |it| &it.reference);
-        rows.push(row(event_id, payment.order.0, money, reference));
+        let mut row = row(event_id, payment.order.0, money, reference);
+        if let Some(transfer) = payment.transfer() {
+            row["pay_from"] =
+                format!("{}, {}", transfer.account.holder, transfer.account.iban).into();
+        }
+        rows.push(row);
     }
     for share in sale
         .borrowed_transfers()

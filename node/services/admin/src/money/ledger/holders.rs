@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use domain::command::{Service, Transfer};
 use domain::ids::{IdempotencyKey, SaleId};
-use domain::ledger::holders::{Holders, Holding, OWN_FUNDS, sub_account};
+use domain::ledger::holders::{Holders, Holding, payout_account};
 use domain::price::ShortString;
 use domain::{Feature, Payment, Sale};
 use onsale_api::ledger::{AccountHolder, SetAccountHolder};
@@ -54,6 +54,14 @@ fn bank_account(iban: String, organiser: &str) -> Holding {
     }
 }
 
+/// Returns the organiser that holds an IBAN, an empty name for the platform, or `None` if it is not recorded yet.
+pub(super) fn iban_holder<'a>(holders: &'a Holders, iban: &str) -> Option<&'a str> {
+    let records = holders.records.iter().filter(|it| it.iban == iban);
+    records
+        .max_by_key(|it| it.is_override)
+        .map(|it| it.organiser.as_str())
+}
+
 impl Admin {
     /// Records the holders that an event lacks. Returns the payment accounts whose holder nobody knows any more.
     pub(crate) async fn record_holders(&self, event_id: u64) -> Answer<Vec<String>> {
@@ -95,13 +103,11 @@ impl Admin {
     pub(crate) async fn iban_warning(&self, event_id: u64) -> Option<String> {
         let used = self.query(event_id, Accounts::read).await.ok()?;
         let iban = used.next_iban?;
-        let records = used.holders.records.iter().filter(|it| it.iban == iban);
-        let holder = &records.max_by_key(|it| it.is_override)?.organiser;
-        (*holder != self.event_entry(event_id).ok()?.organiser).then(|| {
+        let holder = iban_holder(&used.holders, &iban)?;
+        (holder != self.event_entry(event_id).ok()?.organiser).then(|| {
             let holder = if holder.is_empty() { "the platform" } else { holder };
             format!(
-                "buyers still pay into {iban}, which belongs to {holder}. Change the IBAN in the policy, or its \
-                 holder with `onsale ctl money set-holder`"
+                "buyers still pay into {iban}, which belongs to {holder}. Change the IBAN in the policy"
             )
         })
     }
@@ -143,7 +149,7 @@ impl Admin {
     }
 
     /// Makes a payout go to the named organiser. The account `organiser` is the current one's, so a former organiser is
-    /// paid into its own funds.
+    /// paid through one of its own.
     pub(super) async fn direct_payout(
         &self,
         event_id: u64,
@@ -171,7 +177,7 @@ impl Admin {
             return Err(Problem::bad_request(reason).into());
         }
         if organiser != event.organiser {
-            let provider = sub_account(OWN_FUNDS, organiser);
+            let provider = payout_account(organiser);
             (*transfer, *amount) = (Transfer::ProviderPayout { provider }, -*amount);
         }
         Ok(())
