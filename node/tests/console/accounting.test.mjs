@@ -113,6 +113,23 @@ test("an organiser reports on a series, a period and two currencies, without tes
   await inspect(chinese, "accounting-zh");
 });
 
+test("an operator records that an organiser has paid the tax and fees in its till", async (t) => {
+  const event = await create("Matinee", "EUR", 50);
+  await sell(event);
+  const page = await tab(t);
+  await go(page, `#/accounting?events=${event}`);
+  await press(page, "Show open payouts");
+  await page.getByText("Organiser pays €25.90").waitFor();
+  await inspect(page, "open-payouts");
+  await go(page, `#/events/${event}/reports?report=settlement`);
+  await inspect(page, "payouts");
+  await press(page, "Record payment");
+  await page.getByLabel("Bank reference").fill("BANK-1");
+  await inspect(page, "record-payout");
+  await press(page.getByRole("dialog"), "Record payment");
+  await page.getByText("Settled", { exact: true }).waitFor();
+});
+
 test("periods end on the right day", async (t) => {
   const page = await tab(t);
   await go(page, "#/accounting");

@@ -59,12 +59,12 @@ export const records = (report, rows = report.rows) =>
  * @param {string} title
  */
 function accountName(name, title) {
-  const [kind, which] = name.split(":");
-  return name === "partner:0"
-    ? t("account.counter")
-    : kind === "partner"
-      ? title
-      : word("account", kind).replace("{which}", which);
+  const [kind, which] = name.split(/[:#]/);
+  if (kind === "partner" && which !== "0") return title;
+  const isBuiltIn = ["organiser_funds", "former_organiser", "gift_card_cover"].includes(which);
+  const label = word("account", kind === "partner" ? "counter" : isBuiltIn ? which : kind);
+  // The title ends with the account's holder, if that is an organiser.
+  return label.replace("{which}", which) + (/ \(.+\)$/.exec(title)?.[0] ?? "");
 }
 
 /**

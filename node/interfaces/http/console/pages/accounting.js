@@ -2,6 +2,7 @@
 
 import { PERIODS, addDays, periodDays, today } from "../accounting/days.js";
 import { pickEvents } from "../accounting/event-picker.js";
+import { openPayouts } from "../accounting/payouts.js";
 import { breakdown, statements } from "../accounting/statement.js";
 import { get, withQuery } from "../api.js";
 import { problemBox, submit } from "../ask.js";
@@ -184,6 +185,7 @@ async function results(page, view) {
       breakdown(report),
     ),
     mutedText(t("accounting.method")),
+    view.offered.some((event) => event.organiser) && openPayouts(page, view.chosen.length ? view.chosen : view.offered),
   ];
 }
 

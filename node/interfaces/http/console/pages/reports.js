@@ -1,5 +1,6 @@
 // An event's reports, each with its chart, table and exports, and the debts to buyers.
 
+import { eventPayouts, transferRefundRows } from "../accounting/payouts.js";
 import { get, send, withQuery } from "../api.js";
 import { formDialog, notify, problemBox, submit } from "../ask.js";
 import { chips, empty } from "../components.js";
@@ -88,7 +89,9 @@ function closePeriodButton({ path, reload }) {
 
 /** @param {Page} page */
 async function debtsCard({ path, href, signal, may, reload }) {
-  const [{ debts, count }, tariff] = await Promise.all([get(`${path}/debts`, signal), get(`${path}/tariff`, signal)]);
+  const [owed, tariff] = await Promise.all([get(`${path}/debts`, signal), get(`${path}/tariff`, signal)]);
+  const { debts, transfer_refunds = [] } = owed;
+  const count = owed.count + transfer_refunds.length;
   const rows = debts.slice(0, ROWS_SHOWN).map(({ kind, debt_id, amount, order_id, reference }) => {
     const markPaid = () =>
       formDialog(
@@ -108,6 +111,7 @@ async function debtsCard({ path, href, signal, may, reload }) {
       may("money:book") && button(t("debts.paid"), markPaid),
     ];
   });
+  rows.push(...transferRefundRows(transfer_refunds.slice(0, ROWS_SHOWN), tariff));
   return (
     count > 0 &&
     card(
@@ -218,6 +222,7 @@ export async function open(page) {
       mutedText(t(`report.${name}.what`)),
       await reportView(page, name).catch((error) => problemBox(error, page.reload)),
     ),
+    name === "settlement" && (await eventPayouts(page).catch((error) => problemBox(error, page.reload))),
     name === "settlement" && (await debtsCard(page)),
     name === "settlement" && page.may("money:book") && closePeriodButton(page),
   ];

@@ -1,0 +1,113 @@
+// What the platform and each organiser must pay each other, for one event or added up over several.
+
+import { get, send, withQuery } from "../api.js";
+import { formDialog, problemBox } from "../ask.js";
+import { callout } from "../components.js";
+import { button, card, h, input, mutedText } from "../dom.js";
+import { table } from "../table.js";
+import { money, plainAmount, t } from "../text.js";
+
+const AMOUNTS = /** @type {const} */ (["owed", "counter_cash", "in_own_accounts"]);
+const REQUESTS_AT_ONCE = 4;
+
+/** @param {Api["Payout"]} payout */
+const result = (payout) =>
+  t(payout.net > 0 ? "payouts.to" : payout.net < 0 ? "payouts.from" : "payouts.settled", {
+    amount: money(Math.abs(payout.net), payout),
+  });
+
+/**
+ * @param {Api["Settlement"][]} settlements
+ * @param {(payout: Api["Payout"]) => Child} [action]
+ */
+function payoutsTable(settlements, action) {
+  if (settlements.some((it) => !it.unknown_holders)) return mutedText(t("payouts.unavailable"));
+  /** @type {Map<string, Api["Payout"]>} */
+  const sums = new Map();
+  for (const payout of settlements.flatMap(({ payouts }) => payouts)) {
+    const key = payout.currency + payout.organiser;
+    const sum = sums.get(key);
+    if (sum) for (const name of /** @type {const} */ ([...AMOUNTS, "net"])) sum[name] += payout[name];
+    else sums.set(key, { ...payout });
+  }
+  const accounts = [...new Set(settlements.flatMap((it) => it.unknown_holders ?? []))].join(", ");
+  const headings = [t("accounting.organiser"), ...[...AMOUNTS, "net"].map((name) => `#${t(`payouts.${name}`)}`)];
+  const rows = [...sums.values()].map((payout) => [
+    payout.organiser || t("account.organiser"),
+    ...AMOUNTS.map((name) => money(payout[name], payout)),
+    h("strong", {}, result(payout)),
+    ...(action ? [payout.net !== 0 && action(payout)] : []),
+  ]);
+  return [
+    accounts !== "" && callout("warn", t("payouts.unknown", { accounts })),
+    table(t("payouts"), action ? [...headings, ""] : headings, rows),
+  ];
+}
+
+/** @param {Page} page */
+export async function eventPayouts({ path, params: { until }, signal, may, reload }) {
+  const settlement = await get(withQuery(`${path}/ledger/settlement`, { until }), signal);
+  // Without an organiser, the platform would only pay itself.
+  if (!settlement.payouts.some((payout) => payout.organiser)) return null;
+  /** @param {Api["Payout"]} payout */
+  const recordButton = (payout) =>
+    button(t("payouts.record"), () =>
+      formDialog(
+        t("payouts.record"),
+        [
+          mutedText(t(payout.net > 0 ? "payouts.record.to" : "payouts.record.from")),
+          input(t("debts.amount"), "amount", { required: true, value: plainAmount(Math.abs(payout.net), payout) }),
+          input(t("payouts.reference"), "reference", { required: true }),
+        ],
+        ({ amount, reference }, key) => {
+          const kind = payout.net > 0 ? "organiser_paid" : "organiser_paid_in";
+          const transfer = { kind, amount, reference, organiser: payout.organiser };
+          return send("POST", `${path}/ledger/transfers`, transfer, key).then(reload);
+        },
+      ),
+    );
+  return card(
+    t("payouts"),
+    mutedText(t("payouts.hint")),
+    settlement.accounts.some(({ account, owed }) => account === "seasons" && owed !== 0) &&
+      callout("warn", t("payouts.shared")),
+    payoutsTable([settlement], may("money:book") && !until ? recordButton : undefined),
+  );
+}
+
+/**
+ * Reads the settlements only on request, because that loads archived events.
+ * @param {Page} page
+ * @param {Api["EventEntry"][]} events
+ */
+export function openPayouts({ signal }, events) {
+  const body = h("div", {}, button(t("payouts.show"), show));
+  async function show() {
+    body.replaceChildren(mutedText(t("payouts.loading")));
+    try {
+      const settlements = [];
+      for (let first = 0; first < events.length; first += REQUESTS_AT_ONCE) {
+        const batch = events.slice(first, first + REQUESTS_AT_ONCE);
+        const requests = batch.map(({ event_id }) => get(`/v1/events/${event_id}/ledger/settlement`, signal));
+        settlements.push(...(await Promise.all(requests)));
+      }
+      body.replaceChildren(h("div", {}, payoutsTable(settlements)));
+    } catch (error) {
+      body.replaceChildren(h("div", {}, problemBox(error, show)));
+    }
+  }
+  return h("div", { class: "unprinted" }, card(t("payouts"), mutedText(t("payouts.open")), body));
+}
+
+/**
+ * Lists the bank transfers that staff must pay back.
+ * @param {Api["TransferRefund"][]} refunds
+ * @param {{decimals: number}} tariff
+ */
+export const transferRefundRows = (refunds, { decimals }) =>
+  refunds.map(({ event_id, amount, currency, reference, pay_from }) => [
+    pay_from ? t("debts.transfer.from", { account: pay_from }) : t("debts.transfer"),
+    reference,
+    money(amount, { currency, decimals }),
+    h("a", { href: `#/events/${event_id}/payments`, class: "button" }, t("debts.transfer.record")),
+  ]);
