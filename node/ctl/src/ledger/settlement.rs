@@ -34,7 +34,10 @@ pub fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
         event["performance"] = catalogue.title(id).into();
         for field in ["from", "until"] {
             let time = event[field].as_str();
-            let local_time = time.map(|at| catalogue.local_time(id, at));
+            let local_time = time.map(|at| match event["time_zone"].as_str() {
+                Some(zone) => crate::venue_time::in_zone(at, zone),
+                None => catalogue.local_time(id, at),
+            });
             event[field] = local_time.into();
         }
     }

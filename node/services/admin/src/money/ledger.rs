@@ -102,10 +102,13 @@ impl Admin {
                 .await?
             }
         };
+        let past = event.details.past.iter().find(|it| end_ms <= it.until_ms);
+        let zone = self.zone(event_id);
         let show = |at_ms: Option<u64>| at_ms.map(|at_ms| timestamp::format(at_ms as i64));
         Ok(json!({
             "event_id": event_id,
             "organiser": event.organiser_at(end_ms - 1),
+            "time_zone": past.map_or(zone.name(), |it| it.zone.as_str()),
             "from": show(from_ms),
             "until": show(until_ms),
             "is_closed": closed_ms.last().is_some_and(|closed| end_ms <= *closed),

@@ -6,6 +6,8 @@ use schemars::JsonSchema;
 pub struct Settlement {
     pub event_id: u64,
     pub organiser: String,
+    /// The time zone that applies at the end of the period.
+    pub time_zone: Option<String>,
     pub from: Option<String>,
     pub until: Option<String>,
     pub is_closed: bool,
