@@ -24,7 +24,7 @@ mod hall_move;
 mod halls;
 mod imports;
 mod mail_server;
-mod matrix;
+pub mod matrix;
 mod members;
 mod moves;
 mod offer;

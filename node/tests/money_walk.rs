@@ -3,11 +3,15 @@
 //! The walk keeps its own record of what each buyer paid and got back, and compares it with the orders, reports,
 //! ledger, settlement and provider. It ends by cancelling its events and refunding all *kept* money: the part of a
 //! cancelled ticket's price that the organiser retained. A *place* is a ticket's position in its order, from 1.
+//!
+//! `platform` is a second walk, which follows the money between organisers, a reseller and the platform.
+//! `ONSALE_SEED`, `ONSALE_WALKS` and `ONSALE_WALK_STEPS` set the first seed, the number and the length of the long walks.
 
 mod audit;
 mod changes;
 mod dates;
 mod people;
+mod platform;
 mod purchases;
 mod site;
 
@@ -184,6 +188,20 @@ impl Order {
     }
 }
 
+/// Returns the seeds and the length of the long walks.
+fn long_walks(default_count: u64) -> (Range<u64>, usize) {
+    let setting =
+        |name: &str, default: u64| std::env::var(name).map_or(default, |it| it.parse().unwrap());
+    let (first, count) = (
+        setting("ONSALE_SEED", 8),
+        setting("ONSALE_WALKS", default_count),
+    );
+    (
+        first..first + count,
+        setting("ONSALE_WALK_STEPS", 100) as usize,
+    )
+}
+
 fn run(seeds: Range<u64>, steps: usize) {
     let site = Site::start();
     // Repeat each step as often as its weight says.
@@ -222,6 +240,6 @@ fn accounts_agree_after_short_walks() {
 #[test]
 #[ignore = "slow: takes 4,000 steps"]
 fn accounts_agree_after_long_walks() {
-    let first = std::env::var("ONSALE_SEED").map_or(8, |seed| seed.parse().unwrap());
-    run(first..first + 40, 100);
+    let (seeds, steps) = long_walks(40);
+    run(seeds, steps);
 }

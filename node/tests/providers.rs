@@ -7,7 +7,7 @@
 //! ```
 
 pub mod accounts;
-mod browser;
+pub mod browser;
 mod budget;
 mod checkout;
 mod external_refunds;
@@ -16,13 +16,13 @@ mod hosted_pages;
 pub mod keys;
 mod large_statement;
 mod limits;
-mod mock_apis;
+pub mod mock_apis;
 mod payment_link;
 mod quirks;
 mod refusals;
 mod server;
 mod suite;
-mod test_env;
+pub mod test_env;
 mod transcript;
 
 /// Generates a module of tests for each provider, from functions that take the provider's name.

@@ -31,7 +31,7 @@ pub fn sample() -> Value {
 }
 
 /// Fills in the form as an organiser would, with the contents of the key files.
-fn form(env: &TestEnv) -> Value {
+pub fn form(env: &TestEnv) -> Value {
     let mut account = json!(env.config.account);
     let settings = account.as_object_mut().unwrap();
     let kind = settings.remove("kind");
