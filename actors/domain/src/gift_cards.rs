@@ -102,7 +102,7 @@ pub enum Reply {
         request: Serial,
         is_granted: bool,
     },
-    /// The card was blocked, or has lost the reserved money.
+    /// The card has lost the reserved money.
     Revoked {
         request: Serial,
     },

@@ -1,4 +1,4 @@
-//! `BlockGiftCard`: stops a card from paying, or lets it pay again. Its balance stays, and still receives refunds.
+//! `BlockGiftCard`: stops a card from starting payments, or lets it again. Its balance and reservations stay.
 
 use super::service::{SeatsResult, no_seats};
 use crate::sale::Sale;

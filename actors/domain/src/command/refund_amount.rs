@@ -38,7 +38,7 @@ impl Sale {
 
     pub(super) fn refund_amount(&mut self, order: OrderId, amount: i64) -> SeatsResult {
         let max = self.refundable(order)?;
-        // After a void, staff can pay back the unspent part of a gift card.
+        // Staff can still pay back a gift card that they have voided.
         if amount > self.retained_amount(order) {
             self.check_not_gift_cards()?;
         }

@@ -102,10 +102,7 @@ impl Sale {
 
     fn owes_vouchers(&self) -> bool {
         self.after_sale_header().fate == EventStatus::Cancelled
-            && self
-                .ledger()
-                .balances()
-                .any(|leg| leg.account == Account::Vouchers)
+            && self.after_sale.vouchers.iter().any(|left| *left > 0)
     }
 
     pub(super) fn settle_debts(&mut self, debts: &[(Creditor, i64)]) -> SeatsResult {

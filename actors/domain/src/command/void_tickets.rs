@@ -15,6 +15,8 @@ impl Sale {
     ) -> SeatsResult {
         self.check_credited(order)?;
         let mut plan = self.check_take_back(order, places)?;
+        // A used gift card must stay, to receive the refunds of its tickets.
+        self.reserve_refunded_cards(&plan)?;
         // Use the plan of a full refund, with every refunded amount set to zero.
         (plan.ticket_refund, plan.fee_refund, plan.premium) = (0, 0, 0);
         (plan.released, plan.released_refund) = (0, 0);

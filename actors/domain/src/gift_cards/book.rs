@@ -233,7 +233,7 @@ impl Book {
                     request,
                     is_granted,
                 });
-            } else if entry.reserved() > 0 && (!is_allowed || available < 0) {
+            } else if entry.reserved() > 0 && available < 0 {
                 reply(Reply::Revoked { request });
             }
         }

@@ -126,6 +126,7 @@ impl Sale {
             .tickets
             .iter()
             .filter_map(|it| self.sold_card_id(it));
+        let cards = cards.filter(|id| self.gift_entry(*id).is_some());
         let (ids, mut result) = (Vec::from_iter(cards), Ok(()));
         for id in &ids {
             let value = self.gift_entry(*id).map_or(0, |it| it.credited);

@@ -258,6 +258,31 @@ fn chargeback_takes_back_the_card_of_a_refund() {
 }
 
 #[test]
+fn blocked_card_completes_its_payment_and_keeps_its_refund() {
+    let mut theatre = Theatre::with_card();
+    theatre.spend(2, 25).unwrap();
+    theatre
+        .send(
+            organiser().0,
+            Service::BlockGiftCard {
+                is_test: false,
+                number: 1,
+                is_blocked: true,
+            },
+        )
+        .unwrap();
+    assert_eq!(theatre.spend(3, 10), Err(Rejection::UnknownVoucher));
+    theatre.pay(2, 5);
+    let void = Service::VoidTickets {
+        order: OrderId(1),
+        places: Vec::new(),
+    };
+    assert_eq!(theatre.send(1, void), Err(Rejection::GiftCardSpent));
+    theatre.refund(2).unwrap();
+    assert_eq!((theatre.available(), theatre.liability()), (50, 50));
+}
+
+#[test]
 fn spent_money_stays_spent_whichever_log_loses_it() {
     let before = Theatre::with_card();
     for lost in [SaleId(2), organiser()] {
