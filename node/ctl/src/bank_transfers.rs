@@ -123,7 +123,7 @@ enum Action {
     PayBack,
     /// Take it off the list without counting it.
     Dismiss,
-    /// Undo `pay-back` or `dismiss`.
+    /// Undo `pay-back` or `dismiss`. For a credit that was recorded by mistake, list a reversal to accept.
     Reopen,
 }
 

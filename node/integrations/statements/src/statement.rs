@@ -31,6 +31,8 @@ pub struct Booking {
     pub account: String,
     /// The kind of camt message: 52, 53 or 54. It is 0 for a table.
     pub camt: u8,
+    /// The running balance in its row, if any.
+    pub balance: Option<i64>,
 }
 
 /// A row that is damaged or doubtful, or a balance that the bookings do not lead to.

@@ -13,6 +13,11 @@ const REFERENCE: &str = "RF1834679ACDEFHJ";
 
 /// Returns a file for rows such as `04 50 @ B1`: a day in September, euros, a text with `@` for the reference, and an ID.
 fn file(format: &str, rows: &str) -> String {
+    if format == "balance" {
+        return format!(
+            "Date,Amount (EUR),Reference,Balance\n2026-09-04,50.00,{REFERENCE},{rows}.00\n"
+        );
+    }
     if format == "camt54" {
         return file("camt", rows)
             .replace("CstmrStmt", "CstmrDbtCdtNtfctn")
@@ -66,6 +71,7 @@ fn run(steps: &str) -> (i64, Vec<Reason>) {
             "forget" => book = Excerpt::default(),
             "refund" => entries.push((String::new(), euros(rest))),
             "count" => draft.decide(book.count - 1, count, 0).unwrap(),
+            "reopen" => draft.decide(0, Decision::Reopen, 0).unwrap(),
             "dismiss" => draft.decide(book.count - 1, Decision::Dismiss, 0).unwrap(),
             "hand" => draft.add_manual(&ManualEntry {
                 order: ORDER,
@@ -189,6 +195,7 @@ fn possible_duplicate_stays_open() {
         &[
             "csv 04 50 @; camt 05 50 @ B1",
             "camt 04 50 @ B1; camt 24 50 @ B1",
+            "balance 120; balance 170",
             "camt54 04 50 @ N1; camt 04 50 @ B1",
             "camt 04 50 @ B1; csv 04 50 Credit",
             "swapped 04 50 @; camt 04 50 @ B1",
@@ -208,6 +215,7 @@ fn reversal_is_remembered_in_any_order() {
         &[
             "csv 04 50 @, 05 -50 @; csv 04 50 @",
             "csv 05 -50 @; csv 04 50 @",
+            "csv 04 50 @; reopen; reopen; count",
             "csv 04 50 @; csv 05 -50 @; count",
             "csv 04 50 @; refund -50; csv 05 -50 @, 05 -900 Rent",
             "csv 04 50 @; csv 05 -50 @; refund -50; count",

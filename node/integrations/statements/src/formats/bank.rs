@@ -227,6 +227,7 @@ impl Bank {
             id: self.reader.id(row).into(),
             account,
             camt: 0,
+            balance: stated.map(|it| it.0),
             row: Row {
                 line,
                 kind: if status == "reversed"
@@ -326,6 +327,7 @@ impl Bank {
                 id,
                 account,
                 camt: 0,
+                balance: None,
             });
         }
     }

@@ -259,6 +259,7 @@ impl Entry {
                     id,
                     account,
                     camt: self.camt,
+                    balance: None,
                 });
                 amount.into()
             }

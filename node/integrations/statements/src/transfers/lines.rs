@@ -101,11 +101,14 @@ pub fn lines(file: &[u8], statement: &Statement, transfers: &Transfers) -> Vec<L
         let position = (row.line << 32) | *rank;
         let folded = fold(&row.hints);
         let word_bit = |word| 1_u64 << (xxh3_64(fold(word).as_bytes()) % 64);
+        // The time of day and the balance tell equal rows of a table apart.
+        let time = (row.at_ms as i64 + i64::from(row.offset_s) * 1_000) % 86_400_000;
+        let seed = layout.map_or(0, |_| (time << 32) ^ entry.balance.unwrap_or(0));
         let source = Source {
             layout: layout.unwrap_or(entry.camt.into()),
             row: xxh3_64_with_seed(&position.to_le_bytes(), file),
             bank_id: format!("{:.100}", entry.id),
-            text: xxh3_64(folded.as_bytes()) as u32,
+            text: xxh3_64_with_seed(folded.as_bytes(), seed as u64) as u32,
             words: row
                 .hints
                 .split_whitespace()

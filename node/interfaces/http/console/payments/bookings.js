@@ -80,6 +80,13 @@ function decisions(page, organiser, booking) {
   if (["dismissed", "paid_back"].includes(booking.state)) {
     return bar(action(t("bank.reopen"), (key) => decide({ action: "reopen" }, key), "small"));
   }
+  if (booking.state === "recorded" && booking.amount > 0) {
+    const takeBack = () =>
+      formDialog(t("bank.take_back"), mutedText(t("bank.take_back.hint")), (_, key) =>
+        decide({ action: "reopen" }, key),
+      );
+    return bar(button(t("bank.take_back"), takeBack, "small ghost"));
+  }
   const hint = t("bank.pay_back.hint", { amount: money(booking.unassigned, booking) });
   const payBack = () =>
     formDialog(t("bank.pay_back"), mutedText(hint), (_, key) => decide({ action: "pay_back" }, key));

@@ -99,7 +99,7 @@ pub struct BookingDecision {
 }
 
 /// `assign` and `pay_back` are for credits, and `accept_reversal` for debits. `pay_back` records a transfer that staff
-/// have made. `reopen` undoes that, or `dismiss`.
+/// have made. `reopen` undoes that, or `dismiss`. For a credit that was recorded by mistake, it lists a reversal.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum BookingAction {
@@ -166,7 +166,7 @@ pub async fn decide(
         Decision::Count {
             order: Some(order), ..
         } => vec![order],
-        _ => booking.orders.clone(),
+        _ => Vec::from_iter(booking.all_orders()),
     };
     keys.extend(orders.iter().map(|&order| Key::Order { order }.digest()));
     let transfers = Arc::new(book.transfers_of(orders).await?);

@@ -15,7 +15,8 @@ pub(super) type Rule = (fn(&Line) -> Option<Key>, fn(&Line, &Booking) -> bool);
 pub(super) const SAME: [Rule; 5] = [
     // The same file, perhaps with another date order or mapping.
     (row, |line, old| {
-        line.booking.money == old.money || old.reason().is_some() && old.shares.is_empty()
+        is_same_account(line, old)
+            && (line.booking.money == old.money || old.reason().is_some() && old.shares.is_empty())
     }),
     (bank_id, |line, old| {
         let day = line.booking.day;

@@ -32,7 +32,7 @@ pub enum Decision {
     },
     PayBack,
     Dismiss,
-    /// Undoes one of the last two.
+    /// Undoes one of the last two. For a credit that counts, it lists the debit that takes it back.
     Reopen,
 }
 
@@ -142,6 +142,11 @@ impl Draft<'_> {
         }
         let reason = match (decision, booking.status) {
             (_, Status::Open { reason }) => reason,
+            (Decision::Reopen, Status::Recorded) if booking.money.amount > 0 => {
+                self.list_corrections(&booking);
+                self.change(number, |it| it.decision = key);
+                return Ok(());
+            }
             (Decision::Reopen, Status::Dismissed | Status::PaidBack) => {
                 if booking.money.amount < 0 {
                     Reason::Debit
@@ -195,6 +200,32 @@ impl Draft<'_> {
         }
         self.change(number, |it| it.decision = key);
         Ok(())
+    }
+
+    fn list_corrections(&mut self, credit: &Booking) {
+        for &Share { order, amount, .. } in &credit.shares {
+            let (money, status) = (
+                Money {
+                    amount: -amount,
+                    ..credit.money
+                },
+                Status::Open {
+                    reason: Reason::Returned,
+                },
+            );
+            let is_listed = self
+                .latest(Key::Order { order })
+                .any(|it| it.money == money && it.reason().is_some());
+            if !is_listed {
+                self.add(Booking {
+                    day: credit.day,
+                    money,
+                    orders: vec![order],
+                    status,
+                    ..Booking::default()
+                });
+            }
+        }
     }
 
     fn divide(
