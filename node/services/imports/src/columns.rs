@@ -13,6 +13,7 @@ use onsale_api::problem::Problem;
 use prices::Currency;
 use sheets::mapping::{self, Column, IGNORE, Mapping, Mappings, Proposal};
 use sheets::{Options, Row, Table};
+use units::currency::signs::is_sign;
 use units::message;
 use units::text::fold;
 
@@ -143,6 +144,19 @@ impl Columns {
 
         let mut report = ImportReport::from_table(&columns.table, source.fields);
         report.notes.extend(notes);
+        if let Some(saved) = source.mappings.saved.get(&layout) {
+            let named = columns
+                .headings
+                .keys()
+                .filter(|it| saved.field(**it) == Some(IGNORE));
+            let ignored = named.filter(|it| columns.fields.get(*it) == Some(&IGNORE));
+            let ignored = Vec::from_iter(ignored.map(|it| columns.name(*it)));
+            if !ignored.is_empty() {
+                report
+                    .notes
+                    .push(message!("import.saved_left_out", ignored.join(", ")));
+            }
+        }
         report.mapping = Proposal {
             is_saved: source.mappings.saved.contains_key(&layout),
             layout,
@@ -229,12 +243,34 @@ impl Columns {
         let heading = self.heading_of(field);
         let is_unit = |word: &&str| {
             units::currency::exponent(word).is_some()
-                || is_in("€ $ £ ¥ cent cents pence", &word.to_lowercase())
+                || is_in("% cent cents pence", &word.to_lowercase())
+                || is_sign(word)
         };
         let mut named = heading
             .split([' ', '_', '(', ')', '[', ']', '（', '）'])
             .filter(is_unit);
-        if named.any(|unit| !is_unit_of(unit, own)) {
+        // A title such as "All amounts in CZK" ends with the currency.
+        let titles = self
+            .table
+            .sheet
+            .cells
+            .iter()
+            .take_while(|it| it.row < self.table.header_row);
+        let has_foreign_title = titles
+            .filter_map(|it| {
+                it.text
+                    .trim_end_matches([')', '.'])
+                    .rsplit([' ', '('])
+                    .next()
+            })
+            .any(|it| {
+                units::currency::exponent(it).is_some()
+                    && !is_in("ALL TOP CUP BOB", it)
+                    && it != own.code
+            });
+        if named.any(|unit| !is_unit_of(unit, own))
+            || has_foreign_title && self.table.has(field) && !self.table.has("currency")
+        {
             report.add_file_error(message!("import.unit", heading, own.code));
         }
     }

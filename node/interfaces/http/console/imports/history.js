@@ -31,7 +31,7 @@ export function importHistory(page, eventId, imports, ticketKind) {
         submit(t("import.undo.title"), "danger"),
       );
     return [
-      timeElement(imported_at, page.event?.time_zone),
+      timeElement(imported_at, page.zone),
       what,
       undone_at ? badge(t("import.undone")) : button(t("import.undo"), undo, "small"),
     ];

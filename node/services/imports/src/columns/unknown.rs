@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use jiff::civil::Date;
 use onsale_api::time_zone::Zone;
 use sheets::{Row, Table};
+use units::currency::signs::is_sign;
 use units::text::{fold, words};
 
 use super::{SKIP_IF_SET, STATUS};
@@ -25,13 +26,15 @@ const ADD_ON: &str = "addontopositionid addonto zusatzproduktzuposition";
 // The remaining lists have the beginnings of words.
 const ENDING: &str = "refunded refunds cancel void blocked banned blacklist revok delet expired declin reject returned \
     chargeback disput fraud suspend deactiv inactiv invalid stolen waitlist unpaid sperr gesperrt storn erstatt annul anul \
-    rembours bloqu 退款 退票 取消 作废";
+    rembours bloqu ruckgabe 退款 退票 取消 作废";
 const SPENDING: &str = "used redeem redemption spent scanned checked eingelost 已使用";
 const EXPIRY: &str = "expir valid ablauf verfall gultig 有效期";
 const COUNTING: &str = "guests tickets seats people persons personen pax party adults children kids companion attendees \
     quantit qty anzahl menge 人数";
 const NUMBERING: &str = "# no nr id index position group table tisch room floor gate age year grade class level tier \
     priority rank rating day 序号 编号 桌号";
+/// Things that have a status of their own, which says nothing about the row.
+const UNRELATED: &str = "deliver shipping versand newsletter marketing consent survey";
 const PARTY_MAX: u32 = 12;
 
 pub(super) enum Judgement {
@@ -72,7 +75,9 @@ pub(super) fn is_denying(heading: &str) -> bool {
 
 impl Unknown<'_> {
     pub fn judge(&self) -> Judgement {
-        if self.cells.is_empty() || matches!(self.kind, "seats" | "house-seats") {
+        let is_unrelated =
+            self.mentions(UNRELATED) || self.kind != "members" && self.mentions("membership");
+        if self.cells.is_empty() || is_unrelated || matches!(self.kind, "seats" | "house-seats") {
             return Judgement::Harmless;
         }
         let values = BTreeSet::from_iter(self.cells.iter().copied());
@@ -118,7 +123,8 @@ impl Unknown<'_> {
         let is_currency = |it: &&str| {
             let code = it.to_uppercase();
             units::currency::exponent(&code).is_some() && !is_in("ALL TOP CUP BOB", &code)
-                || is_in("€ $ £ ¥", it)
+                || !it.is_ascii() && is_sign(it)
+                || *it == "$"
         };
         if is_flag && is_in(DENYING, &keyword) || is_in(ADD_ON, &keyword) {
             Some(SKIP_IF_SET)
@@ -163,9 +169,26 @@ impl Unknown<'_> {
             yes_or_no(text) == Some(true)
                 || is_set(text) && !self.has_remainders && (self.kind != "orders" || is_past(text))
         };
+        // A remark such as "refunded 3 May", or one of a few words such as "anulowane".
+        let reports_ending = |text: &str| {
+            let first = text.split(' ').next().unwrap_or_default();
+            let has_stem = || ENDING.split(' ').any(|stem| fold(text).starts_with(stem));
+            first.len() >= 7
+                && if first == text {
+                    values.len() <= 4 && has_stem()
+                } else {
+                    status::is_warning(first)
+                }
+        };
+        let is_percentage = |text: &str| {
+            self.kind == "vouchers"
+                && is_in("% percent percentage prozent 百分比", &text.to_lowercase())
+        };
         let is_doubtful = |text: &&str| {
             status::is_warning(text)
                 || is_status && !is_valid(text)
+                || reports_ending(text)
+                || is_percentage(text)
                 || is_ending && is_set(text)
                 || is_spending && is_spent(text)
                 || is_expiry && is_past(text)

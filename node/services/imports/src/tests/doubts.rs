@@ -41,6 +41,9 @@ fn doubt_stops_its_row_and_names_the_column_until_it_is_mapped() {
     for (name, file, rule, added) in [
         ("orders", "Seat,Status|B1,paid|B2,", "2:=valid", 2),
         ("orders", "Seat,Outcome|B1,|B2,Refunded", "2=skip_if_set", 1),
+        ("orders", "Seat,Stan|B1,opłacone|B2,anulowane", "2=ignore", 2),
+        ("orders", "Seat,Notes|B1,|B2,refunded 3 Nov", "2=skip_if_set", 1),
+        ("vouchers", "Code,Value,Type|GIFT-01,5,|GIFT-02,50,percent", "3=skip_if_set", 1),
         ("orders", "Seat,Stage|B1,paid|B2,on hold", "2=ignore", 2),
         ("orders", "Seat,Refund amount|B1,0.00|B2,12.00", "2=skip_if_set", 1),
         ("orders", "Seat,Product|B1,|B2,Programme", "2:programme=skip", 1),
@@ -66,6 +69,8 @@ fn foreign_amounts_cannot_be_taken_at_face_value() {
     for (map, file) in [
         (&["3:CZK=EUR"][..], "Code,Balance,Currency|GIFT-01,5,CZK"),
         (&[], "Code,Balance (CZK)|GIFT-01,5"),
+        (&[], "Code,Balance (Kč)|GIFT-01,5"),
+        (&[], "All amounts in CZK||Code,Balance|GIFT-01,5"),
         (&[], "Code,Balance ($)|GIFT-01,5"),
     ] {
         assert_eq!(preview("vouchers", map, file).0.error_count, 1, "{file}");
@@ -77,6 +82,7 @@ fn foreign_amounts_cannot_be_taken_at_face_value() {
 fn harmless_columns_only_get_a_note() {
     for (name, file) in [
         ("guests", "Name,No.,Age,State,Vegetarian,Notes|Ada,4,7,OK,yes,confirmed|Bo,5,9,CA,no,aisle"),
+        ("orders", "Seat,Delivery status,Newsletter,Membership|B1,Sent,Accepted,Active|B2,Pending,Declined,Expired"),
         ("orders", "Seat,Code used,Refunded at,Cancellation insurance|B1,SPRING,,yes|B2,,,no"),
         ("vouchers", "Code,Balance,Valid from,Redeemed|GIFT-01,5,2020-01-01,20|GIFT-02,5,,0"),
     ] {
