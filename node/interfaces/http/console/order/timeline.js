@@ -77,6 +77,7 @@ function describe(view, step, seller) {
       method: word("till.method", step.method),
     });
   }
+  if (kind === "imported" && step.detail === "undone") return t("timeline.import_undone");
   if (kind === "sold" || kind === "imported") {
     return [h("b", {}, t(`timeline.${exchange ? "sold_in_exchange" : kind}`)), seller && ` · ${seller}`, related];
   }

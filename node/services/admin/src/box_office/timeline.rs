@@ -48,7 +48,8 @@ struct Step {
     by: String,
     /// The number of the ticket concerned, such as 1042-3.
     ticket: String,
-    /// The gate of a scan, the topic of a message, `void` for a voided sale, or `credit` for an exchange's credit.
+    /// The gate of a scan, the topic of a message, `void` for a voided sale, `credit` for an exchange's credit, or
+    /// `undone` for the undoing of an import.
     detail: String,
     /// A payment at the counter, in minor units. Negative if it was paid out.
     amount: i64,
@@ -67,7 +68,6 @@ enum Kind {
     #[default]
     Sold,
     Imported,
-    ImportUndone,
     Reversal,
     Payment,
     RefundPaid,
@@ -181,7 +181,10 @@ fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Opti
         let mut imports = sale.extensions().imports.iter();
         let import = imports.rfind(|it| it.orders.binary_search(&order).is_ok());
         let at_ms = import.and_then(|it| it.undone_at_ms);
-        steps.extend(at_ms.map(|at_ms| Step::new(at_ms, Kind::ImportUndone)));
+        steps.extend(at_ms.map(|at_ms| Step {
+            detail: "undone".into(),
+            ..Step::new(at_ms, Kind::Imported)
+        }));
     }
     // A reversal takes tickets back, in a refund or an exchange. For an exchange, the order's after-sale record names
     // the new order: under `exchanges` if it is in this event, and under `rebooked` if it is in another.
