@@ -106,8 +106,8 @@ pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<St
             .filter_map(|(id, sale)| check_compensations(*id, sale)),
     );
     violations.extend(check_limits(actors));
-    violations.extend(super::bank::check(actors));
     violations.extend(super::gift_cards::check(actors, has_lost_data));
+    violations.extend(super::bank::check(actors));
     violations.extend(domain::shared_codes::check(
         &actors.iter().map(|(id, sale)| (*id, sale)).collect(),
     ));

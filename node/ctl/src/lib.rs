@@ -23,8 +23,8 @@ mod feature_flags;
 mod files;
 mod gift_cards;
 mod hall_move;
-mod invoices;
 mod imports;
+mod invoices;
 mod leases;
 mod ledger;
 mod listing;
@@ -160,8 +160,8 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::MasterKey(verb) => master_key::run(&client, verb)?,
         args::Noun::Invoices(command) => invoices::run(&client, command)?,
         args::Noun::Customers(verb) => customers::run(&client, verb)?,
-        args::Noun::GiftCards(args) => gift_cards::run(&client, args)?,
         args::Noun::Imports(verb) => imports::run(&client, verb)?,
+        args::Noun::GiftCards(args) => gift_cards::run(&client, args)?,
         args::Noun::Members(verb) => members::run(&client, verb)?,
         args::Noun::Privacy(verb) => privacy::run(&client, verb)?,
         args::Noun::Queue { verb } => waiting_room::run(&client, verb)?,

@@ -230,8 +230,8 @@ impl Sale {
         self.restate_baskets();
         self.restate_shares();
         self.restate_offers();
-        self.restate_bookings(since_ms);
         self.restate_gift_cards();
+        self.restate_bookings(since_ms);
         self.restate_exchange_requests();
         self.send_basket_deadlines();
     }

@@ -278,17 +278,6 @@ pub(super) fn imports() -> [Service; 5] {
 }
 
 #[rustfmt::skip] // One command a line.
-pub(super) fn gift_cards() -> [Service; 4] {
-    let (organiser, order) = (domain::ids::SaleId::of_organiser("opera", 0), domain::ids::OrderId(1));
-    [
-        Service::IssueGiftCards { organiser, secret: [7; 32], issue: domain::gift_cards::Issue::Convert { vouchers: vec![5] } },
-        Service::ReserveGiftCard { hold: domain::ids::HoldId(1), order, organiser, card: 5, amount_max: 500 },
-        Service::RefundToGiftCard { order, places: vec![0] },
-        Service::BlockGiftCard { is_test: false, number: 1, is_blocked: true },
-    ]
-}
-
-#[rustfmt::skip] // A table.
 pub(super) fn invoices() -> [Service; 4] {
     use domain::invoicing::{Draft, Filed, Source};
     use domain::organiser::invoices::{Filing, Record};
@@ -305,6 +294,17 @@ pub(super) fn invoices() -> [Service; 4] {
 }
 
 #[rustfmt::skip] // One command a line.
+pub(super) fn gift_cards() -> [Service; 4] {
+    let (organiser, order) = (domain::ids::SaleId::of_organiser("opera", 0), domain::ids::OrderId(1));
+    [
+        Service::IssueGiftCards { organiser, secret: [7; 32], issue: domain::gift_cards::Issue::Convert { vouchers: vec![5] } },
+        Service::ReserveGiftCard { hold: domain::ids::HoldId(1), order, organiser, card: 5, amount_max: 500 },
+        Service::RefundToGiftCard { order, places: vec![0] },
+        Service::BlockGiftCard { is_test: false, number: 1, is_blocked: true },
+    ]
+}
+
+#[rustfmt::skip] // A table.
 pub(super) fn memberships() -> [Service; 4] {
     use domain::memberships::{Member, MembershipChange, Plan, Term, Visit};
     let class = domain::price::ShortString::new("club").expect("a short word");

@@ -2,8 +2,8 @@
 //!
 //! All modules share one binary, because Cargo links each test binary separately and runs them one at a time.
 
-mod banks;
 mod bank_book;
+mod banks;
 mod differences;
 mod formats;
 mod transfers;

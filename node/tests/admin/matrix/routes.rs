@@ -281,12 +281,12 @@ impl Route {
             "{sequence}" => send_order_email(node, *event),
             "{discrepancy_id}" => format!("{}-0-0", node.add_event(OPERA)),
             "{index}" => "0".into(),
+            "{card_number}" => crate::admin::gift_cards::add_card(node).number.to_string(),
             "{import_id}" => {
                 let path = format!("/v1/events/{}/imports?kind=guests", *event);
                 let report = node.post(&path, "Name\nAda Byron\n");
                 report["import_id"].as_str().unwrap().into()
             }
-            "{card_number}" => crate::admin::gift_cards::add_card(node).number.to_string(),
             "{report}" => "sections".into(),
             "{account}" => {
                 let mut form = crate::providers::accounts::sample();
@@ -319,8 +319,8 @@ impl Route {
             ("POST", "/codes/import") => "?rule=guests",
             (_, "/v1/mail-server" | "/v1/mail-server/test") => "?organiser=Opera",
             ("GET", "/changes") => "?from=0",
-            (_, path) if path.starts_with("/v1/invoices") => "?organiser=Opera",
             (_, path) if path.starts_with("/v1/gift-cards") => "?organiser=Opera&test_mode=true",
+            (_, path) if path.starts_with("/v1/invoices") => "?organiser=Opera",
             (_, "/v1/identity-provider") => "?organiser=Opera",
             (_, "/v1/profile" | "/v1/uploads" | "/v1/unused-uploads") => "?organiser=Opera",
             _ => "",

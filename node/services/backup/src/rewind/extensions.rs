@@ -28,10 +28,10 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         add_ons: _,
         // Changes to cards and visits are kept. The plan and the claims of holds are undone.
         memberships,
-        // The entries are undone, and reinstated with their orders. The secret of the codes is kept.
-        gift_cards,
         // Undone. The organiser keeps the documents, and the event copies them again.
         invoices: _,
+        // The entries are undone, and reinstated with their orders. The secret of the codes is kept.
+        gift_cards,
         // Undone, with the contacts that they describe.
         corrections: _,
         organiser,
@@ -129,10 +129,10 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
         // Kept, so that IDs stay, erased keys do not return, and a separated address does not regain access. The feed
         // then matches the contacts to the restored events.
         customers,
-        // Kept, so that nothing is spent twice. The resolver removes the credits that the events have lost.
-        gift_cards,
         // Kept, because buyers have them.
         invoices,
+        // Kept, so that nothing is spent twice. The resolver removes the credits that the events have lost.
+        gift_cards,
         // Kept, because their events are.
         membership_plans,
     } = base;
