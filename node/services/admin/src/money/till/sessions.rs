@@ -268,8 +268,9 @@ pub async fn report(caller: &Caller, id: u128) -> Answer<TillReport> {
     // The float is the cash at opening. With a float of 100, 50 removed, 300 taken and 20 refunded, expect 330.
     let expected = session.opening.amount + moved + cash_taken - cash_paid_out;
     // A reset deletes test payments, but a closed session keeps the amount with which it was closed.
+    let may_be_reset = session.test_mode && cash_taken == 0 && cash_paid_out == 0;
     let expected = match (&session.closing, session.difference) {
-        (Some(closing), Some(difference)) if session.test_mode => closing.amount - difference,
+        (Some(closing), Some(difference)) if may_be_reset => closing.amount - difference,
         _ => expected,
     };
     Ok(TillReport {
