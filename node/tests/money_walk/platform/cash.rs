@@ -14,11 +14,14 @@ fn rows(list: &Value) -> &[Value] {
     list.as_array().unwrap()
 }
 
-/// Returns what buyers have paid into a Stripe account, and how much of it went to the platform as its fee.
-fn takings_and_fees(store: &Store) -> (i64, i64) {
+/// Returns what buyers have paid into a Stripe account, and how much of it went to the platform as its fee. Only
+/// payments whose request mentions `filter` count.
+fn takings_and_fees(store: &Store, filter: &str) -> (i64, i64) {
     let (mut takings, mut fees) = (0, 0);
     let trades = store.trades.iter().enumerate();
-    for (index, trade) in trades.filter(|(_, it)| it.state == State::Paid) {
+    for (index, trade) in
+        trades.filter(|(_, it)| it.state == State::Paid && it.request.contains(filter))
+    {
         let mut fields = trade.request.split('&');
         let fee = fields.find_map(|it| it.split_once("application_fee_amount%5D="));
         let fee: i64 = fee.map_or(0, |(_, fee)| fee.parse().unwrap());
@@ -36,6 +39,15 @@ fn takings_and_fees(store: &Store) -> (i64, i64) {
 }
 
 impl Walk<'_> {
+    /// Returns the tour's Connect fees. Like a commission, a returned fee goes to the organiser that bears the refund.
+    fn tour_fees(&self) -> i64 {
+        takings_and_fees(
+            &self.site.stripe[CLUB].server.store(),
+            &self.events[TOUR].id.to_string(),
+        )
+        .1
+    }
+
     /// Returns each party's cash, and its share. An organiser keeps the money of its unspent gift cards.
     fn count(&self) -> Result<[Amounts; 2]> {
         let (mut cash, mut shares) = (self.banked.clone(), self.earned.clone());
@@ -43,11 +55,12 @@ impl Walk<'_> {
             cash.add(organiser, amount);
         }
         for (&holder, stripe) in &self.site.stripe {
-            let (takings, fees) = takings_and_fees(&stripe.server.store());
+            let (takings, fees) = takings_and_fees(&stripe.server.store(), "");
             cash.add(holder, takings);
             cash.transfer(holder, PLATFORM, fees);
             shares.transfer(holder, PLATFORM, fees);
         }
+        shares.transfer(self.events[TOUR].organiser, CLUB, self.tour_fees());
         for (organiser, code) in &self.gift_cards {
             shares.add(organiser, self.site.gift_card_balance(organiser, code)?);
         }
@@ -209,8 +222,11 @@ pub(super) fn advance(walk: &mut Walk<'_>) -> Result<()> {
 pub(super) fn move_tour(walk: &mut Walk<'_>) -> Result<()> {
     walk.pay_buyers();
     let zone = walk.pick(&["Pacific/Niue", "Pacific/Apia"])?;
+    let (former, fees) = (walk.events[TOUR].organiser, walk.tour_fees());
     let tour = &mut walk.events[TOUR];
     tour.organiser = if tour.organiser == OPERA { CLUB } else { OPERA };
+    // The fees so far stay with the former organiser.
+    walk.earned.transfer(former, tour.organiser, fees);
     tour.bank = tour.organiser;
     let change = json!({ "organiser": tour.organiser, "time_zone": zone });
     walk.site

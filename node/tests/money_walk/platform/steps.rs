@@ -339,7 +339,11 @@ pub(super) fn refund_to_gift_card(walk: &mut Walk<'_>) -> Result<()> {
         &route,
         json!({ "places": [order.tickets], "reason": "ill" }),
     )?;
-    walk.gift_cards.push((event.organiser, text(&card["code"])));
+    // All refunds of one order go to the same card.
+    let card = (event.organiser, text(&card["code"]));
+    if !walk.gift_cards.contains(&card) {
+        walk.gift_cards.push(card);
+    }
     walk.remove_tickets(index, 1);
     Ok(())
 }
