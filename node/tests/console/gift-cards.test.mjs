@@ -10,10 +10,8 @@ const EMAIL = "ada@example.org";
 const CODE = /(?:[2-9A-Z]{4}-){3}[2-9A-Z]{4}/;
 const SHOW = {
   plan: '[[section]]\nname = "Hall"\nrows = 5\nseats = 10',
-  prices:
-    'currency = "EUR"\ntax = 7\ntype = { id = "adult" }\nprices = { Hall = 30 }',
-  policy:
-    'bank_transfer = { account_holder = "Hall", iban = "DE89370400440532013000", pay_within = "7 days" }',
+  prices: 'currency = "EUR"\ntax = 7\ntype = { id = "adult" }\nprices = { Hall = 30 }',
+  policy: 'bank_transfer = { account_holder = "Hall", iban = "DE89370400440532013000", pay_within = "7 days" }',
   top: 'organiser = "Playhouse"',
 };
 
@@ -34,14 +32,10 @@ test("a gift card is bought online, and pays in parts for other events", async (
   const cluster = await Cluster.start();
   t.after(() => cluster.stop());
   const [node] = cluster.nodes;
-  const [first, second] = [
-    await cluster.event(SHOW),
-    await cluster.event(SHOW),
-  ];
+  const [first, second] = [await cluster.event(SHOW), await cluster.event(SHOW)];
   const page = await tab(t, { node });
   const dialog = page.locator("dialog[open]");
-  const visitor = () =>
-    tab(t, { node, key: null, origins: [cluster.shop, cluster.provider.url] });
+  const visitor = () => tab(t, { node, key: null, origins: [cluster.shop, cluster.provider.url] });
 
   await go(page, "#/gift-cards");
   await press(page, "Sell gift cards");
@@ -61,10 +55,7 @@ test("a gift card is bought online, and pays in parts for other events", async (
   await pay(shop, /50\.00/);
   await picture(shop, "gift-cards-order");
   const [code] = CODE.exec(await shop.innerText("main"));
-  assert.doesNotMatch(
-    (await cluster.email(EMAIL, new RegExp(code))).all,
-    /at the entrance/,
-  );
+  assert.doesNotMatch((await cluster.email(EMAIL, new RegExp(code))).all, /at the entrance/);
   await press(shop, "Check balance");
   await shop.getByText("Balance: 50.00 EUR").waitFor();
   await picture(shop, "gift-cards-balance");
@@ -109,10 +100,7 @@ test("a gift card is bought online, and pays in parts for other events", async (
   await page.locator("summary", { hasText: "Gift voucher" }).click();
   await page.getByLabel("Gift voucher").fill(code);
   await page.getByLabel("Cash received").fill("10");
-  const [sold] = await Promise.all([
-    page.waitForResponse(/counter\/orders/),
-    press(page, "Sell 1 ticket · €10.00"),
-  ]);
+  const [sold] = await Promise.all([page.waitForResponse(/counter\/orders/), press(page, "Sell 1 ticket · €10.00")]);
   await go(page, `#/events/${first}/orders/${(await sold.json()).order_id}`);
   await press(page, "Credit to a gift card");
   await dialog.locator("[name=reason]").fill("ill");
@@ -132,10 +120,7 @@ test("a gift card is bought online, and pays in parts for other events", async (
   await page.getByText("Blocked").waitFor();
 
   await page.getByRole("link", { name: "Sell at the counter" }).click();
-  await page
-    .getByRole("button", { name: /€25/ })
-    .last()
-    .click();
+  await page.getByRole("button", { name: /€25/ }).last().click();
   await press(page, /Sell 1 ticket/);
   await page.locator(".ticket", { hasText: CODE }).waitFor();
   await inspect(page, "gift-cards-counter");

@@ -115,7 +115,7 @@ export function openUploadDialog(page, organiser) {
 
   file.addEventListener("change", () => {
     step.reset();
-    void preview();
+    preview();
   });
   const dateOrders = [
     ["", t("payments.dates.detect")],
