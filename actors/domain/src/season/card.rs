@@ -185,8 +185,14 @@ impl Sale {
         );
         let known = self.extensions.season_cards.issuers.get(&first);
         if known.is_none_or(|it| !it.peers.is_superset(&others)) {
+            // Season tickets from before the upgrade get codes from the same key, so their events need it too.
+            let all = self.seasons.iter().flat_map(|it| it.all());
+            let sold =
+                all.filter(|(_, it)| it.is_coordinator() && it.standing == SeasonStatus::Sold);
+            let earlier = BTreeSet::from_iter(sold.flat_map(|(_, it)| it.others.clone()));
             let issuer = self.issuer_mut(first);
             issuer.is_local = true;
+            issuer.peers.extend(earlier);
             issuer.peers.extend(others);
             self.send_season_key();
         }
