@@ -23,6 +23,7 @@ FORBIDDEN = {
     "onsale-client": {"actors", "cluster", "domain", "units"},
     "onsale-grpc": {"onsale-http", "onsale-admin"},
     "onsale-http": {"onsale-grpc"},
+    "onsale-locale": {"domain", "proto"},
 }
 
 ModulePath = tuple[str, ...]

@@ -66,6 +66,8 @@ pub enum Command {
     Setup(onsale::commands::setup::Args),
     /// Print a link for choosing a new password, and remove the account's second factor. Run it on the server.
     ResetSignIn(onsale::commands::setup::ResetArgs),
+    /// Print a template for a language file, or check language files.
+    Languages(onsale::commands::languages::Args),
 }
 
 impl Cli {
@@ -161,6 +163,7 @@ impl Command {
             Command::Serve(args) => onsale::commands::serve::run(args),
             Command::Setup(args) => onsale::commands::setup::run(args),
             Command::ResetSignIn(args) => onsale::commands::setup::reset_sign_in(args),
+            Command::Languages(args) => onsale::commands::languages::run(args),
             Command::Shop(args) => onsale::commands::shop::run(args),
             Command::Ctl(args) => ctl::run(*args),
             Command::Gate(args) => ctl::check_in::run(args),

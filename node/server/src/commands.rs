@@ -5,6 +5,8 @@ pub mod backup_source;
 pub mod certs;
 #[doc(hidden)]
 pub mod key_test;
+#[doc(hidden)]
+pub mod languages;
 mod recovery;
 pub mod restore;
 pub mod serve;

@@ -198,5 +198,5 @@ test("the email of a date exchange says that the old tickets are void, and what 
     messages.map((message) => message.replaceAll("=\r\n", "")).find((text) => text.includes("Wozzeck")),
   );
   assert.match(email, /gave back are no longer valid/);
-  assert.match(email, /including any fee: 2\.00 EUR/);
+  assert.match(email, /including any fee: €2\.00/);
 });

@@ -21,7 +21,7 @@ use crate::{Adapter, text};
 pub struct Config {
     /// Private hosts, addresses or CIDR ranges that may be called.
     pub inside: Vec<String>,
-    /// A directory of language files, such as `de.toml`, for emails and SMS.
+    /// A directory of language files, such as `it.ftl`, for the shop, messages and the console.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub languages_dir: String,
     /// Font files for PDF tickets, in order of preference.

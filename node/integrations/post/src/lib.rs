@@ -32,6 +32,8 @@ pub use endpoint::Endpoint;
 pub use guarded::{AddressGuard, guarded_agent};
 pub use mail_server::MailServer;
 #[doc(hidden)]
+pub use notice::CATALOGUE;
+#[doc(hidden)]
 pub use notice::EmailSection;
 pub use notice::{
     Attachment, Calendar, CalendarEntry, Details, Email, EventChange, IssueReason, Language,

@@ -10,7 +10,7 @@ mod wording;
 
 pub use calendar::{Calendar, CalendarEntry};
 pub use email::{Attachment, Email, EmailSection};
-pub use languages::{Language, Languages};
+pub use languages::{CATALOGUE, Language, Languages};
 
 /// A message to a buyer. Amounts and times are already formatted.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -323,6 +323,18 @@ impl Admin {
         &self.parts.courier
     }
 
+    /// Returns the languages in which this node writes to buyers.
+    #[doc(hidden)]
+    pub fn languages(&self) -> &onsale_locale::Languages {
+        self.dispatcher().resources().languages.locales()
+    }
+
+    /// Returns the operator's language files.
+    #[doc(hidden)]
+    pub fn translations(&self) -> &onsale_locale::Translations {
+        self.dispatcher().resources().languages.translations()
+    }
+
     pub fn metrics_need_key(&self) -> bool {
         self.parts.settings.metrics_need_key
     }

@@ -34,7 +34,7 @@ fn emails_follow_a_gift_a_resale_an_exchange_and_a_move() {
     let set_contact = |order_id, name| sale.set_contact(order_id, Some(contact(name)));
     let order_id = sale.buy_by_card(0, 4);
     set_contact(order_id.clone(), "ada");
-    assert!(wait_for_email("ada", "Your order").contains("4 × adult: 200.00 EUR"));
+    assert!(wait_for_email("ada", "Your order").contains("4 × Adult: €200.00"));
 
     // Ada gives her first ticket to Eve. A `place` is a ticket's position in the order, counted from 1.
     let gift = pb::GiveTicketRequest {
@@ -69,7 +69,7 @@ fn emails_follow_a_gift_a_resale_an_exchange_and_a_move() {
         ..Default::default()
     };
     rpc!(sale, AfterSale.offer_ticket, offer).unwrap();
-    assert!(wait_for_email("ada", "Ticket offered").contains("at 80.00 EUR"));
+    assert!(wait_for_email("ada", "Ticket offered").contains("at €80.00"));
 
     // After a postponement, each person gets only their own codes, and only the buyer gets the order's details.
     let in_days = |days: u64| {
@@ -96,10 +96,10 @@ fn emails_follow_a_gift_a_resale_an_exchange_and_a_move() {
     };
     let deal = sale.block_on(sale.shop.deal(pb::make_deal_request::Deal::Resale(resale)));
     set_contact(sale.pay(deal.payment), "bob");
-    assert!(wait_for_email("ada", "Ticket resold").contains("profit of 30.00 EUR"));
+    assert!(wait_for_email("ada", "Ticket resold").contains("profit of €30.00"));
     assert!(
         wait_for_email("bob", "Your resale ticket")
-            .contains("Resale premium: 30.00 EUR\nTotal: 80.00 EUR")
+            .contains("Resale premium: €30.00\nTotal: €80.00")
     );
 
     // Refund the third ticket, and exchange the fourth for the seat that this frees.

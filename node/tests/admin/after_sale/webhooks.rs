@@ -77,10 +77,10 @@ fn every_message_arrives_despite_receiver_failures() {
         (
             "mail",
             &[
-                "1 January 2099, 10:00 UTC",
+                "1 January 2099 at 10:00 UTC",
                 &bought.tickets[1].code,
                 "order.returned",
-                "1 June 2099, 19:30 UTC",
+                "1 June 2099 at 19:30 UTC",
             ][..],
         ),
         ("invoices", &["invoice.requested", "invoice.credited"]),

@@ -127,9 +127,15 @@ fn sms(notice: &Notice, wording: &Wording) -> String {
     } else if !reference.is_empty() {
         sentences.push(language.labelled(language.text(label), reference));
     }
-    let text = single_line(&language.paragraph(&sentences));
+    let text = without_typography(&single_line(&language.paragraph(&sentences)));
     match &wording.link {
         Some((_, link)) if link.len() <= SMS_LINK_BYTES_MAX => format!("{text} {link}"),
         _ => text,
     }
+}
+
+/// Replaces typographic spaces and apostrophes. One character outside GSM-7 halves the room in an SMS.
+fn without_typography(text: &str) -> String {
+    text.replace(['\u{a0}', '\u{202f}', '\u{2009}'], " ")
+        .replace('’', "'")
 }

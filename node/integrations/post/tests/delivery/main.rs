@@ -47,7 +47,7 @@ fn message() -> Notification {
         notice: Some(Notice {
             to: "ada@buyer.example".into(),
             name: "Ada".into(),
-            language: "fr".into(),
+            language: "it".into(),
             event: "Aida".into(),
             order: "7".into(),
             details: post::Details::default(),

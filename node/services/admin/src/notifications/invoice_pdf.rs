@@ -5,7 +5,7 @@ use domain::invoicing::{Document, Source};
 use domain::organiser::invoices::Record;
 use onsale_api::privacy::Person;
 use onsale_api::time_zone::Zone;
-use onsale_reports::decimal;
+use onsale_locale::DateStyle;
 use post::Language;
 use tickets::pdf::Invoice;
 
@@ -65,7 +65,7 @@ impl Writer<'_> {
         for (rate_ppm, it) in amounts.by_rate() {
             for (key, amount) in [("net", it.gross - it.tax), ("tax", it.tax)] {
                 totals.push((
-                    format!("{} ({})", self.text(key), percent(rate_ppm)),
+                    format!("{} ({})", self.text(key), self.percent(rate_ppm)),
                     self.money(amount),
                 ));
             }
@@ -145,7 +145,7 @@ impl Writer<'_> {
             description,
             quantity.to_string(),
             unit_price,
-            percent(line.rate_ppm),
+            self.percent(line.rate_ppm),
             self.money(line.amount),
         ])
     }
@@ -215,15 +215,21 @@ impl Writer<'_> {
 
     fn money(&self, amount: i64) -> String {
         let heading = &self.document.heading;
-        format!("{} {}", decimal(amount, heading.decimals), heading.currency)
+        let number = self
+            .language
+            .locale()
+            .decimal(amount, heading.decimals.into());
+        // An accountant abroad needs the currency's code, because many currencies share a sign.
+        format!("{number} {}", heading.currency)
     }
 
     fn date(&self, at_ms: u64) -> String {
         let zone = Zone::find(&self.document.heading.time_zone).unwrap_or_default();
-        zone.civil(at_ms as i64).date().to_string()
+        let at = zone.civil(at_ms as i64);
+        self.language.locale().date(DateStyle::Date, at)
     }
-}
 
-fn percent(rate_ppm: u32) -> String {
-    format!("{}%", f64::from(rate_ppm) / 10_000.0)
+    fn percent(&self, rate_ppm: u32) -> String {
+        format!("{}%", self.language.locale().percentage(rate_ppm))
+    }
 }

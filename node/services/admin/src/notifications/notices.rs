@@ -144,7 +144,7 @@ impl Writer<'_> {
                 } else {
                     status
                 };
-                let mut about = reversals::notice(reversal, self.currency(), status);
+                let mut about = reversals::notice(reversal, &|amount| self.amount(amount), status);
                 // The sale records a bank transfer as a provider's payment, but the buyer needs its real name.
                 if self.facts.is_bank_transfer
                     && let NoticeKind::Reversal { refunds, .. } = &mut about

@@ -2,7 +2,6 @@
 //! tickets, and where the money went.
 
 use domain::after_sale::{EventStatus, Reversal, ReversalReason};
-use onsale_api::ledger::format_amount;
 use post::{NoticeKind, PayloadKind, RefundMethod, TicketOutcome};
 use serde_json::{Value, json};
 
@@ -46,7 +45,11 @@ pub fn describe(data: &mut Value, reversal: &Reversal) {
     data["reason"] = json!(crate::order_details::reason_name(reversal.reason));
 }
 
-pub fn notice(reversal: &Reversal, currency: &str, status: EventStatus) -> NoticeKind {
+pub fn notice(
+    reversal: &Reversal,
+    money: &dyn Fn(i64) -> String,
+    status: EventStatus,
+) -> NoticeKind {
     let voucher = if status == EventStatus::Cancelled {
         RefundMethod::VoucherPayout
     } else {
@@ -61,12 +64,12 @@ pub fn notice(reversal: &Reversal, currency: &str, status: EventStatus) -> Notic
     ];
     let parts = parts.into_iter().filter(|(_, amount)| *amount > 0);
     let resold = reversal.resale_profit.map(|profit| TicketOutcome::Resold {
-        profit: (profit > 0).then(|| format_amount(profit, currency)),
+        profit: (profit > 0).then(|| money(profit)),
     });
     NoticeKind::Reversal {
-        amount: format_amount(reversal.amount(), currency),
+        amount: money(reversal.amount()),
         refunds: parts
-            .map(|(method, amount)| (method, format_amount(amount, currency)))
+            .map(|(method, amount)| (method, money(amount)))
             .collect(),
         tickets: match reversal.reason {
             ReversalReason::Goodwill => TicketOutcome::Unchanged,

@@ -7,7 +7,6 @@ use std::time::Duration;
 use anyhow::{Context as _, anyhow, ensure};
 use domain::basket::Basket;
 use domain::ids::{OrderId, SaleId};
-use onsale_api::ledger::format_amount;
 use onsale_api::rejection::explanation;
 use onsale_engine::performance::Performance;
 use onsale_engine::privacy::Decryptor;
@@ -170,7 +169,7 @@ impl Sections {
 }
 
 /// Names a basket's other events in an email of its first, and gives a confirmation the total of all.
-pub fn describe(notice: &mut Notice, basket: &Basket, router: &ClusterRouter) {
+pub fn describe(notice: &mut Notice, basket: &Basket, router: &ClusterRouter, is_sms: bool) {
     let language = notice.details.languages.find(&notice.language);
     // A confirmation has the tickets' own times, which for a trip or a time slot differ from the event's start.
     let is_unpaid = matches!(notice.about, NoticeKind::SlowPayment { .. });
@@ -188,6 +187,11 @@ pub fn describe(notice: &mut Notice, basket: &Basket, router: &ClusterRouter) {
     );
     notice.details.remarks.insert(0, remark);
     if let NoticeKind::Order { total, .. } = &mut notice.about {
-        *total = format_amount(basket.total().amount, basket.total().currency());
+        let sum = basket.total();
+        *total = if is_sms {
+            language.money_for_sms(sum.amount, sum.currency())
+        } else {
+            language.money(sum.amount, sum.currency())
+        };
     }
 }

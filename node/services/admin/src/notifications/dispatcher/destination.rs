@@ -246,7 +246,8 @@ impl Destination {
             };
         drop(render_permit);
         if let (Some(notice), Some(basket)) = (&mut message.notice, &draft.basket) {
-            basket::describe(notice, basket, &event.router);
+            let is_sms = self.config.carries == PayloadKind::Sms;
+            basket::describe(notice, basket, &event.router, is_sms);
         }
         let receipt = self
             .adapter

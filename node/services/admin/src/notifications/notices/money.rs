@@ -2,11 +2,10 @@
 
 use domain::policy::RefundTier;
 use domain::price::WHOLE_PPM;
-use onsale_api::ledger::format_amount;
 use post::PriceLine;
 
-use super::Writer;
 use super::facts::{Bill, Terms};
+use super::{Format, Writer};
 
 impl Writer<'_> {
     pub(super) fn bill(&self) -> Option<&Bill> {
@@ -18,7 +17,23 @@ impl Writer<'_> {
     }
 
     pub(super) fn amount(&self, amount: i64) -> String {
-        format_amount(amount, self.currency())
+        self.money(amount, self.currency())
+    }
+
+    pub(super) fn money(&self, amount: i64, currency: &str) -> String {
+        match self.format {
+            Format::Sms => self.language.money_for_sms(amount, currency),
+            Format::Email | Format::Text => self.language.money(amount, currency),
+        }
+    }
+
+    /// Like `ticket_price`, but with the currency's code if no font has its sign.
+    pub(super) fn printed_price(&self, price: i64) -> String {
+        let (text, amount) = (self.ticket_price(price), self.amount(price));
+        if self.context.resources.printer.can_print(&amount) {
+            return text;
+        }
+        text.replace(&amount, &self.language.money_with_code(price, self.currency()))
     }
 
     /// Formats a ticket's price, and says so if tax is added to it.

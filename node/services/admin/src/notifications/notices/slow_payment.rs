@@ -4,7 +4,6 @@ use domain::after_sale::SlowPaymentStage;
 use domain::ids::OrderId;
 use domain::policy::BankAccount;
 use domain::{Money, Sale};
-use onsale_api::ledger::format_amount;
 use post::{EventChange, NoticeKind};
 
 use super::Writer;
@@ -113,7 +112,7 @@ impl Writer<'_> {
             (Failed, None) if payment.until_ms.is_some() => ("debit_failed", None),
             (Failed, None) => ("debit_failed_late", None),
         };
-        let amount = format_amount(payment.due.amount, payment.due.currency());
+        let amount = self.money(payment.due.amount, payment.due.currency());
         let rows = payable.into_iter().flat_map(|(account, reference)| {
             [
                 ("bank.amount", amount.clone()),

@@ -205,14 +205,14 @@ fn samples() -> Vec<(&'static str, Facts, &'static str)> {
     let rescheduling = facts(Occasion::Moved, 1);
     let cancellation = facts(Occasion::Cancelled, 0);
     vec![
-        ("confirmation", confirmation, "The total is 94.00 EUR"),
+        ("confirmation", confirmation, "The total is €94.00"),
         ("named", issued(IssueReason::Named), "now has a name"),
         ("season", issued(IssueReason::Season), "season ticket"),
         ("exchange", issued(IssueReason::Exchange), "Your exchange"),
         ("reissue", reissue, "old code no longer works"),
         ("gift-given", gift_sent, "(Stalls, Row 6, Seat 18)"),
         ("gift-received", gift_received, "been given a ticket"),
-        ("resale-offered", offer, "at 40.00 EUR"),
+        ("resale-offered", offer, "at €40.00"),
         ("resale-withdrawn", withdrawal, "no longer for sale"),
         ("resale-bought", resale_purchase, "bought a resale ticket"),
         ("resale-sold", resale, "profit of 5.00"),
@@ -274,7 +274,7 @@ fn email_samples_say_what_happened_and_when() {
             previous_venue: (name == "new-venue").then(|| "Town Hall".into()),
         });
         let languages = [
-            ("en", "1 Mar 2031 19:30", "on its way", "refund"),
+            ("en", "1 Mar 2031, 19:30", "on its way", "refund"),
             ("zh-CN", "2031年3月1日 19:30", "正在原路", "退款"),
         ];
         for (tag, date, under_way, refund) in languages {
@@ -288,7 +288,7 @@ fn email_samples_say_what_happened_and_when() {
                 let is_under_way = name == "refund-provider";
                 assert_eq!(text.contains(under_way), is_under_way, "{text}");
                 assert!(name != "chargeback" || !text.contains(refund), "{text}");
-                assert!(facts.purchase.is_some() || !text.contains("EUR"), "{text}");
+                assert!(facts.purchase.is_some() || !text.contains('€'), "{text}");
             }
             let (files, has_codes) = (&email.attachments, facts.occasion.has_codes());
             let has_pdf = files.iter().any(|file| file.bytes.starts_with(b"%PDF"));
@@ -309,7 +309,7 @@ fn slow_payment_notices_have_bank_details_only_while_money_is_expected() {
     };
     let (context, week_ms) = (context(), Some(NOW_MS + 7 * DAY_MS));
     for (name, stage, until_ms, words) in [
-        ("transfer", Started, week_ms, "Please transfer 94.00 EUR"),
+        ("transfer", Started, week_ms, "Please transfer €94.00"),
         ("transfer-reminder", Reminder, week_ms, "6 Feb"),
         ("transfer-underpaid", Underpaid, week_ms, "remaining 94.00"),
         ("transfer-lapsed", Lapsed, week_ms, "do not transfer"),
@@ -357,16 +357,30 @@ fn confirmation_has_seats_price_and_open_refund_tiers() {
     let (facts, context) = (facts(Occasion::Confirmation, 2), context());
     let text = email_as(Format::Text, &facts).text;
     for words in [
-        "Twelfth Night\nSaturday, 1 March 2031, 19:30\nThe Playhouse\n",
+        "Twelfth Night\nSaturday, 1 March 2031 at 19:30\nThe Playhouse\n",
         "2. Stalls, Row 6, Seat 19\n   Ticket type: Adult\n   Ticket number: 42-2-",
-        "2 × Adult: 90.00 EUR\nBooking fee: 4.00 EUR\nTotal: 94.00 EUR\nTax included: 6.52 EUR\n",
-        "Refund terms\nUntil 22 Feb 2031 19:30: refund of 80% of the ticket price.\n",
+        "2 × Adult: €90.00\nBooking fee: €4.00\nTotal: €94.00\nTax included: €6.52\n",
+        "Refund terms\nUntil 22 Feb 2031, 19:30: refund of 80% of the ticket price.\n",
         "Booking fees are not refunded.",
     ] {
         assert!(text.contains(words), "{words} is not in {text}");
     }
     let sms = write(&facts, &context, &Person::default(), Format::Sms).sms();
+    // In GSM-7, the euro sign takes the room of two characters.
+    let sms = sms.replace('€', "__");
     assert!(sms.is_ascii() && sms.len() <= 160, "{sms}");
+}
+
+#[test]
+fn amounts_follow_the_language_and_keep_an_sms_in_gsm_7() {
+    let (facts, context) = (facts(Occasion::Confirmation, 2), context());
+    let notice = |format| write(&facts, &context, &recipient("de-AT"), format);
+    let (text, sms) = (notice(Format::Text).email().text, notice(Format::Sms).sms());
+    assert!(text.contains("94,00\u{a0}€"), "{text}");
+    assert!(text.contains("Samstag, 1. März 2031"), "{text}");
+    assert!(sms.contains("94,00 €"), "{sms}");
+    let english = context.resources.languages.find("en");
+    assert_eq!(english.money_for_sms(150_000, "INR"), "1,500.00 INR");
 }
 
 #[test]
@@ -419,7 +433,7 @@ fn exchange_names_what_was_charged() {
     let purchase = facts.purchase.as_mut().unwrap();
     purchase.bill.as_mut().unwrap().for_exchange = 200;
     let text = email_as(Format::Text, &facts).text;
-    assert!(text.contains("including any fee: 2.00 EUR"), "{text}");
+    assert!(text.contains("including any fee: €2.00"), "{text}");
 }
 
 #[test]
@@ -429,8 +443,8 @@ fn slot_ticket_has_its_own_time() {
     let terms = Arc::make_mut(&mut facts.tickets[0].terms);
     (terms.own_start_ms, terms.entry_ms) = (Some(slot_ms), [(slot_ms, slot_ms + HOUR_MS)].into());
     let email = email_as(Format::Email, &facts);
-    assert_eq!(email.subject, "Your order: Twelfth Night, 9 Jun 2031 20:30");
-    assert!(email.text.contains("Entry: 9 Jun 2031 20:30 – 21:30"));
+    assert_eq!(email.subject, "Your order: Twelfth Night, 9 Jun 2031, 20:30");
+    assert!(email.text.contains("Entry: 9 Jun 2031, 20:30 – 21:30"));
     assert!(!email.text.contains("March"));
     assert!(calendar(&email).contains("DTSTART:20310609T183000Z"));
 
@@ -446,7 +460,7 @@ fn pass_keeps_the_first_day_beside_a_later_day_ticket() {
     Arc::make_mut(&mut facts.tickets[0].terms).is_pass = true;
     Arc::make_mut(&mut facts.tickets[1].terms).own_start_ms = Some(START_MS + DAY_MS);
     let email = email_as(Format::Text, &facts);
-    assert_eq!(email.subject, "Your order: Twelfth Night, 1 Mar 2031 19:30");
+    assert_eq!(email.subject, "Your order: Twelfth Night, 1 Mar 2031, 19:30");
 }
 
 #[test]

@@ -83,17 +83,9 @@ impl Writer<'_> {
         }
         let resources = &self.context.resources;
         // These texts stand in for the language's script when checking the fonts.
-        let samples = [
-            "label.type",
-            "seat.row",
-            "names.weekdays",
-            "names.months",
-            "terms.later",
-        ];
-        if samples
-            .iter()
-            .all(|key| resources.printer.can_print(self.language.text(key)))
-        {
+        let date = self.time(0);
+        let samples = ["label.type", "seat.row", "terms.later"].map(|key| self.language.text(key));
+        if resources.printer.can_print(&(samples.concat() + &date)) {
             return self.print();
         }
         Writer {
@@ -119,7 +111,7 @@ impl Writer<'_> {
             let ticket = self.ticket(item);
             let mut details = ticket.details;
             if let Some(price) = item.price.filter(|_| has_prices) {
-                details.push(self.detail("label.price", self.ticket_price(price)));
+                details.push(self.detail("label.price", self.printed_price(price)));
             }
             details.push(self.detail("label.order", self.order_number()));
             pdf::Ticket {

@@ -1,0 +1,78 @@
+//! The languages in which a catalogue can be read, and the choice of one for a reader.
+
+use std::sync::Arc;
+
+use crate::catalogue::{COMMON, Catalogue};
+use crate::language::Language;
+use crate::tag::{self, ENGLISH, canonical_tag, weighted};
+use crate::translations::Translations;
+
+/// The built-in languages of a catalogue, and all of the operator's. Cloning is cheap.
+///
+/// A reader's tag only ever selects one of them, so no request can add a formatter.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Languages(Arc<[Language]>);
+
+impl Default for Languages {
+    fn default() -> Languages {
+        Languages::new(&COMMON, &Translations::default())
+    }
+}
+
+impl Languages {
+    pub fn new(catalogue: &'static Catalogue, translations: &Translations) -> Languages {
+        let mut tags = vec![ENGLISH];
+        tags.extend(catalogue.tags());
+        tags.extend(translations.0.iter().map(|file| file.tag.as_str()));
+        tags.sort_by_key(|tag| (*tag != ENGLISH, *tag));
+        tags.dedup();
+        let all = tags
+            .into_iter()
+            .map(|tag| Language::new(tag, catalogue, translations));
+        Languages(all.collect())
+    }
+
+    /// Returns English, and then the others in the order of their tags.
+    pub fn all(&self) -> &[Language] {
+        &self.0
+    }
+
+    /// Returns the language with exactly this tag, in any spelling.
+    pub fn get(&self, tag: &str) -> Option<&Language> {
+        let tag = canonical_tag(tag)?;
+        self.0.iter().find(|language| language.tag() == tag)
+    }
+
+    /// Returns the language with this tag or a shorter form of it, such as `de` for `de-AT`.
+    pub fn closest(&self, tag: &str) -> Option<&Language> {
+        tag::with_parents(tag).find_map(|tag| self.get(tag))
+    }
+
+    /// Returns the closest language, or else English.
+    pub fn find(&self, tag: &str) -> &Language {
+        self.closest(tag).unwrap_or(&self.0[0])
+    }
+
+    /// Returns the best offered language for an `Accept-Language` header. Another region is better than another
+    /// language.
+    pub fn negotiate(
+        &self,
+        header: &str,
+        is_offered: &dyn Fn(&Language) -> bool,
+    ) -> Option<&Language> {
+        let mut best = (None, 0.0);
+        for (tag, weight) in weighted(header) {
+            let closest = tag::with_parents(tag).filter_map(|tag| self.get(tag));
+            let siblings = self
+                .0
+                .iter()
+                .filter(|it| tag::base(it.tag()).eq_ignore_ascii_case(tag::base(tag)));
+            if weight > best.1
+                && let Some(language) = closest.chain(siblings).find(|it| is_offered(it))
+            {
+                best = (Some(language), weight);
+            }
+        }
+        best.0
+    }
+}

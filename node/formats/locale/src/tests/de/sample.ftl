@@ -1,0 +1,4 @@
+### Incomplete on purpose.
+
+sample-title = Karten
+sample-hello = Hallo
