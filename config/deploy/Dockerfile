@@ -27,9 +27,11 @@ RUN mkdir -p /empty/onsale
 # The fonts of PDF tickets, with their licences. The run image has no package manager.
 FROM ${BUILD_IMAGE} AS fonts
 WORKDIR /fonts
-RUN apt-get update && apt-get download fonts-dejavu-core fonts-wqy-microhei \
+RUN apt-get update && apt-get download fonts-dejavu-core fonts-noto-cjk fonts-noto-core \
     && dpkg-deb --extract fonts-dejavu-core_*.deb . \
-    && dpkg-deb --extract fonts-wqy-microhei_*.deb . \
+    && dpkg-deb --extract fonts-noto-cjk_*.deb . \
+    && dpkg-deb --extract fonts-noto-core_*.deb . \
+    && rm usr/share/fonts/opentype/noto/NotoSerifCJK-* \
     && rm -rf /var/lib/apt/lists/*
 
 FROM ${RUN_IMAGE}

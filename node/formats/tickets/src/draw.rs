@@ -63,9 +63,19 @@ pub(crate) fn modules(code: &str) -> Option<(usize, Vec<Color>)> {
 
 /// Encodes a square greyscale PNG from rows that each start with their filter type.
 pub(crate) fn grey_png(side: u32, bit_depth: u8, rows: &[u8]) -> Vec<u8> {
-    let side = side.to_be_bytes();
-    // Width, height and depth, then zeros for greyscale, standard compression and filtering, and no interlacing.
-    let header = [&side[..], &side, &[bit_depth, 0, 0, 0, 0]].concat();
+    encode_png((side, side), [bit_depth, 0], rows)
+}
+
+/// Encodes a PNG whose `format` is the bit depth and the colour type.
+pub(crate) fn encode_png((width, height): (u32, u32), format: [u8; 2], rows: &[u8]) -> Vec<u8> {
+    // The zeros select standard compression and filtering, and no interlacing.
+    let header = [
+        &width.to_be_bytes()[..],
+        &height.to_be_bytes(),
+        &format,
+        &[0; 3],
+    ]
+    .concat();
     let mut png = PNG_SIGNATURE.to_vec();
     for (kind, content) in [
         (b"IHDR", header),

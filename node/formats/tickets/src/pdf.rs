@@ -1,29 +1,46 @@
 //! PDF tickets, one on each A4 page. The caller supplies every text, already translated.
 //!
-//! `fonts` finds font files, `glyphs` selects and embeds their characters, and `subsets` caches what it embeds. `text`
-//! breaks lines, and `page`, `badges` and `invoice` are the layouts.
+//! ```text
+//! page, badges, invoice   the layouts, with `logo` and `stencil` for pictures
+//!   text                  breaks lines
+//!     glyphs              shapes paragraphs; `fallback` handles what no font has
+//!       fonts             chooses by `ranking` among the installed `faces`, and loads a `font`
+//!       subset            embeds the glyphs that were used, as `cff`
+//! ```
 
 mod badges;
+mod cff;
+mod faces;
+mod fallback;
+mod font;
 mod fonts;
 mod glyphs;
 mod invoice;
 mod logo;
 mod page;
-mod subsets;
+mod ranking;
+mod stencil;
+mod subset;
+#[cfg(test)]
+mod tests;
 mod text;
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use pdf_writer::{Filter, Name, Pdf, Rect, Ref, TextStr};
 
 #[doc(hidden)]
 pub use self::badges::Badge;
+use self::fallback::MissingScripts;
 pub use self::fonts::{FontError, Fonts};
 use self::glyphs::Glyphs;
 #[doc(hidden)]
 pub use self::invoice::Invoice;
 pub use self::logo::Logo;
+use self::page::Sheet;
+use self::ranking::Forms;
 use crate::draw::zlib;
 
 const CACHED_LOGOS_MAX: usize = 32;
@@ -62,6 +79,7 @@ pub struct Ticket {
 #[derive(Default)]
 pub struct Printer {
     fonts: Fonts,
+    missing: MissingScripts,
     logos: Mutex<VecDeque<(Vec<u8>, Arc<Logo>)>>,
 }
 
@@ -69,18 +87,34 @@ impl Printer {
     pub fn new(fonts: Fonts) -> Printer {
         Printer {
             fonts,
-            logos: Mutex::default(),
+            ..Printer::default()
         }
     }
 
-    /// Returns whether the fonts have every character of a text, and its script is legible without shaping.
+    /// Returns whether the fonts have every character of a text.
     pub fn can_print(&self, text: &str) -> bool {
-        let glyphs = Glyphs::new(&self.fonts);
-        // From Arabic to Sinhala; Tibetan and Myanmar; Khmer and Mongolian.
-        let needs_shaping = |character: char| matches!(character, '\u{600}'..='\u{dff}' | '\u{f00}'..='\u{109f}' | '\u{1780}'..='\u{18af}');
-        text::clean(text)
-            .chars()
-            .all(|character| glyphs.has(character) && !needs_shaping(character))
+        if text.is_ascii() {
+            return true;
+        }
+        self.fonts.refresh(fonts::LISTING_AGE_MAX);
+        let is_lost =
+            |it: &char| !glyphs::is_invisible(*it) && fallback::loses(*it) && !self.fonts.has(*it);
+        let lost = text::clean(text).chars().find(is_lost);
+        // The caller will leave the text out, which staff should know as well.
+        lost.inspect(|it| self.missing.record(*it)).is_none()
+    }
+
+    /// Returns the names of the scripts that PDFs needed recently, and that still have no font. It reads directories.
+    #[doc(hidden)]
+    pub fn missing_scripts(&self) -> Vec<String> {
+        self.missing.check(&self.fonts)
+    }
+
+    /// Returns a logo that has an EXIF orientation as an upright PNG with its width and height. Some email programs
+    /// ignore the orientation.
+    #[doc(hidden)]
+    pub fn upright_logo(&self, file: &[u8]) -> Option<(Vec<u8>, u32, u32)> {
+        self.logo(file)?.upright_png.clone()
     }
 
     /// Returns the PDF. The same document and fonts always give the same bytes.
@@ -104,7 +138,17 @@ impl Printer {
 
     #[doc(hidden)]
     pub fn print_badges(&self, title: &str, all: &[Badge]) -> Vec<u8> {
-        self.render(&Document::default(), Some(title), None, &|at, glyphs| {
+        // Badges have no language, but a title with kana shows how the names should look.
+        let language = if Forms::of_text(title) == Forms::Japanese {
+            "ja"
+        } else {
+            ""
+        };
+        let document = Document {
+            language,
+            ..Document::default()
+        };
+        self.render(&document, Some(title), None, &|at, glyphs| {
             Some(badges::draw(
                 title,
                 all.chunks(badges::PER_PAGE).nth(at)?,
@@ -132,15 +176,23 @@ impl Printer {
         logo: Option<&Logo>,
         draw: DrawPage<'_>,
     ) -> Vec<u8> {
-        write(document, title, &self.fonts, logo, draw)
-            // If a font is damaged, fall back to Helvetica so that the buyer still gets a ticket.
-            .or_else(|_| write(document, title, &Fonts::default(), logo, draw))
-            .expect("only embedding a font can fail")
+        let attempt = |fonts: &Fonts| {
+            let mut glyphs = Glyphs::new(fonts, document.language);
+            let pdf = write(document, title, &mut glyphs, logo, draw);
+            (pdf, glyphs.missing)
+        };
+        // Any installed file meets any typed name here. If a font library panics, the buyer still gets a ticket.
+        let (pdf, missing) = catch_unwind(AssertUnwindSafe(|| attempt(&self.fonts)))
+            .unwrap_or_else(|_| attempt(&Fonts::default()));
+        for character in missing {
+            self.missing.record(character);
+        }
+        pdf
     }
 
     fn logo(&self, file: &[u8]) -> Option<Arc<Logo>> {
         // Decoding under the lock keeps at most one full-size picture in memory.
-        let mut logos = self.logos.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut logos = lock(&self.logos);
         if let Some((_, logo)) = logos.iter().find(|(key, _)| key.as_slice() == file) {
             return Some(Arc::clone(logo));
         }
@@ -151,29 +203,43 @@ impl Printer {
     }
 }
 
-/// Returns the content stream of the page with an index, or `None` after the last.
-type DrawPage<'a> = &'a dyn Fn(usize, &mut Glyphs<'_>) -> Option<Vec<u8>>;
+/// Locks a cache, which a panic in another thread leaves usable.
+fn lock<T>(cache: &Mutex<T>) -> MutexGuard<'_, T> {
+    cache.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Draws the page with an index, or returns `None` after the last.
+type DrawPage<'a> = &'a dyn Fn(usize, &mut Glyphs<'_>) -> Option<Sheet>;
 
 fn write(
     document: &Document<'_>,
     title: Option<&str>,
-    fonts: &Fonts,
+    glyphs: &mut Glyphs<'_>,
     logo: Option<&Logo>,
     draw: DrawPage<'_>,
-) -> Result<Vec<u8>, subsetter::Error> {
+) -> Vec<u8> {
     let (mut pdf, mut next) = (Pdf::new(), Ref::new(1));
-    let [catalog, tree, resources] = [(); 3].map(|()| next.bump());
-    let mut glyphs = Glyphs::new(fonts);
+    let [catalog, tree, font_list] = [(); 3].map(|()| next.bump());
+    let logo = logo.map(|logo| (page::LOGO, logo.embed(&mut pdf, &mut next)));
     let mut pages = Vec::new();
-    while let Some(stream) = draw(pages.len(), &mut glyphs) {
+    while let Some(sheet) = draw(pages.len(), glyphs) {
         let (id, content) = (next.bump(), next.bump());
-        pdf.stream(content, &zlib(&stream))
+        pdf.stream(content, &zlib(&sheet.content))
             .filter(Filter::FlateDecode);
+        let codes = sheet.codes.iter().enumerate();
+        let codes = Vec::from_iter(
+            codes.map(|(at, it)| (page::code_name(at), it.embed(&mut pdf, &mut next))),
+        );
         pdf.page(id)
             .parent(tree)
             .media_box(Rect::new(0.0, 0.0, page::WIDTH, page::HEIGHT))
             .contents(content)
-            .pair(Name(b"Resources"), resources);
+            .resources()
+            .pair(Name(b"Font"), font_list)
+            .insert(Name(b"XObject"))
+            .dict()
+            .pairs(codes.iter().map(|(name, id)| (Name(name.as_bytes()), *id)))
+            .pairs(logo);
         pages.push(id);
     }
     pdf.pages(tree).count(pages.len() as i32).kids(pages);
@@ -185,12 +251,8 @@ fn write(
             .title(TextStr(title))
             .author(TextStr(document.organiser));
     }
-    let fonts = glyphs.embed(&mut pdf, &mut next)?;
-    let logo = logo.map(|logo| (page::LOGO, logo.embed(&mut pdf, &mut next)));
-    let mut resources = pdf.indirect(resources).dict();
+    let fonts = glyphs.embed(&mut pdf, &mut next);
     let fonts = fonts.iter().map(|(name, id)| (Name(name.as_bytes()), *id));
-    resources.insert(Name(b"Font")).dict().pairs(fonts);
-    resources.insert(Name(b"XObject")).dict().pairs(logo);
-    drop(resources);
-    Ok(pdf.finish())
+    pdf.indirect(font_list).dict().pairs(fonts);
+    pdf.finish()
 }

@@ -1,10 +1,12 @@
 //! Identifies an uploaded picture by its content, without decoding its pixels.
 
+use std::io::Cursor;
+
 use imagesize::ImageType;
 
 const SIDE_MAX: usize = 8192;
 
-/// The type of a picture, and its size in pixels.
+/// The type of a picture, and its size in pixels when it is upright.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Picture {
     pub media_type: &'static str,
@@ -49,10 +51,60 @@ impl Picture {
         if size.width.max(size.height) > SIDE_MAX {
             return Err(PictureError::TooManyPixels(SIDE_MAX));
         }
+        let (width, height) = Orientation::of(file).size((size.width, size.height));
         Ok(Picture {
             media_type,
-            width: size.width as u32,
-            height: size.height as u32,
+            width: width as u32,
+            height: height as u32,
         })
+    }
+}
+
+/// How a picture's pixels must be turned and mirrored: the EXIF value from 1 to 8.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Orientation(u32);
+
+impl Orientation {
+    pub const UPRIGHT: Orientation = Orientation(1);
+
+    /// Reads it from a JPEG or PNG file. Most browsers ignore that of a WebP file.
+    pub fn of(file: &[u8]) -> Orientation {
+        let metadata = exif::Reader::new()
+            .continue_on_error(true)
+            .read_from_container(&mut Cursor::new(file))
+            .or_else(|error| error.distill_partial_result(drop));
+        let value = metadata.ok().and_then(|it| {
+            it.get_field(exif::Tag::Orientation, exif::In::PRIMARY)?
+                .value
+                .get_uint(0)
+        });
+        value
+            .filter(|it| (1..=8).contains(it) && !file.starts_with(b"RIFF"))
+            .map_or(Orientation::UPRIGHT, Orientation)
+    }
+
+    /// Converts a width and a height between the stored and the upright picture.
+    pub fn size(self, (width, height): (usize, usize)) -> (usize, usize) {
+        if self.0 >= 5 {
+            (height, width)
+        } else {
+            (width, height)
+        }
+    }
+
+    /// Returns the index at which a pixel of the upright picture is stored, given the stored size.
+    pub fn source(self, pixel: (usize, usize), (width, height): (usize, usize)) -> usize {
+        let (x, y) = self.size(pixel);
+        let x = if matches!(self.0, 2 | 3 | 7 | 8) {
+            width - 1 - x
+        } else {
+            x
+        };
+        let y = if matches!(self.0, 3 | 4 | 6 | 7) {
+            height - 1 - y
+        } else {
+            y
+        };
+        y * width + x
     }
 }

@@ -94,12 +94,57 @@ fn pdf_has_chinese_names_as_text_and_codes_that_scan() {
     let fonts = Fonts::load(&[]).unwrap();
     assert_eq!(fonts.warning(), None);
     let printer = Printer::new(fonts);
-    assert!(printer.can_print("门票 🎭") && !printer.can_print("تذكرة"));
+    assert!(printer.can_print("门票 🎭") && printer.can_print("تذكرة"));
     let pdf = printer.print(&document(None));
     let text = read_back(&pdf);
     assert!(text.contains("李雷"), "{text}");
     assert!(text.contains("Zoë Dvořák"), "{text}");
-    assert!(pdf.len() < 60_000, "{} bytes", pdf.len());
+    assert!(pdf.len() < 30_000, "{} bytes", pdf.len());
+}
+
+#[test]
+#[ignore = "external-tools: needs Poppler, fonts-noto-core and fonts-noto-cjk"]
+fn shaped_names_are_extracted_from_tickets_badges_and_invoices() {
+    let printer = Printer::new(Fonts::load(&[]).unwrap());
+    for (name, font) in [
+        ("الاسم الأوّل", "NotoSansArabic"),
+        ("परीक्षण कीर्ति", "NotoSansDevanagari"),
+        ("ชื่อ น้ำ", "NotoSansThai"),
+        ("直のテスト", "NotoSansCJKjp"),
+    ] {
+        let ticket = Document {
+            organiser: name,
+            tickets: vec![Ticket::default()],
+            ..Document::default()
+        };
+        let badge = tickets::pdf::Badge {
+            name: name.into(),
+            ..Default::default()
+        };
+        let mut invoice = tickets::pdf::Invoice::default();
+        invoice.parties[1][1] = name.into();
+        for pdf in [
+            printer.print(&ticket),
+            printer.print_badges("", &[badge]),
+            printer.print_invoice(&invoice),
+        ] {
+            let text = String::from_utf8(pipe("pdftotext - -", &pdf)).unwrap();
+            assert!(text.contains(name), "{text}");
+            assert!(String::from_utf8_lossy(&pdf).contains(font), "{font}");
+        }
+    }
+    assert!(printer.missing_scripts().is_empty());
+}
+
+#[test]
+#[ignore = "external-tools: needs Poppler and fonts-inter-variable"]
+fn variable_font_has_a_regular_and_a_bold_weight() {
+    let files = std::fs::read_dir("/usr/share/fonts/truetype/inter-vf").unwrap();
+    let file = files.map(|it| it.unwrap().path()).max().unwrap();
+    let pdf = Printer::new(Fonts::load(&[file]).unwrap()).print(&document(None));
+    read_back(&pdf);
+    let fonts = String::from_utf8(pipe("pdffonts -", &pdf)).unwrap();
+    assert_eq!(fonts.matches("+Inter").count(), 2, "{fonts}");
 }
 
 #[test]

@@ -83,3 +83,22 @@ fn answers_reach_the_door_until_a_gift_and_the_partner_until_erasure() {
     sale.ctl("privacy erase --mail ada@example.org");
     assert!(values().is_empty());
 }
+
+#[test]
+fn badge_with_a_character_that_no_font_has_raises_a_problem() {
+    let sale = TestSale::open(Config::default(), POLICY);
+    let order = uuid::Uuid::from_slice(&sale.buy_by_card(0, 1)).unwrap();
+    // This Han character is too rare for the fonts of any distribution.
+    sale.ctl(&format!(
+        "orders answers EVENT {order} --question company --value Looms\u{323ae}"
+    ));
+    let api = sale.local.api();
+    api.read(sale.event, "badges?question=company").unwrap();
+    let problems = until("the font is reported", || {
+        let call = crate::admin::client::ApiCall::new(&sale.local, "GET", "/v1/problems");
+        let response = call.send_to(&sale.local.nodes()[0].http_address);
+        Some(response.json().to_string()).filter(|it| it.contains("font_missing"))
+    });
+    assert!(problems.contains(r#"["Han"]"#) && problems.contains("fonts-noto-cjk"));
+    assert!(!problems.contains("Looms") && !problems.contains('\u{323ae}'));
+}

@@ -1,52 +1,26 @@
-//! Finds and reads font files: those of the configuration, then the system's.
+//! Finds the font for some characters: among those of the configuration, then among all that are installed.
 
-use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
-use std::sync::{Arc, LazyLock};
-use std::{env, fs};
+use std::collections::{BTreeMap, VecDeque};
+use std::path::PathBuf;
+use std::sync::{Arc, LazyLock, Mutex};
+use std::time::{Duration, Instant};
 
-use subsetter::GlyphRemapper;
-use ttf_parser::{Face, name_id};
+use read_fonts::model::Blob;
+use unicode_script::Script;
 
-use super::subsets::Subsets;
+use super::faces::{self, FILE_BYTES_MAX, Face, FontFile};
+use super::font::Font;
+use super::lock;
+use super::ranking::{Forms, Purpose, PurposeKey, rank};
 
-const FILE_BYTES_MAX: usize = 128 << 20;
+/// How long it may take until a newly installed font is used.
+pub(super) const LISTING_AGE_MAX: Duration = Duration::from_secs(10);
 
-/// The system's fonts by file name, in order of preference. Only the first that exists in each row is read, so a
-/// thousand installed fonts do not delay startup.
-const PREFERRED: [&[&str]; 5] = [
-    &[
-        "notosans-regular.ttf",
-        "liberationsans-regular.ttf",
-        "arial.ttf",
-    ],
-    &[
-        "notosans-bold.ttf",
-        "liberationsans-bold.ttf",
-        "arial bold.ttf",
-    ],
-    &["dejavusans.ttf"],
-    &["dejavusans-bold.ttf"],
-    &[
-        "wqy-microhei.ttc",
-        "notosanscjk-regular.ttc",
-        "notosanscjksc-regular.otf",
-        "sourcehansanssc-regular.otf",
-        "wqy-zenhei.ttc",
-        "droidsansfallbackfull.ttf",
-        "arial unicode.ttf",
-    ],
-];
-
-/// If no preferred font covers Chinese, this limits how many other large font files are tried.
-const CANDIDATES_MAX: usize = 16;
-const CHINESE_BYTES_MIN: u64 = 2 << 20;
-
-static SYSTEM: LazyLock<Vec<Arc<Font>>> = LazyLock::new(system_fonts);
+static SYSTEM: LazyLock<Fonts> = LazyLock::new(|| Fonts::new(&[], faces::system_directories()));
 
 /// Fonts in order of preference. The default has none, which leaves the Helvetica of every PDF viewer.
 #[derive(Clone, Default)]
-pub struct Fonts(pub(super) Vec<Arc<Font>>);
+pub struct Fonts(Arc<Mutex<Library>>);
 
 #[derive(Debug, thiserror::Error)]
 #[error("cannot use the font {}: {reason}. Specify a .ttf, .otf or .ttc file in notifications.fonts", path.display())]
@@ -55,116 +29,163 @@ pub struct FontError {
     reason: String,
 }
 
-pub(super) struct Font {
-    pub data: Vec<u8>,
-    /// The face's position in a collection.
-    pub index: u32,
-    pub name: String,
-    pub family: String,
-    pub subsets: Subsets,
+#[derive(Default)]
+struct Library {
+    configured: Vec<PathBuf>,
+    directories: Vec<PathBuf>,
+    listed_at: Option<Instant>,
+    files: Vec<FontFile>,
+    /// The faces of `files`. Those of the configuration come first.
+    faces: Vec<Arc<Face>>,
+    configured_faces: usize,
+    rankings: BTreeMap<PurposeKey, Vec<u32>>,
+    loaded: Loaded,
+}
+
+/// The files in memory, most recently used first. Together they have at most `FILE_BYTES_MAX`.
+#[derive(Default)]
+struct Loaded(VecDeque<LoadedFile>);
+
+struct LoadedFile {
+    file: FontFile,
+    content: Blob,
+    /// The fonts by their index in the file and their weight.
+    fonts: BTreeMap<(u32, u16), Option<Arc<Font>>>,
 }
 
 impl Fonts {
-    /// Reads the given files, and adds the system's fonts after them.
+    /// Checks the given files, which come before the system's fonts. A font is loaded when a PDF first needs it.
     pub fn load(files: &[PathBuf]) -> Result<Fonts, FontError> {
-        let mut fonts = Vec::new();
+        if files.is_empty() {
+            return Ok(SYSTEM.clone());
+        }
         for path in files {
-            fonts.push(Font::read(path).map_err(|reason| FontError {
+            let error = |reason: String| FontError {
                 path: path.clone(),
                 reason,
-            })?);
+            };
+            if FontFile::at(path).map_err(error)?.faces().is_empty() {
+                return Err(error("it is not a valid font, or has no outlines".into()));
+            }
         }
-        fonts.extend(SYSTEM.iter().cloned());
-        Ok(Fonts(fonts))
+        Ok(Fonts::new(files, faces::system_directories()))
+    }
+
+    pub(super) fn new(files: &[PathBuf], directories: Vec<PathBuf>) -> Fonts {
+        Fonts(Arc::new(Mutex::new(Library {
+            configured: files.to_vec(),
+            directories,
+            ..Library::default()
+        })))
     }
 
     /// Returns a warning for the operator if Chinese cannot be printed.
     pub fn warning(&self) -> Option<&'static str> {
-        let has_chinese = self.0.iter().any(|font| font.has_chinese());
-        (!has_chinese).then_some(
+        self.refresh(LISTING_AGE_MAX);
+        (!self.has('门')).then_some(
             "no font has Chinese characters, so PDF tickets show question marks instead. The tickets are still \
-             valid. Install a font such as fonts-wqy-microhei, or set notifications.fonts, and restart the node",
+             valid. Install a font such as fonts-noto-cjk, or set notifications.fonts",
         )
     }
-}
 
-impl Font {
-    fn read(path: &Path) -> Result<Arc<Font>, String> {
-        let data = units::file::read(path, FILE_BYTES_MAX).map_err(|error| error.to_string())?;
-        // Collections for East Asia start with the Japanese forms. Prefer Simplified Chinese.
-        let faces = ttf_parser::fonts_in_collection(&data).unwrap_or(1).min(64);
-        let is_simplified = |face: Face<'_>| name(&face, name_id::FAMILY).ends_with("SC");
-        let index = (0..faces).find(|index| Face::parse(&data, *index).is_ok_and(is_simplified));
-        let index = index.unwrap_or(0);
-        let face = Face::parse(&data, index)
-            .map_err(|error| format!("it is not a valid font ({error})"))?;
-        subsetter::subset(&data, index, &GlyphRemapper::new())
-            .map_err(|error| format!("it cannot be embedded in a PDF ({error})"))?;
-        let family = name(&face, name_id::FAMILY);
-        let name = name(&face, name_id::POST_SCRIPT_NAME);
-        Ok(Arc::new(Font {
-            data,
-            index,
-            name,
-            family,
-            subsets: Subsets::default(),
-        }))
-    }
-
-    pub fn face(&self) -> Face<'_> {
-        Face::parse(&self.data, self.index).expect("`Font::read` validated the face")
-    }
-
-    fn has_chinese(&self) -> bool {
-        let face = self.face();
-        "张门票".chars().all(|it| face.glyph_index(it).is_some())
-    }
-}
-
-fn name(face: &Face<'_>, id: u16) -> String {
-    let names = face.names().into_iter().filter(|name| name.name_id == id);
-    names
-        .filter_map(|name| name.to_string())
-        .find(|name| name.is_ascii())
-        .unwrap_or_default()
-}
-
-fn system_fonts() -> Vec<Arc<Font>> {
-    let shared = env::var_os("XDG_DATA_DIRS").filter(|paths| !paths.is_empty());
-    let shared = shared.unwrap_or_else(|| "/usr/local/share:/usr/share".into());
-    let user = env::var_os("HOME").map(|home| Path::new(&home).join(".local/share"));
-    let directories = user
-        .into_iter()
-        .chain(env::split_paths(&shared))
-        .map(|path| path.join("fonts"));
-    let mut files: BTreeMap<String, PathBuf> = BTreeMap::new();
-    for directory in
-        directories.chain(["/Library/Fonts", "/System/Library/Fonts"].map(PathBuf::from))
-    {
-        list(&directory, 4, &mut files);
-    }
-    let first = |names: &&[&str]| names.iter().find_map(|it| Font::read(files.get(*it)?).ok());
-    let mut fonts: Vec<_> = PREFERRED.iter().filter_map(first).collect();
-    if !fonts.iter().any(|font| font.has_chinese()) {
-        let other = files
-            .values()
-            .filter(|path| fs::metadata(path).is_ok_and(|file| file.len() >= CHINESE_BYTES_MIN))
-            .take(CANDIDATES_MAX)
-            .filter_map(|path| Font::read(path).ok())
-            .find(|font| font.has_chinese());
-        fonts.extend(other);
-    }
-    fonts
-}
-
-/// Collects the font files below a directory by their names in lower case.
-fn list(directory: &Path, depth: u8, files: &mut BTreeMap<String, PathBuf>) {
-    for entry in fs::read_dir(directory).into_iter().flatten().flatten() {
-        let name = entry.file_name().to_string_lossy().to_lowercase();
-        if [".ttf", ".otf", ".ttc"].iter().any(|it| name.ends_with(it)) {
-            files.entry(name).or_insert_with(|| entry.path());
-        } else if depth > 0 {
-            list(&entry.path(), depth - 1, files);
+    /// Looks for added, changed and removed files, unless that was done within `age_max`.
+    pub(super) fn refresh(&self, age_max: Duration) {
+        let mut library = lock(&self.0);
+        if library.listed_at.is_none_or(|it| it.elapsed() >= age_max) {
+            library.list();
+            library.listed_at = Some(Instant::now());
         }
+    }
+
+    pub(super) fn has(&self, character: char) -> bool {
+        let purpose = Purpose {
+            script: Script::from(character),
+            forms: Forms::Simplified,
+            bold: false,
+        };
+        self.find(&[character], purpose).is_some()
+    }
+
+    /// Returns the best font that has all the characters.
+    pub(super) fn find(&self, characters: &[char], purpose: Purpose) -> Option<Arc<Font>> {
+        let mut library = lock(&self.0);
+        let Library {
+            faces,
+            configured_faces,
+            rankings,
+            loaded,
+            ..
+        } = &mut *library;
+        let ranking = rankings
+            .entry(purpose.key())
+            .or_insert_with(|| rank(faces, *configured_faces, purpose));
+        ranking
+            .iter()
+            .map(|at| &faces[*at as usize])
+            .filter(|face| characters.iter().all(|it| face.has(*it)))
+            .filter_map(|face| loaded.font(face, purpose.bold))
+            .find(|font| characters.iter().all(|it| font.can_draw(*it)))
+    }
+}
+
+impl Library {
+    fn list(&mut self) {
+        let mut files = Vec::from_iter(
+            self.configured
+                .iter()
+                .filter_map(|it| FontFile::at(it).ok()),
+        );
+        let configured = files.len();
+        files.extend(faces::list(&self.directories));
+        if files == self.files {
+            return;
+        }
+        self.faces = files[..configured]
+            .iter()
+            .flat_map(FontFile::faces)
+            .collect();
+        self.configured_faces = self.faces.len();
+        // The hidden families of macOS include one with a placeholder for every character.
+        let installed = files[configured..].iter().flat_map(FontFile::faces);
+        self.faces
+            .extend(installed.filter(|it| !it.forbids_embedding && !it.family.starts_with('.')));
+        self.rankings.clear();
+        self.loaded.0.retain(|it| files.contains(&it.file));
+        self.files = files;
+    }
+}
+
+impl Loaded {
+    fn font(&mut self, face: &Face, bold: bool) -> Option<Arc<Font>> {
+        // Comparing paths as strings is faster than by their components.
+        let cached = self
+            .0
+            .iter()
+            .position(|it| it.file.path.as_os_str() == face.file.path.as_os_str());
+        let mut loaded = match cached {
+            Some(at) => self.0.remove(at)?,
+            None => {
+                let mut bytes = face.file.bytes;
+                self.0.retain(|it| {
+                    bytes += it.file.bytes;
+                    bytes <= FILE_BYTES_MAX as u64
+                });
+                let mut content =
+                    units::file::read(&face.file.path, face.file.bytes as usize).ok()?;
+                content.shrink_to_fit();
+                LoadedFile {
+                    file: face.file.clone(),
+                    content: content.into(),
+                    fonts: BTreeMap::new(),
+                }
+            }
+        };
+        let (weight, _) = face.weight(bold);
+        let font = loaded.fonts.entry((face.index, weight));
+        let font = font
+            .or_insert_with(|| Font::new(loaded.content.clone(), face.index, weight).map(Arc::new))
+            .clone();
+        self.0.push_front(loaded);
+        font
     }
 }

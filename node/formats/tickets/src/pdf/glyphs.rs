@@ -1,21 +1,24 @@
-//! Selects a font for each character of a document, and embeds the glyphs that it uses.
+//! Shapes the paragraphs of one document: splits them by direction, script and font, and turns each run into glyphs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::rc::Rc;
+use std::sync::Arc;
 
-use pdf_writer::types::{CidFontType, FontFlags, SystemInfo, UnicodeCmap};
-use pdf_writer::{Filter, Name, Pdf, Rect, Ref, Str};
-use subsetter::GlyphRemapper;
-use ttf_parser::{Face, GlyphId};
-use unicode_normalization::UnicodeNormalization as _;
+use harfrust::{Buffer, BufferFlags, Direction, Language, Tag};
+use pdf_writer::{Name, Pdf, Ref};
+use unicode_bidi::{Level, ParagraphBidiInfo};
+use unicode_script::Script;
+use unicode_segmentation::UnicodeSegmentation as _;
 
-use super::fonts::{Font, Fonts};
-use crate::draw::zlib;
+use super::fallback;
+use super::fonts::{Fonts, LISTING_AGE_MAX};
+use super::ranking::{Forms, Purpose, PurposeKey};
+use super::subset::Subset;
 
-const IDENTITY: SystemInfo<'static> = SystemInfo {
-    registry: Str(b"Adobe"),
-    ordering: Str(b"Identity"),
-    supplement: 0,
-};
+/// No language stacks more marks on a letter, and a tower of them could cover the code.
+const PARTS_MAX: usize = 16;
+const CACHED_PARAGRAPHS_MAX: usize = 256;
 
 #[derive(Clone, Copy)]
 pub struct Glyph {
@@ -23,23 +26,51 @@ pub struct Glyph {
     pub font: Option<usize>,
     /// Two bytes in an embedded font, and one in Helvetica.
     pub code: u16,
-    /// The advance at a font size of 1.
-    pub width: f32,
-    pub is_bold: bool,
+    /// The advance, in thousandths of the font size.
+    pub width: i32,
+    /// How much less that is than the width in the embedded font.
+    pub kerning: i32,
+    pub level: Level,
+    pub is_space: bool,
+    pub boundary: Boundary,
+}
+
+/// What starts at a glyph.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Boundary {
+    None,
+    /// A letter or syllable. A word that is longer than a line may be split here.
+    Cluster,
+    /// A line may start here.
+    Word,
+}
+
+pub struct Paragraph {
+    /// The glyphs in reading order.
+    pub glyphs: Vec<Glyph>,
+    pub level: Level,
 }
 
 pub struct Glyphs<'a> {
-    subsets: Vec<Subset<'a>>,
-    /// The glyph already chosen for each (character, bold) pair.
-    selected: BTreeMap<(char, bool), Glyph>,
+    fonts: &'a Fonts,
+    language: Option<Language>,
+    forms: Option<Forms>,
+    pub subsets: Vec<Subset>,
+    /// The characters that no font has.
+    pub missing: BTreeSet<char>,
+    uses_helvetica: bool,
+    selected: BTreeMap<(char, PurposeKey), Option<usize>>,
+    /// The regular and the bold paragraphs so far. Most are repeated on every page.
+    paragraphs: [BTreeMap<String, Rc<Paragraph>>; 2],
+    buffer: Buffer,
 }
 
-struct Subset<'a> {
-    font: &'a Font,
-    face: Face<'a>,
-    remapper: GlyphRemapper,
-    /// The character for each code, so that the text can be searched, copied and read aloud.
-    characters: BTreeMap<u16, char>,
+/// The properties that neighbouring characters must share to be shaped together.
+#[derive(Clone, Copy, PartialEq)]
+struct Run {
+    font: Option<usize>,
+    script: Script,
+    level: Level,
 }
 
 /// Returns the name by which pages refer to a glyph's font.
@@ -48,72 +79,252 @@ pub fn resource_name(font: Option<usize>) -> String {
 }
 
 impl<'a> Glyphs<'a> {
-    pub fn new(fonts: &'a Fonts) -> Glyphs<'a> {
-        let subsets = fonts.0.iter().map(|font| Subset {
-            font,
-            face: font.face(),
-            remapper: GlyphRemapper::new(),
-            characters: BTreeMap::new(),
-        });
+    pub fn new(fonts: &'a Fonts, language: &str) -> Glyphs<'a> {
+        fonts.refresh(LISTING_AGE_MAX);
         Glyphs {
-            subsets: subsets.collect(),
+            fonts,
+            language: Language::new(language),
+            forms: Forms::of_language(language),
+            subsets: Vec::new(),
+            missing: BTreeSet::new(),
+            uses_helvetica: false,
             selected: BTreeMap::new(),
+            paragraphs: Default::default(),
+            buffer: Buffer::new(),
         }
     }
 
-    pub fn has(&self, character: char) -> bool {
-        is_emoji(character)
-            || helvetica(character).is_some()
-            || self.subsets.iter().any(|it| it.find(character).is_some())
-    }
-
-    /// Returns a character's glyph. If no font has one, it drops the accent or substitutes a question mark.
-    pub fn get(&mut self, character: char, bold: bool) -> Glyph {
-        if let Some(glyph) = self.selected.get(&(character, bold)) {
-            return *glyph;
+    /// Shapes a text without line breaks.
+    pub fn shape(&mut self, text: &str, bold: bool) -> Rc<Paragraph> {
+        if let Some(paragraph) = self.paragraphs[usize::from(bold)].get(text) {
+            return Rc::clone(paragraph);
         }
-        let substitute = if is_emoji(character) { ' ' } else { '?' };
-        let glyph = [character, base_letter(character), substitute]
-            .into_iter()
-            .find_map(|it| self.select(it, bold).or_else(|| helvetica(it)))
-            .expect("Helvetica has all of ASCII");
-        self.selected.insert((character, bold), glyph);
-        glyph
+        let bidi = (!text.is_ascii()).then(|| ParagraphBidiInfo::new(text, None));
+        let forms = self.forms.unwrap_or_else(|| Forms::of_text(text));
+        let mut script = text.chars().find_map(own_script).unwrap_or(Script::Latin);
+        let mut boundaries = vec![Boundary::None; text.len() + 1];
+        let mut runs: Vec<(Run, Range<usize>)> = Vec::new();
+        for (at, grapheme) in text.grapheme_indices(true) {
+            // These Thai and Lao vowels are written before their consonant, and stay with it.
+            if !text[..at]
+                .ends_with(|it: char| matches!(it, '\u{e40}'..='\u{e44}' | '\u{ec0}'..='\u{ec4}'))
+            {
+                boundaries[at] = Boundary::Cluster;
+            }
+            script = grapheme.chars().find_map(own_script).unwrap_or(script);
+            if grapheme.chars().all(is_invisible) {
+                continue;
+            }
+            let run = Run {
+                font: self.select(
+                    grapheme,
+                    Purpose {
+                        script,
+                        forms,
+                        bold,
+                    },
+                ),
+                script,
+                level: bidi.as_ref().map_or(Level::ltr(), |it| it.levels[at]),
+            };
+            match runs.last_mut() {
+                Some((last, range)) if *last == run && range.end == at => {
+                    range.end += grapheme.len()
+                }
+                _ => runs.push((run, at..at + grapheme.len())),
+            }
+        }
+        for (at, _) in unicode_linebreak::linebreaks(text) {
+            if boundaries[at] == Boundary::Cluster {
+                // An invisible character has no glyph, so the line starts at the next one.
+                boundaries[text.len() - text[at..].trim_start_matches(is_invisible).len()] =
+                    Boundary::Word;
+            }
+        }
+        let mut glyphs = Vec::with_capacity(text.len());
+        for (run, range) in runs {
+            let (part, boundaries) = (&text[range.clone()], &boundaries[range.clone()]);
+            match run
+                .font
+                .filter(|font| self.fill_buffer(*font, run, text, range))
+            {
+                Some(font) => self.read_buffer(font, run.level, part, boundaries, &mut glyphs),
+                None => self.substitute(run.level, part, boundaries, &mut glyphs),
+            }
+        }
+        let level = bidi.map_or(Level::ltr(), |it| it.paragraph_level);
+        let paragraph = Rc::new(Paragraph { glyphs, level });
+        let cache = &mut self.paragraphs[usize::from(bold)];
+        if cache.len() < CACHED_PARAGRAPHS_MAX {
+            cache.insert(text.to_owned(), Rc::clone(&paragraph));
+        }
+        paragraph
     }
 
-    /// Takes the first family that has the character, in the requested weight if there is one.
-    fn select(&mut self, character: char, bold: bool) -> Option<Glyph> {
-        let subsets = self.subsets.iter().enumerate();
-        let mut candidates = subsets.filter(|(_, it)| it.find(character).is_some());
-        let first = candidates.clone().next()?;
-        let (index, _) = candidates
-            .find(|(_, subset)| {
-                subset.font.family == first.1.font.family && subset.face.is_bold() == bold
+    /// Returns the font for a letter with its marks, or else for the letter alone.
+    fn select(&mut self, grapheme: &str, purpose: Purpose) -> Option<usize> {
+        let mut characters = grapheme
+            .chars()
+            .filter(|it| !is_invisible(*it))
+            .take(PARTS_MAX);
+        if characters.clone().nth(1).is_some() {
+            let all = Vec::from_iter(characters.clone());
+            if let Some(font) = self.find(&all, purpose) {
+                return Some(font);
+            }
+            self.missing.extend(
+                all.into_iter()
+                    .filter(|it| fallback::loses(*it) && !self.fonts.has(*it)),
+            );
+        }
+        // The shaper derives narrow and wide spaces from the ordinary one.
+        let first = characters
+            .next()
+            .map(|it| if it.is_whitespace() { ' ' } else { it })?;
+        // Digits and punctuation look the same throughout the document.
+        let script = if first.is_ascii() {
+            Script::Latin
+        } else {
+            purpose.script
+        };
+        let purpose = Purpose { script, ..purpose };
+        if let Some(font) = self.selected.get(&(first, purpose.key())) {
+            return *font;
+        }
+        let font = self.find(&[first], purpose);
+        if font.is_none() && fallback::loses(first) {
+            self.missing.insert(first);
+        }
+        self.selected.insert((first, purpose.key()), font);
+        font
+    }
+
+    fn find(&mut self, characters: &[char], purpose: Purpose) -> Option<usize> {
+        let font = self.fonts.find(characters, purpose)?;
+        let known = self
+            .subsets
+            .iter()
+            .position(|it| Arc::ptr_eq(&it.font, &font));
+        Some(known.unwrap_or_else(|| {
+            self.subsets.push(Subset::new(font));
+            self.subsets.len() - 1
+        }))
+    }
+
+    /// Shapes a range of a paragraph into the buffer, and returns whether that worked.
+    fn fill_buffer(&mut self, font: usize, run: Run, text: &str, range: Range<usize>) -> bool {
+        let buffer = &mut self.buffer;
+        buffer.clear();
+        buffer.push_str(&text[range.clone()]);
+        // The context joins letters across a change of font.
+        buffer.set_pre_context(&text[..range.start]);
+        buffer.set_post_context(&text[range.end..]);
+        buffer.set_flags(BufferFlags::REMOVE_DEFAULT_IGNORABLES);
+        buffer.set_direction(if run.level.is_rtl() {
+            Direction::RightToLeft
+        } else {
+            Direction::LeftToRight
+        });
+        buffer.set_script(harfrust::Script::from_iso15924_tag(Tag::from_u32(
+            run.script.as_iso15924_tag(),
+        )));
+        buffer.set_language(self.language.clone());
+        self.subsets[font].font.shape(buffer)
+    }
+
+    /// Appends the buffer's clusters in reading order.
+    fn read_buffer(
+        &mut self,
+        font: usize,
+        level: Level,
+        text: &str,
+        boundaries: &[Boundary],
+        glyphs: &mut Vec<Glyph>,
+    ) {
+        let subset = &mut self.subsets[font];
+        let scale = subset.font.scale;
+        let scaled = |units: i32| i32::from((units as f32 * scale).round() as i16);
+        let shaped = Vec::from_iter(
+            self.buffer
+                .glyph_infos()
+                .iter()
+                .zip(self.buffer.glyph_positions()),
+        );
+        let mut clusters = Vec::from_iter(
+            shaped
+                .chunk_by(|a, b| a.0.cluster == b.0.cluster)
+                .map(|it| (it[0].0.cluster as usize, it)),
+        );
+        clusters.sort_by_key(|(start, _)| *start);
+        let mut parts = Vec::new();
+        for (index, (start, cluster)) in clusters.iter().enumerate() {
+            let characters =
+                &text[*start..clusters.get(index + 1).map_or(text.len(), |next| next.0)];
+            let mut advance = 0;
+            for (glyph, position) in cluster
+                .iter()
+                .filter(|it| it.0.glyph_id != 0)
+                .take(PARTS_MAX)
+            {
+                parts.push((
+                    glyph.glyph_id,
+                    (
+                        advance + scaled(position.x_offset),
+                        scaled(position.y_offset),
+                    ),
+                ));
+                advance += scaled(position.x_advance);
+            }
+            // Viewers reverse right-to-left text, and disagree about a glyph with several characters. So each character
+            // gets a glyph with a share of the width, and the leftmost one draws the cluster.
+            let pieces = characters.split_inclusive(|_: char| level.is_rtl());
+            let mut boundary = boundaries[*start];
+            for (remaining, piece) in (1..=pieces.clone().count() as i32).rev().zip(pieces) {
+                let width = advance / remaining;
+                let (code, nominal) =
+                    subset.add(piece, if remaining == 1 { &parts[..] } else { &[] }, width);
+                glyphs.push(Glyph {
+                    font: Some(font),
+                    code,
+                    width,
+                    kerning: nominal - width,
+                    level,
+                    is_space: piece == " ",
+                    boundary,
+                });
+                advance -= width;
+                boundary = Boundary::None;
+            }
+            parts.clear();
+        }
+    }
+
+    fn substitute(
+        &mut self,
+        level: Level,
+        text: &str,
+        boundaries: &[Boundary],
+        glyphs: &mut Vec<Glyph>,
+    ) {
+        self.uses_helvetica = true;
+        glyphs.extend(text.grapheme_indices(true).filter_map(|(at, grapheme)| {
+            let (code, width) = fallback::glyph(grapheme.chars().next()?);
+            Some(Glyph {
+                font: None,
+                code,
+                width,
+                kerning: 0,
+                level,
+                is_space: grapheme == " ",
+                boundary: boundaries[at],
             })
-            .unwrap_or(first);
-        let subset = &mut self.subsets[index];
-        let id = subset.find(character)?;
-        if subset.characters.is_empty() && character.is_ascii() {
-            subset.add_alphabet();
-        }
-        let code = subset.remapper.remap(id);
-        subset.characters.entry(code).or_insert(character);
-        Some(Glyph {
-            font: Some(index),
-            code,
-            width: subset.width(id),
-            is_bold: subset.face.is_bold(),
-        })
+        }));
     }
 
     /// Writes the fonts that were used, and returns them with their resource names.
-    pub fn embed(
-        &self,
-        pdf: &mut Pdf,
-        next: &mut Ref,
-    ) -> Result<Vec<(String, Ref)>, subsetter::Error> {
+    pub fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Vec<(String, Ref)> {
         let mut fonts = Vec::new();
-        if self.selected.values().any(|glyph| glyph.font.is_none()) {
+        if self.uses_helvetica {
             let id = next.bump();
             pdf.type1_font(id)
                 .base_font(Name(b"Helvetica"))
@@ -121,143 +332,32 @@ impl<'a> Glyphs<'a> {
             fonts.push((resource_name(None), id));
         }
         for (index, subset) in self.subsets.iter().enumerate() {
-            if !subset.characters.is_empty() {
-                fonts.push((resource_name(Some(index)), subset.embed(pdf, next)?));
+            if !subset.shapes.is_empty() {
+                fonts.push((resource_name(Some(index)), subset.embed(pdf, next)));
             }
         }
-        Ok(fonts)
+        fonts
     }
 }
 
-impl Subset<'_> {
-    fn find(&self, character: char) -> Option<u16> {
-        let GlyphId(id) = self.face.glyph_index(character)?;
-        (id != 0).then_some(id)
+/// Returns `None` for digits, punctuation and marks, which belong to the script around them.
+fn own_script(character: char) -> Option<Script> {
+    if character.is_ascii() {
+        return character.is_ascii_alphabetic().then_some(Script::Latin);
     }
-
-    /// Adds the characters of numbers, seats and most names, so that an event's orders share a cached subset.
-    fn add_alphabet(&mut self) {
-        for character in ('0'..='z').filter(char::is_ascii_alphanumeric) {
-            if let Some(id) = self.find(character) {
-                self.remapper.remap(id);
-            }
+    match Script::from(character) {
+        Script::Common | Script::Inherited | Script::Unknown => None,
+        Script::Hiragana | Script::Katakana | Script::Hangul | Script::Bopomofo => {
+            Some(Script::Han)
         }
-    }
-
-    fn width(&self, id: u16) -> f32 {
-        let advance = self.face.glyph_hor_advance(GlyphId(id)).unwrap_or(0);
-        f32::from(advance) / f32::from(self.face.units_per_em())
-    }
-
-    fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Result<Ref, subsetter::Error> {
-        // An embedded font takes five PDF objects: the font that pages refer to, its descendant with the glyph widths,
-        // a descriptor with the overall metrics, the font file, and a map from codes back to characters.
-        let [id, descendant, descriptor, file, to_unicode] = [(); 5].map(|()| next.bump());
-        let glyph_ids = self.remapper.remapped_gids().collect();
-        let subset = self.font.subsets.get(glyph_ids, || {
-            subsetter::subset(&self.font.data, self.font.index, &self.remapper)
-                .map(|file| zlib(&file))
-        })?;
-        let is_truetype = self.face.tables().glyf.is_some();
-        let name = format!("{}+{}", subset.tag, self.font.name);
-        let name = Name(name.as_bytes());
-        pdf.type0_font(id)
-            .base_font(name)
-            .encoding_predefined(Name(b"Identity-H"))
-            .descendant_font(descendant)
-            .to_unicode(to_unicode);
-
-        let mut font = pdf.cid_font(descendant);
-        font.base_font(name)
-            .system_info(IDENTITY)
-            .font_descriptor(descriptor);
-        // PDF measures glyphs in thousandths of the font size.
-        let pdf_width = |id| 1000.0 * self.width(id);
-        let widths = self.remapper.remapped_gids().map(pdf_width);
-        font.widths().consecutive(0, widths);
-        if is_truetype {
-            font.subtype(CidFontType::Type2)
-                .cid_to_gid_map_predefined(Name(b"Identity"));
-        } else {
-            font.subtype(CidFontType::Type0);
-        }
-        // Dropping a writer finishes its object, and frees `pdf` for the next one.
-        drop(font);
-
-        let scaled = |units: i16| 1000.0 * f32::from(units) / f32::from(self.face.units_per_em());
-        let (bounds, ascent) = (self.face.global_bounding_box(), self.face.ascender());
-        pdf.font_descriptor(descriptor)
-            .name(name)
-            .flags(FontFlags::SYMBOLIC)
-            .bbox(Rect::new(
-                scaled(bounds.x_min),
-                scaled(bounds.y_min),
-                scaled(bounds.x_max),
-                scaled(bounds.y_max),
-            ))
-            .italic_angle(0.0)
-            .ascent(scaled(ascent))
-            .descent(scaled(self.face.descender()))
-            .cap_height(scaled(self.face.capital_height().unwrap_or(ascent)))
-            .stem_v(80.0)
-            .pair(
-                Name(if is_truetype {
-                    b"FontFile2"
-                } else {
-                    b"FontFile3"
-                }),
-                file,
-            );
-
-        let mut stream = pdf.stream(file, &subset.compressed);
-        stream.filter(Filter::FlateDecode);
-        if !is_truetype {
-            stream.pair(Name(b"Subtype"), Name(b"OpenType"));
-        }
-        drop(stream);
-
-        let mut map = UnicodeCmap::<u16>::new(Name(b"Custom"), IDENTITY);
-        for (code, character) in &self.characters {
-            map.pair(*code, *character);
-        }
-        pdf.stream(to_unicode, map.finish().as_slice());
-        Ok(id)
+        script => Some(script),
     }
 }
 
-/// Emoji are decoration, so a missing one leaves a space instead of a question mark.
-fn is_emoji(character: char) -> bool {
-    matches!(character, '\u{2600}'..='\u{2bff}' | '\u{1f000}'..='\u{1faff}')
-}
-
-fn base_letter(character: char) -> char {
-    let mut decomposed = std::iter::once(character).nfkd();
-    decomposed.next().unwrap_or(character)
-}
-
-/// Returns a glyph of the viewer's Helvetica. Rare characters get a generous width, so they never overflow a line.
-fn helvetica(character: char) -> Option<Glyph> {
-    let mut buffer = [0; 4];
-    let (bytes, _, is_missing) =
-        encoding_rs::WINDOWS_1252.encode(character.encode_utf8(&mut buffer));
-    let width_classes = [
-        (" !',./:;I[\\]fijlt|·‘’", 0.278),
-        ("()-`r{}“”", 0.334),
-        ("Jcksvxyz\"*", 0.5),
-        ("#$0123456789?L_abdeghnopqu€£¥–", 0.556),
-        ("&+<=>ABEFKPSTVXYZßø", 0.667),
-        ("CDGHNOQRUw", 0.778),
-    ];
-    let base = std::iter::once(character).nfd().next()?;
-    let class = width_classes
-        .iter()
-        .find(|(members, _)| members.contains(base));
-    let width = class.map_or(1.015, |(_, width)| *width);
-    let code = u16::from(*bytes.first()?);
-    (!is_missing).then_some(Glyph {
-        font: None,
-        code,
-        width,
-        is_bold: false,
-    })
+/// Returns whether a character only steers joining, direction, line breaks or the choice of a variant.
+pub fn is_invisible(character: char) -> bool {
+    matches!(
+        character,
+        '\u{34f}' | '\u{61c}' | '\u{180b}'..='\u{180f}' | '\u{200b}'..='\u{200f}' | '\u{2060}'..='\u{206f}' | '\u{fe00}'..='\u{fe0f}' | '\u{e0000}'..='\u{e01ef}'
+    )
 }

@@ -1,4 +1,4 @@
-//! Decodes a logo, and reduces it to the resolution at which it is printed.
+//! Decodes a logo, turns it upright, and reduces it to the resolution at which it is printed.
 
 use pdf_writer::{Filter, Pdf, Ref};
 use zune_jpeg::JpegDecoder;
@@ -6,19 +6,29 @@ use zune_png::PngDecoder;
 use zune_png::zune_core::bytestream::ZCursor;
 use zune_png::zune_core::options::DecoderOptions;
 
-use crate::draw::{PNG_SIGNATURE, zlib};
-use crate::picture::{Picture, PictureError};
+use crate::draw::{PNG_SIGNATURE, encode_png, zlib};
+use crate::picture::{Orientation, Picture, PictureError};
 
 const FILE_BYTES_MAX: usize = 256 << 10;
 const SIDE_MAX: usize = 4096;
 /// The largest width and height that are embedded, in pixels.
 const PRINTED_MAX: (usize, usize) = (900, 300);
+/// The same for a copy in an email, which is twice the size at which it is shown.
+const EMAILED_MAX: (usize, usize) = (440, 128);
 
 /// A logo on a white background, ready to be embedded.
 pub struct Logo {
     pub(super) width: usize,
     pub(super) height: usize,
     compressed_rgb: Vec<u8>,
+    /// A file with its width and height, unless the original is upright.
+    pub(super) upright_png: Option<(Vec<u8>, u32, u32)>,
+}
+
+struct Pixels {
+    width: usize,
+    height: usize,
+    rgb: Vec<u8>,
 }
 
 impl Logo {
@@ -47,21 +57,45 @@ impl Logo {
             }
             _ => return Err(PictureError::UnsupportedLogoType),
         };
-        let logo = pixels
-            .zip(size)
-            .and_then(|(pixels, size)| Logo::reduce(&pixels, size));
-        logo.ok_or(PictureError::Damaged)
+        let (pixels, size) = pixels.zip(size).ok_or(PictureError::Damaged)?;
+        let orientation = Orientation::of(file);
+        let upright = |limit| {
+            Pixels::reduce(&pixels, size, orientation.size(limit)).map(|it| it.turn(orientation))
+        };
+        let printed = upright(PRINTED_MAX).ok_or(PictureError::Damaged)?;
+        let emailed = (orientation != Orientation::UPRIGHT)
+            .then_some(EMAILED_MAX)
+            .and_then(upright);
+        Ok(Logo {
+            width: printed.width,
+            height: printed.height,
+            compressed_rgb: zlib(&printed.rgb),
+            upright_png: emailed.map(Pixels::into_png),
+        })
     }
 
+    pub(super) fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Ref {
+        let id = next.bump();
+        let mut image = pdf.image_xobject(id, &self.compressed_rgb);
+        image.filter(Filter::FlateDecode);
+        image.width(self.width as i32).height(self.height as i32);
+        image.bits_per_component(8).color_space().device_rgb();
+        id
+    }
+}
+
+impl Pixels {
     /// Scales the picture down by averaging squares of pixels, and blends it onto white.
-    fn reduce(pixels: &[u8], (width, height): (usize, usize)) -> Option<Logo> {
+    fn reduce(
+        pixels: &[u8],
+        (width, height): (usize, usize),
+        limit: (usize, usize),
+    ) -> Option<Pixels> {
         let channels = pixels
             .len()
             .checked_div(width * height)
             .filter(|count| *count > 0)?;
-        let step = width
-            .div_ceil(PRINTED_MAX.0)
-            .max(height.div_ceil(PRINTED_MAX.1));
+        let step = width.div_ceil(limit.0).max(height.div_ceil(limit.1));
         let mut rgb = Vec::new();
         for band in pixels.chunks(step * width * channels) {
             // For each output pixel: the summed ink (distance from white) of each channel, and the number of source
@@ -85,20 +119,33 @@ impl Logo {
                 rgb.extend(ink.map(|ink| 255 - (ink / (255 * count.max(1))) as u8));
             }
         }
-        Some(Logo {
+        Some(Pixels {
             width: width.div_ceil(step),
             height: height.div_ceil(step),
-            compressed_rgb: zlib(&rgb),
+            rgb,
         })
     }
 
-    pub(super) fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Ref {
-        let id = next.bump();
-        let mut image = pdf.image_xobject(id, &self.compressed_rgb);
-        image.filter(Filter::FlateDecode);
-        image.width(self.width as i32).height(self.height as i32);
-        image.bits_per_component(8).color_space().device_rgb();
-        id
+    fn turn(&self, orientation: Orientation) -> Pixels {
+        let stored = (self.width, self.height);
+        let (width, height) = orientation.size(stored);
+        let mut rgb = Vec::with_capacity(self.rgb.len());
+        for at in 0..width * height {
+            let source = orientation.source((at % width, at / width), stored);
+            rgb.extend_from_slice(&self.rgb[3 * source..][..3]);
+        }
+        Pixels { width, height, rgb }
+    }
+
+    fn into_png(self) -> (Vec<u8>, u32, u32) {
+        let (width, height) = (self.width as u32, self.height as u32);
+        // Each row starts with its filter type, 0 for none. The colour type 2 is RGB.
+        let rows = Vec::from_iter(
+            self.rgb
+                .chunks(3 * self.width)
+                .flat_map(|row| [&[0], row].concat()),
+        );
+        (encode_png((width, height), [8, 2], &rows), width, height)
     }
 }
 
@@ -125,10 +172,42 @@ mod tests {
 
     #[test]
     fn transparent_pixels_become_white_and_large_logos_shrink() {
-        let logo = Logo::reduce(&[0, 0, 0, 0, 200, 0, 0, 255], (2, 1)).unwrap();
-        assert_eq!(logo.compressed_rgb, zlib(&[255, 255, 255, 200, 0, 0]));
-        let logo = Logo::reduce(&[0, 200].repeat(301), (2, 301)).unwrap();
+        let logo = Pixels::reduce(&[0, 0, 0, 0, 200, 0, 0, 255], (2, 1), PRINTED_MAX).unwrap();
+        assert_eq!(logo.rgb, [255, 255, 255, 200, 0, 0]);
+        let logo = Pixels::reduce(&[0, 200].repeat(301), (2, 301), PRINTED_MAX).unwrap();
         assert_eq!((logo.width, logo.height), (1, 151));
-        assert_eq!(logo.compressed_rgb, zlib(&[100; 3 * 151]));
+        assert_eq!(logo.rgb, [100; 3 * 151]);
+    }
+
+    #[test]
+    fn logo_is_upright_in_every_exif_orientation() {
+        // Each letter is a grey pixel. The upright picture has the rows `abc` and `def`, and 9 is not an orientation.
+        let stored = [
+            "abc def", "cba fed", "fed cba", "def abc", "ad be cf", "cf be ad", "fc eb da",
+            "da eb fc", "abc def",
+        ];
+        let expected = zlib(b"aaabbbcccdddeeefff");
+        for (orientation, rows) in (1_u8..).zip(stored) {
+            let height = rows.split(' ').count() as u32;
+            let png = encode_png(
+                (6 / height, height),
+                [8, 0],
+                format!(" {rows}").replace(' ', "\0").as_bytes(),
+            );
+            let chunk = b"\0\0\0\x1aeXIfMM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0";
+            let file = [&png[..33], chunk, &[orientation], &[0; 10], &png[33..]].concat();
+            assert_eq!(Picture::identify(&file).unwrap().width, 3);
+            let logo = Logo::decode(&file).unwrap();
+            assert_eq!(
+                (logo.width, &logo.compressed_rgb),
+                (3, &expected),
+                "{orientation}"
+            );
+            assert_eq!(logo.upright_png.is_some(), (2..=8).contains(&orientation));
+            if let Some((png, width, height)) = logo.upright_png {
+                assert_eq!((width, height), (3, 2));
+                assert_eq!(Logo::decode(&png).unwrap().compressed_rgb, expected);
+            }
+        }
     }
 }

@@ -6,12 +6,11 @@ use std::ops::Range;
 
 use pdf_writer::types::{LineJoinStyle, TextRenderingMode};
 use pdf_writer::{Content, Name, Str};
-use qrcode::Color;
 
 use super::glyphs::{Glyph, Glyphs, resource_name};
 use super::logo::Logo;
+use super::stencil::Stencil;
 use super::{Document, Ticket, text};
-use crate::draw::{QUIET_ZONE, modules};
 
 pub const WIDTH: f32 = 595.0;
 pub const HEIGHT: f32 = 842.0;
@@ -69,15 +68,27 @@ impl Style {
 pub struct Page<'a, 'f> {
     pub content: Content,
     glyphs: &'a mut Glyphs<'f>,
+    codes: Vec<Stencil>,
 }
 
-/// Returns the content stream of a ticket's page.
+/// A finished page.
+pub struct Sheet {
+    pub content: Vec<u8>,
+    /// The QR codes, which the content refers to by `code_name`.
+    pub codes: Vec<Stencil>,
+}
+
+pub fn code_name(index: usize) -> String {
+    format!("Q{index}")
+}
+
+/// Draws a ticket's page.
 pub fn draw(
     document: &Document<'_>,
     ticket: &Ticket,
     logo: Option<&Logo>,
     glyphs: &mut Glyphs<'_>,
-) -> Vec<u8> {
+) -> Sheet {
     let mut page = Page::new(glyphs);
     page.header(document.organiser, logo, &ticket.caption);
     let perforation = page.event(ticket) + 18.0;
@@ -89,15 +100,37 @@ pub fn draw(
     let top = bottom + PADDING;
     let (style, height) = (regular(9.5, MUTED), HEIGHT - MARGIN - top);
     page.text(&notes.join("\n\n"), style, LEFT..RIGHT, top, height);
-    page.content.finish().into_vec()
+    page.finish()
 }
 
-// The methods that return `f32` return the bottom edge of what they drew.
+// The drawing methods that return `f32` return the bottom edge of what they drew.
 impl<'a, 'f> Page<'a, 'f> {
     pub fn new(glyphs: &'a mut Glyphs<'f>) -> Self {
         let mut content = Content::new();
         content.set_line_join(LineJoinStyle::RoundJoin);
-        Page { content, glyphs }
+        Page {
+            content,
+            glyphs,
+            codes: Vec::new(),
+        }
+    }
+
+    pub fn finish(self) -> Sheet {
+        Sheet {
+            content: self.content.finish().into_vec(),
+            codes: self.codes,
+        }
+    }
+
+    /// Returns the width of a column that holds each row's label on one line, with a gap after it.
+    pub fn label_width(&mut self, rows: &[(String, String)], size: f32) -> f32 {
+        let mut widest: f32 = 0.0;
+        for (label, _) in rows.iter().filter(|(_, value)| !value.is_empty()) {
+            for line in text::clean(label).lines() {
+                widest = widest.max(text::width(&self.glyphs.shape(line, false).glyphs));
+            }
+        }
+        (size * widest).ceil() + 10.0
     }
 
     fn header(&mut self, organiser: &str, logo: Option<&Logo>, caption: &str) {
@@ -137,7 +170,8 @@ impl<'a, 'f> Page<'a, 'f> {
 
     fn details(&mut self, ticket: &Ticket, top: f32) -> f32 {
         const GAP: f32 = 7.0;
-        let (split, right, end) = (LEFT + 78.0, CODE_LEFT - 6.0, top + 290.0);
+        let split = LEFT + self.label_width(&ticket.details, 9.0).clamp(78.0, 120.0);
+        let (right, end) = (CODE_LEFT - 6.0, top + 290.0);
         let mut top = self.text(&ticket.seat, bold(17.0, INK), LEFT..right, top, 68.0) + GAP;
         let rows = Vec::from_iter(ticket.details.iter().filter(|(_, value)| !value.is_empty()));
         for (index, (label, value)) in rows.iter().enumerate() {
@@ -153,24 +187,15 @@ impl<'a, 'f> Page<'a, 'f> {
         top
     }
 
-    /// Draws the QR code as one path, which stays sharp at any zoom.
+    /// Draws a QR code. `side` includes its quiet zone.
     pub fn qr_code(&mut self, code: &str, left: f32, top: f32, side: f32) {
-        if let Some((width, modules)) = modules(code).filter(|_| !code.is_empty()) {
-            let scale = side / (width + 2 * QUIET_ZONE) as f32;
+        if let Some(stencil) = Stencil::of_code(code) {
+            let name = code_name(self.codes.len());
             self.content.save_state().set_fill_gray(0.0);
-            // Make one unit one square of the code, and flip the y axis, which points up in PDF.
             self.content
-                .transform([scale, 0.0, 0.0, -scale, left, HEIGHT - top]);
-            for (y, row) in (QUIET_ZONE..).zip(modules.chunks(width)) {
-                let mut x = QUIET_ZONE;
-                for run in row.chunk_by(|a, b| a == b) {
-                    if run[0] == Color::Dark {
-                        self.content.rect(x as f32, y as f32, run.len() as f32, 1.0);
-                    }
-                    x += run.len();
-                }
-            }
-            self.content.fill_nonzero().restore_state();
+                .transform([side, 0.0, 0.0, side, left, HEIGHT - top - side]);
+            self.content.x_object(Name(name.as_bytes())).restore_state();
+            self.codes.push(stencil);
         }
     }
 
@@ -224,22 +249,19 @@ impl<'a, 'f> Page<'a, 'f> {
         let area = (right - left, height);
         let text::Block { size, lines } =
             text::fit(self.glyphs, text, style.size, style.bold, area);
-        let heights = lines
-            .iter()
-            .map(|line| size * text::line_height(line.is_empty()));
+        let heights = lines.iter().map(|line| size * line.height());
         top += style.align.1 * (height - heights.clone().sum::<f32>());
         let [red, green, blue] = style.colour;
-        self.content
-            .set_fill_rgb(red, green, blue)
-            .set_stroke_rgb(red, green, blue);
-        self.content.set_line_width(size / 30.0).begin_text();
+        self.content.set_fill_rgb(red, green, blue).begin_text();
         for (line, height) in lines.iter().zip(heights) {
-            let width: f32 = line.iter().map(|glyph| size * glyph.width).sum();
-            let x = left + style.align.0 * (right - left - width);
-            self.content
-                .set_text_matrix([1.0, 0.0, 0.0, 1.0, x, HEIGHT - top - size]);
-            for run in line.chunk_by(|a, b| a.font == b.font) {
-                self.show(run, size, style.bold);
+            // Several lines that are read from the right start there. A single one stays beside its label.
+            let starts_right = line.level.is_rtl() && lines.len() > 1 && style.align.0 == 0.0;
+            let across = if starts_right { 1.0 } else { style.align.0 };
+            let x = left + across * (right - left - size * text::width(&line.glyphs));
+            let [x, y] = [x, HEIGHT - top - size].map(|it| (it * 10.0).round() / 10.0);
+            self.content.set_text_matrix([1.0, 0.0, 0.0, 1.0, x, y]);
+            for run in line.glyphs.chunk_by(|a, b| a.font == b.font) {
+                self.show(run, Style { size, ..style });
             }
             top += height;
         }
@@ -248,20 +270,36 @@ impl<'a, 'f> Page<'a, 'f> {
     }
 
     /// Shows glyphs of one font. An outline makes them bold if the font is not.
-    fn show(&mut self, run: &[Glyph], size: f32, bold: bool) {
-        let Glyph { font, is_bold, .. } = run[0];
-        let mode = if bold && !is_bold {
-            TextRenderingMode::FillStroke
-        } else {
-            TextRenderingMode::Fill
-        };
-        // An embedded font has two-byte glyph codes, and the built-in font (`None`) has one-byte codes.
-        let codes: Vec<u8> = match font {
-            Some(_) => run.iter().flat_map(|it| it.code.to_be_bytes()).collect(),
-            None => run.iter().map(|glyph| glyph.code as u8).collect(),
-        };
+    fn show(&mut self, run: &[Glyph], style: Style) {
+        let font = run[0].font;
+        let is_outlined = style.bold && font.is_none_or(|at| !self.glyphs.subsets[at].font.is_bold);
+        if is_outlined {
+            let [red, green, blue] = style.colour;
+            self.content
+                .set_stroke_rgb(red, green, blue)
+                .set_line_width(style.size / 30.0);
+            self.content
+                .set_text_rendering_mode(TextRenderingMode::FillStroke);
+        }
         self.content
-            .set_font(Name(resource_name(font).as_bytes()), size);
-        self.content.set_text_rendering_mode(mode).show(Str(&codes));
+            .set_font(Name(resource_name(font).as_bytes()), style.size);
+        {
+            let mut operation = self.content.show_positioned();
+            let (mut items, mut codes) = (operation.items(), Vec::new());
+            for (at, glyph) in run.iter().enumerate() {
+                codes.extend_from_slice(&glyph.code.to_be_bytes()[usize::from(font.is_none())..]);
+                if glyph.kerning != 0 || at + 1 == run.len() {
+                    items.show(Str(&codes));
+                    codes.clear();
+                }
+                if glyph.kerning != 0 {
+                    items.adjust(glyph.kerning as f32);
+                }
+            }
+        }
+        if is_outlined {
+            self.content
+                .set_text_rendering_mode(TextRenderingMode::Fill);
+        }
     }
 }

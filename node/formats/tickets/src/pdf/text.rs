@@ -1,62 +1,114 @@
 //! Fits a text into a box: wraps it, reduces its size if that is not enough, and shortens it as a last resort.
 
-use unicode_bidi::ParagraphBidiInfo;
+use unicode_bidi::{Level, ParagraphBidiInfo};
 use unicode_normalization::UnicodeNormalization as _;
 
-use super::glyphs::{Glyph, Glyphs};
+use super::glyphs::{Boundary, Glyph, Glyphs};
 
 /// The smallest font size, in points.
 const SIZE_MIN: f32 = 6.0;
+/// A text shrinks to about this share of its size before a word is split.
+const SHARE_FOR_WHOLE_WORDS: f32 = 0.7;
 /// Longer input is cut off, because no box could hold it.
 const CHARACTERS_MAX: usize = 10_000;
 
 pub struct Block {
     pub size: f32,
-    /// The glyphs of each line from left to right.
-    pub lines: Vec<Vec<Glyph>>,
+    /// The glyphs of each line are ordered from left to right.
+    pub lines: Vec<Line>,
 }
 
-/// Returns the height of a line at a font size of 1. An empty line separates paragraphs.
-pub fn line_height(is_empty: bool) -> f32 {
-    if is_empty { 0.6 } else { 1.32 }
+pub struct Line {
+    pub glyphs: Vec<Glyph>,
+    /// The direction of its paragraph.
+    pub level: Level,
 }
 
-/// Composes accents, and removes characters that have no shape.
+impl Line {
+    /// Returns the height at a font size of 1. An empty line separates paragraphs.
+    pub fn height(&self) -> f32 {
+        if self.glyphs.is_empty() { 0.6 } else { 1.32 }
+    }
+
+    /// Replaces as many clusters at the end as the ellipsis needs.
+    fn shorten(&mut self, ellipsis: &[Glyph], width_max: f32) {
+        while !self.glyphs.is_empty() && width(&self.glyphs) + width(ellipsis) > width_max {
+            let last = self
+                .glyphs
+                .iter()
+                .rposition(|it| it.boundary != Boundary::None);
+            self.glyphs.truncate(last.unwrap_or(0));
+        }
+        let level = self.level;
+        self.glyphs
+            .extend(ellipsis.iter().map(|it| Glyph { level, ..*it }));
+    }
+
+    /// Reverses the parts that are written from right to left.
+    fn reorder(&mut self) {
+        if self.glyphs.iter().any(|it| it.level.is_rtl()) {
+            let levels = Vec::from_iter(self.glyphs.iter().map(|it| it.level));
+            let order = ParagraphBidiInfo::reorder_visual(&levels);
+            self.glyphs = order.into_iter().map(|at| self.glyphs[at]).collect();
+        }
+    }
+}
+
+/// Returns the width at a font size of 1.
+pub fn width(glyphs: &[Glyph]) -> f32 {
+    glyphs.iter().map(|it| it.width as f32).sum::<f32>() / 1000.0
+}
+
+/// Composes accents, and removes control characters and overrides of the direction.
 pub fn clean(text: &str) -> String {
-    let characters = text.trim().chars().take(CHARACTERS_MAX).nfc();
-    characters
-        .filter_map(|character| match character {
-            '\n' | '\u{2028}' | '\u{2029}' => Some('\n'),
-            '\t' => Some(' '),
-            '\u{ad}'
-            | '\u{200b}'..='\u{200f}'
-            | '\u{202a}'..='\u{202e}'
-            | '\u{2060}'..='\u{206f}'
-            | '\u{fe00}'..='\u{fe0f}'
-            | '\u{feff}'
-            | '\u{e0000}'..='\u{e01ef}' => None,
-            _ => (!character.is_control()).then_some(character),
-        })
-        .collect()
+    let characters =
+        text.trim()
+            .chars()
+            .take(CHARACTERS_MAX)
+            .filter_map(|character| match character {
+                '\n' | '\u{2028}' | '\u{2029}' => Some('\n'),
+                '\t' => Some(' '),
+                '\u{ad}' | '\u{202a}'..='\u{202e}' | '\u{feff}' => None,
+                _ => (!character.is_control()).then_some(character),
+            });
+    // Normalisation would replace the variants of Han characters with which some Japanese names are written.
+    if text.is_ascii() || text.contains(|it: char| matches!(it, '\u{f900}'..='\u{faff}')) {
+        characters.collect()
+    } else {
+        characters.nfc().collect()
+    }
 }
 
 pub fn fit(
     glyphs: &mut Glyphs<'_>,
     text: &str,
-    mut size: f32,
+    full_size: f32,
     bold: bool,
-    (width, height): (f32, f32),
+    (width_max, height): (f32, f32),
 ) -> Block {
-    let text = clean(text);
-    let mut measure = |character| glyphs.get(character, bold).width;
-    let lines = loop {
-        let mut lines = Vec::new();
-        for paragraph in text.lines() {
-            wrap(paragraph, width / size, &mut measure, &mut lines);
+    let paragraphs = Vec::from_iter(clean(text).lines().map(|it| glyphs.shape(it, bold)));
+    let longest_word = paragraphs
+        .iter()
+        .flat_map(|it| words(&it.glyphs))
+        .map(|word| width(trimmed(word)))
+        .fold(0.001, f32::max);
+    let size_for_whole_words = (10.0 * width_max / longest_word - 0.01).floor() / 10.0;
+    let mut size = full_size;
+    if size_for_whole_words >= SIZE_MIN.max(full_size * SHARE_FOR_WHOLE_WORDS) {
+        size = size.min(size_for_whole_words);
+    }
+    let mut lines = loop {
+        let mut lines: Vec<Line> = Vec::new();
+        for paragraph in &paragraphs {
+            let wrapped = wrap(&paragraph.glyphs, width_max / size).into_iter();
+            lines.extend(wrapped.map(|it| Line {
+                glyphs: trimmed(it).to_vec(),
+                level: paragraph.level,
+            }));
         }
         let mut used = 0.0;
         let overflow = lines.iter().position(|line| {
-            used += size * line_height(line.is_empty());
+            used += size * line.height();
             used > height
         });
         match overflow {
@@ -65,113 +117,44 @@ pub fn fit(
             Some(count) => {
                 lines.truncate(count);
                 if let Some(last) = lines.last_mut() {
-                    last.pop();
-                    last.push('…');
+                    last.shorten(&glyphs.shape("…", bold).glyphs, width_max / size);
                 }
                 break lines;
             }
         }
     };
-    let lines = lines.iter().map(|line| {
-        let characters = visual_order(line.trim_end()).into_iter();
-        characters
-            .map(|character| glyphs.get(character, bold))
-            .collect()
-    });
-    Block {
-        size,
-        lines: lines.collect(),
-    }
+    lines.iter_mut().for_each(Line::reorder);
+    Block { size, lines }
 }
 
-/// Breaks a paragraph where Unicode allows it, and inside a word that is longer than a line.
-fn wrap(
-    paragraph: &str,
-    width: f32,
-    measure: &mut impl FnMut(char) -> f32,
-    lines: &mut Vec<String>,
-) {
-    let (mut line, mut used, mut start) = (String::new(), 0.0, 0);
-    for (end, _) in unicode_linebreak::linebreaks(paragraph) {
-        let word = &paragraph[start..end];
-        start = end;
-        // The whole word must fit at its first character. After that, each character only needs room for itself.
-        let mut needed: f32 = word.trim_end().chars().map(&mut *measure).sum();
-        for character in word.chars() {
-            let advance = measure(character);
-            if character != ' ' && !line.is_empty() && used + needed.max(advance) > width {
-                lines.push(std::mem::take(&mut line));
-                used = 0.0;
+/// Breaks a paragraph where Unicode allows it, and between the clusters of a word that is longer than a line.
+fn wrap(paragraph: &[Glyph], width_max: f32) -> Vec<&[Glyph]> {
+    let (mut lines, mut used, mut start, mut end) = (Vec::new(), 0.0, 0, 0);
+    for word in words(paragraph) {
+        // The whole word must fit at its first cluster. After that, each cluster only needs room for itself.
+        let mut needed = width(trimmed(word));
+        for cluster in word.chunk_by(|_, next| next.boundary == Boundary::None) {
+            let advance = width(cluster);
+            if !cluster[0].is_space && end > start && used + needed.max(advance) > width_max {
+                lines.push(&paragraph[start..end]);
+                (start, used) = (end, 0.0);
             }
-            line.push(character);
+            end += cluster.len();
             used += advance;
             needed = 0.0;
         }
     }
-    lines.push(line);
+    lines.push(&paragraph[start..]);
+    lines
 }
 
-/// Reverses the parts of a line that are written from right to left.
-fn visual_order(line: &str) -> Vec<char> {
-    if line.is_ascii() {
-        return line.chars().collect();
-    }
-    let (levels, runs) = ParagraphBidiInfo::new(line, None).visual_runs(0..line.len());
-    let mut characters = Vec::new();
-    for run in runs {
-        if levels[run.start].is_rtl() {
-            characters.extend(line[run].chars().rev().map(|character| match character {
-                '(' => ')',
-                ')' => '(',
-                '[' => ']',
-                ']' => '[',
-                other => other,
-            }));
-        } else {
-            characters.extend(line[run].chars());
-        }
-    }
-    characters
+fn words(glyphs: &[Glyph]) -> impl Iterator<Item = &[Glyph]> {
+    glyphs.chunk_by(|_, next| next.boundary != Boundary::Word)
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::pdf::Fonts;
-
-    #[test]
-    fn lines_break_between_words_and_not_before_chinese_punctuation() {
-        for (text, expected) in [
-            ("a bc def", ["a bc ", "def"]),
-            ("abcdef g", ["abcd", "ef g"]),
-            ("欢迎光临。", ["欢迎光", "临。"]),
-        ] {
-            let mut lines = Vec::new();
-            wrap(text, 4.0, &mut |_| 1.0, &mut lines);
-            assert_eq!(lines, expected);
-        }
-    }
-
-    #[test]
-    fn long_text_shrinks_before_it_is_shortened() {
-        let fonts = Fonts::default();
-        let fitted = |count| {
-            let text = "1".repeat(count);
-            fit(&mut Glyphs::new(&fonts), &text, 20.0, false, (100.0, 30.0))
-        };
-        assert_eq!(fitted(5).size, 20.0);
-        assert!(fitted(40).size < 20.0);
-        assert_eq!(fitted(40).lines.concat().len(), 40);
-        let lines = fitted(500).lines;
-        // 0x85 is the ellipsis in Windows-1252.
-        assert_eq!((lines.len(), lines[2].last().unwrap().code), (3, 0x85));
-    }
-
-    #[test]
-    fn hebrew_runs_from_right_to_left() {
-        assert_eq!(
-            visual_order("a \u{5d0}\u{5d1}"),
-            ['a', ' ', '\u{5d1}', '\u{5d0}']
-        );
-    }
+fn trimmed(glyphs: &[Glyph]) -> &[Glyph] {
+    &glyphs[..glyphs
+        .iter()
+        .rposition(|it| !it.is_space)
+        .map_or(0, |at| at + 1)]
 }

@@ -14,8 +14,6 @@ use proto::channel::v1::SeatMap;
 use tickets::EventKey;
 use tickets::pdf::{Fonts, Printer};
 
-const LOG_TARGET: &str = "onsale::office::courier";
-
 /// A node's languages and fonts.
 pub struct Resources {
     pub languages: Languages,
@@ -58,9 +56,6 @@ impl Resources {
     pub fn new(config: &post::Config) -> anyhow::Result<Resources> {
         let languages = Languages::load(&config.languages_dir).map_err(anyhow::Error::msg)?;
         let fonts = Fonts::load(&config.fonts)?;
-        if let Some(warning) = fonts.warning() {
-            tracing::warn!(target: LOG_TARGET, "{warning}");
-        }
         Ok(Resources {
             languages,
             printer: Printer::new(fonts),

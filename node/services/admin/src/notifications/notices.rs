@@ -366,12 +366,22 @@ impl Writer<'_> {
         let profile = &self.context.profile;
         let logo = profile.logo.as_ref();
         let logo = logo.filter(|_| self.format == Format::Email).map(|logo| {
-            let picture = Attachment {
-                name: logo.media_type.replace("image/", "logo."),
-                content_type: logo.media_type.clone(),
-                bytes: logo.content[..].into(),
+            let upright = self.context.resources.printer.upright_logo(&logo.content);
+            let (media_type, content, width, height) = match &upright {
+                Some((png, width, height)) => ("image/png", &png[..], *width, *height),
+                None => (
+                    logo.media_type.as_str(),
+                    &logo.content[..],
+                    logo.width,
+                    logo.height,
+                ),
             };
-            (picture, logo.width, logo.height)
+            let picture = Attachment {
+                name: media_type.replace("image/", "logo."),
+                content_type: media_type.to_owned(),
+                bytes: content.into(),
+            };
+            (picture, width, height)
         });
         let message = if self.facts.occasion.has_codes() {
             profile.message(self.tag)

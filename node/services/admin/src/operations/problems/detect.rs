@@ -12,6 +12,8 @@ use super::test_accounts::barred_events;
 use super::{Kind, POLL_INTERVAL};
 use crate::Admin;
 
+const LOG_TARGET: &str = "onsale::office::courier";
+
 /// The thresholds of the alerts `TransactionsStuck`, `BackupBehind` and `BackupUndrilled`.
 const PENDING_S_MAX: f64 = 300.0;
 const BACKUP_LAG_S_MAX: f64 = onsale_backup::service::LAG_S_MAX;
@@ -27,6 +29,7 @@ impl Admin {
     pub(super) async fn detect_problems(self: Arc<Self>, registry: Registry) {
         let mut previous = Vec::new();
         let mut barred = Vec::<u64>::new();
+        let mut scripts = Vec::<String>::new();
         let mut money = MoneyProblems::default();
         while !*self.parts.leaving.borrow() {
             let registry = registry.clone();
@@ -46,6 +49,10 @@ impl Admin {
             for event in barred.iter().take(SUBJECTS_MAX) {
                 current.push(finding(Kind::TEST_ACCOUNT, event.to_string()));
             }
+            scripts = self.scripts_without_font(&scripts).await;
+            for script in scripts.iter().take(SUBJECTS_MAX) {
+                current.push(finding(Kind::FONT_MISSING, script.clone()));
+            }
             // A finding must last for two rounds, so that a startup or an election does not raise one.
             let mut findings =
                 Vec::from_iter(current.iter().filter(|it| previous.contains(*it)).cloned());
@@ -61,6 +68,23 @@ impl Admin {
             previous = current;
             tokio::time::sleep(POLL_INTERVAL).await;
         }
+    }
+
+    /// Returns the scripts that PDFs could not show, and logs those that are new.
+    async fn scripts_without_font(&self, known: &[String]) -> Vec<String> {
+        let resources = Arc::clone(self.dispatcher().resources());
+        let scripts =
+            tokio::task::spawn_blocking(move || resources.printer.missing_scripts()).await;
+        let scripts = scripts.unwrap_or_default();
+        for script in scripts.iter().filter(|it| !known.contains(it)) {
+            tracing::warn!(
+                target: LOG_TARGET,
+                %script,
+                "a PDF could not show some text, because no font has its characters. Install fonts-noto-cjk for \
+                 Chinese, Japanese and Korean, or fonts-noto-core for other scripts. No restart is needed"
+            );
+        }
+        scripts
     }
 
     fn own_problems(&self, metrics: &[MetricFamily]) -> Vec<ProblemFinding> {

@@ -1,0 +1,131 @@
+//! The part of a font that one document uses.
+//!
+//! Each shaped cluster, such as a syllable with its marks, becomes one glyph that maps back to its characters. So the
+//! text can be searched, copied and read aloud even in viewers that ignore `ActualText`.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use flate2::Crc;
+use pdf_writer::types::{CidFontType, FontFlags, SystemInfo, UnicodeCmap};
+use pdf_writer::{Filter, Name, Pdf, Rect, Ref, Str};
+
+use super::cff::{self, Charstring, Point};
+use super::font::Font;
+use crate::draw::zlib;
+
+const IDENTITY: SystemInfo<'static> = SystemInfo {
+    registry: Str(b"Adobe"),
+    ordering: Str(b"Identity"),
+    supplement: 0,
+};
+/// Codes have two bytes.
+const GLYPHS_MAX: usize = 65_000;
+const CHARACTERS_PER_GLYPH_MAX: usize = 64;
+
+/// A glyph of the original font, and its position in a cluster.
+pub type Part = (u32, Point);
+
+pub struct Subset {
+    pub font: Arc<Font>,
+    /// The glyphs with the codes from 1 up.
+    pub shapes: Vec<Shape>,
+    /// The positions in `shapes` by first character.
+    by_character: BTreeMap<Option<char>, Vec<usize>>,
+}
+
+pub struct Shape {
+    pub text: String,
+    pub parts: Vec<Part>,
+    width: i32,
+}
+
+impl Subset {
+    pub fn new(font: Arc<Font>) -> Subset {
+        Subset {
+            font,
+            shapes: Vec::new(),
+            by_character: BTreeMap::new(),
+        }
+    }
+
+    /// Returns the code of a cluster, and the width with which it was first added.
+    pub fn add(&mut self, text: &str, parts: &[Part], width: i32) -> (u16, i32) {
+        let known = self.by_character.entry(text.chars().next()).or_default();
+        let shapes = &mut self.shapes;
+        if let Some(at) = known
+            .iter()
+            .find(|at| shapes[**at].text == text && shapes[**at].parts == parts)
+        {
+            return (*at as u16 + 1, shapes[*at].width);
+        }
+        if shapes.len() == GLYPHS_MAX {
+            return (0, 1000);
+        }
+        known.push(shapes.len());
+        shapes.push(Shape {
+            text: text.to_owned(),
+            parts: parts.to_vec(),
+            width,
+        });
+        (shapes.len() as u16, width)
+    }
+
+    pub fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Ref {
+        let mut characters = UnicodeCmap::<u16>::new(Name(b"Custom"), IDENTITY);
+        let (mut charstrings, mut checksum) = (Vec::new(), Crc::new());
+        for (code, shape) in (1..).zip(&self.shapes) {
+            characters.pair_with_multiple(code, shape.text.chars().take(CHARACTERS_PER_GLYPH_MAX));
+            let mut charstring = Charstring::new(shape.width);
+            for (glyph, position) in &shape.parts {
+                if let Some(outline) = self.font.outline(*glyph) {
+                    charstring.draw(&outline, *position);
+                }
+            }
+            let charstring = charstring.finish();
+            checksum.update(&charstring);
+            charstrings.push(charstring);
+        }
+        // Different subsets need different names, or merging two PDFs mixes up their letters.
+        let tag = String::from_iter(
+            (0..6).map(|at| char::from(b'A' + (checksum.sum() / 26_u32.pow(at) % 26) as u8)),
+        );
+        let name = format!("{tag}+{}", self.font.name);
+        let program = cff::font(&name, &self.font.copyright, &charstrings);
+        let name = Name(name.as_bytes());
+
+        // An embedded font takes five PDF objects: the font that pages refer to, its descendant with the glyph widths,
+        // a descriptor with the overall metrics, the font file, and a map from codes back to characters.
+        let [id, descendant, descriptor, file, to_unicode] = [(); 5].map(|()| next.bump());
+        pdf.type0_font(id)
+            .base_font(name)
+            .encoding_predefined(Name(b"Identity-H"))
+            .descendant_font(descendant)
+            .to_unicode(to_unicode);
+        pdf.cid_font(descendant)
+            .subtype(CidFontType::Type0)
+            .base_font(name)
+            .system_info(IDENTITY)
+            .font_descriptor(descriptor)
+            .widths()
+            .consecutive(1, self.shapes.iter().map(|shape| shape.width as f32));
+        // Viewers use these metrics to select text. They are those of the layout's lines, whatever the font.
+        let [left, bottom, right, top] = cff::BOUNDS.map(|it| it as f32);
+        pdf.font_descriptor(descriptor)
+            .name(name)
+            .flags(FontFlags::SYMBOLIC)
+            .bbox(Rect::new(left, bottom, right, top))
+            .italic_angle(0.0)
+            .ascent(1000.0)
+            .descent(-300.0)
+            .cap_height(700.0)
+            .stem_v(80.0)
+            .font_file3(file);
+        pdf.stream(file, &zlib(&program))
+            .filter(Filter::FlateDecode)
+            .pair(Name(b"Subtype"), Name(b"CIDFontType0C"));
+        pdf.stream(to_unicode, &zlib(characters.finish().as_slice()))
+            .filter(Filter::FlateDecode);
+        id
+    }
+}
