@@ -1,13 +1,13 @@
 """Checks that the catalogue of messages, its uses in Rust and JavaScript, and its translations agree."""
 
-import json
 import re
 import sys
 from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-CONSOLE = ROOT / "node/interfaces/http/console"
+# The part of Fluent's syntax that `units::message` reads.
+LINE = re.compile(r"|###.*|# \$\w+ is (quoted|cut to \d+ characters)\.|console-detail-\S+ = ([^{}]|\{ \$\w+ \})+")
 # Translations leave out these arguments, which are English phrases or mean nothing to staff.
 OMITTED = {
     "input.hold": {"field", "seconds"},
@@ -21,6 +21,12 @@ OMITTED = {
 
 def read(*patterns: str) -> str:
     return "".join(file.read_text() for pattern in patterns for file in ROOT.glob(pattern))
+
+
+def templates(fluent: str) -> dict[str, str]:
+    """Returns the API's sentences by ID, with placeholders as `{name}`. One that only tags another is empty."""
+    plain = re.sub(r"\{ \$(\w+) \}", r"{\1}", fluent.replace("{ $english }", ""))
+    return {id.replace("-", "."): text for id, text in re.findall(r"(?m)^console-detail-(\S+) = (.*)", plain)}
 
 
 def placeholders(template: str) -> list[str]:
@@ -39,22 +45,21 @@ def count_arguments(code: str, start: int) -> int:
 
 
 def violations() -> Iterator[str]:
-    lines = read("node/formats/units/src/messages.txt").splitlines()[1:]
-    english = {id: template for id, _, template in (line.partition(" = ") for line in lines)}
-    texts = [text for file in CONSOLE.glob("text/zh/*.json") for text in json.loads(file.read_text()).items()]
-    chinese = {key.removeprefix("detail."): text for key, text in texts if key.startswith("detail.")}
+    source = read("node/formats/units/src/messages.ftl")
+    english, chinese = templates(source), templates(read("node/interfaces/http/console/text/zh/*.ftl"))
+    yield from (f"`message!` cannot read: {line}" for line in source.splitlines() if not LINE.fullmatch(line))
     rust, proto = read("node/*/*/src/**/*.rs"), read("proto/**/*.proto")
     used = {*re.findall(r'"(\w+\.[\w.]+)"', rust), *re.findall(r"REJECTION_REASON_(\w+)", proto)}
 
     yield from (f"{id} has no translation" for id in english.keys() - chinese.keys())
-    yield from (f"{id} is translated, but is not in messages.txt" for id in chinese.keys() - english.keys())
+    yield from (f"{id} is translated, but is not in messages.ftl" for id in chinese.keys() - english.keys())
     yield from (f"{id} is not used" for id in english.keys() - used)
     for id in english.keys() & chinese.keys():
         if set(placeholders(english[id])) - OMITTED.get(id, set()) != set(placeholders(chinese[id])):
             yield f"the translation of {id} has different arguments"
     for call in re.finditer(r'message!\(\s*"([^"]+)"', rust):
         if not english.get(call[1]) or len(placeholders(english[call[1]])) != count_arguments(rust, call.end()):
-            yield f"a use of {call[1]} does not fit messages.txt"
+            yield f"a use of {call[1]} does not fit messages.ftl"
     # Only the HTTP API sends IDs.
     behind_http = read(*(f"node/{crates}/src/**/*.rs" for crates in ("services/*", "formats/*", "interfaces/http")))
     product = re.sub(r"(?ms)^#\[cfg\(test\)\]\nmod tests \{.*?^\}", "", behind_http)
@@ -65,7 +70,7 @@ def violations() -> Iterator[str]:
     door = read("node/interfaces/http/console/door/*.js")
     for id, template in re.findall(r'\bsentence\(\s*"([^"]+)",\s*"([^"]+)"', door):
         if english.get(id) != template:
-            yield f"the door page's {id} differs from messages.txt"
+            yield f"the door page's {id} differs from messages.ftl"
 
 
 if __name__ == "__main__":

@@ -72,7 +72,7 @@ OLD_SCRIPTS = re.compile(r"grafana/(?!checks/(secured|shop_drills))")
 
 def reader(path: str) -> re.Pattern[str] | None:
     """Returns the pattern that finds the text for users in this file, if it has any."""
-    if path.endswith((".md", "/messages.txt")):
+    if path.endswith(".md") or "/console/text/" in path:
         return EVERYTHING
     if re.search(r"tests|benches|examples/|^\.ci/|^config/deploy/(trial/|check)", path):
         return None

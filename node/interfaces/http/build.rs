@@ -25,7 +25,8 @@ fn list(directory: &str, names: &mut Vec<String>) -> io::Result<()> {
     for entry in std::fs::read_dir(format!("console/{directory}"))? {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
-        if name.starts_with('.') {
+        // The catalogue embeds the texts.
+        if name.starts_with('.') || name == "text" {
             continue;
         }
         if entry.file_type()?.is_dir() {

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { after, before } from "node:test";
 
 import { launch, require } from "../support/chromium.mjs";
-import { Node, read } from "../support/node.mjs";
+import { Node } from "../support/node.mjs";
 import { PATIENCE_MS } from "../support/program.mjs";
 
 export const rig = {};
@@ -22,17 +22,15 @@ export const files = (directory, ending) =>
     .sort()
     .map((name) => `${directory}/${name}`);
 
-/** Returns all texts of the console in a language. */
-export const texts = (language) =>
-  Object.assign(
-    {},
-    ...files(`node/interfaces/http/console/text/${language}`, ".json").map((path) => JSON.parse(read(path))),
-  );
+/** Returns all texts of the console in a language, as the node serves them. */
+export const texts = (language) => rig.texts[language];
 
 before(async () => {
   rig.browser = await launch();
   rig.startedAt = Date.now();
   rig.node = await Node.start();
+  const load = (language) => rig.node.call("GET", `/console/text/${language}.json`);
+  rig.texts = { en: await load("en"), zh: await load("zh") };
   mkdirSync(process.env.PICTURES, { recursive: true });
 });
 

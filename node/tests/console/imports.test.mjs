@@ -117,8 +117,9 @@ test("each example file imports, even if the answer is lost", async (t) => {
     "promo-codes": "2 promo codes",
   };
   for (const [kind, result] of Object.entries(results)) {
-    await press(page, new RegExp(`^${en[`import.${kind}`]}`));
-    await choose(page, en[`import.${kind}.example`]);
+    const key = `import.${kind.replace("-", ".")}`;
+    await press(page, new RegExp(`^${en[key]}`));
+    await choose(page, en[`${key}.example`]);
     if (kind === "promo-codes") await page.getByLabel("The codes unlock").selectOption({ label: "friends" });
     await press(page, `Import ${result}`);
     await page.getByText(`Imported ${result}`).waitFor();

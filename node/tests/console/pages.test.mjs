@@ -117,30 +117,33 @@ test("every page fits 360 pixels, with targets of 44", async (t) => {
 
 test("both languages have the same texts, and the scripts name no other", () => {
   // `.ci/messages.py` checks the translations of the API's sentences.
+  const placeholders = (text) => new Set(JSON.stringify(text).match(/\["\w+"\]/g));
   const parameters = (all) =>
     Object.entries(all)
       .filter(([key]) => !key.startsWith("detail."))
-      .sort()
-      .map(([key, text]) => [key, key.endsWith(".one") || [...text.matchAll(/\{\w+\}/g)].map(String).sort()]);
-  assert.deepEqual(parameters(texts("zh")), parameters(texts("en")));
+      .map(([key, text]) => [key, placeholders(text)]);
+  assert.deepEqual(new Map(parameters(texts("zh"))), new Map(parameters(texts("en"))));
   const named = files("node/interfaces/http", ".js").flatMap((path) =>
     [...read(path).matchAll(/\bt\(\s*"([^"]+)"/g)].map((match) => match[1]),
   );
   assert.ok(named.length > 300);
   const en = texts("en");
   assert.deepEqual(
-    named.filter((key) => !(key in en)),
+    named.filter((key) => !(key.replace(/[- ]/g, ".") in en)),
     [],
   );
 });
 
 test("nothing is cut when texts are 1.4 times as long", async (t) => {
   const page = await tab(t, { viewport: { width: 360, height: 740 } });
+  const allLonger = (all) => Object.fromEntries(Object.entries(all).map(([key, text]) => [key, longer(text)]));
   const longer = (text) =>
-    text.replace(/\{\w+\}|\p{L}+/gu, (word) =>
-      word[0] === "{" ? word : word + word.slice(0, Math.round(word.length * 0.4)),
-    );
-  const json = Object.fromEntries(Object.entries(texts("en")).map(([key, text]) => [key, longer(text)]));
+    typeof text === "string"
+      ? text.replace(/\p{L}+/gu, (word) => word + word.slice(0, Math.round(word.length * 0.4)))
+      : text.map((part) =>
+          typeof part === "string" ? longer(part) : part[1] ? part.with(1, allLonger(part[1])) : part,
+        );
+  const json = allLonger(texts("en"));
   await page.route("**/text/en.json", (route) => route.fulfill({ json }));
   assert.deepEqual(await onEach(page, null, () => misfits(page)), []);
 });

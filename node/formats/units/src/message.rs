@@ -1,4 +1,4 @@
-//! Sentences that clients can translate: each has an ID, and an English template in `messages.txt`.
+//! Sentences that clients can translate: each has an ID, and an English template in `messages.ftl`.
 //!
 //! Released signatures pass errors and warnings as plain strings, which have no room for an ID. So `message!` returns
 //! the English, and records the ID and the arguments in the [`Collector`] of the current request, if there is one.
@@ -10,7 +10,7 @@ use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
 
 /// Returns the English of a message: a `&'static str` if it has no arguments, and a `String` otherwise.
 ///
-/// Arguments follow the order of the template. There, `{name:?}` quotes a value and `{name:.40}` truncates it.
+/// Arguments follow the order of the template.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! message {
@@ -22,10 +22,26 @@ macro_rules! message {
     };
 }
 
-static TEMPLATES: LazyLock<BTreeMap<&str, &str>> = LazyLock::new(|| {
-    let entry = |line: &'static str| line.split_once(" = ").unwrap_or((line, ""));
-    let lines = include_str!("messages.txt").lines();
-    lines.skip(1).map(entry).collect()
+struct Template {
+    text: &'static str,
+    /// What the comments say about arguments: a name, and "quoted." or "cut to N characters.".
+    notes: BTreeMap<&'static str, &'static str>,
+}
+
+/// The API's English has no selectors, so reading it needs no Fluent library.
+static TEMPLATES: LazyLock<BTreeMap<String, Template>> = LazyLock::new(|| {
+    let (mut templates, mut notes) = (BTreeMap::new(), BTreeMap::new());
+    for line in include_str!("messages.ftl").lines() {
+        if let Some(note) = line.strip_prefix("# $") {
+            notes.extend(note.split_once(" is "));
+        } else if let Some(entry) = line.strip_prefix("console-detail-")
+            && let Some((id, text)) = entry.split_once(" = ")
+        {
+            let notes = std::mem::take(&mut notes);
+            templates.insert(id.replace('-', "."), Template { text, notes });
+        }
+    }
+    templates
 });
 
 thread_local! {
@@ -71,8 +87,8 @@ impl Collector {
 }
 
 pub fn template(id: &str) -> &str {
-    debug_assert!(TEMPLATES.contains_key(id), "messages.txt lacks {id}");
-    TEMPLATES.get(id).copied().unwrap_or(id)
+    debug_assert!(TEMPLATES.contains_key(id), "messages.ftl lacks {id}");
+    TEMPLATES.get(id).map_or(id, |template| template.text)
 }
 
 /// Gives a sentence an ID, provided that the catalogue lists the ID.
@@ -91,16 +107,17 @@ pub fn reword(old: &str, new: String) -> String {
 }
 
 pub fn render(id: &str, values: &[String]) -> String {
-    let mut parts = template(id).split('{');
+    let mut parts = template(id).split("{ $");
     let mut text = parts.next().unwrap_or_default().to_owned();
     let mut arguments = BTreeMap::new();
     for (part, value) in parts.zip(values) {
-        let (placeholder, rest) = part.split_once('}').unwrap_or_default();
-        let (name, format) = placeholder.split_once(':').unwrap_or((placeholder, ""));
-        let value = match format.trim_start_matches('.').parse::<usize>() {
-            Ok(chars_max) => format!("{value:.chars_max$}"),
-            Err(_) if format == "?" => format!("{value:?}"),
-            Err(_) => value.clone(),
+        let (name, rest) = part.split_once(" }").unwrap_or_default();
+        let note = TEMPLATES.get(id).and_then(|it| it.notes.get(name).copied());
+        let mut words = note.unwrap_or_default().split(' ');
+        let value = match words.find_map(|word| word.parse::<usize>().ok()) {
+            Some(chars_max) => format!("{value:.chars_max$}"),
+            None if note == Some("quoted.") => format!("{value:?}"),
+            None => value.clone(),
         };
         text.extend([value.as_str(), rest]);
         arguments.insert(name.to_owned(), value);
@@ -115,5 +132,17 @@ fn record(id: &str, text: &str, arguments: BTreeMap<String, String>) {
     {
         let (id, text) = (id.to_owned(), text.to_owned());
         collector.messages().insert(text, Message { id, arguments });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn arguments_are_quoted_or_cut_as_the_comments_say() {
+        let cut = render("import.code", &["é".repeat(50), "x".repeat(50)]);
+        assert_eq!(cut, format!("\"{}\" {}", "é".repeat(40), "x".repeat(50)));
+        assert!(render("input.zone", &["a\n{ $b }".into()]).contains(r#""a\n{ $b }""#));
     }
 }

@@ -15,7 +15,7 @@ import { problemBanner } from "./problems.js";
 import { runShortcut } from "./shortcuts.js";
 import { askForCode, askForPassword } from "./team/prompts.js";
 import { enrolment } from "./team/second-factor.js";
-import { language, nameWithDate, t, timeElement } from "./text.js";
+import { nameWithDate, t, timeElement } from "./text.js";
 
 /** Matches the links that lead into the console, such as an invitation. */
 const ENTRY_LINK = /^#[\w-]+=/;
@@ -240,7 +240,6 @@ addEventListener("enrolment-required", () => {
 });
 prompts.CONFIRMATION_REQUIRED = askForPassword;
 prompts.SECOND_FACTOR_REQUIRED = askForCode;
-document.documentElement.lang = language;
 // Release 0.1 stored an API key here.
 localStorage.removeItem("onsale-key");
 listenToReader();

@@ -49,7 +49,7 @@ function explanation({ message, reason, conflict }) {
     has(`field.${field}`) ? `${t(`field.${field}`)}:` : all,
   );
   const seat = conflict.seat_name && ` (${seatName(conflict.seat_name)})`;
-  if (language === "en" || detail(message) !== message) return h("p", { class: "sentence" }, text, seat);
+  if (/^en\b/.test(language) || detail(message) !== message) return h("p", { class: "sentence" }, text, seat);
   return h(
     "details",
     {},

@@ -1,5 +1,7 @@
 // Translates the API's sentences by the IDs that arrive with them. The text `detail.ID` is the translation of an ID.
 
+import { format } from "./fluent.js";
+
 /** @typedef {{id: string, arguments: Record<string, string>, text: string}} Message */
 
 /** Asks for message IDs in successful responses too, whose warnings and reports contain sentences. */
@@ -7,12 +9,6 @@ export const MESSAGE_IDS = { "x-onsale-message-ids": "1" };
 
 /** @type {Map<string, Message>} The messages received so far, by their English text. */
 const messages = new Map();
-
-/**
- * @param {string} template
- * @param {(name: string) => string} argument
- */
-const fill = (template, argument) => template.replace(/\{(\w+)\}/g, (_, name) => argument(name));
 
 /**
  * Parses a response, and keeps its message IDs for `translate`.
@@ -32,7 +28,7 @@ export async function readJson(response) {
  * @param {Record<string, string>} values
  */
 export function sentence(id, template, values = {}) {
-  const text = fill(template, (name) => values[name]);
+  const text = template.replace(/\{(\w+)\}/g, (_, name) => values[name]);
   messages.set(text, { id, arguments: values, text });
   return text;
 }
@@ -40,15 +36,22 @@ export function sentence(id, template, values = {}) {
 /**
  * Returns the translation of a sentence, or the sentence itself if there is none.
  * @param {string} text
- * @param {Record<string, string>} texts
+ * @param {Record<string, import("./fluent.js").Message>} texts
  * @returns {string}
  */
 export function translate(text, texts) {
   const message = messages.get(text);
   const template = message && texts[`detail.${message.id}`];
-  if (template) return fill(template, (name) => translate(message.arguments[name] ?? "", texts));
+  if (template) {
+    const values = Object.entries(message.arguments).map(([name, value]) => [
+      name,
+      value === text ? value : translate(value, texts),
+    ]);
+    return format(template, { english: text, ...Object.fromEntries(values) });
+  }
   // Many sentences follow the name of the request's field.
   const [, field, rest] = /^(.+?): (.+)$/.exec(text) ?? [];
   const translated = rest && translate(rest, texts);
-  return translated === rest ? text : `${texts[`field.${field}`] ?? field}：${translated}`;
+  if (translated === rest) return text;
+  return format(texts.labelled, { label: format(texts[`field.${field}`] ?? field), value: translated });
 }

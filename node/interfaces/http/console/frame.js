@@ -9,7 +9,7 @@ import { bar, h, link, select } from "./dom.js";
 import { icon } from "./icons.js";
 import { PAGES, isOpen } from "./pages.js";
 import { showShortcuts } from "./shortcuts.js";
-import { language, t, word } from "./text.js";
+import { language, languageOptions, t, word } from "./text.js";
 
 const menuButton = iconButton("menu", t("nav.menu"), () => showMenu(menuButton.ariaExpanded !== "true"));
 
@@ -50,15 +50,7 @@ export function preferences(more) {
   return h(
     "div",
     { class: "preferences" },
-    setting(
-      "language",
-      [
-        ["en", "English"],
-        ["zh", "中文"],
-      ],
-      language,
-      () => location.reload(),
-    ),
+    setting("language", languageOptions, language, () => location.reload()),
     setting("theme", themes, localStorage.getItem("onsale-theme") ?? "system", applyTheme),
     more,
   );

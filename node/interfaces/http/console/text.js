@@ -3,15 +3,38 @@
 import { url } from "./api.js";
 import { translate } from "./detail.js";
 import { h } from "./dom.js";
+import { format } from "./fluent.js";
 
-const chosen =
-  localStorage.getItem("onsale-language") ?? navigator.languages.find((tag) => /^(en|zh)\b/.test(tag)) ?? "en";
-export const language = chosen.startsWith("zh") ? "zh" : "en";
+/** @param {string} name */
+const load = async (name) => (await fetch(url(`/console/text/${name}.json`))).json();
+
+/** @type {{tag: string, name: string, direction: string}[]} English comes first. */
+const languages = await load("languages");
+export const languageOptions = languages.map(({ tag, name }) => [tag, name]);
+
+/** @param {string} tag */
+const baseOf = (tag) => tag.split("-")[0];
+
+/** @param {string} wanted */
+const closest = (wanted) =>
+  languages.find(({ tag }) => tag.toLowerCase() === wanted.toLowerCase()) ??
+  languages.find(({ tag }) => baseOf(tag) === baseOf(wanted));
+
+const preferred = [localStorage.getItem("onsale-language") ?? "", ...navigator.languages];
+const chosen = preferred.map(closest).find(Boolean) ?? languages[0];
+export const language = chosen.tag;
+Object.assign(document.documentElement, { lang: language, dir: chosen.direction });
 /** The browser's regional variant of the language, if it has one. */
-const locale = navigator.languages.find((tag) => tag.startsWith(language)) ?? language;
+const locale = navigator.languages.find((tag) => baseOf(tag) === language) ?? language;
 
-/** @type {Record<string, string>} */
-const texts = await (await fetch(url(`/console/text/${language}.json`))).json();
+/** @type {Record<string, import("./fluent.js").Message>} */
+const texts = await load(language);
+
+/**
+ * A Fluent ID does not distinguish dots from the hyphens and spaces in the API's words.
+ * @param {string} key
+ */
+const find = (key) => texts[key.replace(/[- ]/g, ".")];
 
 /**
  * Returns a sentence of the API in the reader's language, or unchanged if there is no translation.
@@ -24,20 +47,17 @@ export const detail = (sentence) =>
     .join("\n");
 
 /** @param {string} key */
-export const has = (key) => key in texts;
+export const has = (key) => find(key) !== undefined;
 
 /**
- * Returns a text with its `{parameters}` filled in.
+ * Returns a text with its parameters filled in.
  * @param {string} key
  * @param {Record<string, string | number>} parameters
  */
 export function t(key, parameters = {}) {
-  const text = (parameters.count === 1 && texts[`${key}.one`]) || texts[key];
+  const text = find(key);
   if (text === undefined) console.error(`no text for ${key}`);
-  return (text ?? key).replace(/\{(\w+)\}/g, (_, name) => {
-    const value = parameters[name] ?? "";
-    return typeof value === "number" ? number(value) : value;
-  });
+  return format(text ?? key, parameters, (value) => (typeof value === "number" ? number(value) : value));
 }
 
 /**
@@ -45,7 +65,7 @@ export function t(key, parameters = {}) {
  * @param {string} kind
  * @param {string} word
  */
-export const word = (kind, word) => texts[`${kind}.${word}`] ?? word;
+export const word = (kind, word) => (has(`${kind}.${word}`) ? t(`${kind}.${word}`) : word);
 
 /**
  * Spells out a seat such as `Stalls/6/18`. An unnumbered place gets its product's name.
@@ -69,7 +89,8 @@ export const productNames = (labels) =>
  * @template T
  * @param {Record<string, T>} texts
  */
-export const inLanguage = (texts) => texts[Object.keys(texts).find((tag) => tag.split("-")[0] === language) ?? ""];
+export const inLanguage = (texts) =>
+  texts[language] ?? texts[Object.keys(texts).find((tag) => baseOf(tag) === baseOf(language)) ?? ""];
 
 /** @type {Map<string, any>} Formatters are cached, because creating one is a thousand times slower than using it. */
 const formats = new Map();

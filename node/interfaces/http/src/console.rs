@@ -1,16 +1,16 @@
 //! Serves the console's static files, embedded from `console/`. They need no key, because all data comes through `/v1`.
 
-use std::collections::BTreeMap;
-use std::sync::LazyLock;
-
 use actix_web::http::header::{
     CACHE_CONTROL, CONTENT_SECURITY_POLICY, ETag, EntityTag, IfNoneMatch, REFERRER_POLICY,
     X_CONTENT_TYPE_OPTIONS,
 };
+use actix_web::web::Data;
 use actix_web::{HttpMessage as _, HttpRequest, HttpResponse};
 use bytes::Bytes;
 use onsale_api::problem::{Problem, Reason};
 use xxhash_rust::xxh3::xxh3_64;
+
+use crate::state::AppState;
 
 /// The content security policy forbids inline code, other hosts and the conversion of strings to markup.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' data: blob:; \
@@ -23,8 +23,13 @@ pub async fn page(request: HttpRequest) -> Result<HttpResponse, Problem> {
     serve(&request, "index.html")
 }
 
-pub async fn file(request: HttpRequest) -> Result<HttpResponse, Problem> {
-    serve(&request, request.match_info().query("file"))
+pub async fn file(request: HttpRequest, app: Data<AppState>) -> Result<HttpResponse, Problem> {
+    let name = request.match_info().query("file");
+    respond(
+        &request,
+        name,
+        content(name).or_else(|| app.texts().content(name)),
+    )
 }
 
 /// Returns the content of the files whose paths match, ordered by path.
@@ -43,34 +48,29 @@ fn read(matches: impl Fn(&str) -> bool) -> impl Iterator<Item = Bytes> {
         })
 }
 
-/// Merges the JSON objects in a directory.
-fn texts(directory: &str) -> Option<Bytes> {
-    let mut all = BTreeMap::new();
-    for file in read(|name| name.starts_with(directory)) {
-        all.extend(serde_json::from_slice::<BTreeMap<String, String>>(&file).ok()?);
-    }
-    serde_json::to_vec(&all).ok().map(Bytes::from)
-}
-
-/// Returns a file. The style sheets are served as one, and so are the texts of each language.
+/// Returns a file. The style sheets are served as one.
 pub fn content(name: &str) -> Option<Bytes> {
-    static TEXTS: LazyLock<[Option<Bytes>; 2]> =
-        LazyLock::new(|| ["text/en/", "text/zh/"].map(texts));
     match name {
         "console.css" => {
             let sheets: Vec<Bytes> =
                 read(|path| path == name || path.starts_with("styles/")).collect();
             Some(sheets.concat().into())
         }
-        "text/en.json" => TEXTS[0].clone(),
-        "text/zh.json" => TEXTS[1].clone(),
         "sample/plan.json" => Some(Bytes::from_static(plan::THEATRE)),
         _ => read(|path| path == name).next(),
     }
 }
 
 pub fn serve(request: &HttpRequest, name: &str) -> Result<HttpResponse, Problem> {
-    let bytes = content(name).ok_or_else(|| {
+    respond(request, name, content(name))
+}
+
+fn respond(
+    request: &HttpRequest,
+    name: &str,
+    bytes: Option<Bytes>,
+) -> Result<HttpResponse, Problem> {
+    let bytes = bytes.ok_or_else(|| {
         Problem::new(
             Reason::UnknownPath,
             format!("{} was not found", request.path()),
@@ -109,33 +109,6 @@ pub fn serve(request: &HttpRequest, name: &str) -> Result<HttpResponse, Problem>
 mod tests {
     use super::*;
 
-    fn keys(file: &[u8]) -> Vec<String> {
-        let texts: BTreeMap<String, String> = serde_json::from_slice(file).unwrap();
-        texts.into_keys().collect()
-    }
-
-    #[test]
-    fn each_text_is_defined_once_in_both_languages() {
-        let served = keys(&content("text/en.json").unwrap());
-        assert!(served.iter().any(|key| key == "page.home"));
-        for directory in ["text/en/", "text/zh/"] {
-            let files = read(|name| name.starts_with(directory));
-            let mut defined: Vec<String> = files.flat_map(|file| keys(&file)).collect();
-            // The English of these is in the catalogue of `units::message`.
-            defined.retain(|key| !key.starts_with("detail."));
-            defined.sort();
-            let differing = defined
-                .iter()
-                .zip(&served)
-                .find(|(left, right)| left != right);
-            assert_eq!(
-                (differing, defined.len()),
-                (None, served.len()),
-                "{directory}"
-            );
-        }
-    }
-
     #[test]
     fn style_sheets_follow_the_theme() {
         let served = content("console.css").unwrap();
@@ -146,7 +119,7 @@ mod tests {
     #[test]
     fn only_embedded_files_are_served() {
         assert!(content("pages/home.js").is_some());
-        for name in ["../Cargo.toml", "pages", "text/de.json"] {
+        for name in ["../Cargo.toml", "pages", "text/en/console.ftl"] {
             assert_eq!(content(name), None, "{name}");
         }
     }

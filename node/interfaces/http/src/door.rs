@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use actix_web::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, HeaderValue};
+use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
 use onsale_admin::box_office::door_list::{DoorQuery, DoorUpdate};
 use onsale_auth::role::Right::CheckTickets;
@@ -15,6 +16,7 @@ use crate::call::{Call, Response};
 use crate::console;
 use crate::policy::needs;
 use crate::route_table::RouteTable;
+use crate::state::AppState;
 
 /// Unlike the console's policy, this one allows workers and a manifest.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; \
@@ -23,12 +25,13 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; c
 const PAGE: &str = "door/index.html";
 
 /// The prefixes of the files that the page needs offline.
-const CACHED: [&str; 6] = [
+const CACHED: [&str; 7] = [
     "door/",
     "camera/",
     "api.js",
     "detail.js",
     "dom.js",
+    "fluent.js",
     "text.js",
 ];
 
@@ -60,9 +63,12 @@ pub async fn page(request: HttpRequest) -> Response {
 }
 
 /// Serves the service worker with a hash of all cached files, so that browsers install it again when one changes.
-pub async fn service_worker() -> HttpResponse {
-    let (urls, names): (Vec<String>, Vec<&str>) = cached().unzip();
+pub async fn service_worker(app: Data<AppState>) -> HttpResponse {
+    let (mut urls, names): (Vec<String>, Vec<&str>) = cached().unzip();
+    let texts = app.texts();
+    urls.extend(texts.names().map(|name| format!("console/{name}")));
     let contents = names.into_iter().filter_map(console::content);
+    let contents = contents.chain(texts.names().filter_map(|name| texts.content(&name)));
     let hash = contents.fold(0, |hash, content| xxh3_64_with_seed(&content, hash));
     let build = json!({ "version": format!("{hash:x}"), "urls": urls });
     let source = include_str!("../console/door/service-worker.js");
@@ -72,13 +78,12 @@ pub async fn service_worker() -> HttpResponse {
         .body(format!("self.build = {build};\n{source}"))
 }
 
-/// Returns the relative URL and the name of each cached file.
+/// Returns the relative URL and the name of each cached file, apart from the texts.
 fn cached() -> impl Iterator<Item = (String, &'static str)> {
     let names = console::FILES.iter().map(|(name, _)| *name);
     names
         .filter(|name| CACHED.iter().any(|prefix| name.starts_with(*prefix)))
         .map(|name| (format!("gate/{name}"), name))
-        .chain(["text/en.json", "text/zh.json"].map(|name| (format!("console/{name}"), name)))
         .chain([("gate".to_owned(), PAGE)])
 }
 

@@ -22,6 +22,7 @@ mod checklist;
 mod checkout;
 mod clock;
 mod console;
+mod console_texts;
 mod cookie;
 mod customers;
 mod door;
@@ -113,6 +114,8 @@ use tokio::task::JoinHandle;
 use self::state::AppState;
 
 pub use self::call::recording::Recording;
+#[doc(hidden)]
+pub use self::console_texts::CATALOGUE;
 pub use self::policy::Policy;
 pub use self::routes::policies;
 

@@ -1,6 +1,6 @@
 //! The state that all workers of the HTTP server share.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use domain::ids::IdempotencyKey;
 use onsale_admin::Admin;
@@ -14,6 +14,7 @@ use tokio::runtime::Handle;
 use tokio::sync::watch;
 use units::message::Collector;
 
+use crate::console_texts::Texts;
 use crate::metrics::HttpMetrics;
 
 /// The maximum number of open change feeds on one node.
@@ -37,6 +38,7 @@ pub struct AppState {
     /// Becomes true when the node shuts down, which ends the feeds.
     pub(crate) stopping: watch::Receiver<bool>,
     pub(crate) door_lists: Arc<DoorLists>,
+    texts: OnceLock<Texts>,
     rng: Mutex<StdRng>,
 }
 
@@ -64,8 +66,14 @@ impl AppState {
             stopping,
             tracer,
             door_lists: Arc::default(),
+            texts: OnceLock::new(),
             rng: Mutex::new(StdRng::seed_from_u64(seed)),
         })
+    }
+
+    pub(crate) fn texts(&self) -> &Texts {
+        self.texts
+            .get_or_init(|| Texts::new(self.admin.translations()))
     }
 
     /// Generates a UUIDv7 idempotency key.

@@ -8,8 +8,12 @@ use onsale_locale::{Catalogue, Translations, canonical_tag};
 
 use crate::config::Config;
 
-/// Every catalogue of the program.
-static CATALOGUES: [&Catalogue; 2] = [&onsale_locale::COMMON, &post::CATALOGUE];
+/// Every catalogue of the program, with the console's last.
+static CATALOGUES: [&Catalogue; 3] = [
+    &onsale_locale::COMMON,
+    &post::CATALOGUE,
+    &onsale_http::CATALOGUE,
+];
 
 /// Arguments of the subcommand.
 #[derive(clap::Args, Debug)]
@@ -25,6 +29,9 @@ enum Action {
         /// A language tag, such as it or pt-BR.
         #[arg(default_value = "en")]
         language: String,
+        /// Leave out the texts of the console.
+        #[arg(long)]
+        without_console: bool,
     },
     /// Check language files before a restart.
     Check {
@@ -39,7 +46,10 @@ enum Action {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     let output = match args.action {
-        Action::Template { language } => template(&language)?,
+        Action::Template {
+            language,
+            without_console,
+        } => template(&language, without_console)?,
         Action::Check {
             config: Some(file), ..
         } => check(&Config::read(&file)?.post.languages_dir)?,
@@ -77,13 +87,13 @@ fn check(directory: &str) -> anyhow::Result<String> {
     Ok(String::from_iter(lines))
 }
 
-fn template(language: &str) -> anyhow::Result<String> {
+fn template(language: &str, without_console: bool) -> anyhow::Result<String> {
     let tag = canonical_tag(language)
         .with_context(|| format!("`{language}` is not a language tag. Use one like it or pt-BR"))?;
     let mut text = format!(
         "### Save this file as {tag}.ftl in `notifications.languages_dir`. Delete the texts that you do not change.\n\n"
     );
-    for catalogue in CATALOGUES {
+    for catalogue in &CATALOGUES[..CATALOGUES.len() - usize::from(without_console)] {
         text.push_str(&catalogue.template(&tag));
     }
     Ok(text)
@@ -100,7 +110,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         std::fs::write(
             directory.path().join("it.ftl"),
-            template("FR_ca").unwrap(),
+            template("FR_ca", false).unwrap(),
         )
         .unwrap();
         let translations = load(directory.path().to_str().unwrap()).unwrap();

@@ -6,7 +6,7 @@
 
 import { url } from "../api.js";
 import { button, fill, h } from "../dom.js";
-import { language, t } from "../text.js";
+import { t } from "../text.js";
 import { device, hasExpired, hasStatus, loadDevice, message, pair, refreshAccess, remember } from "./device.js";
 import { loadJournal, waiting } from "./journal.js";
 import { loadList } from "./list.js";
@@ -90,7 +90,6 @@ function takeCode() {
   return code;
 }
 
-document.documentElement.lang = language;
 document.title = t("scanner.title");
 document.body.replaceChildren(main);
 show(() => h("h1", {}, t("scanner.title")));

@@ -4,7 +4,7 @@
 // is the name recorded with this phone's scans, such as "North 2" at the door "North". A `show` is an event.
 
 import { button, field, fill, h, input, link as anchor, mutedText, select, values } from "../dom.js";
-import { language, t } from "../text.js";
+import { language, languageOptions, t } from "../text.js";
 import { device, message, now, refreshAccess, remember, title } from "./device.js";
 import { isSameName } from "./fold.js";
 import { waiting } from "./journal.js";
@@ -31,13 +31,13 @@ function form(fields, submit, onSubmit) {
   return element;
 }
 
-function languageButton() {
-  const [lang, name] = language === "zh" ? ["en", "English"] : ["zh", "中文"];
-  const onclick = () => {
-    localStorage.setItem("onsale-language", lang);
+function languageChoice() {
+  const onchange = () => {
+    localStorage.setItem("onsale-language", choice.value);
     location.reload();
   };
-  return h("button", { lang, onclick }, name);
+  const choice = select({ "aria-label": t("language"), onchange }, languageOptions, language);
+  return choice;
 }
 
 /**
@@ -76,7 +76,7 @@ export function welcome(enter, signal) {
     ),
     anchor(t("scanner.session"), "/"),
     mutedText(t("scanner.install")),
-    languageButton(),
+    languageChoice(),
   ];
 }
 
@@ -156,7 +156,7 @@ export function eventAndGateScreen(access, enter) {
     events.length
       ? form(fields, h("button", { class: "primary" }, t("scanner.start")), saveChoice)
       : h("p", {}, t("scanner.none")),
-    h("div", { class: "bar wrap" }, languageButton(), button(t("scanner.leave"), confirmAndWipe)),
+    h("div", { class: "bar wrap" }, languageChoice(), button(t("scanner.leave"), confirmAndWipe)),
     mutedText(t("scanner.install")),
   ];
 }

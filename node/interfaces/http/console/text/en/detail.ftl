@@ -1,0 +1,1 @@
+../../../../../formats/units/src/messages.ftl

@@ -1,0 +1,9 @@
+console-matter-awaited_at_cap = Places awaiting payment: { $count }. This is at or near the cap, so buyers may be unable to pay by transfer
+console-payments-limits = Limits in the shop
+console-payments-hint-limits = Bank transfers and debits hold seats for days. At a cap, buyers can still pay by card.
+console-terms-key-awaited_per_buyer = Unpaid tickets per person
+console-terms-key-awaited_percent = Unpaid share of all places (%)
+console-terms-key-post_cutoff_days = Cut-off for postage (days)
+console-payments-hint-awaited_per_buyer = Counted by email address.
+console-payments-hint-awaited_percent = Enter 100 if you sell only by transfer.
+console-payments-hint-post_cutoff_days = Delivery by post ends this long before the start.

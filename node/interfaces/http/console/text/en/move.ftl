@@ -1,0 +1,53 @@
+console-page-move = Move to another hall
+console-move-title = Move to another hall
+console-move-hint = Buyers keep their prices and their codes. The sale continues, and nothing changes until you confirm.
+console-move-halls = Draw or import a hall
+console-move-no_halls = There are no saved halls
+console-move-no_halls-hint = Save the new hall first, and then return to this page.
+console-move-hall = New hall
+console-move-venue = Venue name
+console-move-address = Address
+console-move-refund = Full refunds until
+console-move-refund-hint = If empty, until the event starts.
+console-move-propose = Propose seats
+console-move-tickets = Tickets to move
+console-move-capacity = of { $capacity } places
+console-move-unplaced = Without a place
+console-move-split-count = Split parties
+console-move-worse-count = Worse places
+console-move-split = Split
+console-move-worse = Worse place
+console-move-stuck =
+    { $count ->
+        [1] One order or reservation cannot move yet. Match the halls differently, allow worse places, choose places by hand, or refund it.
+       *[other] { $count } orders or reservations cannot move yet. Match the halls differently, allow worse places, choose places by hand, or refund them.
+    }
+console-move-choices = Match the halls
+console-move-choices-hint = A change here replaces the proposal and your adjustments.
+console-move-category = Sell the new “{ $name }” as
+console-move-sections = Sections
+console-move-section = “{ $name }” moves to
+console-move-section-any = Any section
+console-move-sections-hint = The new section also takes over the old one's entry rules and discounts.
+console-move-allow_worse = Use worse places when equal and better ones run out
+console-move-adjust = New seats
+console-move-adjust-hint = To adjust a place, select a ticket on the map or in the list.
+console-move-pick = { $party }, was { $place }: select its new place. A taken seat is swapped.
+console-move-pick-stop = Done
+console-move-parties = Orders and reservations
+console-move-search = Order number or old seat
+console-move-more = { $count } more are not shown.
+console-move-order = Order { $number }
+console-move-hold = Reservation or basket
+console-move-was = was { $place }
+console-move-obstacle-no_place = No equal or better place is left for this ticket.
+console-move-obstacle-no_wheelchair_place = No suitable wheelchair place is left.
+console-move-obstacle-bad_assignment = That place is not available for this ticket. Choose another.
+console-move-obstacle-incomplete = A table would be shared, or an add-on would not apply in the new section.
+console-move-obstacle-leased = An offline box office is selling these tickets. End its lease first.
+console-move-confirm = Review and confirm
+console-move-confirm-text = The event moves to { $venue }. Each buyer gets one email with the new seats. Anyone who buys before you confirm is seated automatically.
+console-move-confirm-refund = Deadline for a full refund:
+console-move-confirm-no_address = You have entered no address, so buyers see only the venue's name.
+console-move-confirm-send = Move and notify buyers
+console-move-done = The event has moved to { $venue }.

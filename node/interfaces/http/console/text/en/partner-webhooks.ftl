@@ -1,0 +1,11 @@
+console-webhooks = Partners’ webhooks
+console-webhooks-active = Active
+console-webhooks-delivered = Last delivery
+console-webhooks-failing = Failing
+console-webhooks-hint = Partners create these through the API, to receive changes to their own orders.
+console-webhooks-paused = Paused
+console-webhooks-receiver = Receiver
+console-webhooks-refused = Refused messages
+console-webhooks-remove = Remove webhook
+console-webhooks-remove-hint = This webhook will send nothing more to { $origin }. The partner can create another while its key { $key } is valid.
+console-webhooks-status = Status

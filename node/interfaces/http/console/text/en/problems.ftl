@@ -1,0 +1,13 @@
+console-problems = Problems
+console-problems-clock-check = Check the time of node { $node }
+console-problems-clock-confirm = Confirm the time
+console-problems-clock-hint = Confirm only if the server's date and time are right, and import any new bank statement first. Sales that are due then open or close, overdue transfers lose their seats, and expired personal data is erased. This cannot be undone.
+console-problems-clock-own = This device's time
+console-problems-clock-server = The server's time
+console-problems-emails-failing = The last email about a problem failed ({ $error }). Check the mail server and the recipients: { $to }.
+console-problems-emails-no_recipient = Nobody is emailed about problems. Invite an Operator or SRE for all organisers, and have them accept.
+console-problems-emails-no_server = Nobody is emailed about problems. Add a mail server that all organisers share.
+console-problems-emails-off = Emails about problems are turned off.
+console-problems-emails-on = Problems are emailed to { $to }.
+console-problems-fix = Fix this
+console-problems-remedy = What to do:{ " " }

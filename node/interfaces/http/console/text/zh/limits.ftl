@@ -1,0 +1,9 @@
+console-matter-awaited_at_cap = { $count } 个名额等待付款，已达到或接近上限，购票人可能无法使用银行转账
+console-payments-limits = 商店限制
+console-payments-hint-limits = 银行转账和扣款会占用座位数日。达到上限后，购票人仍可用银行卡支付。
+console-terms-key-awaited_per_buyer = 每人待付款门票上限
+console-terms-key-awaited_percent = 待付款名额占比上限（%）
+console-terms-key-post_cutoff_days = 邮寄截止（天）
+console-payments-hint-awaited_per_buyer = 按邮箱计算。
+console-payments-hint-awaited_percent = 如果只接受银行转账，请填写 100。
+console-payments-hint-post_cutoff_days = 开场前这么多天起不再提供邮寄。

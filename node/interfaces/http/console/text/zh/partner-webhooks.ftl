@@ -1,0 +1,11 @@
+console-webhooks = 渠道商的 Webhook
+console-webhooks-active = 正常
+console-webhooks-delivered = 最近送达
+console-webhooks-failing = 投递失败
+console-webhooks-hint = 渠道商通过 API 自行创建，用于接收其订单的变动。
+console-webhooks-paused = 已暂停
+console-webhooks-receiver = 接收地址
+console-webhooks-refused = 被拒消息
+console-webhooks-remove = 移除 Webhook
+console-webhooks-remove-hint = 此 Webhook 将不再向 { $origin } 发送消息。只要密钥 { $key } 仍然有效，渠道商就可以重新创建。
+console-webhooks-status = 状态

@@ -1,0 +1,16 @@
+console-settings-pictures = 图片
+console-pictures-none = 还没有图片
+console-pictures-none-hint = 您的标志和活动图片会显示在这里。
+console-pictures-quota = 已使用 { $used } MiB，共 { $quota } MiB
+console-pictures-hint = 被替换的图片会自动删除。要删除使用中的图片，请先将其从活动或品牌设置中移除。
+console-pictures-picture = 图片
+console-pictures-pixels = 像素
+console-pictures-size = 大小
+console-pictures-use = 状态
+console-pictures-used = 使用中
+console-pictures-unused = 未使用
+console-pictures-freed = 未使用，保留至 { $time }
+console-pictures-more = 显示更多
+console-pictures-delete = 删除 { $name }
+console-pictures-delete-all = 删除 { $count } 张未使用的图片
+console-pictures-delete-hint = 此操作无法撤销。其他网站上的相关链接将失效。
