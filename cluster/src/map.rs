@@ -233,6 +233,7 @@ impl Map {
             Change::PutWebhook(put) => self.put_webhook(put),
             Change::PutWebhookProgress(put) => self.put_webhook_progress(put),
             Change::RemoveWebhook(id) => self.remove_webhook(id),
+            Change::OfferLanguages(offer) => self.offer_languages(offer),
             Change::PutProfile(put) => self.change_profile(put),
             Change::PutSeriesMember(put) => self.put_series_member(put),
             Change::PutListing(put) => self.change_listing(put),

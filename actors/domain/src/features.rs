@@ -143,6 +143,7 @@ features! {
     4 OpenEndedEvents "An event from before schedules does not end a day after its start.";
     4 OffStepAmounts "Refunds, exchanges and face values are not rounded to the step if a fee or discount is off it.";
     4 EventOptions "A policy can have the settings of release 0.4, such as questions at checkout.";
+    4 OfferedLanguages "An organiser can choose the languages of its pages in the shop.";
     4 Agents "An organiser can invite agents, exclude partners, and admit only invited partners to an event.";
     4 CounterSections "The counter can ask for the best seats of a section, such as a coach or a time slot.";
     4 CounterGroups "The counter sells group-buying tickets only to a whole group, and they admit at once.";

@@ -273,6 +273,10 @@ fn changes() -> Vec<Change> {
             content: vec![7; 40].into(),
             ..log::PutUpload::default()
         }),
+        Change::OfferLanguages(log::OfferLanguages {
+            organiser: String::new(),
+            languages: vec!["de".to_owned()],
+        }),
         Change::PutProfile(log::PutProfile {
             logo_id: "01".to_owned(),
             ..log::PutProfile::default()

@@ -195,6 +195,7 @@ pub(crate) fn draft(change: &Change, level: Level) -> Option<AuditRecord> {
         Change::SetTestMode(set) => (String::new(), set.sale_id),
         Change::RemoveWebhook(id) => (format!("webhook {id}"), 0),
         Change::PutRehearsal(put) => (String::new(), put.sale_id),
+        Change::OfferLanguages(offer) => (format!("profile {:?}", offer.organiser), 0),
         Change::PutProfile(put) => (format!("profile {:?}", put.organiser), 0),
         // The request's path already names the subject.
         _ => (String::new(), 0),

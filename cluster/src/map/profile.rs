@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use proto::log::v1::PutProfile;
+use proto::log::v1::{OfferLanguages, PutProfile};
 
 use super::{Map, MapRejection};
 
@@ -19,8 +19,28 @@ impl Map {
         self.profiles.get(organiser).map(|profile| &*profile.0)
     }
 
+    /// Returns the languages that an organiser has chosen to offer, with its default first.
+    #[doc(hidden)]
+    pub fn offered_languages(&self, organiser: &str) -> Vec<String> {
+        self.profile(organiser)
+            .map_or_else(Vec::new, |profile| profile.languages.clone())
+    }
+
+    pub(super) fn offer_languages(&mut self, offer: &OfferLanguages) -> Result<(), MapRejection> {
+        let profile = PutProfile {
+            organiser: offer.organiser.clone(),
+            languages: offer.languages.clone(),
+            ..self.profile(&offer.organiser).cloned().unwrap_or_default()
+        };
+        self.put_profile(&profile)
+    }
+
     pub(super) fn change_profile(&mut self, put: &PutProfile) -> Result<(), MapRejection> {
-        self.put_profile(put)?;
+        let languages = self.offered_languages(&put.organiser);
+        self.put_profile(&PutProfile {
+            languages,
+            ..put.clone()
+        })?;
         self.note_upload_shown(&put.logo_id);
         Ok(())
     }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
-use onsale_api::profile::{OrganiserQuery, Profile};
+use onsale_api::profile::{LanguageChoice, OfferedLanguages, OrganiserQuery, Profile};
 use onsale_api::requests;
 use onsale_api::responses::EventList;
 use serde_json::Value;
@@ -19,8 +19,19 @@ pub enum Verb {
     Show(Owner),
     /// Change a profile. Omitted values are kept, and an empty value clears one.
     Set(Box<Changes>),
-    /// Delete a profile. Its logo remains an upload.
+    /// Delete a profile. Its logo remains an upload, and its languages stay chosen.
     Remove(Owner),
+    /// Show or choose the languages that an organiser offers in the shop.
+    Languages {
+        #[command(flatten)]
+        owner: Owner,
+        /// The languages to offer, with the default first, such as de,en.
+        #[arg(value_name = "TAG", value_delimiter = ',')]
+        offered: Vec<String>,
+        /// Offer every language of the shop.
+        #[arg(long, conflicts_with = "offered")]
+        all: bool,
+    },
 }
 
 #[derive(Args, Debug)]
@@ -83,9 +94,12 @@ pub struct Changes {
 
 impl Owner {
     fn path(&self) -> anyhow::Result<String> {
+        Ok(format!("/v1/profile?{}", self.query()?))
+    }
+
+    fn query(&self) -> anyhow::Result<String> {
         let organiser = self.organiser.clone();
-        let query = serde_urlencoded::to_string(OrganiserQuery { organiser })?;
-        Ok(format!("/v1/profile?{query}"))
+        Ok(serde_urlencoded::to_string(OrganiserQuery { organiser })?)
     }
 
     /// Warns of a profile that no event uses, as happens when `--organiser` is misspelt or forgotten.
@@ -109,6 +123,19 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     match verb {
         Verb::Show(owner) => render(&client.get(&owner.path()?)?),
         Verb::Set(changes) => set(client, *changes),
+        Verb::Languages {
+            owner,
+            offered,
+            all,
+        } => {
+            let path = format!("/v1/profile/languages?{}", owner.query()?);
+            if offered.is_empty() && !all {
+                return render_languages(&client.get(&path)?);
+            }
+            let after: OfferedLanguages = client.put(&path, &LanguageChoice { offered })?;
+            _ = owner.warn_if_unused(client);
+            render_languages(&after)
+        }
         Verb::Remove(owner) => {
             let (path, empty) = (owner.path()?, Profile::default());
             let was_empty = client.get::<Profile>(&path)? == empty;
@@ -205,4 +232,25 @@ fn render(profile: &Profile) -> anyhow::Result<Output> {
         }
     }
     Output::new(profile, table.trim_fmt())
+}
+
+fn render_languages(languages: &OfferedLanguages) -> anyhow::Result<Output> {
+    let mut table = tables::new_table(&["tag", "language", "offered"]);
+    for language in &languages.available {
+        let state = match languages
+            .offered
+            .iter()
+            .position(|tag| *tag == language.tag)
+        {
+            Some(0) => "default",
+            None if !languages.offered.is_empty() => "no",
+            _ => "yes",
+        };
+        table.add_row([
+            language.tag.clone(),
+            language.name.clone(),
+            state.to_owned(),
+        ]);
+    }
+    Output::new(languages, table.trim_fmt())
 }

@@ -1,4 +1,4 @@
-//! Lists the files in `static/` and `text/`, so that a new script or language needs no change to the code.
+//! Lists the files in `static/`, so that a new script needs no change to the code.
 
 use std::io;
 use std::path::Path;
@@ -6,37 +6,30 @@ use std::path::Path;
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo:rerun-if-changed=static");
     println!("cargo:rerun-if-changed=text");
-    let files = embedded("static", "include_bytes")?;
-    let mut codes = names("text")?;
-    // The first language is the default.
-    codes.sort_by_key(|code| code != "en");
-    let mut languages = String::new();
-    for code in codes {
-        let texts = embedded(&format!("text/{code}"), "include_str")?;
-        languages += &format!("({code:?}, {texts}),");
-    }
     let out = std::env::var("OUT_DIR")?;
-    std::fs::write(Path::new(&out).join("static.rs"), files)?;
-    std::fs::write(Path::new(&out).join("text.rs"), format!("&[{languages}]"))?;
+    std::fs::write(Path::new(&out).join("static.rs"), embedded("static")?)?;
     Ok(())
 }
 
 /// Returns the code of a slice with the name and content of each file in a directory.
-fn embedded(directory: &str, include: &str) -> io::Result<String> {
+fn embedded(directory: &str) -> io::Result<String> {
     let mut entries = String::new();
     for name in names(directory)? {
         let path = format!("/{directory}/{name}");
         entries += &if name.ends_with(".js") {
             let script = without_comments(&std::fs::read_to_string(&path[1..])?);
             format!("({name:?}, {script:?}.as_bytes()),")
+        } else if name.ends_with(".css") {
+            let style = without_layout(&std::fs::read_to_string(&path[1..])?);
+            format!("({name:?}, {style:?}.as_bytes()),")
         } else {
-            format!("({name:?}, {include}!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {path:?}))),")
+            format!("({name:?}, include_bytes!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {path:?}))),")
         };
     }
     Ok(format!("&[{entries}]"))
 }
 
-/// Empties the lines of a script that are only a comment, which saves buyers a sixth of the download.
+/// Removes a script's indentation, and empties the lines that are only a comment.
 fn without_comments(script: &str) -> String {
     let mut result = String::new();
     for line in script.lines() {
@@ -47,9 +40,21 @@ fn without_comments(script: &str) -> String {
         let text = line.trim();
         let is_block = text.starts_with("/*") && text.find("*/") == Some(text.len() - 2);
         if !is_block && !text.starts_with("//") {
-            result += line;
+            result += text;
         }
         result.push('\n');
+    }
+    result
+}
+
+/// Removes the comment lines, indentation and line breaks of a stylesheet, which counts towards each page's weight.
+fn without_layout(style: &str) -> String {
+    let mut result = String::new();
+    for line in without_comments(style).lines().map(str::trim) {
+        if !result.ends_with(['{', '}', ';', ',']) {
+            result.push(' ');
+        }
+        result += line;
     }
     result
 }

@@ -106,8 +106,7 @@ declare namespace Seating {
   /** What the shop embeds in the page for the running total. */
   interface Offer {
     categories: { name: string; color: string; closed: boolean; price: Price | null }[];
-    currency: string;
-    decimals: number;
+    money: { pattern: string; locale: string; decimals: number };
     max: number;
     texts: Record<string, string>;
   }

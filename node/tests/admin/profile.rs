@@ -31,6 +31,17 @@ fn profile_and_logo_reach_shops_but_not_other_organisers() {
     assert_eq!(upload(&node), id);
     let path = format!("/v1/uploads/{id}");
     let body = json!({ "name": "City Opera", "logo_id": id }).to_string();
+    // The languages outlast the replacement of the profile.
+    let (languages, choice) = (
+        "/v1/profile/languages",
+        r#"{"offered": [" ZH", "en_GB", "zh"]}"#,
+    );
+    assert_eq!(node.call_as(&owner, "PUT", languages, choice).status, 200);
+    assert_eq!(
+        node.call_as(&owner, "PUT", languages, r#"{"offered": ["xx"]}"#)
+            .problem_reason(),
+        "BAD_REQUEST"
+    );
     let saved = node.call_as(&owner, "PUT", "/v1/profile", &body);
     assert_eq!(saved.status, 200);
     node.put("/v1/profile", r#"{"name": "Town Hall"}"#);
@@ -77,6 +88,10 @@ fn profile_and_logo_reach_shops_but_not_other_organisers() {
         };
         let profile: pb::GetProfileResponse = node.shop_rpc("get_profile", request).unwrap();
         assert_eq!(profile.name, name);
+        assert_eq!(
+            profile.languages.join(","),
+            if is_owner { "zh,en" } else { "" }
+        );
         assert_eq!(profile.logo_id == id, is_owner);
         let request = pb::GetUploadRequest {
             event_id,

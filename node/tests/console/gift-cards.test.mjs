@@ -58,7 +58,7 @@ test("a gift card is bought online, and pays in parts for other events", async (
   const [code] = CODE.exec(await shop.innerText("main"));
   assert.doesNotMatch((await cluster.email(EMAIL, new RegExp(code))).all, /at the entrance/);
   await press(shop, "Check balance");
-  await shop.getByText("Balance: 50.00 EUR").waitFor();
+  await shop.getByText("Balance: €50.00").waitFor();
   await picture(shop, "gift-cards-balance");
 
   async function enterCode(buyer, events) {

@@ -205,8 +205,8 @@ test("payments", async (t) => {
     assert.deepEqual(await upload(first, ["Spende", "10,00"]), ["Paid in part (1)", "No match (1)"]);
     await inspect(office, "payments-statement");
     await press(dialog, "Close");
-    assert.equal(await reminded.innerText("#amount"), "30.00 EUR");
     const reminded = await followEmail(t, "ada", "Part of your payment", "remaining €30.00");
+    assert.equal(await reminded.innerText("#amount"), "€30.00");
     assert.deepEqual(await upload(first, [reference, "30,00"]), ["Paid (1)", "Already recorded (1)"]);
     await press(dialog, "Close");
     await hasTickets(await followEmail(t, "ada", "Your order"));

@@ -109,8 +109,8 @@ export const sharedRoom = () => (room ??= runWaitingRoom());
 export async function phone(t, options = {}) {
   const page = await tab(t, { key: null, viewport: { width: 360, height: 740 }, ...options });
   let published;
-  await page.route("**/place/*", (route) => {
-    const name = new URL(route.request().url()).pathname.split("/").pop() || "index.html";
+  await page.route("**/place/**", (route) => {
+    const name = new URL(route.request().url()).pathname.split("/place/").pop() || "index.html";
     if (name === "night.json") return route.fulfill(published ? { body: published } : { status: 404 });
     return route.fulfill({
       body: read(`node/interfaces/assets/place/${name}`),

@@ -87,7 +87,7 @@ test("a coach line is set up in 40 clicks, admits a through ticket, and gets a l
   const shop = await tab(t, { key: null, origins: [node.shop] });
   await shop.goto(`${node.shop}/en/e/${id}/tickets`);
   await picture(shop, "transport-shop");
-  assert.match(await shop.locator("main").innerText(), /Adult\s+19\.50 GBP\s+Child\s+9\.75 GBP/);
+  assert.match(await shop.locator("main").innerText(), /Adult\s+£19\.50\s+Child\s+£9\.75/);
   const phone = await tab(t, { key: null });
   await pair(phone, id, "Main", node);
   assert.match(await scan(phone, code), /✓ Enter.*Leeds – Whitby/s);

@@ -47,7 +47,7 @@ async function codes(page) {
 const valid = (cluster, id, all) => Promise.all(all.map((code) => cluster.accepts(id, code)));
 
 async function quotes(page, amount) {
-  assert.equal((await page.innerText("#quoted")).replace(/\s/, " "), `${amount} EUR`);
+  assert.equal((await page.innerText("#quoted")).replace(/\s/, " "), `€${amount}`);
 }
 
 /** Clicks, and waits for the next page. */

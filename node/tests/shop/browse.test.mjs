@@ -33,11 +33,11 @@ check(3, "one price from the list to the provider", async ({ language, cluster, 
     await page.goto(url(`/search?q=${name}&price=60`));
     return (await titles(page)).length === 1;
   });
-  assert.equal(await page.innerText(".event-card .price"), "60.00 EUR");
+  assert.equal(await page.innerText(".event-card .price"), "€60.00");
 
   await press(page, name);
-  assert.equal(await page.innerText("#price"), "60.00 EUR");
-  assert.match(await page.innerText("main"), /120\.00 EUR/, "the next tier is announced");
+  assert.equal(await page.innerText("#price"), "€60.00");
+  assert.match(await page.innerText("main"), /€120\.00/, "the next tier is announced");
   assert.doesNotMatch(await page.innerText("main"), /\b(40|100)\.00/);
   const { offers, startDate } = await markup(page);
   assert.deepEqual([offers.price, offers.priceCurrency], ["60.00", "EUR"]);
@@ -45,7 +45,7 @@ check(3, "one price from the list to the provider", async ({ language, cluster, 
   assert.deepEqual(await page.context().cookies(), []);
 
   await hold(page, url(`/e/${id}/tickets`), 1);
-  assert.match(await page.innerText("#pay"), /\b60\.00 EUR/);
+  assert.match(await page.innerText("#pay"), /€60\.00/);
   const terms = page.locator(".terms").first();
   const lastDay = new Date(Date.parse(starts) - 2000 * DAY).toLocaleDateString("en", {
     timeZone: "Europe/Berlin",
@@ -118,7 +118,7 @@ check(
     await press(page, "Les Misérables");
     await page.getByRole("heading", { name: text("browse.event.dates") }).waitFor();
     assert.equal((await page.innerText("main")).includes("池座"), language === "zh");
-    const amount = async (selector) => Number(/[\d.]+(?= EUR)/.exec(await page.innerText(selector))[0]);
+    const amount = async (selector) => Number(/(?<=€)[\d.]+/.exec(await page.innerText(selector))[0]);
     assert.ok((await amount("#concession")) < (await amount("#price")), "a child's price is named, but not advertised");
     await inspect(page, "event");
     await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);

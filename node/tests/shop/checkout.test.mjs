@@ -14,7 +14,7 @@ rule = { id = "friends", kind = "amount", off = 10, codes = "FRIENDS" }
 [prices]
 ${["Stalls front", "Stalls", "Boxes", "Balcony"].map((name) => `"${name}" = { adult = 40, child = 20 }`).join("\n")}`;
 
-const costs = (page, amount) => page.locator("#pay", { hasText: `${amount}.00 EUR` }).waitFor();
+const costs = (page, amount) => page.locator("#pay", { hasText: `€${amount}.00` }).waitFor();
 const seats = (page) => page.locator("#tickets ul").first().locator("b").allInnerTexts();
 
 /** Returns the number of the provider's transactions of one kind. */
@@ -106,7 +106,7 @@ check(2, "a buyer without scripts and cookies pays and prints", async ({ cluster
   await page.fill("[name=email]", "ada@example.org");
   await page.selectOption("#type1", "child");
   await click("#pay");
-  await page.getByText(text("checkout.total_changed", { was: "84.00 EUR", now: "64.00 EUR" })).waitFor();
+  await page.getByText(text("checkout.total_changed", { was: "€84.00", now: "€64.00" })).waitFor();
   assert.equal(await page.inputValue("[name=name]"), "Ada <b>Lovelace</b>");
   await click("#pay");
   await click("button[value=pay]");
@@ -151,7 +151,7 @@ check(6, "changing the basket frees no seat and loses no input", async ({ t, clu
   await inspect(page, "checkout");
   await page.fill("[name=address]", `1 Basket Road\n${language}`);
   await page.click("#pay");
-  await page.getByRole("heading", { name: "100.00 EUR" }).waitFor();
+  await page.getByRole("heading", { name: "€100.00" }).waitFor();
   await pay(page);
   await until("the seats are sold", () => seen.sold === 3);
   assert.deepEqual(seen, { freed: 0, held: 3, sold: 3 });
@@ -458,7 +458,7 @@ check(
     // A restarted node asks the provider at once, not after 30 seconds.
     await cluster.nodes[0].kill();
     await cluster.nodes[0].start();
-    await page.getByText(text("checkout.refunded", { amount: "84.00 EUR" })).waitFor();
+    await page.getByText(text("checkout.refunded", { amount: "€84.00" })).waitFor();
     assert.equal(await transactions(cluster, "refund"), 1);
     await inspect(page, "checkout-refunded");
   },

@@ -1,12 +1,13 @@
-// Runs each check in Chromium at the size of a phone, once in each language. The checks share a browser and a node.
+// Runs each check in Chromium at the size of a phone, in English and Chinese. The checks share a browser and a node.
 // A script error, a violation of the content security policy or a request to another host fails the check.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 
+import { format, parse } from "../../interfaces/assets/place/messages.js";
 import { launch, require } from "../support/chromium.mjs";
 import { PATIENCE_MS } from "../support/program.mjs";
 import { Cluster, source } from "./cluster.mjs";
@@ -17,7 +18,8 @@ export { Cluster, soon, source } from "./cluster.mjs";
 
 const PHONE = { width: 360, height: 740 };
 const LOCALES = { en: "en-GB", zh: "zh-CN" };
-const { CHECKS, LANGUAGES = "en,zh", PICTURES, SOURCES } = process.env;
+export const EVERY_LANGUAGE = { languages: Object.keys(LOCALES) };
+const { CHECKS, LANGUAGES = Object.keys(LOCALES), PICTURES, SOURCES } = process.env;
 
 let browser, shared;
 const withoutScripts = new WeakSet();
@@ -72,13 +74,12 @@ async function newTab(t, language, options = {}) {
 
 /** Returns a text of the shop. If a placeholder has no value, it returns a pattern instead. */
 function translate(language, key, values = {}) {
-  const [file, ...path] = key.replace(/^refusal\./, "core.refusal.").split(".");
-  const table = require("smol-toml").parse(
-    readFileSync(source(`node/interfaces/shop/text/${language}/${file}.toml`), "utf8"),
-  );
-  const text = path.reduce((within, name) => within?.[name], table);
+  const isCommon = key.startsWith("common.");
+  const directory = source(`node/${isCommon ? "formats/locale" : "interfaces/shop"}/text/${language}`);
+  const files = readdirSync(directory).map((name) => readFileSync(join(directory, name), "utf8"));
+  const text = parse(files.join("\n"))[(isCommon ? key : `shop.${key}`).replaceAll(".", "-")];
   assert.equal(typeof text, "string", `there is no text ${key}`);
-  const parts = text.replace(/\{(\w+)\}/g, (placeholder, name) => values[name] ?? placeholder).split(/\{\w+\}/);
+  const parts = format(text, values, language).split(/\{\w+\}/);
   return parts.length === 1
     ? parts[0]
     : new RegExp(parts.map((part) => part.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&")).join(".+"));
@@ -91,7 +92,7 @@ export const selected = new Set();
  * Declares a check. `cluster` has the options of a cluster for this check alone, or is null for none.
  * The variables CHECKS and LANGUAGES select checks, as in `CHECKS=2,7 LANGUAGES=zh`.
  */
-export function check(number, title, body, { cluster: options, languages = Object.keys(LOCALES) } = {}) {
+export function check(number, title, body, { cluster: options, languages = ["en", "zh"] } = {}) {
   if (CHECKS && !CHECKS.split(",").includes(String(number))) return;
   for (const language of languages.filter((code) => LANGUAGES.includes(code))) {
     selected.add(String(number));

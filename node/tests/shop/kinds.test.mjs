@@ -96,7 +96,7 @@ check(14, "a code unlocks a ticket type, and a higher price needs consent", asyn
   await inspect(page, "unlocked");
   await cluster.call("PUT", `/v1/events/${id}/prices`, floorPrices(20));
   await page.click("#continue");
-  await page.getByText(text("seats.price_changed", { total: "51.00 EUR", shown: "47.00 EUR" })).waitFor();
+  await page.getByText(text("seats.price_changed", { total: "€51.00", shown: "€47.00" })).waitFor();
   await goToProvider(page, "51.00");
 });
 
@@ -240,7 +240,7 @@ check(
     await page.getByText("90.00").first().waitFor();
     await applyCode(page, "patron");
     const price = await page.locator(".choice .price").first().innerText();
-    assert.ok(parseFloat(price) < 90, price);
+    assert.ok(parseFloat(price.replace("€", "")) < 90, price);
     await inspect(page, "season");
     assert.equal(await finish(page, cluster, ids[0], price), 1);
     await page.getByText(text("after.return.season_hint")).waitFor();

@@ -281,7 +281,7 @@ check(11, "a busy address meets a proof of work, and can leave", async ({ cluste
   await inspect(page, "queue-challenge");
   resolve();
   await heading(page, text("queue.lobby.title"));
-  await page.getByText(text("queue.tickets.other", { n: 3 })).waitFor();
+  await page.getByText(text("queue.tickets", { n: 3 })).waitFor();
 
   await page.locator("details:has(#leave) summary").click();
   await page.click("#leave");

@@ -7,7 +7,7 @@ import { buffer } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { httpServer } from "../support/http.mjs";
-import { check, checkOut, hold, pay, until } from "./harness.mjs";
+import { check, checkOut, EVERY_LANGUAGE, hold, pay, until } from "./harness.mjs";
 
 const BOWL = {
   plan: "config/plans/bowl.json",
@@ -110,7 +110,9 @@ function measure(page) {
   });
 }
 
-check(15, "the bowl stays within its budgets on a slow phone", async ({ t, cluster, url, tab }) => {
+check(15, "the bowl stays within its budgets on a slow phone", staysWithinBudgets, EVERY_LANGUAGE);
+
+async function staysWithinBudgets({ t, cluster, url, tab }) {
   const id = await cluster.event({ name: "Cup final", ...BOWL });
   const slowTab = async () => {
     const page = await tab();
@@ -171,7 +173,7 @@ check(15, "the bowl stays within its budgets on a slow phone", async ({ t, clust
   assert.deepEqual(requests, ["GET", "GET", "POST", "GET", "POST"]);
   await pay(page);
   await assertLight(page, "the order");
-});
+}
 
 check(15, "pages and checkouts continue while browsing is shed", async ({ t, cluster, url, tab }) => {
   const [id, page] = [await cluster.event({ name: "Rush" }), await tab()];

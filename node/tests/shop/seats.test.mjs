@@ -158,10 +158,10 @@ check(3, "a price that rose is shown before the last seats are held", async ({ c
   });
   const page = await tab();
   await page.goto(url(`/e/${id}/tickets`));
-  await page.locator("#total").getByText("20.00 EUR").waitFor();
+  await page.locator("#total").getByText("€20.00").waitFor();
   await cluster.ctl("prices", "set", id, cluster.write(prices("12.00")));
   assert.equal(await proceed(page), false);
-  await page.getByText(text("seats.price_changed", { total: "24.00 EUR", shown: "20.00 EUR" })).waitFor();
+  await page.getByText(text("seats.price_changed", { total: "€24.00", shown: "€20.00" })).waitFor();
   assert.ok(await proceed(page));
   const late = await tab();
   await until(
@@ -184,7 +184,7 @@ check(5, "taps lead from a stadium to a section and a seat, or to its terrace", 
   await page.tap("#map", { position: { x: width / 2, y: height / 2 + width / 4 } });
   await page
     .locator("#map-status")
-    .getByText(/^Lower 11\d · 90.00 EUR$/)
+    .getByText(/^Lower 11\d · €90.00$/)
     .waitFor();
   await page.waitForSelector(".overview");
   await page.tap("#map");
@@ -192,7 +192,7 @@ check(5, "taps lead from a stadium to a section and a seat, or to its terrace", 
   await page.setViewportSize({ width: 740, height: 360 });
   await page.waitForFunction(() => document.querySelector("#map").width > 360);
   await page.tap("#map");
-  await page.locator("#total").getByText("90.00 EUR").waitFor();
+  await page.locator("#total").getByText("€90.00").waitFor();
 
   await page.setViewportSize({ width: 360, height: 740 });
   await press(page, text("seats.zoom_fit"));
@@ -215,7 +215,7 @@ check(15, "a fresh instance sells standing places while browsing is shed", async
     await page.getByText(text("seats.no_map")).waitFor();
     await page.getByLabel("West Terrace").check();
     assert.ok(await proceed(page));
-    await page.locator("#pay").getByText("50.00 EUR").waitFor();
+    await page.locator("#pay").getByText("€50.00").waitFor();
   } finally {
     await cluster.ctl("shed", "--off");
   }

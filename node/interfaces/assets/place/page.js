@@ -86,7 +86,7 @@ async function check(file) {
 
 document.documentElement.lang = language;
 document.title = say("title");
-for (const id of ["title", "about", "choose"]) element(id).textContent = say(id);
+for (const id of ["title", "about", "choose", "note"]) element(id).textContent = say(id);
 element("file").addEventListener("change", () => check(element("file").files?.[0]));
 addEventListener("hashchange", () => check());
 check();

@@ -42,7 +42,7 @@ export function prove(link, { content, keyId, isSigned }) {
   const own = content.visitors[link.number];
   if (own?.visitor !== link.visitor) throw new Finding("missing");
   if (link.place !== null && link.place !== own.place) {
-    throw new Finding("told", { told: link.place + 1, place: own.place + 1 });
+    throw new Finding("differs", { reported: link.place + 1, place: own.place + 1 });
   }
   const isDrawn = link.number < content.lobby_len;
   const removal = content.removals.find(({ number }) => number === link.number);

@@ -26,6 +26,7 @@ pub fn get(
         terms: profile.text(language, |it| &it.terms).to_owned(),
         privacy: profile.text(language, |it| &it.privacy).to_owned(),
         accessibility: profile.text(language, |it| &it.accessibility).to_owned(),
+        languages: map.offered_languages(&organiser),
         name: profile.name,
         color: profile.color,
         logo_id: profile.logo.map(|logo| logo.id).unwrap_or_default(),

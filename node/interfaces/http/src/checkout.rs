@@ -10,15 +10,15 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use actix_web::http::header::{
-    CACHE_CONTROL, CONTENT_SECURITY_POLICY, COOKIE, LOCATION, REFERRER_POLICY, SET_COOKIE,
-    USER_AGENT,
+    ACCEPT, ACCEPT_LANGUAGE, CACHE_CONTROL, CONTENT_SECURITY_POLICY, COOKIE, LOCATION,
+    REFERRER_POLICY, SET_COOKIE, USER_AGENT,
 };
 use actix_web::http::{Method, StatusCode};
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse, HttpResponseBuilder};
 use onsale_admin::Checkout;
 use onsale_api::problem::{Problem, Reason};
-use onsale_engine::providers::page;
+use onsale_engine::providers::page::{self, Pages};
 use payments::account::{NextAction, is_internal};
 use payments::link::Link;
 
@@ -49,22 +49,42 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 /// Returns the provider account and the verified link that the path refers to.
-fn resolve_link(request: &HttpRequest, app: &AppState) -> Result<(Checkout, Link), Problem> {
+fn resolve_link(request: &HttpRequest, app: &AppState) -> Option<(Checkout, Link)> {
     let param = |name| request.match_info().get(name).unwrap_or("");
-    let found = app.admin.checkout(param("provider")).and_then(|account| {
-        let link = account.real.verify_link(param("link"))?;
-        Some((account, link))
-    });
-    found.ok_or_else(|| {
-        Problem::new(
-            Reason::UnknownPath,
-            "this payment link is not valid: return to the shop and start the payment again",
-        )
-    })
+    let account = app.admin.checkout(param("provider"))?;
+    let link = account.real.verify_link(param("link"))?;
+    Some((account, link))
+}
+
+/// Answers a browser with a page, and a program with an error.
+fn invalid_link(request: &HttpRequest, app: &AppState) -> Response {
+    let accepted = request.headers().get(ACCEPT);
+    if accepted.is_some_and(|it| it.as_bytes().starts_with(b"text/html")) {
+        let pages = pages_for(request, app, "");
+        return Ok(html_response(StatusCode::NOT_FOUND)
+            .body(pages.explanation(&[pages.text("bad_link")], "")));
+    }
+    let detail = "this payment link is not valid: return to the shop and start the payment again";
+    Err(Problem::new(Reason::UnknownPath, detail))
+}
+
+fn pages_for(request: &HttpRequest, app: &AppState, language: &str) -> Pages {
+    let accepted = request
+        .headers()
+        .get(ACCEPT_LANGUAGE)
+        .and_then(|it| it.to_str().ok());
+    Pages::for_buyer(
+        app.admin.languages(),
+        language,
+        accepted.unwrap_or_default(),
+    )
 }
 
 async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response {
-    let (account, mut link) = resolve_link(&request, &app)?;
+    let Some((account, mut link)) = resolve_link(&request, &app) else {
+        return invalid_link(&request, &app);
+    };
+    let pages = pages_for(&request, &app, &link.purchase.language);
     let agent = request.headers().get(USER_AGENT);
     let agent = agent
         .map(|it| String::from_utf8_lossy(it.as_bytes()))
@@ -74,11 +94,8 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
         // WeChat's built-in browser cannot open providers' mobile payment pages. Do not start the payment yet, or the
         // buyer could no longer use the mobile page from another browser.
         if agent.contains("MicroMessenger") && account.real.has_mobile_page() {
-            let lines = [
-                "请点击右上角“…”，选择“在浏览器打开”以继续支付。",
-                "To pay, tap … at the top right and open this page in your browser.",
-            ];
-            return Ok(html_response(StatusCode::OK).body(page::explanation(&lines, &link.back)));
+            let lines = [pages.text("open_in_browser")];
+            return Ok(html_response(StatusCode::OK).body(pages.explanation(&lines, &link.back)));
         }
         // `phone` is the IP address of the buyer's phone.
         link.purchase.phone = buyer_address(&request);
@@ -87,7 +104,7 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
     let start = async move { admin.start_payment(&task_account, &task_link).await };
     let next_step = match app.runtime.spawn(start).await.map_err(task_failed)? {
         Ok(next_step) => next_step,
-        Err(problem) => return Ok(failure_page(&problem, &link.back)),
+        Err(problem) => return Ok(failure_page(&pages, &problem, &link.back)),
     };
     // The provider returns the buyer to this node, and the cookie then supplies the shop's URL.
     let return_url = account.real.back(&link.terms);
@@ -100,15 +117,15 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
     response.insert_header((SET_COOKIE, cookie(&return_url, &sealed_link)));
     Ok(match next_step {
         NextAction::Address(url) if account.real.checks_referrer() => {
-            response.body(page::link(&url))
+            response.body(pages.link(&url))
         }
         NextAction::Address(url) => redirect(response, &url),
         NextAction::Ended => redirect(response, &return_url),
-        NextAction::Form(url, fields) => response.body(page::form(&url, &fields)),
+        NextAction::Form(url, fields) => response.body(pages.form(&url, &fields)),
         NextAction::Code(code) => {
             // Show a QR code. The page reloads with the code in its link.
             let summary = link.purchase.summary(account.real.title(), usize::MAX);
-            let text = page::qr_code(&summary, &link.terms, &code, &return_url);
+            let text = pages.qr_code(&summary, &link.terms, &code, &return_url);
             let refresh_url = account.real.checkout_url(&Link { code, ..link });
             let refresh = format!("{REFRESH_S}; url={}", escape_url(&refresh_url));
             response.insert_header(("refresh", refresh));
@@ -137,49 +154,35 @@ pub(crate) fn buyer_address(request: &HttpRequest) -> Option<IpAddr> {
 }
 
 /// Tells the buyer whether to wait, to reload, or to choose another method.
-fn failure_page(problem: &Problem, shop: &str) -> HttpResponse {
+fn failure_page(pages: &Pages, problem: &Problem, shop: &str) -> HttpResponse {
     let mut response = html_response(StatusCode::UNPROCESSABLE_ENTITY);
-    let lines: &[&str] = if problem.is(Reason::Busy) {
+    let lines = if problem.is(Reason::Busy) {
         response
             .status(StatusCode::ACCEPTED)
             .insert_header(("refresh", REFRESH_S.to_string()));
-        &[
-            "Many people are paying right now. This page continues automatically.",
-            "当前付款人数较多，本页面将自动继续。",
-        ]
+        vec![pages.text("busy")]
     } else if problem.is(Reason::BadRequest) {
         if !shop.is_empty() {
             // The payment records the reason, so the shop can show it and offer a retry.
             return redirect(response, shop);
         }
-        &[
-            "The provider has refused this payment. Return to the shop and choose another method.",
-            "支付服务商拒绝了这笔付款。请返回商店并选择其他支付方式。",
-            &problem.detail,
-        ]
+        vec![pages.text("refused"), problem.detail.as_str()]
     } else if problem.is(Reason::AlreadyExists) {
         response.status(StatusCode::CONFLICT);
-        &[
-            "This payment is already open. Finish it where you began it, or start a new one in the shop.",
-            "这笔付款已经发起。请在原设备上完成支付，或返回商店重新发起。",
-        ]
+        vec![pages.text("already_open")]
     } else if problem.is(Reason::Conflict) {
-        &[
-            "The organiser cannot accept this payment method at present. Return to the shop and choose another.",
-            "主办方目前无法接受此支付方式。请返回商店并选择其他方式。",
-        ]
+        vec![pages.text("not_accepted")]
     } else {
         response.status(StatusCode::SERVICE_UNAVAILABLE);
-        &[
-            "The payment provider cannot be reached. Load this page again in a moment.",
-            "无法连接支付服务商。请稍后重新加载本页面。",
-        ]
+        vec![pages.text("unreachable")]
     };
-    response.body(page::explanation(lines, shop))
+    response.body(pages.explanation(&lines, shop))
 }
 
 async fn return_to_shop(request: HttpRequest, app: Data<AppState>) -> Response {
-    let (account, Link { terms, .. }) = resolve_link(&request, &app)?;
+    let Some((account, Link { terms, .. })) = resolve_link(&request, &app) else {
+        return invalid_link(&request, &app);
+    };
     // The outcome's page reloads itself, which must not use up the provider's rate limit.
     if request.query_string() == outcome::RELOAD_QUERY {
         return outcome::show(&request, &app, terms.id, false).await;
@@ -210,7 +213,9 @@ async fn return_to_shop(request: HttpRequest, app: Data<AppState>) -> Response {
 
 /// Turns a cross-site POST, which arrives without the cookie, into a GET, which carries it.
 async fn redirect_to_get(request: HttpRequest, app: Data<AppState>) -> Response {
-    let (account, link) = resolve_link(&request, &app)?;
+    let Some((account, link)) = resolve_link(&request, &app) else {
+        return invalid_link(&request, &app);
+    };
     let return_url = account.real.back(&link.terms);
     Ok(redirect(html_response(StatusCode::OK), &return_url))
 }

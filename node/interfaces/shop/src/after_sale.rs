@@ -258,7 +258,7 @@ impl Person<'_> {
         let mail = sign_in::normalize_email(cx.value("email")).unwrap_or_default();
         Ok(api::Contact {
             name: cx.value("name").into(),
-            language: cx.language().code().into(),
+            language: cx.reader_tag(),
             subject: sign_in::subject_id(cx, &mail),
             mail,
             ..Default::default()

@@ -10,7 +10,7 @@ use hyper::{HeaderMap, Uri};
 
 use crate::LOG_TARGET;
 use crate::error::Error;
-use crate::language::{Language, fill};
+use crate::language::Language;
 use crate::response::{Reply, Response};
 use crate::shop::Shop;
 
@@ -103,6 +103,12 @@ impl Context {
         self.request.language
     }
 
+    /// Returns the language tag to store with the visitor's contact details, such as `de-AT`.
+    pub fn reader_tag(&self) -> String {
+        self.language()
+            .reader_tag(self.header("accept-language").unwrap_or_default())
+    }
+
     /// Puts the language before a path.
     pub fn url(&self, path: impl AsRef<str>) -> String {
         match path.as_ref() {
@@ -134,20 +140,20 @@ impl Context {
 
     /// Translates a text and fills its placeholders. Those without a value remain, for a script to fill.
     pub fn tf(&self, key: &str, values: &[(&str, &(dyn Display + Sync))]) -> String {
-        fill(
-            self.t(key),
-            &|name| match values.iter().find(|(it, _)| *it == name) {
-                Some((_, value)) => value.to_string(),
-                None => format!("{{{name}}}"),
-            },
-        )
+        self.language().locale().fill_with(key, &|name| match values
+            .iter()
+            .find(|(it, _)| *it == name)
+        {
+            Some((_, value)) => value.to_string(),
+            None => format!("{{{name}}}"),
+        })
     }
 
-    /// Translates `KEY.one` or `KEY.other`, and fills `{n}`.
-    pub fn tn(&self, key: &str, n: impl Display) -> String {
-        let n = n.to_string();
-        let form = if n == "1" { "one" } else { "other" };
-        self.tf(&format!("{key}.{form}"), &[("n", &n)])
+    /// Translates a text in the plural form for its `$n`.
+    pub fn tn(&self, key: &str, n: impl TryInto<u64>) -> String {
+        self.language()
+            .locale()
+            .plural(key, n.try_into().unwrap_or(0), &[])
     }
 
     pub fn cookie(&self, name: &str) -> Option<&str> {

@@ -3,7 +3,7 @@
 
 use serde::Serialize;
 
-use crate::language::Language;
+use crate::language::is_prefix;
 use crate::order_link::{GiftLink, OrderLink};
 use crate::token::Keys;
 
@@ -21,7 +21,9 @@ pub struct Target {
 /// no such target, or if the path is not the shop's.
 pub fn renew(path: &str, secrets: &[Vec<u8>], target: Option<Target>) -> Option<String> {
     let (language, page) = path.strip_prefix('/')?.split_once('/')?;
-    Language::from_code(language)?;
+    if !is_prefix(language) {
+        return None;
+    }
     let (page, query) = page.split_at(page.find('?').unwrap_or(page.len()));
     let (kind, token) = page.split_once('/').unwrap_or((page, ""));
     let purpose = match kind {

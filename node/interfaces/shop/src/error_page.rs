@@ -2,7 +2,6 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use crate::language::fill;
 use crate::prelude::*;
 use crate::{LOG_TARGET, sign_in};
 
@@ -18,11 +17,12 @@ impl Context {
             _ => "",
         };
         let key = format!("refusal.{}", refusal.reason);
-        if let Some(text) = self
-            .text(&format!("{key}_{variant}"))
-            .or_else(|| self.text(&key))
+        let language = self.language().locale();
+        if let Some(key) = [format!("{key}_{variant}"), key]
+            .iter()
+            .find(|key| language.get(key).is_some())
         {
-            return fill(text, &|name| refusal.get(name).to_owned());
+            return language.fill_with(key, &|name| refusal.get(name).to_owned());
         }
         log(self, refusal);
         if refusal.is_unavailable() {
@@ -160,13 +160,11 @@ async fn render(
             div.row { (actions) }
         }
     };
-    // This page must not wait for an engine that is unavailable.
-    let profile =
-        tokio::time::timeout(Duration::from_millis(300), cx.profile(0, cx.language())).await;
+    let profile = cx.profile_if_quick(0, cx.language()).await;
     Page::new(cx, title)
         .narrow()
         .status(status)
-        .render(&profile.unwrap_or_default(), body)
+        .render(&profile, body)
 }
 
 fn navigation(cx: &Context) -> Markup {

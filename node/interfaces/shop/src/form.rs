@@ -77,7 +77,10 @@ impl Context {
 
     /// Reads an amount of money, in minor units.
     pub fn amount(&self, name: &str, decimals: u32) -> Option<i64> {
-        parse_amount(self.value(name), decimals as usize)
+        parse_amount(
+            &with_decimal_point(self.value(name), self.language()),
+            decimals as usize,
+        )
     }
 
     /// Renders a form that posts to `action`.
@@ -183,10 +186,10 @@ fn half_width(text: &str) -> String {
 /// Accepts a point or a comma before the decimals, and separators between groups of three digits.
 fn parse_amount(text: &str, decimals: usize) -> Option<i64> {
     let text = half_width(text);
-    let text = text.trim_matches([' ', '€', '$', '£', '¥', '￥', '元']);
+    let text = text.trim_matches([' ', '\u{a0}', '€', '$', '£', '¥', '￥', '元', '円']);
     let (whole, fraction) = match text.rsplit_once(['.', ',']) {
         Some((whole, fraction)) if fraction.len() <= decimals => (whole, fraction),
-        // The shop writes decimals after a point, so 12.345 is more likely a slip than twelve thousand.
+        // The point is the decimal sign, so 12.345 is more likely a slip than twelve thousand.
         _ if decimals > 0 && text.matches('.').count() == 1 => return None,
         _ => (text, ""),
     };
@@ -203,6 +206,16 @@ fn parse_amount(text: &str, decimals: usize) -> Option<i64> {
     (digits + &"0".repeat(decimals - fraction.len()))
         .parse()
         .ok()
+}
+
+/// Swaps the points and commas of a number in a language whose decimal sign is a comma.
+fn with_decimal_point(text: &str, language: crate::language::Language) -> String {
+    let has_comma = language.locale().decimal(1, 1).contains(',');
+    String::from_iter(text.chars().map(|character| match character {
+        '.' if has_comma => ',',
+        ',' if has_comma => '.',
+        other => other,
+    }))
 }
 
 #[cfg(test)]

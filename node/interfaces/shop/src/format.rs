@@ -3,62 +3,59 @@
 use jiff::fmt::temporal::DateTimeParser;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
+use onsale_locale::DateStyle;
 use proto::channel::v1 as api;
 
 use crate::context::Context;
 use crate::language::Language;
 
 impl Context {
-    /// Formats minor units, such as `1,136.60 EUR`.
+    /// Formats minor units, such as `€1,136.60`.
     pub fn money(&self, minor: i64, currency: &str, decimals: u32) -> String {
-        format!("{} {currency}", grouped(decimal(minor, decimals)))
+        self.language().locale().money(minor, currency, decimals)
+    }
+
+    /// Returns a pattern for scripts, such as `€{amount}`, because browsers differ in their currency symbols.
+    pub fn script_money(&self, currency: &str, decimals: u32) -> serde_json::Value {
+        let language = self.language().locale();
+        let pattern = language.money(1, currency, decimals).replacen(
+            &language.decimal(1, decimals),
+            "{amount}",
+            1,
+        );
+        serde_json::json!({ "pattern": pattern, "locale": language.tag(), "decimals": decimals })
     }
 
     pub fn count(&self, n: u64) -> String {
-        grouped(n.to_string())
+        self.language()
+            .locale()
+            .number(n.try_into().unwrap_or(i64::MAX))
     }
 
     /// Formats Unix milliseconds, such as `Sat, 1 Feb 2031`.
     pub fn date(&self, ms: impl TryInto<i64>, zone: &str) -> String {
-        self.day(zoned(ms.try_into().unwrap_or(i64::MAX), zone).date())
+        self.instant(DateStyle::Day, ms, zone)
     }
 
     pub fn time(&self, ms: impl TryInto<i64>, zone: &str) -> String {
-        zoned(ms.try_into().unwrap_or(i64::MAX), zone)
-            .strftime("%H:%M")
-            .to_string()
+        self.instant(DateStyle::Time, ms, zone)
     }
 
     pub fn date_time(&self, ms: impl TryInto<i64>, zone: &str) -> String {
-        let ms: i64 = ms.try_into().unwrap_or(i64::MAX);
-        let (date, time) = (self.date(ms, zone), self.time(ms, zone));
-        self.tf("core.date_time", &[("date", &date), ("time", &time)])
+        self.instant(DateStyle::Medium, ms, zone)
     }
 
     pub fn day(&self, date: jiff::civil::Date) -> String {
-        let weekday = self.word("core.weekdays", date.weekday().to_monday_zero_offset());
-        let month = self.month(date.month());
-        self.tf(
-            "core.date",
-            &[
-                ("weekday", &weekday),
-                ("day", &date.day()),
-                ("month", &month),
-                ("year", &date.year()),
-            ],
-        )
+        self.day_as(DateStyle::Day, date)
     }
 
-    /// Returns the short name of a month from 1 to 12.
-    pub fn month(&self, month: i8) -> &'static str {
-        self.word("core.months", month - 1)
+    pub fn day_as(&self, style: DateStyle, date: jiff::civil::Date) -> String {
+        self.language().locale().date(style, date.into())
     }
 
-    fn word(&self, key: &str, index: i8) -> &'static str {
-        self.t(key)
-            .split(' ')
-            .nth(index as usize)
-            .unwrap_or_default()
+    fn instant(&self, style: DateStyle, ms: impl TryInto<i64>, zone: &str) -> String {
+        let local = zoned(ms.try_into().unwrap_or(i64::MAX), zone);
+        self.language().locale().date(style, local.datetime())
     }
 
     /// Returns an event's start, or its first and last day. It is empty if the event has no date.
@@ -173,16 +170,6 @@ pub fn decimal(minor: i64, decimals: u32) -> String {
     digits
 }
 
-fn grouped(mut number: String) -> String {
-    let first = usize::from(number.starts_with('-'));
-    let mut at = number.find('.').unwrap_or(number.len());
-    while at > first + 3 {
-        at -= 3;
-        number.insert(at, ',');
-    }
-    number
-}
-
 /// Reads a name such as `Europe/Berlin` or an offset such as `+02:00`. Anything else is UTC.
 pub fn zone(name: &str) -> TimeZone {
     DateTimeParser::new()
@@ -215,11 +202,8 @@ mod tests {
     #[test]
     fn amounts_keep_their_decimals_and_sign() {
         let amounts = [(5, 2), (-12_345, 2), (-123_456, 2), (1_234_567, 0), (0, 3)];
-        let written = amounts.map(|(minor, decimals)| grouped(decimal(minor, decimals)));
-        assert_eq!(
-            written,
-            ["0.05", "-123.45", "-1,234.56", "1,234,567", "0.000"]
-        );
+        let written = amounts.map(|(minor, decimals)| decimal(minor, decimals));
+        assert_eq!(written, ["0.05", "-123.45", "-1234.56", "1234567", "0.000"]);
     }
 
     #[test]

@@ -1,136 +1,138 @@
-//! The languages and their texts. The key of a text is its file's stem and its TOML key, such as `core.search`.
+//! The languages of the shop's URLs, and the choice among them. The texts are the Fluent files in `text/`, in which the
+//! key `core.search` has the ID `shop-core-search`.
 
-use std::collections::HashMap;
-use std::sync::LazyLock;
+use std::sync::OnceLock;
 
-type Files = &'static [(&'static str, &'static str)];
-type Texts = HashMap<String, String>;
+use onsale_locale::{Catalogue, Languages, Translations, canonical_tag, weighted};
+use proto::channel::v1::GetProfileResponse as Profile;
 
-const LANGUAGES: &[(&str, Files)] = include!(concat!(env!("OUT_DIR"), "/text.rs"));
+pub static CATALOGUE: Catalogue = onsale_locale::catalogue!("shop", "$CARGO_MANIFEST_DIR/text");
 
-static TEXTS: LazyLock<Vec<Texts>> =
-    LazyLock::new(|| LANGUAGES.iter().map(|(_, files)| parse(files)).collect());
+static LANGUAGES: OnceLock<Languages> = OnceLock::new();
 
-/// One of the directories in `text/`. The default is English.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Language(usize);
+/// Enough for a language, a script and a region.
+const TAG_BYTES_MAX: usize = 12;
+
+/// Gives the operator's language files to all shops of this process. Call it before the first one starts.
+pub fn install_translations(translations: &Translations) {
+    let _already_set = LANGUAGES.set(Languages::new(&CATALOGUE, translations));
+}
+
+pub fn languages() -> &'static Languages {
+    LANGUAGES.get_or_init(|| Languages::new(&CATALOGUE, &Translations::default()))
+}
+
+/// A built-in language, or one of the operator's. The default is English.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub struct Language(&'static onsale_locale::Language);
+
+impl Default for Language {
+    fn default() -> Language {
+        Language(&languages().all()[0])
+    }
+}
 
 impl Language {
     pub fn all() -> impl Iterator<Item = Language> {
-        (0..LANGUAGES.len()).map(Language)
+        languages().all().iter().map(Language)
     }
 
     pub fn from_code(code: &str) -> Option<Language> {
         Language::all().find(|language| language.code().eq_ignore_ascii_case(code))
     }
 
-    /// Returns the best language for an `Accept-Language` header.
-    pub fn preferred(header: &str) -> Language {
-        let mut best = (Language::default(), 0.0);
-        for (tag, weight) in weighted(header) {
-            if let Some(language) = Language::all().find(|language| language.matches(tag))
-                && weight > best.1
-            {
-                best = (language, weight);
-            }
+    /// Returns an organiser's languages, of which the first is its default. Without a choice that this instance can
+    /// serve, they are all that have texts for the shop.
+    pub fn offered(profile: &Profile) -> Vec<Language> {
+        let chosen = profile.languages.iter();
+        let mut offered: Vec<_> = chosen.filter_map(|tag| Language::from_code(tag)).collect();
+        if offered.is_empty() {
+            offered.extend(Language::all().filter(|it| it.0.is_translated()));
         }
-        best.0
+        offered
+    }
+
+    /// Returns the best of an organiser's languages for an `Accept-Language` header.
+    pub fn preferred(header: &str, profile: &Profile) -> Language {
+        let offered = Language::offered(profile);
+        let is_offered =
+            |language: &onsale_locale::Language| offered.iter().any(|it| it.0 == language);
+        let best = languages().negotiate(header, &is_offered).map(Language);
+        best.or(offered.first().copied()).unwrap_or_default()
+    }
+
+    /// Returns the tag in which to write to somebody who reads a page in this language. Their browser adds the region,
+    /// or names a language that they prefer and that only the emails have.
+    pub fn reader_tag(self, header: &str) -> String {
+        let mut may_differ = true;
+        for tag in by_preference(header) {
+            let Some(closest) = languages().closest(tag) else {
+                continue;
+            };
+            if (closest == self.0 || (may_differ && !closest.is_translated()))
+                && let Some(tag) = canonical_tag(tag).filter(|it| it.len() <= TAG_BYTES_MAX)
+            {
+                return tag;
+            }
+            may_differ = false;
+        }
+        self.code().to_owned()
+    }
+
+    pub fn locale(self) -> &'static onsale_locale::Language {
+        self.0
+    }
+
+    /// Returns the language that the shop's own texts are in.
+    pub fn of_texts(self) -> &'static onsale_locale::Language {
+        if self.0.is_translated() {
+            self.0
+        } else {
+            Language::default().0
+        }
     }
 
     pub fn code(self) -> &'static str {
-        LANGUAGES[self.0].0
+        self.0.tag()
     }
 
     /// Returns whether a tag, such as `zh-CN`, is a variant of this language.
     pub fn matches(self, tag: &str) -> bool {
-        tag.split('-')
-            .next()
-            .is_some_and(|code| code.eq_ignore_ascii_case(self.code()))
+        primary(tag).eq_ignore_ascii_case(primary(self.code()))
     }
 
     pub fn text(self, key: &str) -> Option<&'static str> {
-        TEXTS[self.0].get(key).map(String::as_str)
+        self.0.get(key)
     }
 }
 
-/// Splits a header such as `en, zh;q=0.8` into its values and their weights.
-pub fn weighted(header: &str) -> impl Iterator<Item = (&str, f32)> {
-    header.split(',').map(|item| {
-        let (value, parameter) = item.split_once(';').unwrap_or((item, ""));
-        let weight = parameter
-            .trim()
-            .strip_prefix("q=")
-            .and_then(|weight| weight.parse().ok());
-        (value.trim(), weight.unwrap_or(1.0))
-    })
+/// Returns whether a path's first segment has the form of a language. A link outlives the file of its language.
+pub fn is_prefix(segment: &str) -> bool {
+    canonical_tag(segment).is_some()
 }
 
-/// Replaces each `{name}` in a text. Braces in the values stay as they are.
-pub fn fill(text: &str, value_of: &dyn Fn(&str) -> String) -> String {
-    let (mut filled, mut rest) = (String::new(), text);
-    while let Some((before, after)) = rest.split_once('{')
-        && let Some((name, after)) = after.split_once('}')
-    {
-        filled += before;
-        filled += &value_of(name);
-        rest = after;
-    }
-    filled + rest
+fn primary(tag: &str) -> &str {
+    tag.split(['-', '_']).next().unwrap_or_default()
 }
 
-fn parse(files: Files) -> Texts {
-    let mut texts = Texts::new();
-    for (name, content) in files {
-        let mut table: toml::Table = content
-            .parse()
-            .unwrap_or_else(|error| panic!("{name}: {error}"));
-        // Any file may explain the engine's error reasons.
-        if let Some(refusals) = table.remove("refusal") {
-            flatten("refusal".into(), refusals, &mut texts);
-        }
-        let stem = name.trim_end_matches(".toml");
-        flatten(stem.into(), toml::Value::Table(table), &mut texts);
-    }
-    texts
-}
-
-fn flatten(key: String, value: toml::Value, texts: &mut Texts) {
-    match value {
-        toml::Value::Table(table) => {
-            for (name, value) in table {
-                flatten(format!("{key}.{name}"), value, texts);
-            }
-        }
-        toml::Value::String(text) => {
-            texts.insert(key, text);
-        }
-        _ => panic!("{key} is not a string"),
-    }
+fn by_preference(header: &str) -> impl Iterator<Item = &str> {
+    let mut tags: Vec<_> = weighted(header).take(32).filter(|it| it.1 > 0.0).collect();
+    tags.sort_by(|a, b| b.1.total_cmp(&a.1));
+    tags.into_iter().map(|(tag, _)| tag)
 }
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
     use std::path::Path;
 
     use super::*;
 
     #[test]
-    fn languages_have_the_same_keys_and_placeholders() {
-        let outline = |texts: &Texts| {
-            let mut outline: BTreeSet<String> = texts.keys().cloned().collect();
-            for (key, text) in texts {
-                let placeholders = text.split('{').skip(1);
-                let names = placeholders.filter_map(|rest| rest.split('}').next());
-                // A singular may spell its number out.
-                let required = names.filter(|name| *name != "n" || !key.ends_with(".one"));
-                outline.extend(required.map(|name| format!("{key} {name}")));
-            }
-            outline
-        };
-        for texts in TEXTS.iter() {
-            assert_eq!(&outline(texts) ^ &outline(&TEXTS[0]), BTreeSet::new());
-        }
+    fn every_language_has_every_text() {
+        static DRAW_PAGE: Catalogue =
+            onsale_locale::catalogue!("place", "$CARGO_MANIFEST_DIR/../assets/place/text");
+        assert_eq!(CATALOGUE.problems(), [""; 0]);
+        assert_eq!(DRAW_PAGE.problems(), [""; 0]);
     }
 
     /// Returns the literal translation keys in the sources under `path` that have no English text.
@@ -144,16 +146,16 @@ mod tests {
         }
         let source = std::fs::read_to_string(path).unwrap();
         let mut keys = Vec::new();
-        for (method, suffix) in [("t", ""), ("tf", ""), ("tn", ".one"), ("tn", ".other")] {
+        for method in ["t", "tf", "tn"] {
             for call in source.split(&format!(".{method}(")).skip(1) {
                 let literal = call
                     .trim_start()
                     .strip_prefix('"')
                     .and_then(|rest| rest.split('"').next());
-                keys.extend(literal.map(|key| format!("{key}{suffix}")));
+                keys.extend(literal.map(str::to_owned));
             }
         }
-        keys.retain(|key| !TEXTS[0].contains_key(key));
+        keys.retain(|key| Language::default().text(key).is_none());
         keys
     }
 
@@ -164,19 +166,22 @@ mod tests {
     }
 
     #[test]
-    fn preference_follows_the_weights() {
-        let headers = ["", "de", "ZH-tw,en", "de, en;q=0.5, zh; q=0.8", "zh;q=0"];
-        assert_eq!(
-            headers.map(|header| Language::preferred(header).code()),
-            ["en", "en", "zh", "zh", "en"]
-        );
-    }
-
-    #[test]
-    fn values_are_not_filled_again() {
-        assert_eq!(
-            fill("{a} and {b}", &|name| format!("{{b}}{name}")),
-            "{b}a and {b}b"
-        );
+    fn preference_follows_the_weights_among_the_offered_languages() {
+        for (header, offered, expected) in [
+            ("", "", "en"),
+            ("ZH-tw,en", "", "zh"),
+            ("it, en;q=0.5, zh; q=0.8", "", "zh"),
+            ("zh;q=0", "", "en"),
+        ] {
+            let profile = Profile {
+                languages: offered.split_whitespace().map(String::from).collect(),
+                ..Profile::default()
+            };
+            assert_eq!(
+                Language::preferred(header, &profile).code(),
+                expected,
+                "{header}"
+            );
+        }
     }
 }

@@ -8,7 +8,7 @@
 //!                                                  shop ─► client, cache, token, limit         one instance
 //! ```
 //!
-//! Texts are in `text/LANGUAGE/`, and scripts and stylesheets in `static/`. `build.rs` embeds both directories.
+//! Texts are in `text/LANGUAGE/`, and scripts and stylesheets in `static/`. Both directories are embedded.
 
 #[doc(hidden)]
 pub mod address;
@@ -67,6 +67,8 @@ mod voucher;
 mod waitlist;
 
 pub use config::Config;
+#[doc(hidden)]
+pub use language::{CATALOGUE, install_translations, languages};
 pub use listener::{Connection, Handshake};
 pub use preview::preview_path;
 pub use server::Server;

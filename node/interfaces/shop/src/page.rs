@@ -117,6 +117,18 @@ impl Page {
 
     pub fn render(&self, profile: &Profile, body: Markup) -> Response {
         let cx = &self.cx;
+        let offered = Language::offered(profile);
+        // A basket or an order keeps the language of its link.
+        let is_entrance = cx.request().is_public || !cx.param("event").is_empty();
+        if let Some(default) = offered.first()
+            && !offered.contains(&cx.language())
+            && is_entrance
+            && self.status == 200
+            && !cx.is_post()
+        {
+            return Response::redirect(&self.url_in(*default));
+        }
+        let texts = cx.language().of_texts();
         let name = if profile.name.is_empty() {
             cx.t("core.shop")
         } else {
@@ -126,8 +138,8 @@ impl Page {
         let outdated = (!self.is_embedded).then(|| cx.t("core.outdated"));
         let document = html! {
             (DOCTYPE)
-            html.embedded[self.is_embedded] lang=(cx.language().code()) style=[color::variables(&profile.color)]
-                data-outdated=[outdated] {
+            html.embedded[self.is_embedded] lang=(texts.tag()) dir=(texts.direction())
+                style=[color::variables(&profile.color)] data-outdated=[outdated] {
                 head {
                     meta charset="utf-8";
                     meta name="viewport" content="width=device-width, initial-scale=1";
@@ -141,7 +153,7 @@ impl Page {
                     (self.head)
                 }
                 body {
-                    @if !self.is_embedded { (self.header(profile, name)) (self.basket_reminder()) }
+                    @if !self.is_embedded { (self.header(profile, name, &offered)) (self.basket_reminder()) }
                     main.narrow[self.is_narrow] id="main" {
                         @if self.step > 0 { (self.steps()) }
                         (body)
@@ -176,9 +188,27 @@ impl Page {
         )
     }
 
-    fn header(&self, profile: &Profile, name: &str) -> Markup {
+    fn url_in(&self, language: Language) -> String {
+        format!("/{}{}", language.code(), split_language(self.cx.target()).1)
+    }
+
+    fn language_picker(&self, offered: &[Language]) -> Markup {
+        let (cx, current) = (&self.cx, self.cx.language());
+        html! {
+            details.languages {
+                summary title=(cx.t("core.language")) { (ui::icon("globe")) span { (current.locale().name()) } }
+                div {
+                    @for language in offered {
+                        a href=(self.url_in(*language)) lang=(language.code()) hreflang=(language.code())
+                            aria-current=[(*language == current).then_some("true")] { (language.locale().name()) }
+                    }
+                }
+            }
+        }
+    }
+
+    fn header(&self, profile: &Profile, name: &str, offered: &[Language]) -> Markup {
         let cx = &self.cx;
-        let (_, target) = split_language(cx.target());
         html! {
             header.site-header {
                 a.skip href="#main" { (cx.t("core.skip")) }
@@ -194,11 +224,7 @@ impl Page {
                     a href=(cx.url("/search")) { (ui::icon("search")) span { (cx.t("core.search")) } }
                     a href=(cx.url("/basket")) { (ui::icon("basket")) span { (cx.t("basket.title")) } }
                     a href=(cx.url("/orders")) { (ui::icon("user")) span { (cx.t("core.my_tickets")) } }
-                    @for other in Language::all().filter(|other| *other != cx.language()) {
-                        a href={ "/" (other.code()) (target) } lang=(other.code()) hreflang=(other.code()) {
-                            (other.text("core.language").unwrap_or_default())
-                        }
-                    }
+                    @if offered.iter().any(|it| *it != cx.language()) { (self.language_picker(offered)) }
                 }
             }
         }
@@ -247,6 +273,9 @@ impl Page {
                             (cx.t(&format!("core.legal.{page}")))
                         }
                     }
+                }
+                @if let Some(note) = cx.text("core.translation_note").filter(|note| !note.is_empty()) {
+                    small.muted id="translation-note" { (note) }
                 }
             }
         }

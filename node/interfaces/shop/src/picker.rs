@@ -267,7 +267,11 @@ impl Form<'_> {
         let (cx, offer) = (self.cx, &self.sale.offer);
         let categories = (0..).zip(&offer.categories).map(|(index, category)| {
             let price = self.all_in(index).map(|price| {
-                let sections: Vec<_> = price.sections.iter().map(|it| (it.section, it.total)).collect();
+                let sections: Vec<_> = price
+                    .sections
+                    .iter()
+                    .map(|it| (it.section, it.total))
+                    .collect();
                 json!({"total": price.total, "most": price.total_most, "once": price.order_fees, "sections": sections})
             });
             let (name, color) = (self.name(&category.name), self.color(index));
@@ -275,8 +279,7 @@ impl Form<'_> {
         });
         json!({
             "categories": categories.collect::<Vec<_>>(),
-            "currency": offer.currency,
-            "decimals": offer.decimals,
+            "money": cx.script_money(&offer.currency, offer.decimals),
             "max": self.tickets_max(),
             "texts": {
                 "one": cx.t("seats.tickets.one"),

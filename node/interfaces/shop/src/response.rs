@@ -8,10 +8,10 @@ use flate2::write::GzEncoder;
 use http_body_util::Full;
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::{HeaderMap, StatusCode};
+use onsale_locale::weighted;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::error::Error;
-use crate::language::weighted;
 
 /// The content security policy of everything but pages. A worker gets the policy of its script.
 const FILE_POLICY: &str = "default-src 'self'; frame-ancestors 'none'";

@@ -18,7 +18,7 @@ use crate::config::Config;
 use crate::context::{Context, Request};
 use crate::error::{Error, Refusal};
 use crate::health::ONLY_IF_SELLING;
-use crate::language::Language;
+use crate::language::{Language, is_prefix};
 use crate::limit::Limit;
 use crate::metrics::{Metrics, RouteSeries};
 use crate::response::{HttpResponse, PublicResponse, Reply, Response};
@@ -36,6 +36,7 @@ const BODY_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Limits for each client. Cached pages are not counted.
 const PAGES: Limit = Limit::new("pages", 3000, Duration::from_secs(60));
+const REDIRECTS: Limit = Limit::new("redirects", 3000, Duration::from_secs(60));
 const FORMS: Limit = Limit::new("forms", 600, Duration::from_secs(60));
 
 static ROUTES: LazyLock<Routes> = LazyLock::new(|| {
@@ -181,7 +182,7 @@ impl Server {
         let cx = self.context(&head, route, bytes, Some(peer));
         let reply = match (route, body) {
             (_, Err(status)) => Ok(error_page::unreadable(&cx, status).await),
-            (None, _) => nearest_page(&cx, self.0.routes),
+            (None, _) => nearest_page(&cx, self.0.routes).await,
             (Some(route), _) => match route.kind {
                 Kind::Public { ttl_s } => match self.serve_public(&cx, &head, route, ttl_s).await {
                     Ok(value) => return cached(&value).page.to_http(&head.headers),
@@ -238,8 +239,9 @@ impl Server {
             .get("accept-language")
             .and_then(|header| header.to_str().ok());
         let (language, _) = split_language(head.uri.path());
-        request.language =
-            language.unwrap_or_else(|| Language::preferred(accepted.unwrap_or_default()));
+        request.language = language.unwrap_or_else(|| {
+            Language::preferred(accepted.unwrap_or_default(), &Default::default())
+        });
         request.read_fields(body);
         Context::new(self.shop().clone(), request)
     }
@@ -323,12 +325,39 @@ fn drop_unused_query(head: &mut Parts, route: &Route) {
     }
 }
 
-/// Handles a request that matches no route. A path without a language prefix is redirected to the prefixed one, and a
-/// GET of a POST-only path to its nearest parent page.
-fn nearest_page(cx: &Context, routes: &Routes) -> Reply {
+/// Handles a request that matches no route. A path without a known language is redirected to the best one that its
+/// organiser offers, and a GET of a POST-only path to its nearest parent page.
+async fn nearest_page(cx: &Context, routes: &Routes) -> Reply {
     let has_page = |path: &str| routes.find(path, false).is_some();
-    if !cx.is_post() && has_page(&cx.url(cx.path())) {
-        return cx.redirect(cx.target());
+    let first = cx.path().split('/').nth(1).unwrap_or_default();
+    let start = if is_prefix(first) && !has_page(&cx.url(cx.path())) {
+        1 + first.len()
+    } else {
+        0
+    };
+    let path = cx.url(&cx.path()[start..]);
+    if let Some(route) = routes.find(&path, false).filter(|_| !cx.is_post()) {
+        let event = route
+            .params(&path)
+            .into_iter()
+            .find(|(name, _)| *name == "event");
+        let event_id = event.and_then(|(_, id)| id.parse().ok()).unwrap_or(0);
+        // Without the profile, the page itself corrects a language that is not offered.
+        let profile = if cx.check_rate_limit(&REDIRECTS, &cx.client_key(), 1).is_ok() {
+            cx.profile_if_quick(event_id, Language::default()).await
+        } else {
+            Arc::default()
+        };
+        let accepted = cx.header("accept-language").unwrap_or_default();
+        let code = Language::preferred(accepted, &profile).code();
+        let target = cx
+            .target()
+            .get(start..)
+            .filter(|it| *it != "/")
+            .unwrap_or_default();
+        return Ok(
+            Response::redirect(&format!("/{code}{target}")).header("vary", "accept-language")
+        );
     }
     let accepts_post = routes.find(cx.path(), true).is_some();
     if accepts_post {

@@ -154,6 +154,17 @@ impl Shop {
         profile.ok().and_then(Result::ok).unwrap_or_default()
     }
 
+    /// Works like `profile`, for a response that must not wait for an engine that is unavailable.
+    pub async fn profile_if_quick(
+        &self,
+        event_id: u64,
+        language: Language,
+    ) -> Arc<api::GetProfileResponse> {
+        let profile = Box::pin(self.profile(event_id, language));
+        let profile = tokio::time::timeout(Duration::from_millis(300), profile).await;
+        profile.unwrap_or_default()
+    }
+
     /// Opens a stream of responses, without retries. After a failure, the next call goes to another node.
     pub async fn watch<R: Rpc>(&self, request: R) -> Result<Stream<R::Response>, Refusal> {
         Ok(self.0.client.stream(tokio_stream::once(request)).await?)

@@ -83,7 +83,7 @@ pub fn date_tile(cx: &Context, event: &api::Event) -> Markup {
     let start = zoned(event.starts_at_ms, &event.time_zone);
     html! {
         @if event.starts_at_ms != 0 {
-            span.date-tile aria-hidden="true" { small { (cx.month(start.month())) } b { (start.day()) } }
+            span.date-tile aria-hidden="true" { small { (cx.day_as(onsale_locale::DateStyle::Month, start.date())) } b { (start.day()) } }
         }
     }
 }

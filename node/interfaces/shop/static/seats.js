@@ -27,10 +27,11 @@ export function element(tag, properties, ...children) {
   return created;
 }
 
-const amounts = new Intl.NumberFormat(document.documentElement.lang, { minimumFractionDigits: offer.decimals });
+const { pattern, locale, decimals } = offer.money;
+const amounts = new Intl.NumberFormat(locale, { minimumFractionDigits: decimals });
 /** @param {number} amount In minor units; not finite if there is no price. */
 export const money = (amount) =>
-  Number.isFinite(amount) ? `${amounts.format(amount / 10 ** offer.decimals)} ${offer.currency}` : "";
+  Number.isFinite(amount) ? fill(pattern, { amount: amounts.format(amount / 10 ** decimals) }) : "";
 
 /**
  * Returns the all-in price of one ticket, or NaN.

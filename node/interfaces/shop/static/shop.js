@@ -27,6 +27,8 @@ function clearBusy() {
 }
 
 addEventListener("click", ({ target }) => {
+  const menu = document.querySelector(".languages");
+  if (target instanceof Node && !menu?.contains(target)) menu?.removeAttribute("open");
   const button = target instanceof Element && target.closest("button");
   if (!button) return;
   if ("step" in button.dataset) step(button);

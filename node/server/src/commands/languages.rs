@@ -9,8 +9,9 @@ use onsale_locale::{Catalogue, Translations, canonical_tag};
 use crate::config::Config;
 
 /// Every catalogue of the program, with the console's last.
-static CATALOGUES: [&Catalogue; 3] = [
+static CATALOGUES: [&Catalogue; 4] = [
     &onsale_locale::COMMON,
+    &onsale_shop::CATALOGUE,
     &post::CATALOGUE,
     &onsale_http::CATALOGUE,
 ];

@@ -20,6 +20,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         Some(file) => Config::validate(&Config::read_text(file)?, file)?,
         None => Default::default(),
     };
+    onsale_shop::install_translations(&super::languages::load(&config.post.languages_dir)?);
     // The metrics include sales, and the built-in HTTPS makes them reachable by everyone.
     config.http.metrics_need_key |= added.https.enabled;
     let logs = Logs::start(&logging::Settings {

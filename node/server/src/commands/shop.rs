@@ -1,6 +1,6 @@
 //! `onsale shop`: runs the storefront without a node.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -62,6 +62,9 @@ pub struct Args {
     /// Serve Prometheus metrics on this address. Keep it private.
     #[arg(long, value_name = "HOST:PORT")]
     metrics_listen: Option<String>,
+    /// A directory of language files. Defaults to `notifications.languages_dir` of --config.
+    #[arg(long, value_name = "DIRECTORY")]
+    languages_dir: Option<String>,
     /// Print the secret that the node of --config derives from its master key, and exit.
     #[arg(long)]
     print_secret: bool,
@@ -111,6 +114,16 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         format: config.node.log_format,
         lines_per_s: config.node.log_lines_per_s,
     })?;
+    let directory = match (&args.languages_dir, config.post.languages_dir.as_str()) {
+        (Some(directory), _) => directory.as_str(),
+        // A node's configuration may be in use on a machine that has none of its files.
+        (None, directory) if !directory.is_empty() && !Path::new(directory).exists() => {
+            tracing::warn!(target: LOG_TARGET, "the shop has only the built-in languages, because {directory} does not exist. Copy it from a node");
+            ""
+        }
+        (None, directory) => directory,
+    };
+    onsale_shop::install_translations(&super::languages::load(directory)?);
     super::serve::disable_huge_pages();
     let runtime = tokio::runtime::Runtime::new().context("cannot start the runtime")?;
     runtime.spawn(logs.report_dropped_lines());

@@ -57,6 +57,31 @@ pub struct ProfileText {
     pub accessibility: String,
 }
 
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LanguageChoice {
+    /// Language tags, such as `de`. The first is the default. An empty list offers every language of the shop.
+    pub offered: Vec<String>,
+}
+
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct OfferedLanguages {
+    /// The chosen language tags, with the default first. Empty if every language of the shop is offered.
+    pub offered: Vec<String>,
+    /// The built-in languages, and those of this node's language files.
+    pub available: Vec<AvailableLanguage>,
+}
+
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AvailableLanguage {
+    pub tag: String,
+    /// The language's own name, such as `Deutsch`.
+    pub name: String,
+}
+
 impl Profile {
     /// Validates everything but the logo, and returns the profile in the form that the cluster map stores.
     pub fn into_stored(self, organiser: String) -> Result<pb::PutProfile, Problem> {
@@ -100,6 +125,7 @@ impl Profile {
             address: multiline("address", &self.address, 6, 300)?,
             vat_number: single_line("vat_number", &self.vat_number)?,
             texts: texts.into_values().collect(),
+            languages: Vec::new(),
         };
         if stored.encoded_len() > PROFILE_BYTES_MAX {
             let detail = "a profile must not exceed 200,000 bytes in total: shorten its texts";

@@ -98,6 +98,7 @@ impl Row for Route {
             (_, path) if path.contains("{key_id}") => Some("404 UNKNOWN_KEY"),
             ("POST", "/v1/team") | (_, "/v1/identity-provider") => Some("403 FORBIDDEN"),
             (_, "/v1/profile" | "/v1/uploads" | "/v1/unused-uploads") => Some("403 FORBIDDEN"),
+            (_, "/v1/profile/languages") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/tills/") => Some("404 UNKNOWN_TILL"),
             (_, path) if path.starts_with("/v1/invoices") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/halls/") => Some("404 UNKNOWN_HALL"),
@@ -333,6 +334,7 @@ impl Route {
             (_, path) if path.starts_with("/v1/agents") => "?organiser=Opera",
             (_, "/v1/identity-provider" | "/v1/second-factor-policy") => "?organiser=Opera",
             (_, "/v1/profile" | "/v1/uploads" | "/v1/unused-uploads") => "?organiser=Opera",
+            (_, "/v1/profile/languages") => "?organiser=Opera",
             _ => "",
         };
         parts.collect::<Vec<_>>().join("/") + query
@@ -605,6 +607,7 @@ impl Route {
             (_, "/payments/{order_id}/refund") => json!({ "charge": "ch_1" }),
             (_, "/v1/partners") => json!({ "name": "Shop" }),
             ("PATCH", "/v1/upload-settings") => json!({ "organiser_mib": 500 }),
+            (_, "/v1/profile/languages") => json!({ "offered": ["zh", "en"] }),
             (_, "/v1/profile") => {
                 json!({ "name": "City Opera", "texts": { "en": { "message": "Welcome" } } })
             }

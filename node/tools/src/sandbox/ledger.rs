@@ -24,13 +24,11 @@ pub struct Ledger {
     rows: Rows,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PayError {
-    #[error("This order has already been paid.")]
     Paid,
-    #[error("This payment has expired. You have not been charged.")]
     Expired,
-    #[error("A bank debit for this order is pending.")]
+    /// A bank debit is pending.
     Pending,
 }
 

@@ -3,13 +3,13 @@
 use std::sync::LazyLock;
 
 use actix_web::http::StatusCode;
-use actix_web::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, LOCATION};
+use actix_web::http::header::{ACCEPT_LANGUAGE, CACHE_CONTROL, CONTENT_SECURITY_POLICY, LOCATION};
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
+use onsale_engine::providers::page::Pages;
 use payments::sandbox::PaymentRequest;
-use prices::Currency;
 
-use super::ledger::Delivery;
+use super::ledger::{Delivery, PayError};
 use super::{Sandbox, now_s};
 
 /// The template, split at each `{title}` and before its `{body}`.
@@ -29,46 +29,96 @@ const PAY: &str = "do=pay";
 const DEBIT: &str = "do=debit";
 const GIVE_UP: &str = "do=give-up";
 
-fn parse_link(request: &HttpRequest, sandbox: &Sandbox) -> Result<PaymentRequest, HttpResponse> {
-    PaymentRequest::from_query(request.query_string(), sandbox.key.secret()).map_err(|error| {
-        let title = "Invalid payment link";
-        notice(StatusCode::BAD_REQUEST, title, &error.to_string(), None)
-    })
+/// Returns the payment of a request and the texts in its buyer's language, or the page for an invalid link.
+fn parse_link(
+    request: &HttpRequest,
+    sandbox: &Sandbox,
+) -> Result<(PaymentRequest, Pages), HttpResponse> {
+    let link = PaymentRequest::from_query(request.query_string(), sandbox.key.secret());
+    let options = link.as_ref().map(options).unwrap_or_default();
+    let language = options.iter().find(|(name, _)| name == "language");
+    let accepted = request
+        .headers()
+        .get(ACCEPT_LANGUAGE)
+        .and_then(|it| it.to_str().ok());
+    let pages = Pages::for_buyer(
+        onsale_shop::languages(),
+        language.map_or("", |(_, tag)| tag),
+        accepted.unwrap_or_default(),
+    );
+    match link {
+        Ok(link) => Ok((link, pages)),
+        Err(error) => {
+            let title = pages.0.text("core.error.bad_link.title");
+            Err(notice(
+                &pages,
+                StatusCode::BAD_REQUEST,
+                title,
+                &error.to_string(),
+                None,
+            ))
+        }
+    }
+}
+
+fn options(link: &PaymentRequest) -> Vec<(String, String)> {
+    serde_urlencoded::from_str(&link.options).unwrap_or_default()
 }
 
 pub async fn show(request: HttpRequest, sandbox: Data<Sandbox>) -> HttpResponse {
-    let link = match parse_link(&request, &sandbox) {
-        Ok(link) => link,
+    let (link, pages) = match parse_link(&request, &sandbox) {
+        Ok(parsed) => parsed,
         Err(error) => return error,
     };
-    if let Err(detail) = sandbox.ledger().check(&link, now_s()) {
-        let detail = detail.to_string();
-        return notice(StatusCode::OK, "Nothing to pay", &detail, Some(&link));
+    let text = |key: &'static str| pages.0.text(key);
+    if let Err(error) = sandbox.ledger().check(&link, now_s()) {
+        return notice(
+            &pages,
+            StatusCode::OK,
+            text("sandbox.nothing"),
+            explain(&pages, error),
+            Some(&link),
+        );
     }
     let left_s = link.until_s.saturating_sub(now_s());
-    let left = match left_s {
-        0..120 => format!("{left_s} seconds"),
-        _ => format!("{} minutes", left_s / 60),
-    };
-    let mut rows =
-        row("Order", &link.payment).replace("<dd>", "<dd class=\"id\">") + &row("Time left", &left);
-    let options: Vec<(String, String)> =
-        serde_urlencoded::from_str(&link.options).unwrap_or_default();
-    for (name, value) in options {
-        rows += &row(&name, &value);
+    let left = format!("{}:{:02}", left_s / 60, left_s % 60);
+    let mut rows = row(text("sandbox.order"), &link.payment).replace("<dd>", "<dd class=\"id\">")
+        + &row(text("sandbox.time_left"), &left);
+    for (name, value) in options(&link) {
+        let label = match name.as_str() {
+            "language" => text("core.language"),
+            "email" => text("checkout.email"),
+            other => other,
+        };
+        rows += &row(label, &value);
     }
-    let form = "<form method=\"post\"><button name=\"do\" value=\"pay\">Pay</button>\
-                <button name=\"do\" value=\"give-up\" class=\"quiet\">Cancel</button></form>";
-    let body = format!("<dl>{rows}</dl>{form}");
-    page(StatusCode::OK, &price(&link), &body)
+    let [pay, cancel] = ["sandbox.confirm", "sandbox.cancel"].map(text).map(escape);
+    let body = format!(
+        "<dl>{rows}</dl><form method=\"post\"><button name=\"do\" value=\"pay\">{pay}</button>\
+         <button name=\"do\" value=\"give-up\" class=\"quiet\">{cancel}</button></form>"
+    );
+    page(
+        &pages,
+        StatusCode::OK,
+        &pages.price(link.amount, &link.currency),
+        &body,
+    )
 }
 
 pub async fn pay(request: HttpRequest, sandbox: Data<Sandbox>, form: String) -> HttpResponse {
-    let link = match parse_link(&request, &sandbox) {
-        Ok(link) => link,
+    let (link, pages) = match parse_link(&request, &sandbox) {
+        Ok(parsed) => parsed,
         Err(error) => return error,
     };
-    let fail = |status, detail: &str| notice(status, "Payment not made", detail, Some(&link));
+    let fail = |status, detail: &str| {
+        notice(
+            &pages,
+            status,
+            pages.text("unpaid.title"),
+            detail,
+            Some(&link),
+        )
+    };
     let paid = match form.as_str() {
         PAY => sandbox.ledger().pay(&link, now_s()),
         DEBIT => sandbox.ledger().start_debit(&link, now_s()),
@@ -80,7 +130,7 @@ pub async fn pay(request: HttpRequest, sandbox: Data<Sandbox>, form: String) -> 
     };
     let status = match paid {
         Ok(status) => status,
-        Err(detail) => return fail(StatusCode::CONFLICT, &detail.to_string()),
+        Err(error) => return fail(StatusCode::CONFLICT, explain(&pages, error)),
     };
     let delivery: Delivery = sandbox.ledger().next_delivery();
     sandbox.webhooks.notify(&status, delivery);
@@ -90,13 +140,20 @@ pub async fn pay(request: HttpRequest, sandbox: Data<Sandbox>, form: String) -> 
             .insert_header((LOCATION, encode_location(&link.back)))
             .finish();
     }
-    let summary = format!("{} for order {}.", price(&link), link.payment);
+    let total = pages.price(link.amount, &link.currency);
+    let summary = pages.0.fill(
+        "sandbox.summary",
+        &[("total", &total), ("order", &link.payment)],
+    );
     let (title, message) = match form.as_str() {
-        _ if status.is_processing => ("Debit pending", summary.as_str()),
-        GIVE_UP => ("Payment cancelled", "You have not been charged."),
-        _ => ("Paid", summary.as_str()),
+        _ if status.is_processing => (pages.text("processing.title"), summary.as_str()),
+        GIVE_UP => (
+            pages.text("cancelled.title"),
+            pages.0.text("sandbox.uncharged"),
+        ),
+        _ => (pages.0.text("sandbox.paid"), summary.as_str()),
     };
-    notice(StatusCode::OK, title, message, None)
+    notice(&pages, StatusCode::OK, title, message, None)
 }
 
 /// Percent-encodes the bytes that a header value cannot contain.
@@ -111,10 +168,11 @@ fn encode_location(back: &str) -> String {
     address
 }
 
-fn price(link: &PaymentRequest) -> String {
-    match Currency::from_code(&link.currency) {
-        Some(currency) => format!("{} {}", currency.format_amount(link.amount), link.currency),
-        None => format!("{} {}", link.amount, link.currency),
+fn explain(pages: &Pages, error: PayError) -> &str {
+    match error {
+        PayError::Paid => pages.0.text("after.paid"),
+        PayError::Expired => pages.0.text("sandbox.ended"),
+        PayError::Pending => pages.text("processing.text"),
     }
 }
 
@@ -127,6 +185,7 @@ fn row(name: &str, value: &str) -> String {
 }
 
 fn notice(
+    pages: &Pages,
     status: StatusCode,
     title: &str,
     message: &str,
@@ -134,17 +193,26 @@ fn notice(
 ) -> HttpResponse {
     let back = link.map_or("", |link| link.back.as_str());
     let anchor = if back.starts_with("http") {
-        format!("<p><a href=\"{}\">Back to the shop</a></p>", escape(back))
+        format!(
+            "<p><a href=\"{}\">{}</a></p>",
+            escape(back),
+            escape(pages.text("back"))
+        )
     } else {
         String::new()
     };
     let body = format!("<p>{}</p>{anchor}", escape(message));
-    page(status, title, &body)
+    page(pages, status, title, &body)
 }
 
-fn page(status: StatusCode, title: &str, body: &str) -> HttpResponse {
+fn page(pages: &Pages, status: StatusCode, title: &str, body: &str) -> HttpResponse {
     let (top, bottom) = &*PAGE;
-    let page = top.join(escape(title).as_str()) + body + bottom;
+    let top = top
+        .join(escape(title).as_str())
+        .replacen("{language}", pages.0.tag(), 1)
+        .replacen("{direction}", pages.0.direction(), 1)
+        .replacen("{banner}", &escape(pages.0.text("sandbox.banner")), 1);
+    let page = top + body + bottom;
     HttpResponse::build(status)
         .content_type("text/html; charset=utf-8")
         .insert_header((CONTENT_SECURITY_POLICY, POLICY))

@@ -5,6 +5,7 @@ import { action, formDialog, notify, rethrowPartial, submit } from "../ask.js";
 import { callout, panel, saveFile } from "../components.js";
 import { bar, check, field, h, input, link, mutedText, select } from "../dom.js";
 import { icon } from "../icons.js";
+import { languageName, languagesOf } from "../setup/languages.js";
 import { t } from "../text.js";
 
 /**
@@ -30,11 +31,13 @@ export async function openContactDialog(page, eventId, orderId) {
       : linkedEventIds;
   // The field is missing until the cluster's upgrade is finished.
   const canReplaceCodes = "keep_codes" in details;
+  const { available } = await languagesOf();
   const languages = {
-    [details.language ?? ""]: details.language ?? "",
+    [details.language ?? ""]: languageName(details.language ?? "", details.language ?? ""),
     "": t("buyer.language.default"),
     en: "English",
     zh: "中文",
+    ...Object.fromEntries(available.map(({ tag, name }) => [tag, name])),
   };
   /** @param {"postal_address" | "billing_address"} name */
   const address = (name) =>

@@ -9,6 +9,7 @@ import { empty, stats } from "../components.js";
 import { rehearse } from "../create.js";
 import { lineChart } from "../curve.js";
 import { bar, button, card, check, fill, h, input, mutedText, refill } from "../dom.js";
+import { languageName, writingLanguages } from "../setup/languages.js";
 import { datesOf } from "../terms/dates.js";
 import { roomForm } from "../terms/waiting-room.js";
 import { duration, number, percent, t, time, timeElement, toLocalTime, toTimestamp } from "../text.js";
@@ -44,11 +45,18 @@ const paceField = (value) =>
 const highDemandField = (isOn) =>
   h("div", {}, check(t("queue.high"), "high_demand", isOn), mutedText(t("queue.high.hint")));
 
-/** @param {Record<string, string>} [message] */
-const messageFields = (message = {}) => [
-  input("English", "en", { value: message.en, maxlength: 600 }, t("queue.message.hint")),
-  input("中文", "zh", { value: message.zh, maxlength: 200, lang: "zh" }),
-];
+/**
+ * @param {string} organiser
+ * @param {Record<string, string>} [message] By language, without a region.
+ */
+async function messageFields(organiser, message = {}) {
+  const tags = await writingLanguages(organiser, Object.keys(message));
+  return [...new Set(tags.map((tag) => tag.split("-")[0]))].map((lang, index) => {
+    // The limit is 600 bytes.
+    const attributes = { value: message[lang], maxlength: ["ja", "zh"].includes(lang) ? 200 : 600, lang };
+    return input(languageName(lang, lang), lang, attributes, index ? "" : t("queue.message.hint"));
+  });
+}
 
 /** @param {Page} page */
 async function setupView(page) {
@@ -98,10 +106,11 @@ function controls({ path, zone, event }, latest) {
           send("PUT", `${path}/queue/times`, readTimes(formData, zone), key),
         ),
       ),
-    button(t("queue.message"), () =>
-      formDialog(t("queue.message"), messageFields(latest().message), ({ en, zh }, key) =>
-        send("PUT", `${path}/queue/options`, { message: { en, zh } }, key),
-      ),
+    button(t("queue.message"), async () =>
+      formDialog(t("queue.message"), await messageFields(event.organiser, latest().message), (formData, key) => {
+        const message = Object.fromEntries(Object.entries(formData).filter(([, text]) => text));
+        return send("PUT", `${path}/queue/options`, { message }, key);
+      }),
     ),
     button(t("queue.high"), () =>
       formDialog(t("queue.high"), highDemandField(Boolean(latest().high_demand)), (formData, key) =>

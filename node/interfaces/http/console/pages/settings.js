@@ -1,8 +1,9 @@
-// An organiser's settings: branding, legal texts, pictures and the mail server.
+// An organiser's settings: branding, legal texts, languages, pictures and the mail server.
 
 import { form, notify, submit } from "../ask.js";
 import { panel, tabs } from "../components.js";
 import { field, h, input, select } from "../dom.js";
+import { languagesForm } from "../setup/languages.js";
 import { mailServerForm } from "../setup/mail-server.js";
 import { organisers, rememberOrganiser } from "../setup/organiser.js";
 import { pictureList } from "../setup/pictures.js";
@@ -21,6 +22,7 @@ import { t } from "../text.js";
 const TABS = [
   ["", "settings.branding", brandingForm],
   ["legal", "settings.legal", legalForm],
+  ["languages", "settings.languages", languagesForm],
   ["pictures", "settings.pictures", pictureList],
   ["mail", "settings.mail", mailServerForm],
 ];

@@ -4,7 +4,8 @@ import { get, send } from "../api.js";
 import { formDialog, notify, rethrowPartial, submit } from "../ask.js";
 import { check, field, h, input, mutedText } from "../dom.js";
 import { uploadPicture } from "../picture.js";
-import { language, t } from "../text.js";
+import { t } from "../text.js";
+import { languageName, writingLanguages } from "./languages.js";
 import { correctionField, fieldName } from "./overrides.js";
 import { describeSeries, pathOf, showNotes } from "./performances.js";
 
@@ -18,10 +19,10 @@ export async function describe(page, event) {
   const path = pathOf(event);
   const series = event.series_id ? await get(`${path}/series/details`, page.signal) : null;
   const shown = series ?? event.listing;
-  const tags = [...new Set([language, "en", "zh", ...Object.keys(shown.texts)])];
+  const tags = await writingLanguages(event.organiser, Object.keys(shown.texts));
   const texts = tags.map((tag, index) => ({
     tag,
-    title: h("input", { lang: tag, maxlength: 200, value: shown.texts[tag]?.title }),
+    title: h("input", { lang: tag, maxlength: 200, value: shown.texts[tag]?.title, placeholder: event.name }),
     area: h(
       "textarea",
       { rows: index ? 2 : 5, class: "prose", lang: tag, maxlength: 4000 },
@@ -46,9 +47,10 @@ export async function describe(page, event) {
       : plain("name"),
     texts.map(({ tag, title, area }) => [
       // Buyers see a title in place of the name.
-      title.value !== "" && field(fieldName(`title.${tag}`), title),
-      field(["en", "zh"].includes(tag) ? t(`describe.${tag}`) : fieldName(`description.${tag}`), area),
+      (tags.length > 1 || title.value !== "") && field(t("describe.title.in", { language: languageName(tag) }), title),
+      field(t("describe.in", { language: languageName(tag) }), area),
     ]),
+    mutedText(t("describe.languages")),
     cover && h("img", { class: "setup-cover", src: `/v1/uploads/${cover.upload}`, alt: "" }),
     field(t("describe.picture"), file, t("describe.picture.hint")),
     [...new Set(overridden)].map((name) =>

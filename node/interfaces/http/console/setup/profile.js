@@ -5,7 +5,8 @@ import { form, problemBox, submit } from "../ask.js";
 import { panel, segmented } from "../components.js";
 import { bar, button, field, fill, h, input, mutedText, values } from "../dom.js";
 import { icon } from "../icons.js";
-import { language, t } from "../text.js";
+import { t } from "../text.js";
+import { languageName, writingLanguages } from "./languages.js";
 
 /** @typedef {import("../pages/settings.js").Settings} Settings */
 
@@ -35,15 +36,16 @@ async function shrinkLogo(file) {
 
 /**
  * Text areas for each language, of which one is shown. Their names are `PART:LANGUAGE`.
+ * @param {Settings} settings
  * @param {Api["Profile"]} profile
  * @param {[keyof Api["ProfileText"], number, number][]} parts Name, rows and maximum length.
  */
-function translationFields({ texts }, parts) {
-  const tags = [...new Set([language, "en", "zh", ...Object.keys(texts)])];
+async function translationFields({ organiser }, { texts }, parts) {
+  const tags = await writingLanguages(organiser, Object.keys(texts));
   const groups = tags.map((tag) =>
     h(
       "div",
-      { class: "form", hidden: tag !== language },
+      { class: "form", hidden: tag !== tags[0] },
       parts.map(([part, rows, maxlength]) =>
         field(
           t(`profile.${part}`),
@@ -56,9 +58,10 @@ function translationFields({ texts }, parts) {
   const switcher = segmented(
     t("language"),
     "language",
-    tags.map((tag) => [tag, { en: "English", zh: "中文" }[tag] ?? tag]),
-    language,
+    tags.map((tag) => [tag, languageName(tag, tag)]),
+    tags[0],
   );
+  switcher.style.flexWrap = "wrap";
   switcher.onchange = ({ target }) =>
     groups.forEach((group, index) => (group.hidden = tags[index] !== /** @type {HTMLInputElement} */ (target).value));
   return [switcher, groups];
@@ -133,7 +136,7 @@ export async function brandingForm(settings) {
       ),
       panel(
         { title: t("profile.words"), icon: "mail", hint: t("profile.fallback") },
-        translationFields(profile, [
+        await translationFields(settings, profile, [
           ["message", 3, 1000],
           ["footer", 2, 1000],
         ]),
@@ -191,7 +194,7 @@ export async function legalForm(settings) {
       ),
       panel(
         { title: t("settings.legal"), icon: "file", hint: t("profile.legal.hint") },
-        translationFields(profile, [
+        await translationFields(settings, profile, [
           ["terms", 7, 40000],
           ["privacy", 7, 40000],
           ["accessibility", 3, 40000],

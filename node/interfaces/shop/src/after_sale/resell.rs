@@ -54,7 +54,7 @@ async fn offer_form(change: &OrderChange<'_>, place: u32) -> Result<Markup, Erro
     let (cx, decimals) = (change.cx, change.sale.offer.decimals);
     change.check_own(&[place])?;
     let limits = quote(change, place, None).await?;
-    let face_value = decimal(limits.price, decimals);
+    let face_value = cx.language().locale().decimal(limits.price, decimals);
     let with_amount = |key, amount: i64| cx.tf(key, &[("amount", &change.money(amount))]);
     let hint = match limits.price_max {
         Some(max) => with_amount("after.resell.at_most", max),

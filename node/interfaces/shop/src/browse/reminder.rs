@@ -33,7 +33,7 @@ async fn subscribe(cx: &Context, event_id: u64) -> Result<(), Error> {
     let contact = Some(api::Contact {
         subject: sign_in::subject_id(cx, &email),
         mail: email,
-        language: cx.language().code().to_owned(),
+        language: cx.reader_tag(),
         order_url: cx.absolute_url(format!("/e/{event_id}")),
         ..Default::default()
     });

@@ -9,7 +9,9 @@ use crate::offer::is_draft;
 use crate::prelude::*;
 
 const SUMMARY_CHARS_MAX: usize = 200;
-/// Limits the search pages of 1,000 events. Each event has a URL per language, and a sitemap may have 50,000 URLs.
+/// The limit of the sitemap protocol.
+const SITEMAP_URLS_MAX: usize = 50_000;
+/// Limits the search pages of 1,000 events.
 const SITEMAP_PAGES_MAX: usize = 10;
 
 /// Returns one line that describes the event.
@@ -121,15 +123,14 @@ fn prune(value: &mut Value) -> bool {
 
 pub async fn sitemap(cx: Context) -> Reply {
     let ttl = Duration::from_secs(10);
-    let ids = cx
-        .get_or_load("sitemap".to_owned(), ttl, listed_ids(&cx))
+    let pages = cx
+        .get_or_load("sitemap".to_owned(), ttl, listed_pages(&cx))
         .await?;
     let urls = html! {
         (PreEscaped(r#"<?xml version="1.0" encoding="UTF-8"?>"#))
         urlset xmlns="http://www.sitemaps.org/schemas/sitemap/0.9" {
-            @for language in Language::all() {
-                url { loc { (cx.origin()) "/" (language.code()) "/" } }
-                @for id in ids.iter() { url { loc { (cx.origin()) "/" (language.code()) "/e/" (id) } } }
+            @for (_, language, id) in pages.iter() {
+                url { loc { (cx.origin()) "/" (language.code()) "/" @if *id != 0 { "e/" (id) } } }
             }
         }
     };
@@ -139,9 +140,13 @@ pub async fn sitemap(cx: Context) -> Reply {
     ))
 }
 
-/// Returns the IDs of the current live events, and their size in bytes.
-async fn listed_ids(cx: &Context) -> Result<(Vec<u64>, usize), Error> {
-    let (mut ids, mut page_token) = (Vec::new(), String::new());
+/// A language's position among the offered ones, that language, and an event's ID or 0 for the home page.
+type ListedPage = (usize, Language, u64);
+
+/// Returns the home page and the current live events in the offered languages, and their size in bytes.
+async fn listed_pages(cx: &Context) -> Result<(Vec<ListedPage>, usize), Error> {
+    let mut by_organiser = std::collections::BTreeMap::from([(None, vec![0])]);
+    let mut page_token = String::new();
     for _ in 0..SITEMAP_PAGES_MAX {
         let request = api::SearchEventsRequest {
             only_current: true,
@@ -151,14 +156,30 @@ async fn listed_ids(cx: &Context) -> Result<(Vec<u64>, usize), Error> {
             ..Default::default()
         };
         let page = cx.call(request).await?;
-        ids.extend(page.events.iter().map(|event| event.event_id));
+        for event in page.events {
+            by_organiser
+                .entry(Some(event.organiser))
+                .or_default()
+                .push(event.event_id);
+        }
         page_token = page.next_page_token;
         if page_token.is_empty() {
             break;
         }
     }
-    let bytes = size_of_val(ids.as_slice());
-    Ok((ids, bytes))
+    let mut pages: Vec<ListedPage> = Vec::new();
+    for ids in by_organiser.into_values() {
+        let profile = cx.profile_if_quick(ids[0], Language::default()).await;
+        for (rank, language) in Language::offered(&profile).into_iter().enumerate() {
+            pages.extend(ids.iter().map(|id| (rank, language, *id)));
+        }
+    }
+    // A full sitemap still has every event in its default language.
+    pages.sort_by_key(|(rank, ..)| *rank);
+    pages.truncate(SITEMAP_URLS_MAX);
+    pages.shrink_to_fit();
+    let bytes = size_of_val(pages.as_slice());
+    Ok((pages, bytes))
 }
 
 pub async fn robots(cx: Context) -> Reply {

@@ -103,7 +103,7 @@ pub fn action(cx: &Context, event: &api::Event) -> Option<(&'static str, &'stati
     })
 }
 
-/// Returns the lowest all-in price, such as "from 31.33 EUR".
+/// Returns the lowest all-in price, such as "from €31.33".
 pub fn price(cx: &Context, event: &api::Event) -> Option<String> {
     let prices = event
         .prices

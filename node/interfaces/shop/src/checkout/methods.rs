@@ -49,7 +49,8 @@ fn period(cx: &Context, ms: u64) -> String {
 
 /// Returns the options that open the provider's page in the buyer's language, with the email address filled in.
 pub fn page_options<T: FromIterator<(String, String)>>(cx: &Context, email: &str) -> T {
-    [("language", cx.language().code()), ("email", email)]
+    let language = cx.reader_tag();
+    [("language", language.as_str()), ("email", email)]
         .into_iter()
         .filter(|(_, value)| (1..=OPTION_BYTES_MAX).contains(&value.len()))
         .map(|(name, value)| (name.into(), value.into()))

@@ -324,7 +324,7 @@ fn contact(
     }
     api::Contact {
         name: details.name.clone(),
-        language: cx.language().code().into(),
+        language: cx.reader_tag(),
         subject: sign_in::subject_id(cx, &mail),
         buyer_check: sign_in::buyer_check(cx, &mail),
         mail,

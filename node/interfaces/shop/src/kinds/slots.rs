@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use jiff::civil::Date;
+use onsale_locale::DateStyle;
 
 use super::products::LOW_STOCK_THRESHOLD;
 use super::visit::PickerRequest;
@@ -71,14 +72,14 @@ fn month(visit: &PickerRequest, days: &Days, chosen: Date) -> Markup {
     let cx = &visit.cx;
     let (first, last) = (chosen.first_of_month(), chosen.last_of_month());
     let url = |day: &Date| visit.url("places", &[("day", &day.to_string())]);
-    let mut names = cx.t("kinds.months").split(',');
-    let name = names.nth(chosen.month() as usize - 1).unwrap_or_default();
+    // That year began on a Monday.
+    let week = (1..=7).map(|day| jiff::civil::date(2024, 1, day));
     let unavailable = cx.t("kinds.unavailable");
     let dates = std::iter::successors(Some(first), |day| day.tomorrow().ok())
         .take_while(|day| *day <= last);
     html! {
         div.row {
-            h2.grow { (cx.tf("kinds.month", &[("month", &name), ("year", &chosen.year())])) }
+            h2.grow { (cx.day_as(DateStyle::YearMonth, chosen)) }
             @if let Some((day, _)) = days.range(..first).next_back() {
                 a.button.quiet href=(url(day)) aria-label=(cx.t("kinds.earlier")) { (ui::icon("left")) }
             }
@@ -87,7 +88,7 @@ fn month(visit: &PickerRequest, days: &Days, chosen: Date) -> Markup {
             }
         }
         nav.calendar aria-label=(cx.t("kinds.days")) {
-            @for weekday in cx.t("kinds.weekdays").split(',') { small aria-hidden="true" { (weekday) } }
+            @for day in week { small aria-hidden="true" { (cx.day_as(DateStyle::Weekday, day)) } }
             @for _ in 0..first.weekday().to_monday_zero_offset() { span {} }
             @for day in dates {
                 @if let Some(slots) = days.get(&day) {

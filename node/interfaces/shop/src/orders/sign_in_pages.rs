@@ -143,7 +143,7 @@ async fn send_email(cx: &Context, attempt: &Attempt) -> Result<(), Error> {
         event_id: attempt.event_id,
         idempotency_key: cx.idempotency_key(&attempt.minute.to_string()),
         mail: attempt.email.clone(),
-        language: cx.language().code().into(),
+        language: cx.reader_tag(),
         // The token itself never expires. `link_page` checks `minute` instead, so that it can offer a new email.
         url: cx.absolute_url(format!(
             "/sign-in/link/{}",

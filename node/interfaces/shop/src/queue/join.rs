@@ -101,7 +101,7 @@ pub async fn leave(cx: &Context, entry: &Entry) -> Result<(), Error> {
 pub fn contact(cx: &Context, email: &str, link: String) -> api::Contact {
     api::Contact {
         mail: email.to_owned(),
-        language: cx.language().code().to_owned(),
+        language: cx.reader_tag(),
         subject: sign_in::subject_id(cx, email),
         order_url: link,
         ..Default::default()

@@ -67,7 +67,8 @@ impl Overview {
     fn message(&self, cx: &Context) -> &str {
         let texts = &self.room.message;
         let text = texts
-            .get(cx.language().code())
+            .iter()
+            .find_map(|(tag, text)| cx.language().matches(tag).then_some(text))
             .or_else(|| texts.get("en"))
             .or_else(|| texts.values().min());
         text.map_or("", String::as_str)

@@ -230,6 +230,7 @@ async fn incomplete_paths_lead_to_a_page() {
     for (line, location) in [
         ("GET /", "/zh"),
         ("GET /form?a=1", "/zh/form?a=1"),
+        ("GET /pt-BR/form?a=1", "/zh/form?a=1"),
         ("GET /en/form/send", "/en/form"),
     ] {
         let response = shop.send(line, "accept-language: zh-CN", "").await;

@@ -1,8 +1,10 @@
-//! Reads and replaces an organiser's profile.
+//! Reads and replaces an organiser's profile, and the languages that it offers.
 
+use domain::Feature;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::profile::Profile;
+use onsale_api::profile::{AvailableLanguage, LanguageChoice, OfferedLanguages, Profile};
+use proto::log::v1::OfferLanguages;
 use proto::log::v1::map_change::Change;
 use tickets::pdf::Logo;
 
@@ -36,5 +38,65 @@ impl Admin {
         self.change_for_organiser(&put.organiser, Change::PutProfile(put.clone()))
             .await?;
         Ok(put.into())
+    }
+
+    #[doc(hidden)]
+    pub fn read_offered_languages(
+        &self,
+        owner: Option<String>,
+        caller: &Operator,
+    ) -> Answer<OfferedLanguages> {
+        let organiser = organiser(owner, caller)?.unwrap_or_default();
+        Ok(self.with_available_languages(self.map().offered_languages(&organiser)))
+    }
+
+    #[doc(hidden)]
+    pub async fn offer_languages(
+        &self,
+        owner: Option<String>,
+        choice: LanguageChoice,
+        caller: &Operator,
+    ) -> Answer<OfferedLanguages> {
+        let organiser = organiser(owner, caller)?.unwrap_or_default();
+        self.require_feature(Feature::OfferedLanguages)?;
+        let (known, mut languages) = (self.languages(), Vec::<String>::new());
+        for typed in choice
+            .offered
+            .iter()
+            .map(|tag| tag.trim())
+            .filter(|tag| !tag.is_empty())
+        {
+            let language = known.closest(typed).ok_or_else(|| {
+                let tags = Vec::from_iter(known.all().iter().map(|it| it.tag())).join(", ");
+                Problem::bad_request(format!(
+                    "offered: there is no language {typed:?}. Choose from {tags}, or ask the operator to add its language file"
+                ))
+            })?;
+            if !languages.iter().any(|tag| tag == language.tag()) {
+                languages.push(language.tag().to_owned());
+            }
+        }
+        let offer = OfferLanguages {
+            organiser: organiser.clone(),
+            languages: languages.clone(),
+        };
+        self.change_for_organiser(&organiser, Change::OfferLanguages(offer))
+            .await?;
+        Ok(self.with_available_languages(languages))
+    }
+
+    fn with_available_languages(&self, offered: Vec<String>) -> OfferedLanguages {
+        let available = self
+            .languages()
+            .all()
+            .iter()
+            .map(|language| AvailableLanguage {
+                tag: language.tag().to_owned(),
+                name: language.name().to_owned(),
+            });
+        OfferedLanguages {
+            offered,
+            available: available.collect(),
+        }
     }
 }

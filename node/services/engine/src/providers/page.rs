@@ -2,6 +2,8 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use maud::{DOCTYPE, Markup, PreEscaped, html};
+use onsale_locale::{Language, Languages};
 use payments::account::PaymentTerms;
 use sha2::{Digest as _, Sha256};
 
@@ -20,82 +22,108 @@ pub fn content_security_policy() -> String {
     )
 }
 
+/// Renders the pages in a buyer's language. The functions of the same names render them in English.
+#[doc(hidden)]
+#[derive(Default)]
+pub struct Pages(pub Language);
+
+impl Pages {
+    /// Chooses the language of the purchase, else one of the browser's `Accept-Language` header, else English.
+    pub fn for_buyer(languages: &Languages, purchase: &str, accepted: &str) -> Pages {
+        let language = languages
+            .closest(purchase)
+            .or_else(|| languages.negotiate(accepted, &|_| true));
+        Pages(language.unwrap_or_else(|| languages.find("en")).clone())
+    }
+
+    pub fn text(&self, name: &str) -> &str {
+        self.0
+            .get(&format!("common.payment.{name}"))
+            .unwrap_or_default()
+    }
+
+    pub fn explanation(&self, lines: &[&str], shop: &str) -> String {
+        self.document(&html! {
+            @for line in lines { p { (line) } }
+            @if !shop.is_empty() { p { a href=(shop) { (self.text("back")) } } }
+        })
+    }
+
+    /// Renders a heading, paragraphs, and links with their labels.
+    pub fn outcome(&self, heading: &str, lines: &[&str], links: &[(&str, String)]) -> String {
+        self.document(&html! {
+            h1 style="font-size:1.4em" { (heading) }
+            @for line in lines { p { (line) } }
+            @for (label, url) in links { p { a href=(url) style="display:inline-block;padding:.7em" { (label) } } }
+        })
+    }
+
+    pub fn link(&self, url: &str) -> String {
+        self.document(
+            &html! { a href=(url) { (self.text("continue")) } script { (PreEscaped(FOLLOW)) } },
+        )
+    }
+
+    pub fn form(&self, url: &str, fields: &[(String, String)]) -> String {
+        self.document(&html! {
+            form method="post" action=(url) accept-charset="utf-8" {
+                @for (name, value) in fields { input type="hidden" name=(name) value=(value); }
+                button { (self.text("continue")) }
+            }
+            script { (PreEscaped(SUBMIT)) }
+        })
+    }
+
+    pub fn qr_code(&self, title: &str, terms: &PaymentTerms, code: &str, back: &str) -> String {
+        let svg = tickets::svg(code).unwrap_or_default();
+        self.document(&html! {
+            h1 { (self.price(terms.amount, &terms.currency)) }
+            p { (title) }
+            div role="img" aria-label="QR" data-code=(code) { (PreEscaped(&svg[svg.find("<svg").unwrap_or(0)..])) }
+            p { (self.text("scan")) }
+            p { a href=(back) { (self.text("back")) } }
+        })
+    }
+
+    pub fn price(&self, minor: i64, currency: &str) -> String {
+        let decimals = prices::Currency::from_code(currency).map_or(0, |it| it.exponent);
+        self.0.money(minor, currency, decimals)
+    }
+
+    fn document(&self, body: &Markup) -> String {
+        let document = html! {
+            (DOCTYPE)
+            html lang=(self.0.tag()) dir=(self.0.direction()) {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width";
+                title { (self.text("title")) }
+                body style="font-family:system-ui;text-align:center;margin:3em 1em;overflow-wrap:anywhere" { (body) }
+            }
+        };
+        document.into_string()
+    }
+}
+
 pub fn notice(text: &str) -> String {
     explanation(&[text], "")
 }
 
 /// Renders paragraphs, with a link to the shop if its URL is known.
 pub fn explanation(lines: &[&str], shop: &str) -> String {
-    let mut lines: Vec<String> = lines.iter().map(|line| escaped(line)).collect();
-    if !shop.is_empty() {
-        lines.push(format!(
-            "<a href=\"{}\">返回商店 · Back to the shop</a>",
-            escaped(shop)
-        ));
-    }
-    document(&format!("<p>{}</p>", lines.join("</p><p>")))
-}
-
-/// Renders a heading, paragraphs, and links with their labels.
-#[doc(hidden)]
-pub fn outcome(heading: &str, lines: &[&str], links: &[(&str, String)]) -> String {
-    let body = maud::html! {
-        h1 style="font-size:1.4em" { (heading) }
-        @for line in lines { p { (line) } }
-        @for (label, url) in links { p { a href=(url) style="display:inline-block;padding:.7em" { (label) } } }
-    };
-    document(&body.into_string())
+    Pages::default().explanation(lines, shop)
 }
 
 /// Renders a link that is followed automatically. Unlike a redirect, this makes our page the referrer.
 pub fn link(url: &str) -> String {
-    document(&format!(
-        "<a href=\"{}\">继续支付 · Continue to pay</a><script>{FOLLOW}</script>",
-        escaped(url)
-    ))
+    Pages::default().link(url)
 }
 
 /// Renders a form that is submitted to the provider automatically.
 pub fn form(url: &str, fields: &[(String, String)]) -> String {
-    let inputs = fields.iter().map(|(name, value)| {
-        format!(
-            "<input type=\"hidden\" name=\"{}\" value=\"{}\">",
-            escaped(name),
-            escaped(value)
-        )
-    });
-    document(&format!(
-        "<form method=\"post\" action=\"{}\" accept-charset=\"utf-8\">{}\
-         <button>继续支付 · Continue to pay</button></form><script>{SUBMIT}</script>",
-        escaped(url),
-        inputs.collect::<String>()
-    ))
+    Pages::default().form(url, fields)
 }
 
 /// Renders a QR code to scan in WeChat.
 pub fn qr_code(title: &str, terms: &PaymentTerms, code: &str, back: &str) -> String {
-    let price = prices::Currency::from_code(&terms.currency)
-        .map(|currency| currency.format_amount(terms.amount));
-    let svg = tickets::svg(code).unwrap_or_default();
-    document(&format!(
-        "<h1>{} {}</h1><p>{}</p><div role=\"img\" aria-label=\"QR\" data-code=\"{}\">{}</div>\
-         <p>请用微信扫码支付 · Scan with WeChat to pay</p><p><a href=\"{}\">返回商店 · Back to the shop</a></p>",
-        price.unwrap_or_default(),
-        escaped(&terms.currency),
-        escaped(title),
-        escaped(code),
-        &svg[svg.find("<svg").unwrap_or(0)..],
-        escaped(back),
-    ))
-}
-
-fn document(body: &str) -> String {
-    format!(
-        "<!doctype html><meta charset=\"utf-8\"><meta name=\"viewport\" content=\"width=device-width\">\
-         <title>Payment</title><body style=\"font-family:system-ui;text-align:center;margin:3em 1em\">{body}</body>"
-    )
-}
-
-fn escaped(text: &str) -> String {
-    maud::Render::render(text).into_string()
+    Pages::default().qr_code(title, terms, code, back)
 }

@@ -222,7 +222,7 @@ impl Received<'_> {
             .path(cx, "");
         let recipient = api::Contact {
             name: name.into(),
-            language: cx.language().code().into(),
+            language: cx.reader_tag(),
             order_url: cx.absolute_url(&path),
             ..self.gift.recipient.clone().unwrap_or_default()
         };

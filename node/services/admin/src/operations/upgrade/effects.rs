@@ -72,6 +72,7 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         UploadFiles => vec![],
         StoredBackup => vec![],
         Agents | PartnerFeed | PartnerReferences => vec![],
+        OfferedLanguages => vec![],
         SecondFactors | DerivedAccess => vec![],
         LongCalendars => vec![],
         AddOnsFollowSlots => when(|sale, _| !sale.slots().is_empty() && !sale.inventory().additions.is_empty()),

@@ -1,0 +1,9 @@
+console-settings-languages = Languages
+console-languages-title = Languages of your shop
+console-languages-hint = Buyers can choose among the ticked languages. Their emails and tickets follow that choice.
+console-languages-default = Default language
+console-languages-default-hint = For buyers whose browser asks for none of your languages.
+console-languages-model = German, French, Spanish and Japanese were translated by a language model, and the shop’s footer says so. You write your own titles, descriptions and legal texts.
+console-describe-in = Description in { $language }
+console-describe-title-in = Title in { $language }
+console-describe-languages = To write in other languages, choose them under Settings → Languages.

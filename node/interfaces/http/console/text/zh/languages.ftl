@@ -1,0 +1,9 @@
+console-settings-languages = 语言
+console-languages-title = 商店的语言
+console-languages-hint = 购票人可以在勾选的语言中选择，邮件和门票也使用所选语言。
+console-languages-default = 默认语言
+console-languages-default-hint = 购票人的浏览器语言不在其中时使用。
+console-languages-model = 德语、法语、西班牙语和日语由语言模型翻译，商店页脚会注明。标题、介绍和法律文本由您自行填写。
+console-describe-in = { $language }介绍
+console-describe-title-in = { $language }标题
+console-describe-languages = 如需填写其他语言，请在“设置 → 语言”中选择。

@@ -1,0 +1,11 @@
+shop-questions-title = Questions from the organiser
+shop-questions-yours = Your answers
+shop-questions-ticket = Ticket { $number }
+shop-questions-optional = (optional)
+shop-questions-choose = Choose…
+shop-questions-yes = Yes
+shop-questions-no = No
+shop-questions-missing = Please answer this question.
+shop-questions-check = Please check your answers below.
+shop-questions-shortened = Some answers may not have been kept. Please check them before you pay.
+shop-questions-bad_date = Enter a date like 1990-12-31.

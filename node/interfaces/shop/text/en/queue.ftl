@@ -1,0 +1,124 @@
+shop-queue-ahead = People ahead of you
+shop-queue-back = Back to the event
+shop-queue-email = Email address
+shop-queue-email_invalid = Enter an email address such as name@example.org.
+shop-queue-email_optional = Email address (optional)
+shop-queue-message = From the organiser
+shop-queue-offline = There is no connection at the moment. You keep your place, and this page will catch up.
+shop-queue-opens = The sale starts on { $time }, venue time.
+shop-queue-out_of_reach = Tickets will probably sell out before your turn. You can still wait for returned tickets.
+shop-queue-party = Tickets
+shop-queue-party_invalid = Choose a number of tickets from 1 to { $most }.
+shop-queue-prices = Prices
+shop-queue-prices_dearer = The cheapest tickets are not available now. Still available: { $range }, including fees.
+shop-queue-prices_left = Still available: { $range }, including fees.
+shop-queue-progress = Progress in the queue
+shop-queue-refresh = Refresh my place
+shop-queue-skipped = Too few tickets are left for your party. You stay ahead of those behind you if more become available.
+shop-queue-tickets =
+    { $n ->
+        [one] { $n } ticket
+       *[other] { $n } tickets
+    }
+shop-queue-updated = Updated at { $time }
+shop-queue-join-title = Join the queue
+shop-queue-join-again = Join again
+shop-queue-join-crowd = People waiting: { $count }
+shop-queue-join-early = You can join from { $time }, venue time.
+shop-queue-join-high_demand = Tickets are personal and cannot be passed on. Each person can join the queue once, and needs their ID at the door.
+shop-queue-join-limit =
+    { $n ->
+        [one] { $n } ticket per buyer
+       *[other] Up to { $n } tickets per buyer
+    }
+shop-queue-join-lobby = Everyone who joins before the sale starts gets a random place. Coming early gives no advantage.
+shop-queue-join-open = The sale has started. You join at the back of the queue.
+shop-queue-join-returning = Already in the queue? Show my place
+shop-queue-join-sign_in = Sign in to join
+shop-queue-lobby-title = You are in the draw
+shop-queue-lobby-note = You get a random place when the sale starts. Reloading changes nothing.
+shop-queue-drawing-title = The draw is about to start
+shop-queue-drawing-note = It is waiting for a public random number that nobody could know in advance.
+shop-queue-waiting-title = You are in the queue
+shop-queue-waiting-note = You keep your place if you reload or lose your connection.
+shop-queue-paused-title = The queue is paused
+shop-queue-paused-note = The organiser is not letting anyone in at the moment. You keep your place.
+shop-queue-sold_out-title = You are on the waiting list
+shop-queue-sold_out-note = The event is sold out. If tickets come back, people are let in by their place in the queue.
+shop-queue-ended-title = The sale has ended
+shop-queue-ended-note = No more tickets are sold for this event.
+shop-queue-closed-title = The queue is closed
+shop-queue-closed-note = The organiser is accepting no new visitors. People who are waiting keep their places.
+shop-queue-turn-title = It is your turn
+shop-queue-turn-note = You have about { $minutes } min to choose, until { $time } venue time. Tickets are reserved only once you have chosen them.
+shop-queue-turn-bought = Already paid? Show my tickets
+shop-queue-turn-enter = Choose tickets
+shop-queue-missed-title = You missed your turn
+shop-queue-missed-note = Your time to choose tickets has run out. You can join again at the back.
+shop-queue-served-title = Your turn is over
+shop-queue-served-note = Your basket and your orders are not affected. To choose more tickets, join again at the back.
+shop-queue-left-title = You have left the queue
+shop-queue-left-note = This place is no longer valid. You can join again.
+shop-queue-removed-title = You were removed from the queue
+shop-queue-removed-note = The organiser removed this place under their rule { $rule }. Contact them if you think that this is a mistake.
+shop-queue-wait-title = Estimated wait
+shop-queue-wait-hours = { $least }–{ $most } hours
+shop-queue-wait-minutes = { $least }–{ $most } minutes
+shop-queue-wait-short = Less than a minute
+shop-queue-wait-unknown = No estimate at the moment
+shop-queue-notify-title = Get an email when it is your turn
+shop-queue-notify-change = Enter an address here to change it, or if you have since erased your data.
+shop-queue-notify-done = You asked for an email when it is your turn
+shop-queue-notify-hint = We send one email, when you can buy tickets.
+shop-queue-notify-submit = Email me
+shop-queue-notify-unsaved = You have your place, but we could not save your email address. Enter it again below.
+shop-queue-names-title = Who is coming?
+shop-queue-names-add = Add person { $n }
+shop-queue-names-binding = Name one person for each ticket, as on their ID. You can buy tickets only for them. If you have joined already, enter the same people to return to your place.
+shop-queue-names-document = ID or passport number
+shop-queue-names-has_ticket = Person { $n } has a ticket already. Each person can have one, so remove them to continue.
+shop-queue-names-incomplete = Enter the name and the ID number of person { $n }.
+shop-queue-names-name = Full name
+shop-queue-names-optional = Tickets are personal. Enter the names now to save time at the checkout.
+shop-queue-names-person = Person { $n }
+shop-queue-names-queued = The ID number of { $name } has been entered already. Each person can join the queue once.
+shop-queue-names-save = Save names
+shop-queue-names-saved = The names are saved for the checkout.
+shop-queue-names-too_long = The details of person { $n } are too long. A name can have 100 Latin or 33 Chinese characters, and an ID number 32.
+shop-queue-device-title = Continue on another device
+shop-queue-device-copied = Link copied
+shop-queue-device-copy = Copy link
+shop-queue-device-note = Open the address of this page on the other device. Keep it private, because anyone who has it can use your place.
+shop-queue-draw-title = How the draw works
+shop-queue-draw-commitment = Fingerprint of the random number
+shop-queue-draw-late = You joined after the draw, at place { $place }.
+shop-queue-draw-mismatch = Your device could not confirm the draw. Take a screenshot and contact the organiser.
+shop-queue-draw-note = The random number behind the draw is fixed before anyone joins. When it is revealed, your device checks it against the fingerprint below and computes your place itself.
+shop-queue-draw-back = Back to my place
+shop-queue-draw-entry = Your entry in the draw
+shop-queue-draw-list = If the organiser publishes the full list, you can find your entry in it with these details. They do not reveal who you are.
+shop-queue-draw-source = The ID is the start of the SHA-256 hash of these bytes
+shop-queue-draw-number = Your entry number
+shop-queue-draw-verified = Your device verified the draw: place { $place } of { $total }.
+shop-queue-draw-visitor = Your anonymous ID
+shop-queue-leave-title = Leave the queue
+shop-queue-leave-note = You lose your place. To change your party, leave and join again.
+shop-queue-leave-submit = Give up my place
+shop-queue-challenge-title = A quick check
+shop-queue-challenge-again = Try again
+shop-queue-challenge-captcha = This check keeps bots out. Starting it connects your browser to { $company }.
+shop-queue-challenge-failed = The check could not be loaded. Check your connection and try again.
+shop-queue-challenge-no_script = This check needs JavaScript. Switch it on, or try again in a few minutes.
+shop-queue-challenge-refused = The check was not accepted. Please try again.
+shop-queue-challenge-start = Start the check
+shop-queue-challenge-working = Your device is doing a calculation that keeps bots out. You do not need to do anything.
+shop-queue-waitlist-title = Join the waiting list
+shop-queue-waitlist-unavailable = The waiting list is not available
+shop-queue-waitlist-no_email = This shop is not sending email at the moment. Please come back to check for tickets.
+shop-queue-waitlist-available = Some tickets are available now.
+shop-queue-waitlist-done = We will email you once, when there are enough tickets for your party. They are not reserved, so be quick.
+shop-queue-waitlist-note = If tickets come back, we email the people on the list in the order in which they joined. Joining is free.
+
+## The engine's error reasons. A placeholder is a name from the error's metadata.
+
+shop-refusal-NAMES_DIFFER = You are in the queue already with other people. Enter the same names and ID numbers to return to your place. To change them, leave the queue there first.

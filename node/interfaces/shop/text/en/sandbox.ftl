@@ -1,0 +1,14 @@
+shop-sandbox-name = Test payment
+shop-sandbox-about = This event is in test mode. No card is needed, and you will not be charged.
+shop-sandbox-pay = Pay { $total }
+shop-sandbox-abandon = Cancel and go back
+shop-sandbox-banner = Sandbox payment: no real money is charged
+shop-sandbox-nothing = Nothing to pay
+shop-sandbox-ended = This payment has been made, has been cancelled or has expired.
+shop-sandbox-order = Order
+shop-sandbox-time_left = Time left
+shop-sandbox-confirm = Pay
+shop-sandbox-cancel = Cancel
+shop-sandbox-uncharged = You have not been charged.
+shop-sandbox-paid = Paid
+shop-sandbox-summary = { $total } for order { $order }.

@@ -1,0 +1,24 @@
+shop-gift_card-name = 礼品卡
+shop-gift_card-title = 礼品卡余额
+shop-gift_card-buy = 购买礼品卡
+shop-gift_card-choose = 选择礼品卡
+shop-gift_card-terms = 礼品卡永不过期，任何持有卡号的人都可以使用。如需退还未使用的礼品卡，请联系主办方。
+shop-gift_card-unused = 未用于支付这些门票
+shop-gift_card-new_code = 更改邮箱后，这些礼品卡将获得新卡号，余额不变。已打印或转发的旧卡号将失效。
+shop-gift_card-yours = 您的礼品卡
+shop-gift_card-value = 礼品卡 { $amount }
+shop-gift_card-code = 礼品卡卡号
+shop-gift_card-check = 查询余额
+shop-gift_card-balance = 余额：{ $amount }
+shop-gift_card-applied = 礼品卡，余额 { $amount }
+shop-gift_card-reserved = 其中 { $amount } 已为未付款订单预留。若该订单未付款，将恢复可用。
+shop-gift_card-use = 礼品卡可用于该主办方的任何活动，并可分次使用。请在结账时输入卡号，或在售票处出示。
+shop-gift_card-test = 测试卡：仅适用于测试活动
+shop-gift_card-unknown = 未找到该主办方的这张礼品卡，请检查卡号后重试。
+shop-gift_card-blocked = 该礼品卡已冻结，请联系主办方。
+shop-gift_card-empty = 该礼品卡余额已用完。
+shop-gift_card-in_use = 该礼品卡的余额已为另一订单预留，请支付或取消该订单。
+shop-gift_card-not_here = 礼品卡不能用于其他币种，也不能购买礼品卡。
+
+shop-refusal-GIFT_CARD_SPENT = 该礼品卡已使用，无法退款。
+shop-refusal-NOT_FOR_GIFT_CARDS = 礼品卡不支持此操作，请联系主办方。

@@ -1,0 +1,21 @@
+shop-members-title = 会员卡
+shop-members-show = 出示会员卡
+shop-members-renew = 续费
+shop-members-period = 有效期：{ $from } 至 { $until }。
+shop-members-months = 自购买之日起 { $n } 个月内有效。
+shop-members-address = 会员资格归属于结账时填写的邮箱。
+shop-members-public_opens = 公开销售将于 { $time } 开始。
+shop-members-opens = 您可于 { $time } 起购票。
+shop-members-code = 凭预售码可提前购票。
+shop-members-sign_in = 您是会员吗？登录后可购买会员票。
+shop-members-left = 本活动您还可购买 { $n } 张会员票，超出部分按公开销售处理。
+shop-members-used = 您在本活动的会员票额度已用完（购物车中的票也计入）。
+shop-members-none = { $email } 没有适用于本活动的有效会员资格。
+shop-members-unknown = 暂时无法核验会员资格。如需购买会员票，请稍后刷新本页。
+shop-members-status-active = 有效
+shop-members-status-upcoming = 尚未生效
+shop-members-status-expired = 已到期
+shop-members-status-ended = 已终止
+shop-members-status-suspended = 已暂停
+
+shop-refusal-MEMBER_LIMIT = 本活动剩余会员票额度：{ $left } 张。请勿超出该数量，其余门票请按公开票价购买或另行下单。

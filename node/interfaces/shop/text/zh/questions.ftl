@@ -1,0 +1,11 @@
+shop-questions-title = 主办方的问题
+shop-questions-yours = 您的回答
+shop-questions-ticket = 第 { $number } 张票
+shop-questions-optional = （选填）
+shop-questions-choose = 请选择
+shop-questions-yes = 是
+shop-questions-no = 否
+shop-questions-missing = 请回答此问题。
+shop-questions-check = 请检查下方的回答。
+shop-questions-shortened = 部分回答可能未保留，请在付款前检查。
+shop-questions-bad_date = 请输入日期，例如 1990-12-31。

@@ -1,0 +1,14 @@
+shop-sandbox-name = 测试支付
+shop-sandbox-about = 本活动处于测试模式，无需银行卡，也不会实际扣款。
+shop-sandbox-pay = 支付 { $total }
+shop-sandbox-abandon = 取消并返回
+shop-sandbox-banner = 沙盒支付：不会收取真实款项
+shop-sandbox-nothing = 无需支付
+shop-sandbox-ended = 这笔付款已完成、已取消或已过期。
+shop-sandbox-order = 订单
+shop-sandbox-time_left = 剩余时间
+shop-sandbox-confirm = 支付
+shop-sandbox-cancel = 取消
+shop-sandbox-uncharged = 未向您收取任何款项。
+shop-sandbox-paid = 已支付
+shop-sandbox-summary = 订单 { $order }，金额 { $total }。
