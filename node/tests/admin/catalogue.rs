@@ -64,6 +64,27 @@ fn partner_finds_published_hot_and_upcoming_events() {
     assert_eq!((first.total, rest.events.len()), (3, 1));
     assert_eq!(rest.next_page_token, "");
     assert_eq!(node.get("/v1/catalogue")["total"], 4, "staff see drafts");
+
+    node.put("/v1/profile?organiser=Opera", r#"{"name": "Lyric Stage"}"#);
+    set(
+        "PUT",
+        draft,
+        "/listing",
+        r#"{"draft": true, "city": "Lyrik"}"#,
+    );
+    set("PUT", quiet, "/listing", r#"{"city": "Bonn"}"#);
+    let total = |words: &str, kind: &str| {
+        let request = pb::SearchEventsRequest {
+            words: words.into(),
+            kind: kind.into(),
+            ..Default::default()
+        };
+        search(request).total
+    };
+    assert_eq!(total("lyric stage tickets", ""), 3);
+    assert_eq!(total("lyrik", ""), 3, "a draft's words have no effect");
+    assert_eq!(total("lyric bonn", ""), 1);
+    assert_eq!(total("lyric bonn", "opera"), 0, "a filter only narrows");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 
 mod facets;
 mod search;
+mod words;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,6 +21,7 @@ use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout_at};
 
 use self::search::Search;
+use self::words::Documents;
 use crate::archive::ArchiveSummary;
 use crate::performance::Performance;
 use crate::routing::peer::{ReaderIdentity, event_at_peer};
@@ -47,6 +49,7 @@ type Cache = BTreeMap<(SaleId, Option<ChannelId>), (Instant, Option<SaleSummary>
 #[derive(Default)]
 pub struct Catalogue {
     cache: Mutex<Cache>,
+    documents: Mutex<Documents>,
 }
 
 /// The caller and time of a search. The default is a member of staff.
@@ -72,9 +75,18 @@ impl Catalogue {
             search.ranking = Some(also_bought(router, event, viewer).await.unwrap_or_default());
         }
         let mut entries = router.events_after(SaleId(0), usize::MAX);
-        entries.retain(|entry| is_visible(entry) && search.matches_entry(entry));
+        let event_count = entries.len();
+        entries.retain(|entry| is_visible(entry) && search.is_in_scope(entry));
+        let (entries, excluded): (Vec<_>, Vec<_>) =
+            (entries.into_iter()).partition(|entry| search.matches_entry(entry));
         let summaries = self.summaries(router, &entries, viewer.partner).await;
         let mut hits: Vec<Hit> = entries.into_iter().zip(summaries).collect();
+        if !request.words.is_empty() {
+            let mut documents = self.documents.lock().await;
+            documents.trim(event_count);
+            let map = router.cluster().map(cluster::Cluster::map);
+            search.find_words(&hits, &excluded, map.as_deref(), &mut documents);
+        }
         hits.retain(|(entry, summary)| {
             search.matches_words(entry, summary.as_ref())
                 && search.matches_days(entry, summary.as_ref())

@@ -19,7 +19,8 @@ const LISTING_BYTES_MAX: usize = 16_000;
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CatalogueQuery {
-    /// Search words. Each must occur in the name, venue, city, category or a text in any language.
+    /// Words to find in the name, organiser, venue, city, category or a text in any language. If no event matches, typing
+    /// errors and one unknown word are forgiven.
     q: String,
     kind: String,
     /// Part of the venue's name or city.

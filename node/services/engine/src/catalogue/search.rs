@@ -1,13 +1,16 @@
 //! Validates a catalogue search, and filters and sorts events by it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
+use cluster::map::Map;
 use domain::ids::SaleId;
 use jiff::civil::Date;
 use proto::channel::v1::{EventOrder, EventPhase, SearchEventsRequest};
 use units::text;
 
+use super::Hit;
+use super::words::{Documents, Words};
 use crate::performance::Performance;
 use crate::routing::EventEntry;
 use crate::summary::SaleSummary;
@@ -26,7 +29,9 @@ const NIGHT_MS: i64 = 6 * 3_600_000;
 pub struct InvalidField(pub &'static str, pub String);
 
 pub struct Search {
-    words: text::Search,
+    words: Words,
+    /// How far from the words each event is that matches them.
+    distances: BTreeMap<SaleId, usize>,
     kind: Option<text::Names>,
     place: text::Search,
     starts_ms: Option<RangeInclusive<i64>>,
@@ -109,7 +114,8 @@ impl Search {
             days: (first_day.or(last_day))
                 .map(|_| first_day.unwrap_or(Date::MIN)..=last_day.unwrap_or(Date::MAX)),
             ranking: None,
-            words: text::Search::new(words),
+            words: Words::new(words),
+            distances: BTreeMap::new(),
             kind: (!kind.trim().is_empty()).then(|| text::Names::new([kind])),
             place: text::Search::new(place),
             starts_ms: (*from_ms != 0 || *until_ms != 0).then_some(*from_ms..=last_ms),
@@ -134,19 +140,18 @@ impl Search {
         })
     }
 
-    /// Applies the filters that do not need the sale's summary.
+    /// Applies the filters with which a shop hides events from its buyers.
+    pub fn is_in_scope(&self, entry: &EventEntry) -> bool {
+        has_name(self.organiser.as_ref(), &entry.organiser) && !(self.only_live && entry.test_mode)
+    }
+
+    /// Applies the other filters that do not need the sale's summary.
     pub fn matches_entry(&self, entry: &EventEntry) -> bool {
         let kind = entry.listing.as_deref().map_or("", |listing| &listing.kind);
-        let has_name = |filter: &Option<text::Names>, name: &str| {
-            filter
-                .as_ref()
-                .is_none_or(|names| names.find(name).is_some())
-        };
         let starts = |range: &RangeInclusive<i64>| {
             entry.starts_at_ms != 0 && range.contains(&entry.starts_at_ms)
         };
-        has_name(&self.kind, kind)
-            && has_name(&self.organiser, &entry.organiser)
+        has_name(self.kind.as_ref(), kind)
             && self.starts_ms.as_ref().is_none_or(starts)
             && (self.series_id == 0 || entry.series_id == Some(self.series_id))
             && (self.event_ids.is_empty() || self.event_ids.contains(&entry.sale.0))
@@ -154,37 +159,53 @@ impl Search {
                 .ranking
                 .as_ref()
                 .is_none_or(|events| events.contains(&entry.sale))
-            && !(self.only_live && entry.test_mode)
     }
 
-    /// Matches `place` against the city, venue and stops, and `words` against those and the event's name, kind and
-    /// texts. Translations count too.
+    /// Looks for the words in each event's place, name, kind, organiser and texts. Translations count too.
+    ///
+    /// The events that a filter has `excluded` also decide how far the words are relaxed, so that a filter never brings
+    /// in new results.
+    pub fn find_words(
+        &mut self,
+        hits: &[Hit],
+        excluded: &[EventEntry],
+        map: Option<&Map>,
+        cache: &mut Documents,
+    ) {
+        if self.words.is_empty() {
+            return;
+        }
+        let events = hits
+            .iter()
+            .map(|(entry, summary)| (entry, summary.as_ref()));
+        let events = events.chain(excluded.iter().map(|entry| (entry, None)));
+        let documents = events.map(|(entry, summary)| {
+            let profile = map.and_then(|map| map.profile(&entry.organiser));
+            let organiser = profile.map(|it| &it.name).filter(|name| !name.is_empty());
+            let (mut names, mut descriptions) = (places(entry, summary), Vec::new());
+            names.extend([
+                entry.name.as_str(),
+                organiser.unwrap_or(&entry.organiser).as_str(),
+            ]);
+            if let Some(listing) = &entry.listing {
+                names.extend(with_translations(entry, vec![listing.kind.as_str()]));
+                names.extend(listing.texts.iter().map(|text| text.title.as_str()));
+                descriptions.extend(listing.texts.iter().map(|text| text.description.as_str()));
+            }
+            cache.get(&names, &descriptions)
+        });
+        let found = hits
+            .iter()
+            .zip(self.words.distances(&documents.collect::<Vec<_>>()));
+        self.distances = found
+            .filter_map(|((entry, _), distance)| Some((entry.sale, distance?)))
+            .collect();
+    }
+
+    /// Checks `place`, and that `find_words` has found the event.
     pub fn matches_words(&self, entry: &EventEntry, summary: Option<&SaleSummary>) -> bool {
-        let listing = entry.listing.as_deref();
-        let (kind, city) = listing.map_or(("", ""), |listing| (&listing.kind, &listing.city));
-        let texts = listing.map_or(&[][..], |listing| &listing.texts);
-        let translated = |names: &[&str]| -> Vec<&str> {
-            let all = texts.iter().flat_map(|text| &text.names);
-            let matching = all.filter(|display| {
-                names
-                    .iter()
-                    .any(|name| display.name.eq_ignore_ascii_case(name))
-            });
-            matching.map(|named| named.text.as_str()).collect()
-        };
-        let mut names = vec![city, entry.venue.as_str()];
-        let stops = summary.into_iter().flat_map(|summary| &summary.stops);
-        names.extend(stops.map(String::as_str));
-        names.extend(translated(&names));
-        if !self.place.matches(names.iter().copied()) {
-            return false;
-        }
-        names.extend([entry.name.as_str(), kind]);
-        names.extend(translated(&[kind]));
-        for text in texts {
-            names.extend([text.title.as_str(), text.description.as_str()]);
-        }
-        self.words.matches(names)
+        (self.words.is_empty() || self.distances.contains_key(&entry.sale))
+            && (self.place.is_empty() || self.place.matches(places(entry, summary)))
     }
 
     /// Checks that the event is not over, if that is required, and that it overlaps the requested days in its own time
@@ -238,7 +259,7 @@ impl Search {
             }
     }
 
-    /// Returns the sort key. Unknown values sort last, and the start time breaks ties.
+    /// Returns the sort key. Exact matches sort first, unknown values sort last, and the start time breaks ties.
     pub fn rank(&self, entry: &EventEntry, summary: Option<&SaleSummary>) -> impl Ord + use<> {
         // The string groups prices by currency. The other orders leave it empty.
         let primary = summary.and_then(|summary| match self.order {
@@ -255,6 +276,7 @@ impl Search {
         // `false` sorts before `true`, so each flag puts the events that lack the next value last.
         (
             ranking.position(|sale| *sale == entry.sale),
+            self.distances.get(&entry.sale).copied(),
             primary.is_none(),
             primary,
             entry.starts_at_ms == 0,
@@ -262,6 +284,33 @@ impl Search {
             entry.sale,
         )
     }
+}
+
+fn has_name(filter: Option<&text::Names>, name: &str) -> bool {
+    filter.is_none_or(|names| names.find(name).is_some())
+}
+
+/// Returns the city, the venue and the stops, in every language.
+fn places<'a>(entry: &'a EventEntry, summary: Option<&'a SaleSummary>) -> Vec<&'a str> {
+    let mut names = vec![entry.venue.as_str()];
+    names.extend(entry.listing.iter().map(|listing| listing.city.as_str()));
+    let stops = summary.into_iter().flat_map(|summary| &summary.stops);
+    names.extend(stops.map(String::as_str));
+    with_translations(entry, names)
+}
+
+fn with_translations<'a>(entry: &'a EventEntry, mut names: Vec<&'a str>) -> Vec<&'a str> {
+    let count = names.len();
+    let texts = entry.listing.iter().flat_map(|listing| &listing.texts);
+    for display in texts.flat_map(|text| &text.names) {
+        if names[..count]
+            .iter()
+            .any(|name| display.name.eq_ignore_ascii_case(name))
+        {
+            names.push(&display.text);
+        }
+    }
+    names
 }
 
 fn parse_day(field: &'static str, text: &str) -> Result<Option<Date>, InvalidField> {
@@ -341,8 +390,9 @@ mod tests {
     fn find(change: impl FnOnce(&mut SearchEventsRequest)) -> Result<Vec<u64>, &'static str> {
         let mut request = SearchEventsRequest::default();
         change(&mut request);
-        let search = Search::parse(&request, 250).map_err(|InvalidField(field, _)| field)?;
+        let mut search = Search::parse(&request, 250).map_err(|InvalidField(field, _)| field)?;
         let mut events = sample_events();
+        search.find_words(&events, &[], None, &mut Documents::default());
         events.retain(|(entry, summary)| {
             search.matches_entry(entry)
                 && search.matches_words(entry, summary.as_ref())
@@ -376,6 +426,12 @@ mod tests {
             find(|it| (it.currency, it.price_least) = ("EUR".into(), Some(61))),
             Ok(vec![1])
         );
+    }
+
+    #[test]
+    fn exact_matches_sort_first() {
+        // Only "Berlin" contains the optional "in".
+        assert_eq!(find(|it| it.words = "opera in".into()), Ok(vec![3, 4, 1]));
     }
 
     #[test]
