@@ -63,6 +63,20 @@ impl Sale {
         self.product_role(section).0
     }
 
+    /// Returns whether a product says nothing about when its buyer comes: an add-on, or a ticket without any times in an
+    /// event with timed entry.
+    #[doc(hidden)]
+    pub fn is_undated(&self, product: &Product<'_>) -> bool {
+        let mut slots = self.inventory().slots.iter();
+        product.starts_ms.is_none()
+            && product.validity() == (0, 0)
+            && match product.kind {
+                ProductKind::AddOn => true,
+                ProductKind::Pass => false,
+                _ => slots.any(|it| self.product_kind(it.section) == ProductKind::TimedEntry),
+            }
+    }
+
     /// Counts a section's places that are not sold, held or blocked.
     #[doc(hidden)]
     pub fn available_places(&self, section: u16) -> u32 {

@@ -97,13 +97,10 @@ declare namespace Seating {
 
   interface Price {
     total: number;
-    most: number;
-    /** The fee per order. */
-    once: number;
     sections: number[][];
   }
 
-  /** What the shop embeds in the page for the running total. */
+  /** What the shop embeds in the page for the prices. */
   interface Offer {
     categories: { name: string; color: string; closed: boolean; price: Price | null }[];
     money: { pattern: string; locale: string; decimals: number };

@@ -217,6 +217,7 @@ fn museum(local: &LocalCluster) {
         order_id: bought.order_id,
         place: 1,
         issuer_id: "33".into(),
+        ..Default::default()
     };
     let pass = rpc!(example, Tickets.get_google_pass, request).unwrap();
     let class: Value = serde_json::from_str(&pass.class_json).unwrap();

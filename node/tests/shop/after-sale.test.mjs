@@ -501,7 +501,7 @@ const OTHER_KINDS = {
     filter: ["to", "Mannheim"],
     choice: /Second/,
     due: "12.00",
-    shown: "Kassel → Mannheim · Coach 2, row 1, seat 1",
+    shown: "Coach 2 (Kassel – Mannheim), Row 1, Seat 1",
     hasQueue: true,
   },
 };

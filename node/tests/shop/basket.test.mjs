@@ -59,7 +59,7 @@ check(37, "a trip and its return have one payment and one email", async ({ clust
   await pay(page);
   await inspect(page, "basket-order");
   await page.click("#bought-with a");
-  await page.getByText("Mannheim → Kassel").first().waitFor();
+  await page.getByText("Mannheim – Kassel").first().waitFor();
   const { links } = await cluster.email(email, /Southbound[^]+Northbound/);
   assert.equal(new Set(links).size, 2);
   await page.goto(url("/basket"));

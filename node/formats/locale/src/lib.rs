@@ -15,6 +15,7 @@ mod formats;
 mod language;
 mod languages;
 mod message;
+pub mod names;
 mod tag;
 #[cfg(test)]
 mod tests;

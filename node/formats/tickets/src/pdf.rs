@@ -30,6 +30,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use pdf_writer::{Filter, Name, Pdf, Rect, Ref, TextStr};
+use units::color::Brand;
 
 #[doc(hidden)]
 pub use self::badges::Badge;
@@ -119,6 +120,11 @@ impl Printer {
 
     /// Returns the PDF. The same document and fonts always give the same bytes.
     pub fn print(&self, document: &Document<'_>) -> Vec<u8> {
+        self.print_branded(document, Brand::default())
+    }
+
+    #[doc(hidden)]
+    pub fn print_branded(&self, document: &Document<'_>, brand: Brand) -> Vec<u8> {
         let logo = document.logo.and_then(|file| self.logo(file));
         let logo = logo.as_deref();
         let title = document
@@ -130,6 +136,7 @@ impl Printer {
             Some(page::draw(
                 document,
                 document.tickets.get(at)?,
+                brand,
                 logo,
                 glyphs,
             ))

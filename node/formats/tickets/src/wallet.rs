@@ -8,8 +8,10 @@ mod icon;
 
 use std::fmt;
 
+use onsale_locale::Language;
 use ring::rand::SystemRandom;
 use ring::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
+use units::color::Brand;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::PassContent as Face;
@@ -37,6 +39,28 @@ pub struct PassContent {
     /// The pattern of the rotating code, which begins with the ticket's id, and its key in base 16.
     pub rotating_pattern: String,
     pub rotating_key: String,
+}
+
+/// How a pass looks. The default is English, in the default colour.
+#[doc(hidden)]
+#[derive(Clone, Default)]
+pub struct Style {
+    pub language: Language,
+    pub brand: Brand,
+    pub is_at_table: bool,
+}
+
+impl Style {
+    fn label(&self, name: &str) -> String {
+        let name = if name == "row" && self.is_at_table {
+            "table"
+        } else {
+            name
+        };
+        self.language
+            .text(&format!("common.wallet.{name}"))
+            .to_owned()
+    }
 }
 
 /// One place of a ticket. General admission has only a section.
@@ -73,8 +97,16 @@ impl PassContent {
     }
 
     /// Returns all seats, one per line.
-    fn places(&self) -> String {
-        Vec::from_iter(self.seats.iter().map(Seat::to_string)).join("\n")
+    fn places(&self, style: &Style) -> String {
+        let name = |it: &Seat| {
+            style.language.seats(
+                &it.section,
+                &it.row,
+                [it.number.as_str(); 2],
+                style.is_at_table,
+            )
+        };
+        Vec::from_iter(self.seats.iter().map(name)).join("\n")
     }
 }
 
@@ -147,10 +179,25 @@ mod tests {
 
         let (google, apple) = passes(&face(&[["Friday", "A", "1"], ["Saturday", "", ""]]));
         let module = &google.object["textModulesData"][0];
-        assert_eq!(module["body"], "Friday / A / 1\nSaturday");
+        assert_eq!(module["body"], "Friday, Row A, Seat 1\nSaturday");
         let field = &apple["eventTicket"]["secondaryFields"][0];
-        assert_eq!(field["value"], "Friday / A / 1, Saturday");
+        assert_eq!(field["value"], "Friday, Row A, Seat 1 · Saturday");
         assert_eq!(apple["semantics"]["seats"].as_array().unwrap().len(), 2);
+    }
+
+    #[test]
+    fn apple_pass_has_readable_text_on_the_organisers_colour() {
+        let style = Style {
+            brand: Brand::of("#ffee00"),
+            is_at_table: true,
+            ..Style::default()
+        };
+        let (face, images) = (face(&[["Hall", "3", "1"]]), apple::Images::default());
+        let pass = apple::Pass::styled(&face, &style, "pass.a", "EXAMPLE123", &images);
+        let archive = String::from_utf8_lossy(&pass.pack(None).unwrap()).into_owned();
+        assert!(archive.contains(r#""backgroundColor":"rgb(255, 238, 0)""#));
+        assert!(archive.contains(r#""foregroundColor":"rgb(0, 0, 0)""#));
+        assert!(archive.contains(r#""label":"TABLE""#));
     }
 
     #[test]

@@ -1,6 +1,10 @@
 //! Parsers and helpers that several crates must agree on: currencies, durations, contact details, files and text
 //! matching.
 
+#[doc(hidden)]
+pub mod calendar;
+#[doc(hidden)]
+pub mod color;
 pub mod currency;
 pub mod duration;
 pub mod email;
@@ -11,3 +15,5 @@ pub mod phone;
 #[doc(hidden)]
 pub mod slot;
 pub mod text;
+#[doc(hidden)]
+pub mod visit;

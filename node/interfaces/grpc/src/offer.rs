@@ -8,8 +8,9 @@ use domain::vault::Term;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::catalogue;
 use onsale_engine::offer::Offer;
+use onsale_engine::performance::calendar_id;
 use onsale_engine::providers::built_in;
-use onsale_engine::routing::peer::peer_request;
+use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_engine::summary::SaleSummary;
 use prost::Message as _;
 use proto::channel::v1 as pb;
@@ -43,10 +44,50 @@ pub(crate) async fn get(
     request: Request<pb::GetOfferRequest>,
 ) -> Result<pb::GetOfferResponse, Status> {
     let (reader, deadline) = reads::admit(port, CallCategory::Selling, &request)?;
-    let mut message = request.into_inner();
+    let message = request.into_inner();
+    let event_id = message.event_id;
+    let again = message.with_calendar_id.then(|| message.clone());
+    let response = read(
+        port,
+        seat_maps,
+        message,
+        (reader, Consistency::Any),
+        deadline,
+    )
+    .await?;
+    // The ID is derived from the ticket secret, which an event gets when it is first needed. An archived event that was
+    // not loaded has no categories.
+    let lacks_id = |it: &pb::SaleOffer| it.calendar_id.is_empty() && !it.categories.is_empty();
+    if let Some(message) = again.filter(|_| response.offer.as_ref().is_some_and(lacks_id)) {
+        let tickets = crate::tickets::Tickets::new(port.clone());
+        if Box::pin(tickets.make_secret(event_id, deadline))
+            .await
+            .is_ok()
+        {
+            return Box::pin(read(
+                port,
+                seat_maps,
+                message,
+                (reader, Consistency::Leader),
+                deadline,
+            ))
+            .await;
+        }
+    }
+    Ok(response)
+}
+
+async fn read(
+    port: &Port,
+    seat_maps: &SeatMaps,
+    mut message: pb::GetOfferRequest,
+    (reader, consistency): (ReaderIdentity, Consistency),
+    deadline: tokio::time::Instant,
+) -> Result<pb::GetOfferResponse, Status> {
+    let with_calendar_id = message.with_calendar_id;
     let cached_etag = std::mem::take(&mut message.if_none_match);
     let id = SaleId(message.event_id);
-    let location = reads::find_replica(port, reader, id, Consistency::Any, deadline).await?;
+    let location = reads::find_replica(port, reader, id, consistency, deadline).await?;
     let (event, mut offer) = match location {
         Location::Remote(channel) => {
             let request = peer_request(message, reader, Some(deadline));
@@ -64,7 +105,10 @@ pub(crate) async fn get(
                 move |sale, now_ms| {
                     let listed = day.and_then(|day| day.sections(sale, channel, now_ms));
                     let tickets = Offer::of_sections(sale, listed.as_deref(), channel, now_ms);
-                    let offer = from_sale(sale, channel, now_ms);
+                    let mut offer = from_sale(sale, channel, now_ms);
+                    if let Some(secret) = sale.ticket_secret().filter(|_| with_calendar_id) {
+                        offer.calendar_id = calendar_id(id.0, secret);
+                    }
                     let summary = SaleSummary::for_channel(sale, Some(channel), now_ms);
                     (summary, Some((tickets, offer, listed)))
                 },
@@ -133,6 +177,7 @@ fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
         has_discounts_per_buyer: sale.has_discounts_per_buyer(),
         plan_version: sale.plan_version(),
         closed_sections: sale.closed_sections().map(u32::from).collect(),
+        table_sections: Vec::from_iter(sale.inventory().tables.iter().copied().map(u32::from)),
         post_cutoff_ms: sale.options().limits.post_cutoff_ms(),
         hold_seats_max: limits.hold_seats_max,
         hold_ttl_ms: limits.hold_ttl_ms,

@@ -81,6 +81,9 @@ impl OrderTickets {
                     slot_starts_ms: product.slot.map_or(0, |slot| slot.starts_ms),
                     departs_ms: sale.departs_ms(section).unwrap_or(0),
                     entry: entry_period(&product),
+                    section: section.into(),
+                    is_at_table: sale.inventory().tables.contains(&section),
+                    is_undated: sale.is_undated(&product),
                     gift_card_code,
                     gift_card_value,
                     starts_ms: Some(product.starts_ms.unwrap_or(0)),
@@ -222,7 +225,7 @@ impl Tickets {
     }
 
     /// Creates the secret from which all the event's ticket codes are derived. If two calls race, the first one wins.
-    async fn make_secret(&self, event_id: u64, deadline: Instant) -> Result<(), Status> {
+    pub(crate) async fn make_secret(&self, event_id: u64, deadline: Instant) -> Result<(), Status> {
         let Port::Partners(partners) = &self.port else {
             return Err(status::rejected(Rejection::NoTicketSecret, 0));
         };

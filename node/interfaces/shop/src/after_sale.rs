@@ -137,7 +137,7 @@ impl<'a> OrderChange<'a> {
             span.grow {
                 b { (ticket_title(self.cx, &self.sale.event, ticket)) } br;
                 span.small.muted {
-                    (self.sale.type_name(self.cx.language(), &ticket.ticket_type))
+                    (self.cx.type_name(&self.sale.event, &ticket.ticket_type, &ticket.ticket_type_names))
                     @if !ticket.holder.is_empty() { " · " (ticket.holder) }
                 }
             }

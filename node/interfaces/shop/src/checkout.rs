@@ -21,6 +21,7 @@ mod methods;
 mod overview;
 mod payment;
 mod pending;
+mod seat_map;
 mod state;
 mod status;
 mod summary;

@@ -4,10 +4,10 @@ use jiff::fmt::temporal::DateTimeParser;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
 use onsale_locale::DateStyle;
+use onsale_locale::names;
 use proto::channel::v1 as api;
 
 use crate::context::Context;
-use crate::language::Language;
 
 impl Context {
     /// Formats minor units, such as `€1,136.60`.
@@ -80,81 +80,82 @@ impl Context {
     }
 
     pub fn title<'a>(&self, event: &'a api::Event) -> &'a str {
-        let texts = texts_in(event, self.language()).chain(texts_in(event, Language::default()));
-        texts
-            .map(|text| &text.title)
-            .find(|title| !title.is_empty())
+        let titles = texts(event).map(|it| (it.language.as_str(), it.title.as_str()));
+        let own = names::in_language(titles.clone(), &self.reader_tag());
+        own.or_else(|| names::in_language(titles.clone(), self.language().code()))
+            .or_else(|| names::in_language(titles, "en"))
             .unwrap_or(&event.name)
     }
 
     /// Returns the description in the buyer's language, else in English, else in any language.
     pub fn description<'a>(&self, event: &'a api::Event) -> &'a str {
-        let any = event.listing.iter().flat_map(|listing| &listing.texts);
-        let texts = texts_in(event, self.language())
-            .chain(texts_in(event, Language::default()))
-            .chain(any);
-        texts
-            .map(|text| text.description.as_str())
-            .find(|text| !text.is_empty())
+        let all = texts(event).map(|it| (it.language.as_str(), it.description.as_str()));
+        names::in_language(all.clone(), &self.reader_tag())
+            .or_else(|| names::in_language(all.clone(), self.language().code()))
+            .or_else(|| names::in_language(all.clone(), "en"))
+            .or_else(|| all.map(|it| it.1).find(|text| !text.is_empty()))
             .unwrap_or_default()
     }
 
     /// Translates the name of a category, section, fee or location, using the event's listing.
     pub fn name<'a>(&self, event: &'a api::Event, raw: &'a str) -> &'a str {
+        // Most events translate nothing, and a page may ask for hundreds of names.
+        if texts(event).all(|text| text.names.is_empty()) {
+            return raw;
+        }
         let wanted = raw.to_lowercase();
-        let mut names = texts_in(event, self.language()).flat_map(|text| &text.names);
-        names
-            .find(|name| name.name.to_lowercase() == wanted)
-            .map_or(raw, |name| &name.text)
+        let listed = texts(event).filter_map(|text| {
+            let listed = text
+                .names
+                .iter()
+                .find(|it| it.name.to_lowercase() == wanted)?;
+            Some((text.language.as_str(), listed.text.as_str()))
+        });
+        names::in_language(listed.clone(), &self.reader_tag())
+            .or_else(|| names::in_language(listed, self.language().code()))
+            .unwrap_or(raw)
+    }
+
+    /// Names a ticket type. `names` are the price list's, by language.
+    pub fn type_name<'a>(
+        &self,
+        event: &api::Event,
+        id: &str,
+        names: impl IntoIterator<Item = (&'a String, &'a String)>,
+    ) -> String {
+        let names = Vec::from_iter(names.into_iter().map(|it| (it.0.as_str(), it.1.as_str())));
+        let translate = |id: &str| self.name(event, id).to_owned();
+        self.language()
+            .locale()
+            .ticket_type(&self.reader_tag(), id, &names, &translate)
     }
 
     /// Like `name`, but also translates the parts of `Entry 2083-03-02 10:00` and `Coach 1 (Ulm – Paris)`.
     pub fn section(&self, event: &api::Event, raw: &str) -> String {
-        let name = |part| self.name(event, part);
-        let leg = || {
-            let (coach, stops) = raw.strip_suffix(')')?.split_once(" (")?;
-            let (from, to) = stops.split_once(" – ")?;
-            Some(format!("{} ({} – {})", name(coach), name(from), name(to)))
-        };
-        let slot = || {
-            let mut slot = units::slot::SlotStart::from_name(raw)?;
-            slot.product = self.name(event, &slot.product).to_owned();
-            Some(slot.name())
-        };
-        // A translation of the whole name takes precedence.
-        let by_parts = leg().or_else(slot).filter(|_| name(raw) == raw);
-        by_parts.unwrap_or_else(|| name(raw).to_owned())
+        names::section(raw, &|part| self.name(event, part).to_owned())
     }
 
-    /// Formats adjacent seats, such as `Stalls, row C, seats 4–5`.
-    pub fn seats(&self, seats: &api::NamedSeats) -> String {
+    /// Names adjacent seats, such as `Stalls, Row C, Seats 4–5`.
+    pub fn seats(&self, event: &api::Event, seats: &api::NamedSeats, is_table: bool) -> String {
+        let section = self.section(event, &seats.section);
         // Standing places have no seat label.
         if seats.first.is_empty() && seats.count > 1 {
-            return format!("{} × {}", seats.count, seats.section);
+            return format!("{} × {section}", seats.count);
         }
-        let mut parts = vec![seats.section.clone()];
-        if !seats.row.is_empty() {
-            parts.push(self.tf("core.row", &[("row", &seats.row)]));
-        }
-        if seats.count > 1 {
-            parts.push(self.tf(
-                "core.seat_range",
-                &[("first", &seats.first), ("last", &seats.last)],
-            ));
-        } else if !seats.first.is_empty() {
-            parts.push(self.tf("core.seat", &[("seat", &seats.first)]));
-        }
-        parts.join(self.t("core.comma"))
+        let last = if seats.count > 1 {
+            &seats.last
+        } else {
+            &seats.first
+        };
+        let labels = [seats.first.as_str(), last.as_str()];
+        self.language()
+            .locale()
+            .seats(&section, &seats.row, labels, is_table)
     }
 }
 
-/// Returns the texts in exactly this language, then those in its variants.
-fn texts_in(event: &api::Event, language: Language) -> impl Iterator<Item = &api::EventText> {
-    let all = event.listing.iter().flat_map(|listing| &listing.texts);
-    let exact = all
-        .clone()
-        .filter(move |text| text.language == language.code());
-    exact.chain(all.filter(move |text| language.matches(&text.language)))
+fn texts(event: &api::Event) -> impl Iterator<Item = &api::EventText> + Clone {
+    event.listing.iter().flat_map(|listing| &listing.texts)
 }
 
 /// Formats minor units for machines and input fields, such as `1136.60`.

@@ -19,6 +19,7 @@ use self::products::Product;
 use self::visit::{PickerRequest, Problem};
 use crate::checkout::{Selection, limit_code_attempts, place};
 use crate::prelude::*;
+use crate::total;
 
 /// The parameters that choose a trip or a time slot.
 const CHOICE_PARAMS: [&str; 4] = ["from", "to", "day", "slot"];
@@ -99,13 +100,24 @@ async fn page(cx: Context) -> Reply {
     let (has_code, mut problem) =
         match limit_code_attempts(&cx, visit.codes().len(), Box::pin(unlock)).await {
             Ok(is_accepted) => (is_accepted, None),
+            Err(error) if total::is_requested(&cx) => {
+                return total::reply(&cx, &visit.sale, Err(error)).await;
+            }
             Err(error) => (false, Some(visit.problem(error, None)?)),
         };
     groups::restrict(&cx, &inventory, &mut products);
     let has_products = !products.is_empty();
     products.retain(|product| !product.prices.is_empty());
+    if total::is_requested(&cx) {
+        let selection = products::lines(&cx, &products).map(|lines| Selection {
+            lines,
+            trip,
+            ..visit.selection(None)
+        });
+        return total::reply(&cx, &visit.sale, selection).await;
+    }
     if cx.is_post() && problem.is_none() {
-        let shown_total = products::shown_total(&cx);
+        let shown_total = total::shown(&cx).or_else(|| products::shown_total(&cx));
         match hold(&visit, &products, trip, shown_total).await {
             Ok(checkout) => return Ok(Response::redirect(&checkout)),
             Err(error) => problem = Some(visit.problem(error, shown_total)?),
@@ -144,9 +156,7 @@ fn form(visit: &PickerRequest, products: &[Product], problem: Option<&Problem>) 
         .map(|price| price.order_fees)
         .max();
     let total = html! {
-        div.total.js-only id="total" role="status" data-currency=(offer.currency) data-decimals=(offer.decimals)
-            data-none=(cx.t("seats.none")) data-one=(cx.t("seats.tickets.one"))
-            data-other=(cx.t("seats.tickets.other")) { small.muted {} span.price {} }
+        (ui::running_total(cx, visit.tickets_max, true))
         script type="module" src=(crate::assets::url("kinds.js")) {}
     };
     let body = html! {

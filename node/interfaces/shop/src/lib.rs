@@ -62,6 +62,7 @@ mod template;
 mod terms;
 mod timetable;
 mod token;
+mod total;
 mod ui;
 mod voucher;
 mod waitlist;

@@ -1,6 +1,7 @@
 //! Loads an event with its offer (the tickets and prices on sale), and renders its prices.
 
 use jiff::civil::Date;
+pub use onsale_locale::names::humanize;
 
 use crate::prelude::*;
 
@@ -166,45 +167,35 @@ impl Sale {
             && prices.all(|it| it.total == 0 && it.sections.iter().all(|it| it.total == 0))
     }
 
-    fn listed_name(&self, language: Language, name: &str) -> Option<&str> {
-        let texts = self.event.listing.iter().flat_map(|listing| &listing.texts);
-        let mut names = texts
-            .filter(|text| language.matches(&text.language))
-            .flat_map(|text| &text.names);
-        let entry = names.find(|it| it.name.eq_ignore_ascii_case(name))?;
-        Some(&entry.text)
+    pub fn rule_name(&self, cx: &Context, id: &str) -> String {
+        let listed = Some(cx.name(&self.event, id)).filter(|name| *name != id);
+        listed.map_or_else(|| humanize(id), str::to_owned)
     }
 
-    pub fn rule_name(&self, language: Language, id: &str) -> String {
-        self.listed_name(language, id)
-            .map_or_else(|| humanize(id), str::to_owned)
-    }
-
-    /// Returns a ticket type's name in `language` from the listing or the price list. Falls back to its name in another
-    /// language, and then to its humanized ID. A name that only repeats the ID counts as missing.
-    pub fn type_name(&self, language: Language, id: &str) -> String {
+    pub fn type_name(&self, cx: &Context, id: &str) -> String {
+        let find = |id: &str| {
+            (self.offer.ticket_types.iter()).find(|it| it.ticket_type.eq_ignore_ascii_case(id))
+        };
         // The public offer lacks a season ticket's type, but has the one that it was derived from.
-        let is_listed = |id: &str| (self.offer.ticket_types.iter()).any(|it| it.ticket_type == id);
-        let base = id.strip_prefix("season-").filter(|_| !is_listed(id));
-        let id = base.filter(|base| is_listed(base)).unwrap_or(id);
-        let mut types = self.offer.ticket_types.iter();
-        let kind = types.find(|kind| kind.ticket_type.eq_ignore_ascii_case(id));
-        let names = kind.map_or(&[][..], |kind| &kind.names);
-        let local = names.iter().find(|name| language.matches(&name.language));
-        let local = local.map(|it| it.name.as_str()).filter(|name| *name != id);
-        if let Some(name) = self.listed_name(language, id).or(local) {
-            return name.to_owned();
-        }
-        let other = names
-            .iter()
-            .find(|name| matches!(name.language.as_str(), "" | "en"))
-            .or(names.first())
-            .filter(|other| other.name != id);
-        let name = other.map_or_else(|| humanize(id), |other| other.name.clone());
-        // Only plain names are translated: "Child under 14" must keep its condition.
-        language
-            .text(&format!("offer.types.{}", name.to_lowercase()))
-            .map_or(name, str::to_owned)
+        let kind = find(id).or_else(|| find(id.strip_prefix("season-")?));
+        let names = kind
+            .into_iter()
+            .flat_map(|it| &it.names)
+            .map(|it| (&it.language, &it.name));
+        cx.type_name(
+            &self.event,
+            kind.map_or(id, |it| it.ticket_type.as_str()),
+            names,
+        )
+    }
+
+    pub fn seat_name(&self, cx: &Context, ticket: &api::HeldTicket) -> String {
+        let name = ticket.name.clone().unwrap_or_default();
+        cx.seats(
+            &self.event,
+            &name,
+            self.offer.table_sections.contains(&ticket.section),
+        )
     }
 
     /// Returns the all-in price of a category's first ticket type: in one section, or else the lowest.
@@ -237,14 +228,6 @@ impl Sale {
     pub fn money(&self, cx: &Context, amount: i64) -> String {
         cx.money(amount, &self.offer.currency, self.offer.decimals)
     }
-}
-
-/// Turns an ID such as `early-bird` into "Early bird".
-pub fn humanize(id: &str) -> String {
-    let words = id.replace(['-', '_'], " ");
-    let mut chars = words.chars();
-    let initial = chars.next().into_iter().flat_map(char::to_uppercase);
-    initial.chain(chars).collect()
 }
 
 pub fn picture_path(event_id: u64, upload_id: &str) -> String {
@@ -309,7 +292,7 @@ fn category_row(cx: &Context, sale: &Sale, category: &api::CategoryOffer) -> Mar
                 @if let Some(rise) = price_rise(cx, sale, first) { div.small.muted { (rise) } }
                 @for price in category.prices.iter().filter(|price| price.total != first.total) {
                     div.row.between.small.muted {
-                        span { (sale.type_name(cx.language(), &price.ticket_type)) }
+                        span { (sale.type_name(cx, &price.ticket_type)) }
                         span { (total(price)) }
                     }
                 }
@@ -325,7 +308,7 @@ fn price_rise(cx: &Context, sale: &Sale, price: &api::AllInPrice) -> Option<Stri
     let Some(tier) = &price.tier else {
         let mut types = sale.offer.ticket_types.iter();
         let kind = types.find(|kind| kind.ticket_type == price.ticket_type)?;
-        let name = sale.type_name(cx.language(), &kind.ticket_type);
+        let name = sale.type_name(cx, &kind.ticket_type);
         return (kind.until_ms > 0).then(|| {
             cx.tf(
                 "offer.until",
@@ -338,7 +321,7 @@ fn price_rise(cx: &Context, sale: &Sale, price: &api::AllInPrice) -> Option<Stri
         (_, 0) => "offer.tier_count",
         _ => "offer.tier_both",
     };
-    let name = sale.rule_name(cx.language(), &tier.name);
+    let name = sale.rule_name(cx, &tier.name);
     let next = sale.money(cx, tier.next_total);
     Some(cx.tf(
         key,

@@ -364,16 +364,10 @@ pub fn ticket_position(ticket: &api::Ticket) -> u32 {
 /// Names a ticket's seat in the visitor's language, after its trip if it has one.
 pub fn ticket_title(cx: &Context, event: &api::Event, ticket: &api::Ticket) -> String {
     let mut seat = ticket.seat.clone().unwrap_or_default();
-    let trip = ticket.trip.as_ref();
-    let section = trip.map_or(seat.section.as_str(), |trip| {
-        coach(&seat.section, &trip.from_stop)
-    });
-    seat.section = cx.section(event, section);
-    let stops = trip.map(|trip| {
-        let from = cx.name(event, &trip.from_stop);
-        format!("{from} → {} · ", cx.name(event, &trip.to_stop))
-    });
-    stops.unwrap_or_default() + &cx.seats(&seat)
+    if let Some(last) = ticket.also.last().filter(|_| ticket.trip.is_some()) {
+        seat.section = onsale_locale::names::trip_section(&seat.section, &last.section);
+    }
+    cx.seats(event, &seat, ticket.is_at_table)
 }
 
 /// Returns the name of a coach's section without its leg.

@@ -38,6 +38,8 @@ pub struct Picker<'a> {
     /// Why the posted choice was refused.
     pub refusal: Option<&'a Refusal>,
     pub season: Option<Season>,
+    /// Whether the page at `url` answers the requests of `crate::total`.
+    pub is_quoted: bool,
 }
 
 /// The prices and the available seats of all dates of a season ticket.
@@ -58,8 +60,6 @@ struct Form<'a> {
 struct Seats {
     plan: Arc<Plan>,
     available: Availability,
-    /// The sections whose rows are sold only as a whole.
-    tables: Vec<u32>,
 }
 
 /// Renders the picker, with its styles and scripts.
@@ -111,6 +111,8 @@ pub async fn picker(cx: &Context, picker: Picker<'_>) -> Result<Markup, Error> {
         link rel="stylesheet" href=(assets::url("seats.css"));
         @if view != wanted { (ui::notice(Tone::Warning, cx.t("seats.no_map"))) }
         @if cx.has("empty") { (ui::notice(Tone::Danger, cx.t("seats.empty"))) }
+        // It comes first, because it undoes a choice of too many seats before the total counts them.
+        script type="module" src=(assets::url("seats.js")) {}
         form.picker id="picker" method="post" action=(picker.url) {
             (cx.form_key())
             input type="hidden" name="view" value=(view.name());
@@ -133,12 +135,11 @@ pub async fn picker(cx: &Context, picker: Picker<'_>) -> Result<Markup, Error> {
                 @if view != View::Best { p.muted.small { (cx.t("seats.not_held")) } }
             }
             div.action-bar {
-                div.grow id="total" role="status" {}
+                (ui::running_total(cx, form.tickets_max(), picker.is_quoted))
                 button.button.primary id="continue" { (picker.submit) }
             }
         }
         (ui::json_script("application/json", "picker-data", &form.script_data()))
-        script type="module" src=(assets::url("seats.js")) {}
     })
 }
 
@@ -179,18 +180,9 @@ impl Form<'_> {
         {
             available.set(api::SeatRef { section, seat }, false);
         }
-        let mut tables = Vec::new();
-        if self.sale.offer.has_inventory {
-            let (event_id, max_age_s) = (self.picker.event_id, 2);
-            let inventory = self.cx.inventory(event_id, max_age_s).await.ok()?;
-            let sections = inventory.sections.iter();
-            let found = sections.filter(|offer| offer.kind() == api::SectionKind::Tables);
-            tables.extend(found.map(|offer| offer.section));
-        }
         Some(Seats {
             plan: Arc::clone(plan),
             available,
-            tables,
         })
     }
 
@@ -272,7 +264,7 @@ impl Form<'_> {
                     .iter()
                     .map(|it| (it.section, it.total))
                     .collect();
-                json!({"total": price.total, "most": price.total_most, "once": price.order_fees, "sections": sections})
+                json!({"total": price.total, "sections": sections})
             });
             let (name, color) = (self.name(&category.name), self.color(index));
             json!({"name": name, "color": color, "closed": !self.sells(index), "price": price})
@@ -282,9 +274,6 @@ impl Form<'_> {
             "money": cx.script_money(&offer.currency, offer.decimals),
             "max": self.tickets_max(),
             "texts": {
-                "one": cx.t("seats.tickets.one"),
-                "other": cx.t("seats.tickets.other"),
-                "none": cx.t("seats.none"),
                 "from": cx.t("seats.from"),
                 "max": cx.tn("seats.max", self.tickets_max()),
                 "single": cx.t("seats.single"),

@@ -2,6 +2,7 @@
 
 pub mod availability;
 pub mod compact;
+pub mod outline;
 
 use prost::Message as _;
 
@@ -16,25 +17,29 @@ pub struct Plan {
     pub map: api::SeatMap,
     /// Changes with the plan and with the format of `compact`.
     pub version: String,
+    /// The sections whose rows are tables.
+    pub tables: Vec<u32>,
+    pub frame: outline::Frame,
 }
 
 /// Returns an event's plan.
 pub async fn plan(cx: &Context, event_id: u64) -> Result<Arc<Plan>, Error> {
     let sale = crate::offer::load(cx, event_id).await;
-    let version = sale.map_or(0, |sale| sale.offer.plan_version);
+    let offer = sale.map(|it| (it.offer.plan_version, it.offer.table_sections.clone()));
+    let (version, tables) = offer.unwrap_or_default();
+    let key = format!("plan/{event_id}/{version}/{tables:?}");
     let load = async {
-        let (plan, size_bytes) = fetch(cx, event_id).await?;
+        let (plan, size_bytes) = fetch(cx, event_id, tables).await?;
         if plan.map.version < version {
             let reason = "the node that sent the seat map does not have its latest revision yet";
             return Err(Error::Internal(reason.into()));
         }
         Ok((plan, size_bytes))
     };
-    cx.get_or_load(format!("plan/{event_id}/{version}"), TTL, load)
-        .await
+    cx.get_or_load(key, TTL, load).await
 }
 
-async fn fetch(cx: &Context, event_id: u64) -> Result<(Plan, usize), Error> {
+async fn fetch(cx: &Context, event_id: u64, tables: Vec<u32>) -> Result<(Plan, usize), Error> {
     let mut request = api::GetSeatMapRequest {
         event_id,
         page_bytes: PAGE_BYTES,
@@ -64,7 +69,16 @@ async fn fetch(cx: &Context, event_id: u64) -> Result<(Plan, usize), Error> {
         }
         if response.next_page_token.is_empty() {
             let version = format!("{}-{}", response.etag, compact::FORMAT);
-            return Ok((Plan { map, version }, size_bytes));
+            let frame = outline::Frame::of_plan(&map);
+            return Ok((
+                Plan {
+                    map,
+                    version,
+                    tables,
+                    frame,
+                },
+                size_bytes,
+            ));
         }
         request.page_token = response.next_page_token;
     }
@@ -107,20 +121,17 @@ impl Plan {
         self.seat(seat).map(|(_, seat)| seat.category)
     }
 
-    /// Returns "Stalls, row N, seat 31", or the section's name for a standing place.
+    /// Returns "Stalls, Row N, Seat 31", or the section's name for a standing place.
     pub fn seat_name(&self, cx: &Context, event: &api::Event, seat: api::SeatRef) -> String {
         let section = self.map.sections.get(seat.section as usize);
         let section = cx.section(event, section.map_or("", |section| &section.name));
-        match self.seat(seat) {
-            Some((row, seat)) => cx.tf(
-                "seats.name",
-                &[
-                    ("section", &section),
-                    ("row", &row.label),
-                    ("seat", &seat.number),
-                ],
-            ),
-            None => section,
-        }
+        let labels = self
+            .seat(seat)
+            .map(|(row, seat)| (row.label.as_str(), seat.number.as_str()));
+        let (row, number) = labels.unwrap_or_default();
+        let is_table = self.tables.contains(&seat.section);
+        cx.language()
+            .locale()
+            .seats(&section, row, [number; 2], is_table)
     }
 }

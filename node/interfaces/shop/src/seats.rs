@@ -5,10 +5,10 @@ mod selection;
 use crate::offer::{self, Sale};
 use crate::picker::{Area, Choice, Picker, picker, standing_areas};
 use crate::plan::availability::Availability;
-use crate::plan::{compact, plan};
+use crate::plan::{compact, outline, plan};
 use crate::prelude::*;
 use crate::queue::{Gate, Pass, gate};
-use crate::{checkout, kinds};
+use crate::{checkout, kinds, total};
 
 /// Query parameters that every link and form of the page keeps.
 const STICKY_PARAMS: [&str; 3] = ["basket", "group", "place"];
@@ -37,6 +37,10 @@ async fn tickets(cx: Context) -> Reply {
         return Ok(response);
     }
     let sale = checkout::on_sale(&cx, sale).await?;
+    if total::is_requested(&cx) {
+        let selection = selection::read(&cx, &sale, &Choice::read(&cx)).await;
+        return total::reply(&cx, &sale, selection.map(|it| it.0)).await;
+    }
     if !cx.is_post() {
         return show(&cx, &sale, pass, None).await;
     }
@@ -131,6 +135,7 @@ async fn show(cx: &Context, sale: &Sale, pass: Option<Pass>, failure: Option<Fai
             url: &url,
             submit,
             held: &held,
+            is_quoted: true,
             viewer: sale.viewer.clone(),
             party: pass.map(|pass| (pass.party, pass.tickets_max)),
             extra: Some(extra_fields(cx, sale, failure.as_ref())),
@@ -176,7 +181,7 @@ async fn show(cx: &Context, sale: &Sale, pass: Option<Pass>, failure: Option<Fai
 fn extra_fields(cx: &Context, sale: &Sale, failure: Option<&Failure>) -> Markup {
     let others = sale.offer.ticket_types.iter().skip(1);
     let others: Vec<_> = others
-        .map(|other| sale.type_name(cx.language(), &other.ticket_type))
+        .map(|other| sale.type_name(cx, &other.ticket_type))
         .collect();
     let has_code = !cx.value("code").is_empty();
     html! {
@@ -232,8 +237,14 @@ async fn plan_file(cx: Context) -> Reply {
     offer::load(&cx, event_id).await?;
     let plan = plan(&cx, event_id).await?;
     // Reject queries, because each distinct one would encode and cache the plan again.
-    if cx.param("version") != plan.version || !cx.query_string().is_empty() {
+    let picture = cx.param("version").strip_suffix(".svg");
+    if picture.unwrap_or(cx.param("version")) != plan.version || !cx.query_string().is_empty() {
         return Err(Error::NotFound);
+    }
+    if picture.is_some() {
+        return Ok(
+            Response::new("image/svg+xml", outline::file(&plan.map, plan.frame)).immutable(),
+        );
     }
     Ok(Response::json(&compact::encode(&plan.map)).immutable())
 }

@@ -4,8 +4,8 @@
 //! *tier* gives the share of the price that is refunded, in parts per million, up to a deadline. *Final* ticket types
 //! are not refundable.
 
+use crate::offer;
 use crate::prelude::*;
-use crate::{format, offer};
 
 const WHOLE_PPM: u32 = 1_000_000;
 
@@ -137,7 +137,7 @@ async fn render(
         for public in &sale.offer.ticket_types {
             let is_same_type = |id: &String| id.eq_ignore_ascii_case(&public.ticket_type);
             if is_event_wide && terms.final_ticket_types.iter().any(is_same_type) {
-                final_types.push(sale.type_name(cx.language(), &public.ticket_type));
+                final_types.push(sale.type_name(cx, &public.ticket_type));
             }
         }
         let categories = sale.offer.categories.iter();
@@ -153,7 +153,12 @@ async fn render(
         zone,
         has_fees,
         is_free,
-        until_end,
+        is_event_wide,
+        until_end: if is_event_wide {
+            until_end
+        } else {
+            "terms.any_time"
+        },
     };
     let transfer = match terms.transfer() {
         api::TransferTerms::Unspecified | api::TransferTerms::None => cx.t("terms.personal"),
@@ -182,6 +187,7 @@ struct Writer<'a> {
     zone: &'a str,
     has_fees: bool,
     is_free: bool,
+    is_event_wide: bool,
     /// The key of the text for a tier that lasts as long as the ticket.
     until_end: &'static str,
 }
@@ -261,7 +267,10 @@ impl Writer<'_> {
             key,
             &[
                 ("until", &self.deadline(tier)),
-                ("percent", &percent(tier.share_ppm)),
+                (
+                    "percent",
+                    &self.cx.language().locale().percentage(tier.share_ppm),
+                ),
                 ("fee", &money(tier.fee)),
                 ("amount", &money(tier.refund.unwrap_or(0))),
             ],
@@ -272,7 +281,13 @@ impl Writer<'_> {
         let cx = self.cx;
         let minutes_before_start = tier.before_ms.map(|ms| ms.div_ceil(60_000));
         match (tier.until_ms, minutes_before_start) {
-            (_, None) => cx.t(self.until_end).into(),
+            (None, None) => cx.t(self.until_end).into(),
+            (Some(until_ms), None) if !self.is_event_wide => cx.tf(
+                "terms.until_unused",
+                &[("time", &cx.date_time(until_ms, self.zone))],
+            ),
+            // The time depends on the ticket, such as the day of a festival.
+            (Some(_), None) => cx.t(self.until_end).into(),
             (Some(until_ms), _) => cx.tf(
                 "terms.until",
                 &[("time", &cx.date_time(until_ms, self.zone))],
@@ -286,25 +301,5 @@ impl Writer<'_> {
             }
             (None, Some(minutes)) => cx.tn("terms.minutes", minutes),
         }
-    }
-}
-
-fn percent(share_ppm: u32) -> String {
-    format::decimal(share_ppm.into(), 4)
-        .trim_end_matches('0')
-        .trim_end_matches('.')
-        .to_owned()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn percentages_have_no_needless_decimals() {
-        assert_eq!(
-            [0, 125_000, 500_000, WHOLE_PPM].map(percent),
-            ["0", "12.5", "50", "100"]
-        );
     }
 }

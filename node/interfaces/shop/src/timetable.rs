@@ -1,10 +1,11 @@
 //! The times at which a train calls at its stops, and at which tickets start and end.
 
+use units::visit::{TicketTimes, Visit};
+
 use crate::offer::Sale;
 use crate::prelude::*;
 
 const INVENTORY_TTL_S: u64 = 1;
-const DAY_MS: i64 = 24 * 3_600_000;
 
 /// Returns the time at a stop, with its date if the train has run past midnight.
 pub fn time(
@@ -42,14 +43,18 @@ pub fn stop_ms(event: &api::Event, line: &api::GetInventoryResponse, stop: usize
 
 /// Returns the event with the times of a hold's days, slots or departure, if it has any.
 pub async fn at_held_time(cx: &Context, sale: &Sale, hold: &api::GetHoldResponse) -> api::Event {
-    let periods = hold
-        .tickets
-        .iter()
-        .filter_map(|ticket| match ticket.starts_ms {
-            Some(at_ms) if ticket.is_timed => Some((at_ms as i64, at_ms as i64 + 1)),
-            starts_ms => Some(entry_times(&sale.event, starts_ms, ticket.entry?)),
-        });
-    let mut event = spanning(&sale.event, periods);
+    let tickets = hold.tickets.iter().filter(|it| !it.is_undated);
+    let times = Vec::from_iter(tickets.map(|ticket| {
+        let entry = ticket.entry.unwrap_or_default();
+        let later_day_ms = Some(entry.from_ms).filter(|it| *it as i64 > sale.event.starts_at_ms);
+        TicketTimes {
+            section: ticket.section,
+            own_start_ms: ticket.starts_ms.or(later_day_ms).unwrap_or(0),
+            is_timed: ticket.is_timed,
+            last_entry_ms: entry.until_ms,
+        }
+    }));
+    let mut event = spanning(&sale.event, &times);
     // A leader of release 0.3 does not report the tickets' starts.
     if sale.offer.has_inventory
         && hold.tickets.iter().any(|it| it.starts_ms.is_none())
@@ -74,72 +79,36 @@ pub async fn at_held_time(cx: &Context, sale: &Sale, hold: &api::GetHoldResponse
 
 /// Returns the event with the times of these tickets.
 pub fn at_ticket_time(event: &api::Event, tickets: &[api::Ticket]) -> api::Event {
-    let periods = tickets.iter().filter_map(|it| ticket_times(event, it));
-    spanning(event, periods)
+    spanning(event, &ticket_times(tickets))
 }
 
-/// Returns a ticket's start and end, or `None` if it has no times of its own.
-pub fn ticket_times(event: &api::Event, ticket: &api::Ticket) -> Option<(i64, i64)> {
-    match ticket.slot_starts_ms.max(ticket.departs_ms) as i64 {
-        // The ticket has neither a time slot nor a departure.
-        0 => Some(entry_times(event, ticket.starts_ms, ticket.entry?)),
-        at_ms => Some((at_ms, at_ms + 1)),
-    }
+pub fn ticket_times(tickets: &[api::Ticket]) -> Vec<TicketTimes> {
+    let dated = tickets.iter().filter(|it| !it.is_undated);
+    Vec::from_iter(dated.map(|ticket| {
+        let timed_ms = ticket.slot_starts_ms.max(ticket.departs_ms);
+        TicketTimes {
+            section: ticket.section,
+            own_start_ms: ticket.starts_ms.unwrap_or(timed_ms),
+            is_timed: timed_ms > 0,
+            last_entry_ms: ticket.entry.map_or(0, |entry| entry.until_ms),
+        }
+    }))
 }
 
-/// Narrows the event's times to the period in which a ticket allows entry. A time of 0 is unset.
-fn entry_times(event: &api::Event, starts_ms: Option<u64>, entry: api::EntryPeriod) -> (i64, i64) {
-    let start = match starts_ms {
-        Some(at_ms @ 1..) => at_ms as i64,
-        _ => event.starts_at_ms.max(entry.from_ms as i64),
-    };
-    let ends = [event.ends_at_ms, entry.until_ms as i64];
-    // A single-day event keeps its own end time, rather than the time of last admission.
-    if start == event.starts_at_ms && ends.iter().all(|end| end.saturating_sub(start) <= DAY_MS) {
-        return (start, event.ends_at_ms);
-    }
-    let end = ends.into_iter().filter(|end| *end > start).min();
-    (start, end.unwrap_or(start + 1))
+pub fn visits(event: &api::Event, times: &[TicketTimes]) -> Vec<Visit> {
+    Visit::of_event(event.starts_at_ms, event.ends_at_ms).of_tickets(times)
 }
 
-/// Returns a copy of the event that runs from the earliest start to the latest end in `times`.
-fn spanning(event: &api::Event, times: impl Iterator<Item = (i64, i64)>) -> api::Event {
-    let mut event = event.clone();
-    if let Some(span) = times.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))) {
-        (event.starts_at_ms, event.ends_at_ms) = span;
+/// Returns a copy of the event that runs from the tickets' earliest start to their latest end.
+fn spanning(event: &api::Event, times: &[TicketTimes]) -> api::Event {
+    let (visits, mut event) = (visits(event, times), event.clone());
+    if let Some(first) = visits.first().filter(|_| !times.is_empty()) {
+        // Slots and departures have no end, so the period ends 1 ms after the last start.
+        let end = |it: &Visit| it.end_ms().or(it.section.map(|_| it.starts_ms + 1));
+        event.starts_at_ms = first.starts_ms;
+        event.ends_at_ms = visits.iter().filter_map(end).max().unwrap_or(0);
         // The end of the sale says nothing about these tickets.
         event.sale_closes_at_ms = 0;
     }
     event
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn entry_times_narrow_a_festival_but_not_an_evening() {
-        const HOUR_MS: i64 = DAY_MS / 24;
-        // All times are in hours, and the event starts at 12.
-        for (case, event_end, (from, until), expected) in [
-            ("evening", 15, (11, 13), (12, 15)),
-            ("evening without an end", 0, (11, 13), (12, 0)),
-            ("first day", 72, (11, 26), (12, 26)),
-            ("second day", 72, (36, 50), (36, 50)),
-            ("pass", 72, (0, 74), (12, 72)),
-            ("no rules", 72, (0, 0), (12, 72)),
-        ] {
-            let event = api::Event {
-                starts_at_ms: 12 * HOUR_MS,
-                ends_at_ms: event_end * HOUR_MS,
-                ..Default::default()
-            };
-            let entry = api::EntryPeriod {
-                from_ms: from * HOUR_MS as u64,
-                until_ms: until * HOUR_MS as u64,
-            };
-            let (start, end) = entry_times(&event, None, entry);
-            assert_eq!((start / HOUR_MS, end / HOUR_MS), expected, "{case}");
-        }
-    }
 }

@@ -108,6 +108,20 @@ pub fn event_header(cx: &Context, event: &api::Event) -> Markup {
     }
 }
 
+/// Renders a picker's number of tickets, and their total if `is_quoted`. `static/total.js` fills it in.
+pub fn running_total(cx: &Context, tickets_max: u32, is_quoted: bool) -> Markup {
+    let mut counts = vec![cx.t("seats.none").to_owned()];
+    counts.extend((1..=tickets_max.min(40)).map(|n| cx.tn("seats.tickets", n)));
+    // An addition changes the price of the whole basket, which the checkout shows.
+    let is_quoted = is_quoted && cx.value("basket").is_empty();
+    html! {
+        div.grow.total id="total" role="status" data-counts=(counts.join("|")) data-quoted[is_quoted] {
+            small.muted {} " " span.price {} input type="hidden" name="quoted";
+        }
+        script type="module" src=(crate::assets::url("total.js")) {}
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

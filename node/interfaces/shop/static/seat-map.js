@@ -75,7 +75,8 @@ function decode(plan) {
 }
 
 const [planBytes, firstBits] = await Promise.all([load(data.plan), load(data.seats)]);
-const hall = decode(JSON.parse(new TextDecoder().decode(planBytes)));
+const compact = JSON.parse(new TextDecoder().decode(planBytes));
+const hall = decode(compact);
 /** Each section's lowest price. */
 const notes = hall.sections.map(({ category }, section) =>
   data.soldOut.includes(section) ? texts.sold_out : money(priceOf(category, section)),
@@ -118,8 +119,11 @@ function facts(seat) {
     companion && texts.companion,
     restricted_view && texts.restricted_view,
   ];
+  const labels = hall.nameOf(seat);
+  const named = (text = "", label = "") => (!label || compact.words.includes(label) ? label : fill(text, { label }));
+  const row = named(data.tables.includes(hall.locate(seat).section) ? texts.table : texts.row, labels?.row);
   return {
-    name: fill(texts.name, hall.nameOf(seat) ?? {}),
+    name: [labels?.section, row, named(texts.seat, labels?.seat)].filter(Boolean).join(texts.comma),
     attributes: attributes.filter(Boolean).join(" · "),
     price: money(priceOf(hall.category[seat], hall.locate(seat).section)),
   };

@@ -1,4 +1,4 @@
-// The picker's running total, and its advice about the chosen seats. The form works without it.
+// The picker's prices, and its advice about the chosen seats. The form works without it.
 
 /** @param {string} id */
 export const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
@@ -61,30 +61,6 @@ export function checkGaps(seats) {
   advise(seats.split(" ").some(isAvoidable) ? offer.texts.single : "");
 }
 
-function showTotal() {
-  const [area] = inputs("[name=category]:checked");
-  const [quantity] = inputs("[name=quantity]");
-  const tickets = area ? Array.from({ length: Math.min(Number(quantity.value), offer.max) }, () => area) : chosen();
-  let total = 0;
-  let once = 0;
-  let isRange = false;
-  for (const { dataset, value } of tickets) {
-    const category = Number(dataset.category);
-    const section = area ? Number(dataset.section) : parseInt(value);
-    const { price } = offer.categories[category];
-    total += priceOf(category, section) - (price?.once ?? 0);
-    once = Math.max(once, price?.once ?? 0);
-    isRange ||= Number.isNaN(section) && price?.most !== price?.total;
-  }
-  const price = tickets.length ? money(total + once) : "";
-  const count = fill(offer.texts[["none", "one"][tickets.length] ?? "other"], { n: tickets.length });
-  byId("total").replaceChildren(
-    element("small", { className: "muted" }, count),
-    " ",
-    element("span", { className: "price" }, isRange ? fill(offer.texts.from, { price }) : price),
-  );
-}
-
 /** Makes the other views, and a reload, keep what was entered. */
 function keepInLinks() {
   const fields = new FormData(form);
@@ -113,9 +89,5 @@ form.addEventListener("change", ({ target }) => {
       one.matches("input:enabled") ? (one.matches(":checked") ? "x" : "o") : " ";
     checkGaps([...form.querySelectorAll(".seats, .aisle, .seats input")].map(sign).join(""));
   }
-  showTotal();
   keepInLinks();
 });
-form.addEventListener("input", showTotal);
-addEventListener("pageshow", showTotal);
-showTotal();

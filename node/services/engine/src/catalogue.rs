@@ -245,6 +245,11 @@ pub fn event_from_entry(entry: EventEntry) -> Event {
         time_zone: zone.name().to_owned(),
         address: entry.details.address,
         ends_at_ms: entry.details.ends_at_ms,
+        reschedulings: entry
+            .details
+            .last_move
+            .as_ref()
+            .map_or(0, |last| last.number),
         previous_starts_at_ms: entry
             .details
             .last_move

@@ -43,6 +43,12 @@ pub trait Notifications: Send + Sync {
     /// Returns whether any of the `listed` destinations sends email. If none is listed, the default is checked.
     fn sends_email(&self, organiser: &str, listed: &[String]) -> bool;
 
+    /// Returns the language in which the node writes to a reader of `tag`.
+    #[doc(hidden)]
+    fn language(&self, _tag: &str) -> onsale_locale::Language {
+        onsale_locale::Language::default()
+    }
+
     /// Returns the PDF of an invoice. This blocks.
     #[doc(hidden)]
     fn print_invoice(&self, _record: &Record, _customer: &Person) -> Option<Vec<u8>> {
@@ -98,6 +104,11 @@ impl Notifier {
 
     pub fn carries_paper(&self, destination: &str) -> bool {
         self.0.get().is_some_and(|it| it.carries_paper(destination))
+    }
+
+    #[doc(hidden)]
+    pub fn language(&self, tag: &str) -> onsale_locale::Language {
+        self.0.get().map(|it| it.language(tag)).unwrap_or_default()
     }
 }
 

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use cluster::map::Map;
 use onsale_api::performance::zone_of;
 use onsale_api::time_zone::Zone;
+use onsale_locale::{Language, names};
 use proto::log::v1::PutListing;
+use units::visit::Visit;
 
 use crate::routing::{EventEntry, cluster_map};
 
@@ -60,49 +62,60 @@ impl Performance {
         }
     }
 
-    /// Returns the listing's title in a language or another variant of it, or else the event's name.
+    /// Returns the listing's title in a language or in English, or else the event's name.
     pub fn title(&self, language: &str) -> &str {
-        let tag = language.to_lowercase().replace('_', "-");
         let texts = self.listing.iter().flat_map(|listing| &listing.texts);
-        texts
-            .filter(|text| {
-                !text.title.trim().is_empty()
-                    && text.language.split('-').next() == tag.split('-').next()
-            })
-            .min_by_key(|text| text.language != tag)
-            .map_or(self.name.as_str(), |text| text.title.as_str())
+        let titles = texts.map(|it| (it.language.as_str(), it.title.as_str()));
+        let title = [language, "en"]
+            .into_iter()
+            .find_map(|tag| names::in_language(titles.clone(), tag));
+        title.unwrap_or(&self.name)
     }
 
     /// Returns the listing's translation of a name, such as a fee's or a stop's, or else the name.
     pub fn translate<'a>(&'a self, name: &'a str, language: &str) -> &'a str {
-        let tag = language.to_lowercase().replace('_', "-");
         let wanted = name.to_lowercase();
         let texts = self.listing.iter().flat_map(|listing| &listing.texts);
-        texts
-            .filter(|text| text.language.split('-').next() == tag.split('-').next())
-            .filter_map(|text| {
-                let mut names = text.names.iter();
-                let listed = names.find(|it| it.name.to_lowercase() == wanted)?;
-                // `false` sorts first, so an exact language match wins.
-                Some((text.language != tag, listed.text.as_str()))
-            })
-            .min()
-            .map_or(name, |(_, text)| text)
+        let listed = texts.filter_map(|text| {
+            let listed = text
+                .names
+                .iter()
+                .find(|it| it.name.to_lowercase() == wanted)?;
+            Some((text.language.as_str(), listed.text.as_str()))
+        });
+        names::in_language(listed, language).unwrap_or(name)
     }
 
     /// Translates a section's name. One such as `Coach 1 (Hamburg – Berlin)` is translated part by part.
     pub fn translate_section(&self, name: &str, language: &str) -> String {
-        let whole = self.translate(name, language);
-        let trip = name
-            .strip_suffix(')')
-            .and_then(|rest| rest.split_once(" ("));
-        if let Some((coach, stops)) = trip.filter(|_| whole == name)
-            && let Some((from, to)) = stops.split_once(" – ")
-        {
-            let [coach, from, to] = [coach, from, to].map(|part| self.translate(part, language));
-            return format!("{coach} ({from} – {to})");
+        names::section(name, &|part| self.translate(part, language).to_owned())
+    }
+
+    /// Names a ticket type for a reader of `tag`. `names` are the price list's, by language.
+    #[doc(hidden)]
+    pub fn type_name(
+        &self,
+        language: &Language,
+        tag: &str,
+        id: &str,
+        names: &[(String, String)],
+    ) -> String {
+        let names = Vec::from_iter(names.iter().map(|it| (it.0.as_str(), it.1.as_str())));
+        language.ticket_type(tag, id, &names, &|id| self.translate(id, tag).to_owned())
+    }
+
+    /// Returns the venue's address, or else its city.
+    #[doc(hidden)]
+    pub fn address_or_city(&self, language: &str) -> &str {
+        match &self.listing {
+            Some(listing) if self.address.is_empty() => self.translate(&listing.city, language),
+            _ => &self.address,
         }
-        whole.to_owned()
+    }
+
+    #[doc(hidden)]
+    pub fn visit(&self) -> Visit {
+        Visit::of_event(self.starts_at_ms.unwrap_or(0), self.ends_at_ms.unwrap_or(0))
     }
 
     /// Returns the name with the local start time, which distinguishes the performances of a series.
@@ -112,6 +125,13 @@ impl Performance {
             None => self.name.clone(),
         }
     }
+}
+
+/// Returns what distinguishes an event from those of other clusters in a buyer's calendar.
+#[doc(hidden)]
+pub fn calendar_id(event_id: u64, ticket_secret: [u8; 32]) -> String {
+    let input = [&b"calendar"[..], &event_id.to_le_bytes(), &ticket_secret].concat();
+    format!("{:032x}", domain::after_sale::hash_key(input))
 }
 
 #[cfg(test)]

@@ -128,11 +128,7 @@ pub fn ticket_seat_name(map: &SeatMap, head: SeatRef, last_section: u16) -> Stri
 
 /// Returns one name for the sections of a trip's first and last leg.
 pub fn trip_section_name(first: &str, last: &str) -> String {
-    const DASH: &str = " – ";
-    match first.rsplit_once(DASH).zip(last.rsplit_once(DASH)) {
-        Some(((from, _), (_, to))) => format!("{from}{DASH}{to}"),
-        None => format!("{first} … {last}"),
-    }
+    onsale_locale::names::trip_section(first, last)
 }
 
 #[cfg(test)]

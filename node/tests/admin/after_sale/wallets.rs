@@ -85,7 +85,7 @@ fn passes_are_signed_and_open_the_gate() {
         event_id: sale.event,
         order_id: order_id.clone(),
         place: 1,
-        issuer_id: String::new(),
+        ..Default::default()
     };
     let apple = pb::GetApplePassRequest {
         event_id: sale.event,

@@ -1,7 +1,6 @@
 //! Describes the refund, exchange and transfer terms of an event, a hold or an order, for display to buyers.
 
 use crate::after_sale::EventStatus;
-use crate::features::Feature;
 use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::policy::{Policy, RefundTier, TransferPolicy};
 use crate::price::{List, Price, WHOLE_PPM, prorate};
@@ -116,10 +115,7 @@ impl Sale {
         for ticket in self.tickets(order)? {
             let place_and_type = (ticket.number.place, self.ticket_class(&ticket).kind);
             terms.add(policy, Some(place_and_type), from_ms, |tier| {
-                match policy.returns {
-                    None if !self.has(Feature::TicketRefundDeadlines) => u64::MAX,
-                    _ => self.tier_ends_ms(tier, &ticket),
-                }
+                self.enforced_end_ms(policy, tier, &ticket)
             });
         }
         // A part of a season ticket can be given away at most, and not resold or exchanged.
@@ -154,7 +150,7 @@ impl Sale {
         let mut terms = self.terms_under(policy);
         terms.transfer = self.transfer_under(self.policy());
         let only_ticket = Some((0, self.ticket_class(&ticket).kind));
-        let ends_ms = |tier: &RefundTier| self.tier_ends_ms(tier, &ticket);
+        let ends_ms = |tier: &RefundTier| self.enforced_end_ms(policy, tier, &ticket);
         terms.add(policy, only_ticket, now_ms, ends_ms);
         Ok(terms)
     }
@@ -162,7 +158,7 @@ impl Sale {
     fn terms_under(&self, policy: &Policy) -> BuyerTerms {
         let returns = policy.returns.as_ref();
         BuyerTerms {
-            refunds_fees: returns.is_none_or(|returns| returns.with_fees),
+            refunds_fees: policy.refund_tiers().1,
             final_types: returns.map_or_else(Vec::new, |returns| returns.never.clone()),
             transfer: self.transfer_under(policy),
             ..BuyerTerms::default()
@@ -202,15 +198,9 @@ impl BuyerTerms {
         from_ms: u64,
         ends_ms: impl Fn(&RefundTier) -> u64,
     ) {
-        let is_final = ticket.is_some_and(|(_, kind)| {
-            self.final_types
-                .iter()
-                .any(|it| it.eq_ignore_ascii_case(kind))
-        });
-        let (refunds, exchange) = match &policy.returns {
-            None => (&[RefundTier::UNTIL_END][..], Some(RefundTier::UNTIL_END)),
-            Some(returns) => (&returns.ladder[..], returns.exchange),
-        };
+        let is_final = ticket.is_some_and(|(_, kind)| policy.is_final(kind));
+        let (refunds, returns) = (policy.refund_tiers().0, policy.returns.as_ref());
+        let exchange = returns.map_or(Some(RefundTier::UNTIL_END), |it| it.exchange);
         let dated = |tier: RefundTier| {
             let until_ms = ends_ms(&tier);
             (!is_final && from_ms < until_ms).then_some(DatedTier {

@@ -7,11 +7,27 @@ use crate::after_sale::{EventStatus, ReversalReason};
 use crate::bugs::{Bug, planted};
 use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
-use crate::policy::{RefundTier, ReturnPolicy};
+use crate::policy::{Policy, RefundTier, ReturnPolicy};
 use crate::price::{WHOLE_PPM, prorate, sum};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::ticket::Ticket;
+
+impl Policy {
+    /// Returns the refund tiers, and whether booking fees are refunded.
+    pub(super) fn refund_tiers(&self) -> (&[RefundTier], bool) {
+        match &self.returns {
+            None => (&[RefundTier::UNTIL_END][..], true),
+            Some(returns) => (&returns.ladder[..], returns.with_fees),
+        }
+    }
+
+    /// Returns whether a ticket type can be neither returned nor exchanged.
+    pub(super) fn is_final(&self, ticket_type: &str) -> bool {
+        let mut final_types = self.returns.iter().flat_map(|returns| &returns.never);
+        final_types.any(|it| it.eq_ignore_ascii_case(ticket_type))
+    }
+}
 
 impl Sale {
     /// Quotes a return at `now_ms`. `places` are the tickets' indexes in the order, and an empty list means all.
@@ -32,20 +48,24 @@ impl Sale {
     /// refunded. A *tier* is the share that is refunded until a deadline, and the policy's `ladder` lists them.
     pub fn refund_terms(&self, ticket: &Ticket) -> (Vec<(u64, RefundTier)>, bool) {
         let policy = self.return_policy(ticket.order);
-        let kind = self.ticket_class(ticket).kind;
-        let is_final =
-            |returns: &ReturnPolicy| returns.never.iter().any(|it| it.eq_ignore_ascii_case(kind));
-        let with_end = |tier: &RefundTier| (self.tier_ends_ms(tier, ticket), *tier);
-        match &policy.returns {
-            None if !self.has(Feature::TicketRefundDeadlines) => {
-                (vec![(u64::MAX, RefundTier::UNTIL_END)], true)
-            }
-            None => (vec![with_end(&RefundTier::UNTIL_END)], true),
-            Some(returns) if is_final(returns) => (Vec::new(), false),
-            Some(returns) => (
-                returns.ladder.iter().map(with_end).collect(),
-                returns.with_fees,
-            ),
+        if policy.is_final(self.ticket_class(ticket).kind) {
+            return (Vec::new(), false);
+        }
+        let (tiers, with_fees) = policy.refund_tiers();
+        let with_end = |tier: &RefundTier| (self.enforced_end_ms(policy, tier, ticket), *tier);
+        (tiers.iter().map(with_end).collect(), with_fees)
+    }
+
+    /// Returns when a tier of `policy` stops applying to a ticket, or `u64::MAX` for never.
+    pub(super) fn enforced_end_ms(
+        &self,
+        policy: &Policy,
+        tier: &RefundTier,
+        ticket: &Ticket,
+    ) -> u64 {
+        match policy.returns {
+            None if !self.has(Feature::TicketRefundDeadlines) => u64::MAX,
+            _ => self.tier_ends_ms(tier, ticket),
         }
     }
 
@@ -177,14 +197,10 @@ impl Sale {
         let (tiers, with_fees) = match &policy.returns {
             _ if has_full_refund => return Ok(removal),
             None if !self.has(Feature::TicketRefundDeadlines) => return Ok(removal),
-            None => (&[RefundTier::UNTIL_END][..], true),
+            None => policy.refund_tiers(),
             Some(returns) => terms(returns),
         };
-        let is_final = |ticket: &Ticket| {
-            let kind = self.ticket_class(ticket).kind;
-            let mut final_types = policy.returns.iter().flat_map(|returns| &returns.never);
-            final_types.any(|it| it.eq_ignore_ascii_case(kind))
-        };
+        let is_final = |ticket: &Ticket| policy.is_final(self.ticket_class(ticket).kind);
         if removal.tickets.iter().any(is_final) {
             return Err(Rejection::NotReturnable { until_ms: 0 });
         }

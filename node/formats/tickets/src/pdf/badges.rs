@@ -1,7 +1,7 @@
 //! The layout of name badges: eight of 90 × 60 mm on an A4 page, with lines to cut along.
 
 use super::glyphs::Glyphs;
-use super::page::{self, ACCENT, INK, MUTED, Page, bold, regular};
+use super::page::{self, INK, MUTED, Page, Sheet, bold, regular};
 
 pub const PER_PAGE: usize = 8;
 
@@ -23,8 +23,8 @@ pub struct Badge {
     pub number: String,
 }
 
-/// Returns the content stream of a page.
-pub fn draw(title: &str, badges: &[Badge], glyphs: &mut Glyphs<'_>) -> Vec<u8> {
+/// Draws a page.
+pub fn draw(title: &str, badges: &[Badge], glyphs: &mut Glyphs<'_>) -> Sheet {
     let mut page = Page::new(glyphs);
     for (at, badge) in badges.iter().enumerate() {
         let edge = page::WIDTH / 2.0 + ((at % 2) as f32 - 1.0) * WIDTH;
@@ -47,7 +47,7 @@ pub fn draw(title: &str, badges: &[Badge], glyphs: &mut Glyphs<'_>) -> Vec<u8> {
             code_left
         };
         for (text, style, right, offset, height) in [
-            (title, bold(10.0, ACCENT), right, PADDING, 14.0),
+            (title, bold(10.0, INK), right, PADDING, 14.0),
             (
                 &badge.name,
                 bold(24.0, INK).aligned(0.0, 1.0),
@@ -58,7 +58,7 @@ pub fn draw(title: &str, badges: &[Badge], glyphs: &mut Glyphs<'_>) -> Vec<u8> {
             (&badge.subtitle, regular(13.0, INK), beside_code, 84.0, 35.0),
             (
                 &badge.product,
-                bold(10.0, ACCENT).aligned(0.0, 1.0),
+                bold(10.0, INK).aligned(0.0, 1.0),
                 beside_code,
                 120.0,
                 27.0,
@@ -68,5 +68,5 @@ pub fn draw(title: &str, badges: &[Badge], glyphs: &mut Glyphs<'_>) -> Vec<u8> {
             page.text(text, style, left..right, top + offset, height);
         }
     }
-    page.content.finish().into_vec()
+    page.finish()
 }

@@ -1,7 +1,7 @@
 //! The layout of an invoice: the parties and facts on the first page, and a table that continues on further pages.
 
 use super::glyphs::Glyphs;
-use super::page::{ACCENT, HEIGHT, INK, MUTED, Page, Style, WIDTH, bold, regular};
+use super::page::{HEIGHT, INK, MUTED, Page, Sheet, Style, WIDTH, bold, regular};
 
 const LEFT: f32 = 56.0;
 const RIGHT: f32 = WIDTH - LEFT;
@@ -12,7 +12,7 @@ const ROWS_PER_PAGE: usize = 28;
 /// The heights of the first page's heading and of the notes, in rows.
 const HEADING_ROWS: usize = 11;
 const NOTE_ROWS: usize = 7;
-const EDGES: [f32; 6] = [LEFT, 285.0, 325.0, 405.0, 455.0, RIGHT];
+const EDGES: [f32; 6] = [LEFT, 265.0, 315.0, 397.0, 455.0, RIGHT];
 
 #[derive(Clone, Default)]
 pub struct Invoice {
@@ -29,8 +29,8 @@ pub struct Invoice {
     pub notes: Vec<String>,
 }
 
-/// Returns the content stream of a page, or `None` after the last.
-pub fn draw(invoice: &Invoice, index: usize, glyphs: &mut Glyphs<'_>) -> Option<Vec<u8>> {
+/// Draws a page, or returns `None` after the last.
+pub fn draw(invoice: &Invoice, index: usize, glyphs: &mut Glyphs<'_>) -> Option<Sheet> {
     // Rows are counted through all pages. The notes are not split.
     let totals_row = HEADING_ROWS + invoice.lines.len();
     let mut notes_row = totals_row + invoice.totals.len();
@@ -86,11 +86,11 @@ pub fn draw(invoice: &Invoice, index: usize, glyphs: &mut Glyphs<'_>) -> Option<
         HEIGHT - 52.0,
         12.0,
     );
-    Some(page.content.finish().into_vec())
+    Some(page.finish())
 }
 
 fn heading(page: &mut Page<'_, '_>, invoice: &Invoice) {
-    page.text(&invoice.title, bold(22.0, ACCENT), LEFT..RIGHT, 52.0, 32.0);
+    page.text(&invoice.title, bold(22.0, INK), LEFT..RIGHT, 52.0, 32.0);
     for ([role, name, address], x) in invoice
         .parties
         .iter()
@@ -100,17 +100,19 @@ fn heading(page: &mut Page<'_, '_>, invoice: &Invoice) {
         let top = page.text(name, bold(11.0, INK), x.clone(), top, 40.0);
         page.text(address, regular(10.0, INK), x, top, 216.0 - top);
     }
+    let split = LEFT + page.label_width(&invoice.facts, 9.5).clamp(114.0, 240.0);
     for (at, (label, value)) in invoice.facts.iter().enumerate() {
         let top = 218.0 + at as f32 * 16.0;
-        page.text(label, regular(9.5, MUTED), LEFT..170.0, top, 16.0);
-        page.text(value, regular(9.5, INK), 170.0..RIGHT, top, 16.0);
+        page.text(label, regular(9.5, MUTED), LEFT..split - 8.0, top, 16.0);
+        page.text(value, regular(9.5, INK), split..RIGHT, top, 16.0);
     }
 }
 
 fn cells(page: &mut Page<'_, '_>, texts: &[String; 5], style: Style, top: f32) {
     for (at, text) in texts.iter().enumerate() {
-        let style = style.aligned(if at == 0 { 0.0 } else { 1.0 }, 0.5);
-        page.text(text, style, EDGES[at]..EDGES[at + 1], top, ROW);
+        let (across, gap) = if at == 0 { (0.0, 0.0) } else { (1.0, 4.0) };
+        let style = style.aligned(across, 0.5);
+        page.text(text, style, EDGES[at] + gap..EDGES[at + 1], top, ROW);
     }
     let y = HEIGHT - top - ROW;
     page.content

@@ -29,7 +29,6 @@ const CODE_LEFT: f32 = WIDTH - MARGIN - 12.0 - CODE_SIDE;
 type Colour = [f32; 3];
 pub const INK: Colour = [0.08, 0.09, 0.13];
 pub const MUTED: Colour = [0.35, 0.37, 0.42];
-pub const ACCENT: Colour = [0.13, 0.23, 0.52];
 
 #[derive(Clone, Copy)]
 pub struct Style {
@@ -86,15 +85,16 @@ pub fn code_name(index: usize) -> String {
 pub fn draw(
     document: &Document<'_>,
     ticket: &Ticket,
+    brand: units::color::Brand,
     logo: Option<&Logo>,
     glyphs: &mut Glyphs<'_>,
 ) -> Sheet {
     let mut page = Page::new(glyphs);
     page.header(document.organiser, logo, &ticket.caption);
-    let perforation = page.event(ticket) + 18.0;
+    let perforation = page.event(ticket, brand.text.fractions()) + 18.0;
     let details_end = page.details(ticket, perforation + PADDING);
     let bottom = details_end.max(page.code(ticket, perforation + 12.0)) + 18.0;
-    page.outline(perforation, bottom);
+    page.outline(perforation, bottom, brand.fill.fractions());
     let mut notes: Vec<_> = document.notes.iter().map(|note| note.trim()).collect();
     notes.retain(|note| !note.is_empty());
     let top = bottom + PADDING;
@@ -153,11 +153,11 @@ impl<'a, 'f> Page<'a, 'f> {
         self.text(caption, style, split..WIDTH - MARGIN, MARGIN, HEADER_HEIGHT);
     }
 
-    fn event(&mut self, ticket: &Ticket) -> f32 {
+    fn event(&mut self, ticket: &Ticket, accent: Colour) -> f32 {
         let mut top = CARD_TOP + PADDING;
         for (text, style, gap, height) in [
             (&ticket.title, bold(26.0, INK), 0.0, 80.0),
-            (&ticket.when, bold(14.0, ACCENT), 6.0, 38.0),
+            (&ticket.when, bold(14.0, accent), 6.0, 38.0),
             (&ticket.venue, regular(13.0, INK), 10.0, 36.0),
             (&ticket.address, regular(10.5, MUTED), 2.0, 42.0),
         ] {
@@ -208,7 +208,7 @@ impl<'a, 'f> Page<'a, 'f> {
     }
 
     /// Draws the ticket's edge, with a coloured top and a notch at each end of the perforation.
-    fn outline(&mut self, perforation: f32, bottom: f32) {
+    fn outline(&mut self, perforation: f32, bottom: f32, band: Colour) {
         const NOTCH: f32 = 9.0;
         // A cubic curve with handles of this length is close to a half circle.
         const HANDLE: f32 = NOTCH * 4.0 / 3.0;
@@ -231,7 +231,7 @@ impl<'a, 'f> Page<'a, 'f> {
         path.move_to(LEFT - 8.0, perforation)
             .line_to(RIGHT + 8.0, perforation)
             .stroke();
-        path.set_fill_rgb(ACCENT[0], ACCENT[1], ACCENT[2]);
+        path.set_fill_rgb(band[0], band[1], band[2]);
         path.rect(left - 0.5, top - 6.0, right - left + 1.0, 6.0);
         path.fill_nonzero().restore_state();
     }

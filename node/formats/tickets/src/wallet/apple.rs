@@ -6,10 +6,11 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 use sha1::{Digest as _, Sha1};
+use units::color::Rgb;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
-use super::{PassContent, icon, json_object};
+use super::{PassContent, Style, icon, json_object};
 
 /// The object identifier of CMS signed data, with its tag and length.
 const SIGNED_DATA: [u8; 11] = [6, 9, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 1, 7, 2];
@@ -43,7 +44,18 @@ pub struct Pass {
 
 impl Pass {
     pub fn new(content: &PassContent, pass_type_id: &str, team_id: &str, images: &Images) -> Pass {
-        let mut pass = pass_json(content);
+        Pass::styled(content, &Style::default(), pass_type_id, team_id, images)
+    }
+
+    #[doc(hidden)]
+    pub fn styled(
+        content: &PassContent,
+        style: &Style,
+        pass_type_id: &str,
+        team_id: &str,
+        images: &Images,
+    ) -> Pass {
+        let mut pass = pass_json(content, style);
         pass["passTypeIdentifier"] = pass_type_id.into();
         pass["teamIdentifier"] = team_id.into();
         let json = pass.to_string();
@@ -80,25 +92,31 @@ impl Pass {
     }
 }
 
-fn pass_json(content: &PassContent) -> Value {
-    let (places, location) = (content.places(), content.location());
+fn pass_json(content: &PassContent, style: &Style) -> Value {
+    let (places, location) = (content.places(style), content.location());
     let secondary = match &content.seats[..] {
-        [seat] => fields(&[
-            ("section", "SECTION", &seat.section),
-            ("row", "ROW", &seat.row),
-            ("seat", "SEAT", &seat.number),
-        ]),
-        _ => fields(&[("seats", "PLACES", &places.replace('\n', ", "))]),
+        [seat] => fields(
+            style,
+            &[
+                ("section", "section", &seat.section),
+                ("row", "row", &seat.row),
+                ("seat", "seat", &seat.number),
+            ],
+        ),
+        _ => fields(style, &[("seats", "places", &places.replace('\n', " · "))]),
     };
-    let mut back = fields(&[
-        ("number", "Ticket", &content.number),
-        ("places", "Places", &places),
-        if content.address.is_empty() {
-            ("city", "City", content.city.as_str())
-        } else {
-            ("address", "Address", location.as_str())
-        },
-    ]);
+    let mut back = fields(
+        style,
+        &[
+            ("number", "ticket", &content.number),
+            ("places", "places", &places),
+            if content.address.is_empty() {
+                ("city", "city", content.city.as_str())
+            } else {
+                ("address", "address", location.as_str())
+            },
+        ],
+    );
     for field in &mut back {
         // Wallet would turn whatever looks like an address into a link.
         field["dataDetectorTypes"] = json!([]);
@@ -114,11 +132,18 @@ fn pass_json(content: &PassContent) -> Value {
             text,
         )
     });
+    let color = |Rgb([red, green, blue]): Rgb| format!("rgb({red}, {green}, {blue})");
+    let description = style
+        .language
+        .fill("common.wallet.description", &[("event", &content.event)]);
     let mut pass = json!({
         "formatVersion": 1,
         "serialNumber": content.serial(),
         "organizationName": content.issuer(),
-        "description": format!("Ticket for {}", content.event),
+        "description": description,
+        "backgroundColor": color(style.brand.fill),
+        "foregroundColor": color(style.brand.on_fill),
+        "labelColor": color(style.brand.on_fill),
         "groupingIdentifier": content.event_id.to_string(),
         "sharingProhibited": true,
         "barcodes": [{
@@ -128,9 +153,9 @@ fn pass_json(content: &PassContent) -> Value {
             "altText": content.number,
         }],
         "eventTicket": {
-            "primaryFields": fields(&[("event", "EVENT", &content.event)]),
+            "primaryFields": fields(style, &[("event", "event", &content.event)]),
             "secondaryFields": secondary,
-            "auxiliaryFields": fields(&[("venue", "VENUE", &content.venue), ("type", "TYPE", &content.ticket_type), ("holder", "NAME", &content.holder)]),
+            "auxiliaryFields": fields(style, &[("venue", "venue", &content.venue), ("type", "type", &content.ticket_type), ("holder", "name", &content.holder)]),
             "backFields": back,
         },
         "semantics": json_object([("eventName", &content.event), ("venueName", &content.venue)], text),
@@ -155,10 +180,10 @@ fn pass_json(content: &PassContent) -> Value {
 }
 
 /// Converts `(key, label, value)` rows to pass fields, skipping empty values.
-fn fields(rows: &[(&str, &str, &str)]) -> Vec<Value> {
+fn fields(style: &Style, rows: &[(&str, &str, &str)]) -> Vec<Value> {
     let shown = rows.iter().filter(|(_, _, value)| !value.is_empty());
     shown
-        .map(|(key, label, value)| json!({ "key": key, "label": label, "value": value }))
+        .map(|(key, label, value)| json!({ "key": key, "label": style.label(label).to_uppercase(), "value": value }))
         .collect()
 }
 

@@ -7,7 +7,7 @@ use ring::signature::RsaKeyPair;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use super::{PassContent, json_object};
+use super::{PassContent, Style, json_object};
 use crate::rotating::{DIGITS, PERIOD_S};
 
 /// The two resources, as the Wallet API takes them.
@@ -27,7 +27,13 @@ pub fn save_url(jwt: &str) -> String {
 
 impl Pass {
     pub fn new(content: &PassContent, issuer_id: &str) -> Pass {
-        let class = class(content, issuer_id);
+        Pass::styled(content, &Style::default(), issuer_id)
+    }
+
+    #[doc(hidden)]
+    pub fn styled(content: &PassContent, style: &Style, issuer_id: &str) -> Pass {
+        let class = class(content, style, issuer_id);
+        let localized = |text: &str| localized(style, text);
         // The pass omits the static code, because a screenshot of that would stay valid.
         let mut object = json!({
             "id": format!("{issuer_id}.{}", content.serial()),
@@ -65,20 +71,25 @@ impl Pass {
             }
             _ => {
                 object["textModulesData"] =
-                    json!([{ "header": "Places", "body": content.places() }])
+                    json!([{ "header": style.label("places"), "body": content.places(style) }])
             }
         }
         Pass { class, object }
     }
 }
 
-fn class(content: &PassContent, issuer_id: &str) -> Value {
+fn class(content: &PassContent, style: &Style, issuer_id: &str) -> Value {
+    let localized = |text: &str| localized(style, text);
     let mut class = json!({
+        "hexBackgroundColor": style.brand.fill.to_string(),
         "issuerName": content.issuer(),
         "eventName": localized(&content.event),
         "reviewStatus": "UNDER_REVIEW",
         "multipleDevicesAndHoldersAllowedStatus": "ONE_USER_ALL_DEVICES",
     });
+    if style.is_at_table {
+        class["customRowLabel"] = localized(&style.label("row"));
+    }
     // Google demands both a name and an address, so each stands in for the other.
     let location = content.location();
     let texts = [&content.venue, &location]
@@ -99,8 +110,8 @@ fn class(content: &PassContent, issuer_id: &str) -> Value {
     class
 }
 
-fn localized(text: &str) -> Value {
-    json!({ "defaultValue": { "language": "en", "value": text } })
+fn localized(style: &Style, text: &str) -> Value {
+    json!({ "defaultValue": { "language": style.language.tag(), "value": text } })
 }
 
 /// A service account that may issue passes.

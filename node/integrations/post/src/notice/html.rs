@@ -1,6 +1,8 @@
 //! Renders an email as HTML. Email programs drop style sheets and block remote images, so the layout is one column of
 //! tables with inline styles, and every image is embedded in the message.
 
+use units::color::Brand;
+
 use super::wording::{Wording, is_web_address};
 use super::{Notice, NoticeTicket, Organiser};
 use crate::text::single_line;
@@ -11,7 +13,6 @@ const TABLE: &str =
 const FONT: &str = "font-family:'Segoe UI',Roboto,Helvetica,Arial,'PingFang SC','Microsoft YaHei',sans-serif;\
     line-height:1.5;word-break:break-word;color:#1c2230;";
 const MUTED: &str = "font-size:14px;color:#596173;";
-const ACCENT: &str = "#24408e";
 const RULE: &str = "1px solid #d9dde5";
 const LOGO_WIDTH_MAX: f64 = 220.0;
 const LOGO_HEIGHT_MAX: f64 = 64.0;
@@ -26,12 +27,13 @@ pub(super) fn page(notice: &Notice, wording: &Wording, sections: &str) -> String
     }
     let rows =
         row("", &body) + &section(&bank_details(notice)) + &order(notice, wording) + sections;
+    let brand = details.languages.brand;
     let card = format!(
-        "padding:24px 20px;background-color:#ffffff;border-radius:10px;border-top:4px solid {ACCENT}"
+        "padding:24px 20px;background-color:#ffffff;border-radius:10px;border-top:4px solid {}", brand.fill
     );
-    let main = masthead(&details.organiser) + &table(&rows);
+    let main = masthead(&details.organiser, brand) + &table(&rows);
     let footer_style = format!("padding:16px 20px;{MUTED}font-size:13px");
-    let content = row(&card, &main) + &row(&footer_style, &footer(&details.organiser, wording));
+    let content = row(&card, &main) + &row(&footer_style, &footer(&details.organiser, brand, wording));
     format!(
         r#"<!DOCTYPE html>
 <html lang="{tag}" dir="{direction}">
@@ -76,7 +78,7 @@ fn order(notice: &Notice, wording: &Wording) -> String {
     let (language, details) = (notice.phrases(), &notice.details);
     let mut rows = vec![section(&event(notice))];
     if let Some((label, address)) = &wording.link {
-        rows.push(section(&button(label, address)));
+        rows.push(section(&button(label, address, details.languages.brand)));
     }
     rows.push(section(&lines(&details.organiser.message)));
     for (number, shown) in (1..).zip(notice.shown_tickets()) {
@@ -108,7 +110,7 @@ pub(super) fn code_name(number: usize, ticket: &NoticeTicket) -> String {
     format!("ticket-{number}-{}.png", hex::encode(&hash.as_ref()[..4]))
 }
 
-fn masthead(organiser: &Organiser) -> String {
+fn masthead(organiser: &Organiser, brand: Brand) -> String {
     let mut content = String::new();
     if let Some((logo, width, height)) = &organiser.logo {
         let (width, height) = (f64::from(*width), f64::from(*height));
@@ -122,7 +124,7 @@ fn masthead(organiser: &Organiser) -> String {
             (height * scale).ceil(),
         );
     }
-    let style = format!("font-weight:bold;color:{ACCENT}");
+    let style = format!("font-weight:bold;color:{}", brand.text);
     content += &element("div", &style, &organiser.name);
     table(&row("padding-bottom:16px", &content))
 }
@@ -136,7 +138,7 @@ fn event(notice: &Notice) -> String {
     }
     content += &element("div", "margin-top:4px", &details.venue);
     content += &element("div", MUTED, &details.address);
-    let style = "padding:16px;background-color:#f2f5fc;border-radius:8px";
+    let style = "padding:16px;background-color:#f4f4f6;border-radius:8px";
     table(&row(style, &content))
 }
 
@@ -149,12 +151,12 @@ fn bank_details(notice: &Notice) -> String {
     table(&row(&style, &String::from_iter(rows)))
 }
 
-fn button(label: &str, address: &str) -> String {
-    let style = "display:block;padding:13px;color:#ffffff;font-weight:bold;text-decoration:none";
+fn button(label: &str, address: &str, Brand { fill, on_fill, .. }: Brand) -> String {
+    let style = format!("display:block;padding:13px;color:{on_fill};font-weight:bold;text-decoration:none");
     let cell = format!(
-        "background-color:{ACCENT};border-radius:8px;text-align:center;mso-padding-alt:13px"
+        "background-color:{fill};border-radius:8px;text-align:center;mso-padding-alt:13px"
     );
-    table(&row(&cell, &link(address, style, label)))
+    table(&row(&cell, &link(address, &style, label)))
 }
 
 fn ticket(notice: &Notice, number: usize, ticket: &NoticeTicket) -> String {
@@ -208,8 +210,8 @@ fn price(notice: &Notice) -> String {
     table(&rows)
 }
 
-fn footer(organiser: &Organiser, wording: &Wording) -> String {
-    let style = format!("color:{ACCENT}");
+fn footer(organiser: &Organiser, brand: Brand, wording: &Wording) -> String {
+    let style = format!("color:{}", brand.text);
     let mut contact = vec![
         element("b", "", &organiser.name),
         lines(&organiser.address),

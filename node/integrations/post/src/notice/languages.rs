@@ -16,6 +16,7 @@ pub struct Languages {
     all: Arc<[Language]>,
     locales: onsale_locale::Languages,
     translations: Translations,
+    pub(crate) brand: units::color::Brand,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,6 +45,16 @@ impl Languages {
         Ok(Languages::new(translations))
     }
 
+    /// Returns a copy whose emails have an organiser's colour. It travels here because the released `Details` and
+    /// `Organiser` cannot get a field.
+    #[doc(hidden)]
+    pub fn branded(&self, color: &str) -> Languages {
+        Languages {
+            brand: units::color::Brand::of(color),
+            ..self.clone()
+        }
+    }
+
     fn new(translations: Translations) -> Languages {
         let locales = onsale_locale::Languages::new(&CATALOGUE, &translations);
         let all = Arc::from_iter(locales.all().iter().map(|locale| Language {
@@ -54,6 +65,7 @@ impl Languages {
             all,
             locales,
             translations,
+            brand: Default::default(),
         }
     }
 
@@ -167,19 +179,7 @@ impl Language {
 
     /// Writes `Stalls, Row 6, Seat 18`. A label that already has a word, such as `Box 2` or `6排`, stays as it is.
     pub fn seat(&self, section: &str, row: &str, seat: &str, is_table: bool) -> String {
-        let name = |key: &str, label: &str| {
-            let label = label.trim();
-            let letters = label.chars().filter(|c| c.is_alphabetic()).count();
-            // Capitals alone, as in `VIII` or `AAA`, are a number and not a word.
-            let has_word = letters >= 3 && label.contains(|c: char| c.is_lowercase() || c == ' ')
-                || label.contains(['排', '座', '号', '號', '桌']);
-            if label.is_empty() || has_word {
-                return label.to_owned();
-            }
-            self.fill(key, &[("label", label)])
-        };
-        let row = name(if is_table { "seat.table" } else { "seat.row" }, row);
-        self.list(&[section.to_owned(), row, name("seat.seat", seat)])
+        self.locale().seats(section, row, [seat; 2], is_table)
     }
 }
 
@@ -193,7 +193,9 @@ mod tests {
     }
 
     // Released types hold `Languages`, and must keep these traits.
-    const _: fn(&Languages) -> &(dyn Send + Sync + std::panic::UnwindSafe + std::panic::RefUnwindSafe) = |it| it;
+    const _: fn(
+        &Languages,
+    ) -> &(dyn Send + Sync + std::panic::UnwindSafe + std::panic::RefUnwindSafe) = |it| it;
 
     #[test]
     fn released_toml_file_keeps_every_phrase() {

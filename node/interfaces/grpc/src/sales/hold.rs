@@ -108,6 +108,7 @@ fn ticket_message(sale: &Sale, ticket: &HeldTicket, ticket_type: &str) -> pb::He
         name: None,
         entry: crate::inventory::entry_period(&product),
         starts_ms: Some(product.starts_ms.unwrap_or(0)),
+        is_undated: sale.is_undated(&product),
         is_timed: product.slot.is_some() || sale.departs_ms(ticket.place.section).is_some(),
     }
 }

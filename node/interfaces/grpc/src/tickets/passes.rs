@@ -8,7 +8,6 @@ use domain::ids::SaleId;
 use domain::rejection::Rejection;
 use onsale_engine::performance::Performance;
 use onsale_engine::profile::Profile;
-use onsale_engine::routing::EventEntry;
 use onsale_engine::seat_names::trip_section_name;
 use onsale_engine::wallets::SignError;
 use proto::channel::v1::tickets_service_server::TicketsService as _;
@@ -16,8 +15,10 @@ use proto::channel::v1::{
     FailureReason, GetApplePassRequest, GetApplePassResponse, GetGooglePassRequest,
     GetGooglePassResponse, GetTicketsRequest, Ticket,
 };
-use tickets::wallet::{PassContent, Seat, apple, google};
+use tickets::wallet::{PassContent, Seat, Style, apple, google};
 use tonic::{Request, Status};
+use units::color::Brand;
+use units::visit::TicketTimes;
 
 use super::{Tickets, run_blocking};
 use crate::{deadline, status};
@@ -41,8 +42,8 @@ impl Tickets {
         }
         let request =
             request.map(|_| ticket_request(message.event_id, &message.order_id, message.place));
-        let content = self.read_content(request).await?;
-        let pass = google::Pass::new(&content, issuer_id);
+        let (content, style) = self.read_content(request, &message.language, false).await?;
+        let pass = google::Pass::styled(&content, &style, issuer_id);
         // Only a pass under the operator's own issuer ID can be signed here.
         let (is_operator, now_s) = (issuer_id == operator_id, partners.clock.now_ms() / 1000);
         run_blocking(move || {
@@ -97,11 +98,11 @@ impl Tickets {
         }
         let request =
             request.map(|_| ticket_request(message.event_id, &message.order_id, message.place));
-        let content = self.read_content(request).await?;
+        let (content, style) = self.read_content(request, &message.language, true).await?;
         if content.code.is_empty() {
             return Err(status::rotating_code_only());
         }
-        let pass = apple::Pass::new(&content, pass_type_id, team_id, &wallets.images);
+        let pass = apple::Pass::styled(&content, &style, pass_type_id, team_id, &wallets.images);
         let is_operator = (pass_type_id, team_id) == operator_id;
         let signature = match wallets.signer.as_ref().filter(|_| is_operator) {
             None => None,
@@ -136,7 +137,9 @@ impl Tickets {
     async fn read_content(
         &self,
         request: Request<GetTicketsRequest>,
-    ) -> Result<PassContent, Status> {
+        tag: &str,
+        shows_static_code: bool,
+    ) -> Result<(PassContent, Style), Status> {
         let sale = SaleId(request.get_ref().event_id);
         let ticket = self.get_tickets(request).await?.into_inner().tickets.pop();
         let ticket = ticket.ok_or_else(|| status::rejected(Rejection::UnknownTicket, 0))?;
@@ -144,25 +147,43 @@ impl Tickets {
         let mut event = router
             .event(sale)
             .ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?;
+        let tag = non_empty_or(tag.trim(), "en");
+        let mut style = Style {
+            language: self.port.partners()?.config.notifier.language(tag),
+            brand: Brand::default(),
+            is_at_table: ticket.is_at_table,
+        };
         if let Some(cluster) = router.cluster() {
-            event.organiser = Profile::listed(&cluster.map(), &event.organiser).name;
+            let profile = Profile::listed(&cluster.map(), &event.organiser);
+            (event.organiser, style.brand) = (profile.name, Brand::of(&profile.color));
         }
-        pass_content(event, ticket)
+        let is_season = shows_static_code && !ticket.season_code.is_empty();
+        let performance = Performance::of(&event);
+        let mut content = pass_content(&performance, ticket, &style, tag)?;
+        // A season's code admits on every date, so the pass must not look expired after this one.
+        if is_season {
+            let season = performance.translate(&event.details.season, tag);
+            content.event = non_empty_or(season, performance.title(tag)).into();
+            (content.starts_at, content.ends_at) = (None, None);
+        }
+        Ok((content, style))
     }
 }
 
 /// Builds the data that a pass displays. It refuses a ticket that is offered for resale, which has no rotating code.
-fn pass_content(event: EventEntry, ticket: Ticket) -> Result<PassContent, Status> {
-    let own_ms = ticket.starts_ms.filter(|at_ms| *at_ms > 0);
-    let starts_ms = own_ms.map_or(event.starts_at_ms, |at_ms| at_ms as i64);
+fn pass_content(
+    event: &Performance,
+    ticket: Ticket,
+    style: &Style,
+    tag: &str,
+) -> Result<PassContent, Status> {
+    let visit = event.visit().of_ticket(TicketTimes {
+        section: ticket.section,
+        own_start_ms: ticket.starts_ms.unwrap_or(0),
+        is_timed: ticket.slot_starts_ms.max(ticket.departs_ms) > 0,
+        last_entry_ms: ticket.entry.map_or(0, |entry| entry.until_ms),
+    });
     let rotating = ticket.rotating.ok_or_else(status::ticket_on_offer)?;
-    let Performance {
-        zone,
-        address,
-        ends_at_ms,
-        ..
-    } = Performance::of(&event);
-    let listing = event.listing.unwrap_or_default();
     let (mut first, mut others) = (ticket.seat, ticket.also);
     // A trip has one seat, so its legs are named as one.
     if ticket.trip.is_some()
@@ -172,31 +193,25 @@ fn pass_content(event: EventEntry, ticket: Ticket) -> Result<PassContent, Status
         others.clear();
     }
     let seats = first.into_iter().chain(others).map(|seat| Seat {
-        section: seat.section,
+        section: event.translate_section(&seat.section, tag),
         row: seat.row,
         number: seat.first,
     });
-    // A day ticket ends with its day. An evening keeps its end, although entry closes earlier.
-    let entry_ends_ms = ticket.entry.map(|entry| entry.until_ms as i64);
-    let ends_at_ms = ends_at_ms.map(|at_ms| {
-        let own = entry_ends_ms.filter(|it| *it > starts_ms && at_ms - starts_ms > 86_400_000);
-        own.unwrap_or(at_ms)
-    });
+    let time = |at_ms: i64| (at_ms != 0).then(|| event.zone.local(at_ms).to_string());
+    let city = event.listing.as_ref().map_or("", |it| it.city.as_str());
+    let names = Vec::from_iter(ticket.ticket_type_names);
     Ok(PassContent {
-        event_id: event.sale.0,
-        event: event.name,
-        organiser: event.organiser,
-        venue: event.venue,
-        address,
-        // A time slot does not last until the end of the event.
-        ends_at: ends_at_ms
-            .filter(|at_ms| ticket.slot_starts_ms == 0 && *at_ms > starts_ms)
-            .map(|at_ms| zone.local(at_ms).to_string()),
-        city: listing.city.clone(),
-        starts_at: (starts_ms != 0).then(|| zone.local(starts_ms).to_string()),
-        // A leader of an older version supplies neither the typed number nor the name.
+        event_id: event.event_id,
+        event: event.title(tag).into(),
+        organiser: event.organiser.clone(),
+        venue: event.translate(&event.venue, tag).into(),
+        address: event.address.clone(),
+        city: city.into(),
+        starts_at: time(visit.starts_ms),
+        ends_at: time(visit.ends_ms),
+        // A leader of an older version does not supply the typed number.
         number: non_empty_or(&ticket.typed_number, &ticket.number).into(),
-        ticket_type: non_empty_or(&ticket.ticket_type_name, &ticket.ticket_type).into(),
+        ticket_type: event.type_name(&style.language, tag, &ticket.ticket_type, &names),
         holder: ticket.holder,
         seats: seats.collect(),
         code: non_empty_or(&ticket.season_code, &ticket.code).into(),

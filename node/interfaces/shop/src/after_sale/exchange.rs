@@ -235,7 +235,7 @@ async fn date_confirmation(
                     (ui::icon("ticket"))
                     span.grow {
                         b { (seat_name(cx, event, &plan, trip.as_ref(), (ticket.section, ticket.seat.unwrap_or(0)))) } br;
-                        span.small.muted { (sale.type_name(cx.language(), &price.ticket_type)) }
+                        span.small.muted { (sale.type_name(cx, &price.ticket_type)) }
                     }
                 }
             }
@@ -255,7 +255,7 @@ async fn confirmation(change: &OrderChange<'_>, proposal: &Proposal) -> Result<M
     Ok(quote_form(change, sale, &proposal.places, tickets, &quote))
 }
 
-fn seat_name(
+pub(super) fn seat_name(
     cx: &Context,
     event: &api::Event,
     plan: &Plan,
@@ -268,9 +268,8 @@ fn seat_name(
         return name;
     };
     // On a trip, a section is one coach on one leg. Show the coach and the whole trip instead.
-    let coach_name = cx.name(event, coach(&leg.name, from));
-    let name = name.replace(&cx.section(event, &leg.name), coach_name);
-    format!("{} → {} · {name}", cx.name(event, from), cx.name(event, to))
+    let whole = format!("{} ({from} – {to})", coach(&leg.name, from));
+    name.replace(&cx.section(event, &leg.name), &cx.section(event, &whole))
 }
 
 /// Renders the old tickets at `places`, and the form that exchanges them for `tickets` of `sale`.

@@ -67,16 +67,16 @@ pub async fn list(cx: Context) -> Reply {
 
 fn label(cx: &Context, sale: &Sale, plan: &Plan, offer: &api::Offer) -> Markup {
     let (run, event) = (offer.seat.unwrap_or_default(), &sale.event);
+    let trip = offer.trip.clone().map(|it| (it.from_stop, it.to_stop));
     let seat = api::SeatRef {
         section: run.section,
         seat: run.first,
     };
     html! {
         span.grow {
-            @if let Some(trip) = &offer.trip { b { (cx.name(event, &trip.from_stop)) " → " (cx.name(event, &trip.to_stop)) } br; }
-            b { (plan.seat_name(cx, event, seat)) } br;
+            b { (super::exchange::seat_name(cx, event, plan, trip.as_ref(), (run.section, run.first))) } br;
             span.small.muted {
-                (sale.type_name(cx.language(), &offer.ticket_type))
+                (sale.type_name(cx, &offer.ticket_type))
                 @if let Some((_, seat)) = plan.seat(seat) {
                     @if seat.accessible { " · " (cx.t("seats.wheelchair")) }
                     @if seat.companion { " · " (cx.t("seats.companion")) }
@@ -203,7 +203,7 @@ fn questionnaire<'a>(
         questions: &sale.offer.questions,
         tickets: vec![AskedTicket {
             key: "resale".into(),
-            title: sale.type_name(cx.language(), ticket_type),
+            title: sale.type_name(cx, ticket_type),
             ticket_type: ticket_type.into(),
             is_add_on: false,
         }],

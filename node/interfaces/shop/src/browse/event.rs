@@ -178,7 +178,7 @@ fn concession(cx: &Context, sale: &Sale) -> Option<String> {
     let price = sale
         .concession()
         .filter(|_| !Status::from_event(&sale.event).is_over())?;
-    let name = sale.type_name(cx.language(), &price.ticket_type);
+    let name = sale.type_name(cx, &price.ticket_type);
     let amount = cx.money(price.total, &sale.offer.currency, sale.offer.decimals);
     Some(cx.tf(
         "browse.event.concession",

@@ -20,7 +20,7 @@ pub fn questionnaire<'a>(
             title: [
                 cx.tf("questions.ticket", &[("number", &(at + 1))]),
                 seat_name(cx, held, place),
-                held.sale.type_name(cx.language(), &ticket.ticket_type),
+                held.type_name(cx, &ticket.ticket_type),
             ]
             .join(" · "),
             ticket_type: ticket.ticket_type.clone(),

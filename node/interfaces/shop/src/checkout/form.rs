@@ -20,8 +20,6 @@ struct Form<'a> {
     basket: &'a Basket,
     held: &'a HeldBasket,
     problems: &'a FormErrors,
-    /// Read only for a basket with promo codes, which can unlock ticket types.
-    price_list: Option<Arc<api::GetPriceListResponse>>,
 }
 
 pub async fn show(
@@ -34,22 +32,12 @@ pub async fn show(
     held.update(&mut basket);
     let (basket, mut forms) = (&basket, Vec::new());
     for (part, held) in basket.parts().zip(held.parts()) {
-        let mut price_list = None;
-        if !part.codes.is_empty() {
-            let event_id = part.id.event_id;
-            // The list may be up to five seconds old.
-            price_list = cx
-                .cached(api::GetPriceListRequest { event_id }, 5)
-                .await
-                .ok();
-        }
         forms.push(Form {
             cx,
             whole: basket,
             basket: part,
             held,
             problems,
-            price_list,
         });
     }
     let (form, others) = (&forms[0], overview::notices(cx, basket).await);
@@ -175,6 +163,7 @@ impl Form<'_> {
                     span.price { (held.money(cx, held.price.total)) }
                 }
                 ul class="list basket" { @for at in 0..basket.tickets.len() { li { (self.ticket(at, can_change)) } } }
+                (super::seat_map::render(cx, held))
                 @if can_change {
                     div.row {
                         @if count < max || held.sale.offer.has_inventory {
@@ -245,7 +234,7 @@ impl Form<'_> {
         let offer = self.held.sale.offer.categories.get(category);
         let public = offer.into_iter().flat_map(|it| &it.prices);
         let mut types: Vec<&str> = public.map(|it| it.ticket_type.as_str()).collect();
-        let lists = self.price_list.iter();
+        let lists = self.held.price_list.iter();
         let categories = lists.filter_map(|list| list.categories.get(category));
         let listed = categories.flat_map(|it| &it.prices);
         // A type is unlocked if a code that is not applied yet names it, or if a ticket already has it.
@@ -263,20 +252,12 @@ impl Form<'_> {
     }
 
     fn restricted_type(&self, id: &str) -> Option<&api::TicketType> {
-        let mut types = self.price_list.as_ref()?.ticket_types.iter();
+        let mut types = self.held.price_list.as_ref()?.ticket_types.iter();
         types.find(|it| it.restricted && it.ticket_type.eq_ignore_ascii_case(id))
     }
 
     fn type_name(&self, id: &str) -> String {
-        let language = self.cx.language();
-        let listed = self.restricted_type(id).and_then(|it| {
-            [language.code(), ""]
-                .iter()
-                .find_map(|code| it.names.get(*code))
-        });
-        listed
-            .cloned()
-            .unwrap_or_else(|| self.held.sale.type_name(language, id))
+        self.held.type_name(self.cx, id)
     }
 
     fn codes(&self) -> Markup {

@@ -49,7 +49,9 @@ pub struct HeldBasket {
     /// The stops and times of a train trip.
     pub trip: Option<String>,
     /// `None` if the event has no numbered seats, or if the engine is shedding load.
-    plan: Option<Arc<Plan>>,
+    pub plan: Option<Arc<Plan>>,
+    /// Read only for a basket with promo codes, which can unlock ticket types.
+    pub price_list: Option<Arc<api::GetPriceListResponse>>,
     /// The holds of `Basket::others`.
     pub others: Vec<HeldBasket>,
 }
@@ -147,7 +149,16 @@ impl HeldBasket {
         } else {
             None
         };
+        let mut price_list = None;
+        if !basket.codes.is_empty() {
+            let event_id = id.event_id;
+            price_list = cx
+                .cached(api::GetPriceListRequest { event_id }, 5)
+                .await
+                .ok();
+        }
         Ok(HeldBasket {
+            price_list,
             dated_event: timetable::at_held_time(cx, &sale, &hold).await,
             hold,
             price,
@@ -183,6 +194,15 @@ impl HeldBasket {
     pub fn seat(&self, section: u32, seat: Option<u32>) -> Option<&api::Seat> {
         let seat = seat?;
         Some(self.plan.as_ref()?.seat(api::SeatRef { section, seat })?.1)
+    }
+
+    /// Names a ticket type, even one that the offer omits because it needs a code.
+    pub fn type_name(&self, cx: &Context, id: &str) -> String {
+        let mut types = self.price_list.iter().flat_map(|list| &list.ticket_types);
+        match types.find(|it| it.ticket_type.eq_ignore_ascii_case(id)) {
+            Some(kind) => cx.type_name(&self.sale.event, &kind.ticket_type, &kind.names),
+            None => self.sale.type_name(cx, id),
+        }
     }
 
     /// Returns the payment methods. A season ticket cannot wait for a bank transfer.

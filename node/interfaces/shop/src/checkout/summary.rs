@@ -84,13 +84,11 @@ pub fn timer(cx: &Context, held: &HeldBasket) -> Markup {
 }
 
 pub fn seat_name(cx: &Context, held: &HeldBasket, ticket: &api::HeldTicket) -> String {
-    let mut name = ticket.name.clone().unwrap_or_default();
-    name.section = cx.section(&held.sale.event, &name.section);
+    let name = held.sale.seat_name(cx, ticket);
     let seat = held.seat(ticket.section, ticket.seat);
     match seat.map(|seat| plan::attributes(cx, seat)) {
-        Some(notes) if !notes.is_empty() => format!("{} · {notes}", cx.seats(&name)),
-        _ if ticket.seat.is_some() => cx.seats(&name),
-        _ => name.section,
+        Some(notes) if !notes.is_empty() => format!("{name} · {notes}"),
+        _ => name,
     }
 }
 
@@ -134,7 +132,7 @@ pub fn totals(cx: &Context, basket: &Basket, held: &HeldBasket) -> Markup {
 }
 
 fn items(cx: &Context, basket: &Basket, held: &HeldBasket, total: &Markup) -> Markup {
-    let (sale, price, language) = (&held.sale, &held.price, cx.language());
+    let (sale, price) = (&held.sale, &held.price);
     let mut discounts = Vec::new();
     let mut types = BTreeMap::<&str, (u32, i64)>::new();
     let tickets = held.hold.tickets.iter();
@@ -176,9 +174,9 @@ fn items(cx: &Context, basket: &Basket, held: &HeldBasket, total: &Markup) -> Ma
         }
         dl.totals {
             @for (id, (count, amount)) in types {
-                (row(&format!("{count} × {}", sale.type_name(language, id)), amount))
+                (row(&format!("{count} × {}", held.type_name(cx, id)), amount))
             }
-            @for discount in &discounts { (row(&sale.rule_name(language, &discount.name), -discount.amount)) }
+            @for discount in &discounts { (row(&sale.rule_name(cx, &discount.name), -discount.amount)) }
             @for fee in price.fees.iter().filter(|fee| fee.amount > 0) {
                 (row(cx.name(&sale.event, &fee.name), fee.amount))
             }

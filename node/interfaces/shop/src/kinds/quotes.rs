@@ -103,9 +103,6 @@ pub async fn unlock(
 /// Looks up a ticket type's name in the price list, because the offer omits the types that need a code.
 fn type_name(visit: &PickerRequest, list: &api::GetPriceListResponse, id: &str) -> String {
     let kind = list.ticket_types.iter().find(|kind| kind.ticket_type == id);
-    let name = [visit.cx.language().code(), "", "en"]
-        .into_iter()
-        .find_map(|language| kind?.names.get(language));
-    name.filter(|name| *name != id)
-        .map_or_else(|| visit.type_name(id), String::clone)
+    let names = kind.into_iter().flat_map(|kind| &kind.names);
+    visit.cx.type_name(&visit.sale.event, id, names)
 }

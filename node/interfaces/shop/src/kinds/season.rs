@@ -159,15 +159,12 @@ async fn suggest_seats(picker: &PickerRequest, dates: &Dates, party: u32) -> Opt
         suggestions::find(&plan.map, &dates, &available, party, cx.has("wheelchair"))
     {
         for places in best {
-            let names = api::NamedSeats {
-                section: picker.name(&places.names.section),
-                ..places.names
-            };
+            let is_table = plan.tables.contains(&places.section);
             choices.push(Choice {
                 value: format!("{}.{}", places.section, places.first),
                 category,
                 section: Some(places.section),
-                description: cx.seats(&names),
+                description: cx.seats(&picker.sale.event, &places.names, is_table),
                 total: None,
             });
         }
@@ -222,24 +219,12 @@ async fn total(
         tickets: Some(tickets.clone()),
         section: choice.section,
     };
-    let mut request = api::QuoteTicketsRequest {
-        lines: party.iter().map(line).collect(),
-        member: "season".into(),
-        codes: picker.codes(),
-        ..Default::default()
+    let selection = Selection {
+        other_event_ids: ids[1..].to_vec(),
+        ..picker.selection(None)
     };
-    // A promo code may have a per-buyer limit. Otherwise omit the buyer, so that everyone shares the cached quote.
-    if !request.codes.is_empty() {
-        request.buyer = Bytes::copy_from_slice(&picker.cx.buyer());
-    }
-    let mut quotes = Vec::new();
-    for &event_id in ids {
-        request.event_id = event_id;
-        quotes.push(picker.cx.cached(request.clone(), 5));
-    }
-    let quotes = try_join_all(quotes).await?;
-    let prices = quotes.iter().flat_map(|quote| &quote.price);
-    Ok(prices.map(|price| price.total).sum())
+    let lines = party.iter().map(line).collect();
+    crate::total::quote(&picker.cx, &picker.sale, &selection, lines).await
 }
 
 fn seat_form(

@@ -73,7 +73,7 @@ impl PickerRequest {
     }
 
     pub fn type_name(&self, ticket_type: &str) -> String {
-        self.sale.type_name(self.cx.language(), ticket_type)
+        self.sale.type_name(&self.cx, ticket_type)
     }
 
     pub fn money(&self, amount: i64) -> String {

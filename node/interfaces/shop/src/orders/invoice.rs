@@ -71,7 +71,6 @@ async fn unnumbered(cx: &Context, link: OrderLink) -> Result<Vec<api::Invoice>, 
         for line in &mut document.lines {
             let unlisted = api::Ticket {
                 ticket_type: line.name.clone(),
-                ticket_type_name: line.name.clone(),
                 ..Default::default()
             };
             let ticket = tickets.iter().find(|it| it.ticket_type == line.name);

@@ -201,6 +201,7 @@ pub async fn apple_pass(cx: Context) -> Reply {
     let (event_id, order_id, place) =
         for_wallet(&cx, |found| found.details.has_apple_wallet).await?;
     let request = api::GetApplePassRequest {
+        language: cx.reader_tag(),
         event_id,
         order_id,
         place,
@@ -215,6 +216,7 @@ pub async fn google_pass(cx: Context) -> Reply {
     let (event_id, order_id, place) =
         for_wallet(&cx, |found| found.details.has_google_wallet).await?;
     let request = api::GetGooglePassRequest {
+        language: cx.reader_tag(),
         event_id,
         order_id,
         place,

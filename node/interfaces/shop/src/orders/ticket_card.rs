@@ -16,13 +16,9 @@ pub fn card(
 ) -> Markup {
     // `also` lists the further seats that a ticket includes. On a trip they are only the later legs, so they are not
     // shown.
-    let mut additions = ticket.also.clone();
-    for seat in &mut additions {
-        seat.section = cx.name(event, &seat.section).to_owned();
-    }
+    let additions = ticket.also.iter().filter(|_| ticket.trip.is_none());
+    let included = Vec::from_iter(additions.map(|seat| cx.seats(event, seat, false)));
     let when = cx.event_dates(&at_ticket_time(event, std::slice::from_ref(ticket)));
-    let shown_additions = additions.iter().filter(|_| ticket.trip.is_none());
-    let included = Vec::from_iter(shown_additions.map(|seat| cx.seats(seat)));
     let buyer = if ticket.holder.is_empty() { buyer } else { "" };
     let facts = [
         (cx.t("orders.ticket.kind"), type_name(cx, event, ticket)),
@@ -87,18 +83,8 @@ pub fn static_code(cx: &Context, ticket: &api::Ticket) -> Markup {
     html! { div.qr { (qr::static_code(code.unwrap_or(&ticket.code), cx.t("orders.ticket.code")).unwrap_or_default()) } }
 }
 
-/// Returns the ticket type's capitalised name in the buyer's language. The type's own translation takes precedence over
-/// the event's, and the default name is the fallback.
 pub fn type_name(cx: &Context, event: &api::Event, ticket: &api::Ticket) -> String {
-    let names = ticket.ticket_type_names.iter();
-    let in_language = names.filter(|(tag, _)| cx.language().matches(tag));
-    let from_type = in_language.min().map(|(_, name)| name.as_str());
-    let from_event =
-        Some(cx.name(event, &ticket.ticket_type)).filter(|name| *name != ticket.ticket_type);
-    let name = from_type.or(from_event).unwrap_or(&ticket.ticket_type_name);
-    let mut letters = name.chars();
-    let initial = letters.next().into_iter().flat_map(char::to_uppercase);
-    initial.chain(letters).collect()
+    cx.type_name(event, &ticket.ticket_type, &ticket.ticket_type_names)
 }
 
 /// `path` is the ticket's page. The links need no cookie, because phones fetch passes outside the browser.

@@ -8,8 +8,7 @@ use crate::prelude::*;
 use crate::{assets, offer};
 
 /// The keys below `seats` that the scripts use.
-const TEXTS: [&str; 13] = [
-    "name",
+const TEXTS: [&str; 12] = [
     "wheelchair",
     "companion",
     "restricted_view",
@@ -38,6 +37,14 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> Markup {
         )
     });
     let mut texts = Map::from_iter(texts);
+    for (name, key) in [
+        ("row", "common.seat.row"),
+        ("table", "common.seat.table"),
+        ("seat", "common.seat.seat"),
+        ("comma", "common.layout.comma"),
+    ] {
+        texts.insert(name.into(), cx.language().locale().text(key).into());
+    }
     // The map has one label for all standing areas without tickets.
     if standing_areas(&form.sale.offer)
         .any(|(_, area)| form.sale.offer.closed_sections.contains(&area.section))
@@ -54,7 +61,7 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> Markup {
         "version": seats.plan.map.version,
         "seats": seats_url,
         "held": form.held().map(|seat| (seat.section, seat.seat)).collect::<Vec<_>>(),
-        "tables": seats.tables,
+        "tables": seats.plan.tables,
         "names": translated_names(form, &seats.plan.map),
         "photos": photos(form, &seats.plan.map),
         "texts": texts,

@@ -3,12 +3,14 @@
 //!
 //! `static/seat-map.js` reads this format.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Value, json};
 
 use crate::prelude::*;
 
 /// Raise this with every change of the format, because browsers keep a plan for ever.
-pub const FORMAT: u32 = 1;
+pub const FORMAT: u32 = 2;
 /// Positions are rounded to this fraction of the usual distance between seats.
 const STEPS_PER_SEAT: f64 = 24.0;
 
@@ -32,7 +34,13 @@ pub fn encode(map: &api::SeatMap) -> Value {
             .filter(|(_, it)| it.retired)
             .map(move |(seat, _)| [section, seat])
     });
+    let rows = map.sections.iter().flat_map(|section| &section.rows);
+    let labels = rows
+        .map(|it| &it.label)
+        .chain(seats.iter().map(|it| &it.number));
+    let words = BTreeSet::from_iter(labels.filter(|it| onsale_locale::names::has_word(it)));
     json!({
+        "words": words,
         "retired_seats": Vec::from_iter(retired),
         "unit": unit,
         "stage": map.stage.as_ref().map(shape),
@@ -46,7 +54,7 @@ pub fn encode(map: &api::SeatMap) -> Value {
 }
 
 /// Returns the median distance from a seat to the next.
-fn usual_distance(seats: &[&api::Seat]) -> f64 {
+pub fn usual_distance(seats: &[&api::Seat]) -> f64 {
     let distances = seats
         .windows(2)
         .map(|pair| (pair[0].x - pair[1].x).hypot(pair[0].y - pair[1].y));

@@ -68,6 +68,8 @@ pub async fn read(
         }
         lines.push(api::HoldLine { line, tickets });
     }
+    // Without the script, the buyer saw only the prices of single tickets.
+    let shown = crate::total::shown(cx).or(shown);
     let selection = Selection {
         event_id: sale.event.event_id,
         lines,
@@ -161,7 +163,7 @@ async fn ticket_type(
     let code = cx.value("code");
     let prices = list.categories.get(index).filter(|_| !code.is_empty());
     // The price list does not say which type a code unlocks, so ask for a quote for each type in turn.
-    for price in prices.map_or(&[][..], |category| &category.prices) {
+    for (tries, price) in (1..).zip(prices.map_or(&[][..], |category| &category.prices)) {
         crate::sign_in::limit_client(cx, &CODE_QUOTES, 0, 1)?;
         let tickets = Some(api::TicketCount {
             ticket_type: price.ticket_type.clone(),
@@ -179,7 +181,11 @@ async fn ticket_type(
             ..Default::default()
         };
         match cx.call(request).await {
-            Ok(_) => return Ok(Some(price.ticket_type.clone())),
+            Ok(_) => {
+                // The running total asks again after every change, which must not lock out a valid code.
+                cx.refund_limit(&CODE_QUOTES, &crate::sign_in::client(cx, 0), tries);
+                return Ok(Some(price.ticket_type.clone()));
+            }
             Err(refusal) if refusal.reason.starts_with("TICKET_TYPE_") => {}
             Err(refusal) => return Err(refusal.into()),
         }

@@ -110,15 +110,7 @@ fn waiting(cx: &Context, sale: &Sale, place: &api::GetWaitlistPlaceResponse) -> 
 }
 
 fn reserved(cx: &Context, sale: &Sale, hold: &api::GetHoldResponse) -> Markup {
-    let seats = hold.tickets.iter().map(|ticket| {
-        let mut name = ticket.name.clone().unwrap_or_default();
-        name.section = cx.section(&sale.event, &name.section);
-        if ticket.seat.is_some() {
-            cx.seats(&name)
-        } else {
-            name.section
-        }
-    });
+    let seats = hold.tickets.iter().map(|ticket| sale.seat_name(cx, ticket));
     let total = sale.money(cx, hold.price.as_ref().map_or(0, |price| price.total));
     html! {
         p { (cx.tf("waitlist.until", &[("time", &cx.date_time(hold.deadline_ms, &sale.event.time_zone))])) }

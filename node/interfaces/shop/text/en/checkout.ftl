@@ -152,3 +152,7 @@ shop-checkout-group-order = View your order
 
 shop-refusal-BANK_TRANSFER_NOT_OFFERED = Bank transfer is not available for these tickets. Please choose another payment method.
 shop-refusal-DOCUMENT_IN_USE = This identity document is already used for another ticket to this event. Each person can have one ticket. If that ticket has been returned, empty this basket and choose again.
+
+shop-checkout-map = Seating plan with your places marked
+shop-checkout-map_together = Your seats are next to each other.
+shop-checkout-map_apart = Your seats are not all next to each other.

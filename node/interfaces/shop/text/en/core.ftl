@@ -162,6 +162,3 @@ shop-refusal-WRONG_SECTION_KIND = These seats are not on the seating plan. Pleas
 shop-refusal-UNKNOWN_TICKET = We cannot find this ticket. Open your order again.
 shop-refusal-UNKNOWN_VOUCHER = This voucher is not valid here, or is used up. Check its code, or pay another way.
 shop-refusal-VISITOR_REMOVED = You have been removed from the queue. Contact the organiser if you think that this is a mistake.
-shop-core-row = row { $row }
-shop-core-seat = seat { $seat }
-shop-core-seat_range = seats { $first }–{ $last }

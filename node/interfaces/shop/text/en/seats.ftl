@@ -84,6 +84,3 @@ shop-seats-exactly =
         [one] Choose { $n } seat.
        *[other] Choose { $n } seats.
     }
-shop-seats-name = { $section }, row { $row }, seat { $seat }
-shop-seats-tickets-one = { $n } ticket
-shop-seats-tickets-other = { $n } tickets

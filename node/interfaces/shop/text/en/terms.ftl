@@ -1,4 +1,6 @@
 shop-terms-until = until { $time }
+shop-terms-until_unused = until { $time }, if unused
+shop-terms-any_time = at any time, if unused
 shop-terms-until_end = until the event ends, if unused
 shop-terms-until_slot_end = until your time slot ends, if unused
 shop-terms-until_start = until your time slot starts

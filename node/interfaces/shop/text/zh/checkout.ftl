@@ -122,3 +122,7 @@ shop-checkout-group-order = 查看订单
 
 shop-refusal-BANK_TRANSFER_NOT_OFFERED = 这些门票无法使用银行转账，请选择其他支付方式。
 shop-refusal-DOCUMENT_IN_USE = 该证件已用于本活动的另一张门票。每个证件限购一张。如该门票已退，请清空购物车后重新选票。
+
+shop-checkout-map = 座位图，已标出您的位置
+shop-checkout-map_together = 您的座位彼此相邻。
+shop-checkout-map_apart = 您的座位并非全部相邻。

@@ -159,6 +159,3 @@ shop-refusal-WRONG_SECTION_KIND = 座位图中没有这些座位，请重新选�
 shop-refusal-UNKNOWN_TICKET = 找不到此票，请重新打开订单。
 shop-refusal-UNKNOWN_VOUCHER = 代金券无效或已用完。请检查券码或更换支付方式。
 shop-refusal-VISITOR_REMOVED = 您已被移出队列。如有疑问，请联系主办方。
-shop-core-row = { $row }排
-shop-core-seat = { $seat }号
-shop-core-seat_range = { $first }–{ $last }号

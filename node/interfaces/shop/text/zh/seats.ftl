@@ -76,6 +76,3 @@ shop-seats-max =
        *[other] 您最多可选择 { $n } 张门票。
     }
 shop-seats-exactly = 请选择 { $n } 个座位。
-shop-seats-name = { $section }，{ $row }排，{ $seat }号
-shop-seats-tickets-one = { $n } 张门票
-shop-seats-tickets-other = { $n } 张门票

@@ -1,4 +1,6 @@
 shop-terms-until = { $time } 前
+shop-terms-until_unused = { $time }前（未使用）
+shop-terms-any_time = 随时（未使用）
 shop-terms-until_end = 活动结束前（未使用）
 shop-terms-until_slot_end = 所选时段结束前（未使用）
 shop-terms-until_start = 所选时段开始前

@@ -3,9 +3,8 @@
 use std::sync::Arc;
 
 use cluster::map::{Map, SaleEntry};
-use domain::after_sale::hash_key;
 use domain::{Sale, Ticket};
-use onsale_engine::performance::Performance;
+use onsale_engine::performance::{Performance, calendar_id};
 use onsale_engine::profile::Profile;
 use onsale_engine::seat_names::trip_section_name;
 use plan::names::{SeatRange, seat_names};
@@ -45,7 +44,7 @@ pub struct RenderContext {
     pub tables: Vec<u16>,
     pub key: Option<EventKey>,
     /// Distinguishes this event from those of other clusters in a buyer's calendar.
-    pub calendar_id: u128,
+    pub calendar_id: String,
     pub performance: Performance,
     pub profile: Profile,
     pub season: Season,
@@ -89,7 +88,7 @@ impl RenderContext {
             map,
             tables: facts.tables,
             key: facts.secret.map(|secret| EventKey::new(event_id, secret)),
-            calendar_id: hash_key([&b"calendar"[..], &event_id.to_le_bytes(), &secret].concat()),
+            calendar_id: calendar_id(event_id, secret),
             performance: Performance::in_map(cluster, event_id).unwrap_or_default(),
             profile: Profile::listed(cluster, &event.organiser),
             season: Season {

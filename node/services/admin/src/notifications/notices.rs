@@ -63,13 +63,13 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
     let (performance, purchase) = (&context.performance, facts.purchase.as_ref());
     let (about, refunds) = writer.with_cancelled_sections(writer.kind());
     let mut details = Details {
-        languages: languages.clone(),
+        languages: languages.branded(&context.profile.color),
         organiser: writer.organiser(),
         dates: writer.dates(),
         short_date: writer.short_date(),
         time_zone: writer.zone_name().unwrap_or_default().to_owned(),
         venue: performance.translate(&performance.venue, tag).to_owned(),
-        address: performance.address.clone(),
+        address: performance.address_or_city(tag).to_owned(),
         order_number: writer.order_number(),
         link: to.order_url.clone(),
         remarks: [refunds, writer.remarks(&about)].concat(),
@@ -253,7 +253,7 @@ impl Writer<'_> {
             last.is_none_or(|last| last.previous_starts_at_ms.is_some()) && !self.facts.has_slots;
         let has_new_venue = last.is_some_and(|last| last.previous_venue.is_some());
         match (has_new_date, has_new_venue) {
-            (true, _) if self.starts().is_empty() => EventChange::DateRemoved,
+            (true, _) if self.visits().is_empty() => EventChange::DateRemoved,
             (true, true) => EventChange::DateAndVenue,
             (true, false) => EventChange::Date,
             (false, true) if !self.context.performance.venue.is_empty() => EventChange::Venue,
@@ -345,7 +345,7 @@ impl Writer<'_> {
         let is_refunded =
             *about == NoticeKind::Cancelled && purchase.is_some_and(|it| it.is_refunded);
         let updates_calendar =
-            is_moved && self.format == Format::Email && !self.starts().is_empty();
+            is_moved && self.format == Format::Email && !self.visits().is_empty();
         let has_new_seats = is_moved && facts.has_new_seats && self.change() != EventChange::Date;
         let conditional = [
             ("remark.new_seats", has_new_seats),
@@ -429,28 +429,8 @@ impl Writer<'_> {
         }
     }
 
-    /// Picks a ticket type's name in the recipient's language, or else the listing's translation, or else a fallback.
-    fn type_name<'n>(&'n self, names: &'n TypeNames) -> &'n str {
-        // The last entry holds the type's ID. The others pair a language tag with a name.
-        let Some(((_, id), names)) = names.split_last() else {
-            return "";
-        };
-        let primary = |tag: &str| {
-            let language = tag.split(['-', '_']).next().unwrap_or_default();
-            language.to_ascii_lowercase()
-        };
-        // Prefer the exact language tag, then the same language, then the untagged name, then English.
-        let best = names.iter().min_by_key(|(tag, _)| {
-            (
-                !tag.eq_ignore_ascii_case(self.tag),
-                primary(tag) != primary(self.tag),
-                !tag.is_empty(),
-                primary(tag) != "en",
-            )
-        });
-        let listed = self.context.performance.translate(id, self.tag);
-        // A name in another language is used only if the listing has no translation, and so returned the ID.
-        best.filter(|(tag, _)| listed == id || primary(tag) == primary(self.tag))
-            .map_or(listed, |(_, name)| name)
+    fn type_name(&self, names: &TypeNames) -> String {
+        let (performance, language) = (&self.context.performance, self.language.locale());
+        names.split_last().map_or_else(String::new, |((_, id), names)| performance.type_name(language, self.tag, id, names))
     }
 }

@@ -1,7 +1,7 @@
 //! Turns a sale's drafts into documents, with the seller and the wording of the moment. It does no network I/O.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use cluster::map::Map;
 use domain::after_sale::InvoiceItem;
@@ -263,22 +263,16 @@ impl Composer {
                 let Some(kind) = list.and_then(|it| it.types.get(usize::from(kind?))) else {
                     return Some(place);
                 };
-                let tags = [
+                // Any node may freeze an invoice, so this uses no node's own language files.
+                static LANGUAGES: LazyLock<onsale_locale::Languages> =
+                    LazyLock::new(Default::default);
+                let name = self.performance.type_name(
+                    LANGUAGES.find(language),
                     language,
-                    language.split('-').next().unwrap_or_default(),
-                    "",
-                    "en",
-                ];
-                let name = tags
-                    .iter()
-                    .find_map(|tag| kind.names.iter().find(|it| it.0.eq_ignore_ascii_case(tag)));
-                let name = name.map_or(self.performance.translate(&kind.id, language), |it| {
-                    it.1.as_str()
-                });
-                let mut letters = name.chars();
-                let initial =
-                    String::from_iter(letters.next().into_iter().flat_map(char::to_uppercase));
-                Some(format!("{initial}{}, {place}", letters.as_str()))
+                    &kind.id,
+                    &kind.names,
+                );
+                Some(format!("{name}, {place}"))
             }
             InvoiceItem::Fee { index } => {
                 let fee = list?.fees.get(usize::from(index))?;

@@ -5,6 +5,7 @@ use super::{PickerRequest, party_size};
 use crate::checkout::{Selection, place};
 use crate::picker::{Choice, Picker, Season, check_companions, picker};
 use crate::prelude::*;
+use crate::total;
 
 /// Returns the address of the season's page for a party.
 fn url(request: &PickerRequest) -> String {
@@ -36,11 +37,11 @@ pub async fn page(
             .prices
             .retain(|it| it.ticket_type == party[0].ticket_type);
     }
-    if cx.is_post() {
+    if cx.is_post() || total::is_requested(cx) {
         let Some(api::HoldLine { line, .. }) = choice.lines().pop() else {
             return Ok(Response::redirect(&choice.url(&url)));
         };
-        let hold = async {
+        let read = async {
             match quantity {
                 Some(n) if n != choice.count() => {
                     return Err(Error::Invalid(cx.tn("seats.exactly", n)));
@@ -60,8 +61,13 @@ pub async fn page(
                 basket: String::new(),
                 ..request.selection(None)
             };
-            place(cx, selection).await
+            Ok(selection)
         };
+        let selection = read.await;
+        if !cx.is_post() {
+            return total::reply(cx, &request.sale, selection).await;
+        }
+        let hold = async { place(cx, selection?).await };
         match hold.await {
             Ok(checkout) => return Ok(Response::redirect(&checkout)),
             Err(error) => problem = Some(cx.form_error_message(error)?),
@@ -73,6 +79,7 @@ pub async fn page(
         url: &url,
         submit: cx.t("seats.continue"),
         quantity,
+        is_quoted: true,
         party: Some((1, request.tickets_max)),
         season: Some(Season {
             sale: Arc::new(crate::offer::Sale {

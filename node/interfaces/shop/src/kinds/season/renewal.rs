@@ -112,7 +112,7 @@ fn type_field(
     let mut options = Vec::from_iter(category.iter().flat_map(|it| &it.prices).map(|price| {
         let own = price.sections.iter().find(|it| it.section == place.section);
         let total = sale.money(cx, own.map_or(price.total, |it| it.total));
-        let name = sale.type_name(cx.language(), &price.ticket_type);
+        let name = sale.type_name(cx, &price.ticket_type);
         (price.ticket_type.clone(), format!("{name} · {total}"))
     }));
     options.push((String::new(), cx.t("kinds.renewal_skip").to_owned()));

@@ -108,6 +108,10 @@ impl Notifications for Dispatcher {
         Box::pin(async move { super::basket::Sections::new(self).render(request).await })
     }
 
+    fn language(&self, tag: &str) -> onsale_locale::Language {
+        self.resources.languages.find(tag).locale().clone()
+    }
+
     fn carries_paper(&self, destination: &str) -> bool {
         self.kind(destination) == Some(PayloadKind::Paper)
     }
@@ -119,7 +123,7 @@ impl Dispatcher {
         let minutes = email.valid_minutes.to_string();
         let language = languages.find(&to.language);
         let details = Details {
-            languages: languages.clone(),
+            languages: languages.branded(&profile.color),
             link: to.order_url.clone(),
             remarks: vec![language.fill("sign_in.expiry", &[("count", &minutes)])],
             organiser: Organiser {

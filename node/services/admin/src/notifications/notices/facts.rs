@@ -8,7 +8,6 @@ use domain::ids::OrderId;
 use domain::order::Order;
 use domain::outcome::{SeatRun, SeatRuns};
 use domain::policy::RefundTier;
-use domain::product::ProductKind;
 use domain::purchase::SourceKind;
 use domain::rejection::{Phase, Rejection};
 use domain::sale::HoldLookup;
@@ -18,6 +17,7 @@ use domain::{Sale, Ticket, TicketNumber};
 use onsale_api::prices::price_message;
 use onsale_engine::privacy::Decryptor;
 use post::IssueReason;
+use units::visit::TicketTimes;
 
 use super::slow_payment::SlowPayment;
 
@@ -158,7 +158,22 @@ pub struct Terms {
     /// The deadline of each refund tier, and the tier.
     pub refunds: Vec<(u64, RefundTier)>,
     pub refunds_fees: bool,
-    pub is_pass: bool,
+    /// Whether `own_start_ms` is a time slot or a departure.
+    pub is_timed: bool,
+    pub is_undated: bool,
+    pub last_entry_ms: u64,
+}
+
+impl TicketFacts {
+    /// Returns `None` for a ticket that goes with the others, such as an add-on.
+    pub fn times(&self) -> Option<TicketTimes> {
+        (!self.terms.is_undated).then(|| TicketTimes {
+            section: self.ticket.place.section.into(),
+            own_start_ms: self.terms.own_start_ms.unwrap_or(0),
+            is_timed: self.terms.is_timed,
+            last_entry_ms: self.terms.last_entry_ms,
+        })
+    }
 }
 
 impl Terms {
@@ -494,7 +509,10 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
                 names.extend(kind.map(|kind| (String::new(), kind.id.clone())));
                 let product = sale.product_of_ticket(&ticket);
                 Arc::new(Terms {
-                    is_pass: product.kind == ProductKind::Pass,
+                    is_timed: product.slot.is_some()
+                        || sale.departs_ms(ticket.place.section).is_some(),
+                    is_undated: sale.is_undated(&product),
+                    last_entry_ms: product.validity().1,
                     names,
                     // A membership card has a period, but is not an appointment.
                     own_start_ms: product.starts_ms.filter(|_| period.is_none()),

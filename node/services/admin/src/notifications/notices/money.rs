@@ -1,6 +1,5 @@
 //! Writes the price and the refund terms in an email or SMS.
 
-use domain::policy::RefundTier;
 use domain::price::WHOLE_PPM;
 use post::PriceLine;
 
@@ -33,7 +32,10 @@ impl Writer<'_> {
         if self.context.resources.printer.can_print(&amount) {
             return text;
         }
-        text.replace(&amount, &self.language.money_with_code(price, self.currency()))
+        text.replace(
+            &amount,
+            &self.language.money_with_code(price, self.currency()),
+        )
     }
 
     /// Formats a ticket's price, and says so if tax is added to it.
@@ -105,7 +107,7 @@ impl Writer<'_> {
             }
             let start_ms = terms.own_start_ms;
             let date = start_ms.map_or_else(String::new, |at_ms| self.date("date.short", at_ms));
-            let label = language.list(&[self.type_name(&terms.names), &date]);
+            let label = language.list(&[self.type_name(&terms.names), date]);
             let line = language.labelled(&label, &language.paragraph(&tiers));
             if !tiers.is_empty() && !lines.contains(&line) {
                 lines.push(line);
@@ -138,25 +140,12 @@ impl Writer<'_> {
                 lines.push(language.text("terms.any_time").to_owned());
                 break;
             }
-            if *tier == RefundTier::UNTIL_END {
-                // This is the default tier, for organisers who set no terms. It lasts until the event ends, but the
-                // message advertises it only until the start.
-                let start_ms = terms.own_start_ms.or_else(|| self.first_start_ms());
-                let until_ms = start_ms.unwrap_or(*end_ms).min(*end_ms);
-                if until_ms <= from_ms {
-                    return Vec::new();
-                }
-                let time = self.date("date.short", until_ms);
-                lines.push(language.fill("terms.full", &[("time", &time)]));
-                break;
-            }
             let key = if tier.share_ppm == WHOLE_PPM && tier.fee == 0 {
                 "terms.full"
             } else {
                 "terms.share"
             };
-            // The share is in parts per million, so 750,000 is 75%.
-            let percent = (f64::from(tier.share_ppm) / 10_000.0).to_string();
+            let percent = language.locale().percentage(tier.share_ppm);
             let time = self.date("date.short", *end_ms);
             let mut sentences = vec![language.fill(key, &[("time", &time), ("percent", &percent)])];
             if tier.fee > 0 {

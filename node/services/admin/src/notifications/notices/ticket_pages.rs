@@ -9,7 +9,7 @@ use super::{Format, Writer};
 
 impl Writer<'_> {
     pub(super) fn tickets(&self) -> Vec<NoticeTicket> {
-        let has_several_dates = self.starts().len() > 1;
+        let has_several_dates = self.visits().len() > 1;
         Vec::from_iter(self.facts.tickets.iter().enumerate().map(|(index, item)| {
             let mut ticket = self.ticket(item);
             // A ticket shows its own date only if the notice covers several dates.
@@ -49,7 +49,7 @@ impl Writer<'_> {
         let season_code = self.facts.season.codes.get(&ticket.number);
         let code = season_code.cloned().or(code);
         let mut details = vec![
-            self.detail("label.type", self.type_name(&item.terms.names).to_owned()),
+            self.detail("label.type", self.type_name(&item.terms.names)),
             self.detail("label.holder", item.holder.clone()),
             self.detail("label.entry", self.entry_times(&item.terms)),
         ];
@@ -116,14 +116,14 @@ impl Writer<'_> {
             details.push(self.detail("label.order", self.order_number()));
             pdf::Ticket {
                 title: season.unwrap_or(performance.title(self.tag)).to_owned(),
-                when: item
-                    .terms
-                    .own_start_ms
-                    .map_or_else(|| first_date.clone(), |at_ms| self.time(at_ms)),
+                when: self
+                    .ticket_date(item)
+                    .filter(|_| season.is_none())
+                    .unwrap_or_else(|| first_date.clone()),
                 venue: performance
                     .translate(&performance.venue, self.tag)
                     .to_owned(),
-                address: performance.address.clone(),
+                address: performance.address_or_city(self.tag).to_owned(),
                 seat: ticket.place,
                 details,
                 code: ticket.code,
@@ -161,12 +161,13 @@ impl Writer<'_> {
             &profile.website,
         ]));
         notes.retain(|note| !note.is_empty());
-        printer.print(&pdf::Document {
+        let document = pdf::Document {
             language: language.tag(),
             organiser: &profile.name,
             logo: profile.logo.as_ref().map(|logo| &logo.content[..]),
             notes,
             tickets: pages.collect(),
-        })
+        };
+        printer.print_branded(&document, units::color::Brand::of(&profile.color))
     }
 }

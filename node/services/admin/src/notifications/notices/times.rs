@@ -1,10 +1,10 @@
 //! Formats the dates of an email or SMS in the venue's time zone, and builds its calendar entries.
 
-use std::collections::BTreeMap;
-
 use post::{Calendar, CalendarEntry};
+use units::calendar;
+use units::visit::{TicketTimes, Visit};
 
-use super::facts::{Occasion, Terms};
+use super::facts::{Occasion, Terms, TicketFacts};
 use super::{Format, Writer};
 
 /// A ticket with more entry periods than this lists none of them.
@@ -65,38 +65,49 @@ impl Writer<'_> {
         }
     }
 
-    /// Returns each time at which the recipient is expected. The value is the section that starts then, such as a time
-    /// slot, or `None` for the start of the event itself.
-    pub(super) fn starts(&self) -> BTreeMap<u64, Option<u16>> {
+    fn event_visit(&self) -> Visit {
+        let listed = self.context.performance.visit();
+        let starts_ms = self
+            .facts
+            .starts_at_ms
+            .map_or(listed.starts_ms, |at_ms| at_ms as i64);
+        Visit::of_event(starts_ms, listed.ends_ms)
+    }
+
+    /// Returns each time at which the recipient is expected.
+    pub(super) fn visits(&self) -> Vec<Visit> {
         let facts = self.facts;
-        let own = facts.own_starts_ms.iter();
-        let mut starts = BTreeMap::from_iter(own.map(|(section, at_ms)| (*at_ms, Some(*section))));
-        // A festival pass or a ticket with entry times refers to the event's start, unless it has its own. A ticket
-        // without any times, such as an add-on, contributes no date.
-        let uses_event_start =
-            |it: &Terms| it.own_start_ms.is_none() && (it.is_pass || it.has_entry_times());
-        let mut tickets = facts.tickets.iter().filter(|_| !facts.is_section_cancelled);
-        if starts.is_empty() || tickets.any(|it| uses_event_start(&it.terms)) {
-            let listed_ms = self.context.performance.starts_at_ms;
-            let listed_ms = listed_ms.and_then(|at_ms| u64::try_from(at_ms).ok());
-            starts.extend(facts.starts_at_ms.or(listed_ms).map(|at_ms| (at_ms, None)));
-        }
-        starts
+        // Held, refunded and cancelled seats have no tickets, so only their starts are known.
+        let starts = facts
+            .own_starts_ms
+            .iter()
+            .map(|&(section, own_start_ms)| TicketTimes {
+                section: section.into(),
+                own_start_ms,
+                is_timed: true,
+                last_entry_ms: 0,
+            });
+        let tickets = facts.tickets.iter().filter(|_| !facts.is_section_cancelled);
+        let times = Vec::from_iter(tickets.filter_map(TicketFacts::times).chain(starts));
+        self.event_visit().of_tickets(&times)
     }
 
     pub(super) fn first_start_ms(&self) -> Option<u64> {
-        self.starts().into_keys().next()
+        self.visits().first().map(|it| it.starts_ms as u64)
     }
 
-    /// Returns the event's end time, which does not apply to a section with its own start.
-    fn end_ms(&self, start_ms: u64, section: Option<u16>) -> Option<u64> {
-        let end_ms = u64::try_from(self.context.performance.ends_at_ms?).ok()?;
-        (section.is_none() && end_ms > start_ms).then_some(end_ms)
+    fn visit_text(&self, visit: &Visit) -> String {
+        let end_ms = visit.end_ms().map(|at_ms| at_ms as u64);
+        self.period("date.long", visit.starts_ms as u64, end_ms)
     }
 
     pub(super) fn dates(&self) -> Vec<String> {
-        let show = |(at_ms, section)| self.period("date.long", at_ms, self.end_ms(at_ms, section));
-        self.starts().into_iter().map(show).collect()
+        Vec::from_iter(self.visits().iter().map(|it| self.visit_text(it)))
+    }
+
+    pub(super) fn ticket_date(&self, item: &TicketFacts) -> Option<String> {
+        let visits = self.event_visit().of_tickets(&[item.times()?]);
+        visits.first().map(|it| self.visit_text(it))
     }
 
     pub(super) fn short_date(&self) -> String {
@@ -127,26 +138,17 @@ impl Writer<'_> {
         if !is_cancelled && !self.facts.occasion.has_codes() {
             return Calendar::default();
         }
-        // An ID must survive rescheduling, so it has the section (from 1, or 0 for the whole event) instead of the
-        // time. The counter distinguishes ticket types that start at different times in one section.
-        let mut counts: BTreeMap<u32, u32> = BTreeMap::new();
-        let mut id = |section: Option<u16>| {
-            let section = section.map_or(0, |section| u32::from(section) + 1);
-            let count = counts.entry(section).or_default();
-            *count += 1;
-            format!("{:032x}-{section}-{count}", self.context.calendar_id)
-        };
-        let starts = self.starts().into_iter();
-        let entries = starts.map(|(at_ms, section)| CalendarEntry {
-            id: id(section),
-            starts_at_ms: at_ms as i64,
-            ends_at_ms: self.end_ms(at_ms, section).map(|end_ms| end_ms as i64),
+        let entries = calendar::entries(&self.context.calendar_id, &self.visits());
+        let entries = entries.into_iter().map(|(id, visit)| CalendarEntry {
+            id,
+            starts_at_ms: visit.starts_ms,
+            ends_at_ms: visit.end_ms(),
         });
         let last_move = self.context.performance.last_move.as_ref();
         let reschedule_count = last_move.map_or(0, |last| last.number);
         Calendar {
             entries: entries.collect(),
-            revision: reschedule_count + u32::from(is_cancelled),
+            revision: calendar::revision(reschedule_count, is_cancelled),
             written_at_ms: self.facts.at_ms as i64,
         }
     }

@@ -1,0 +1,31 @@
+### Model-translated; not yet reviewed by a native speaker.
+
+common-payment-title = Paiement
+common-payment-continue = Continuer vers le paiement
+common-payment-back = Retour à la billetterie
+common-payment-scan = Scannez avec WeChat pour payer
+common-payment-open_in_browser = Pour payer, touchez … en haut à droite et ouvrez cette page dans votre navigateur.
+common-payment-bad_link = Ce lien de paiement n’est pas valide. Retournez à la billetterie et recommencez le paiement.
+common-payment-my_tickets = Mes billets
+common-payment-find_order = Vous pouvez aussi retrouver votre commande dans « Mes billets », avec votre adresse e-mail.
+common-payment-busy = De nombreux paiements sont en cours. Cette page continuera automatiquement.
+common-payment-refused = Le prestataire a refusé ce paiement. Retournez à la billetterie et choisissez un autre moyen de paiement.
+common-payment-already_open = Ce paiement est déjà en cours. Terminez-le là où vous l’avez commencé, ou lancez-en un nouveau dans la billetterie.
+common-payment-not_accepted = L’organisateur ne peut pas accepter ce moyen de paiement actuellement. Retournez à la billetterie et choisissez-en un autre.
+common-payment-unreachable = Le prestataire de paiement est injoignable. Actualisez cette page dans un instant.
+common-payment-paid-title = Paiement reçu
+common-payment-paid-text = Vos billets se trouvent dans l’application ou le navigateur où vous avez commencé votre commande.
+common-payment-awaited-title = Aucun paiement pour l’instant
+common-payment-awaited-text = Si vous avez payé, ne payez pas à nouveau : cette page s’actualise automatiquement. Sinon, continuez dans l’application ou le navigateur où vous avez commencé votre commande.
+common-payment-cancelled-title = Paiement annulé
+common-payment-cancelled-text = Vous avez quitté la page de paiement sans payer. Pour payer, continuez dans l’application ou le navigateur où vous avez commencé votre commande.
+common-payment-processing-title = Paiement en cours
+common-payment-processing-text = Les fonds peuvent mettre quelques jours à arriver. Ne payez pas à nouveau.
+common-payment-unpaid-title = Paiement non abouti
+common-payment-unpaid-text = Aucune somme n’a été reçue. Vous pouvez commander à nouveau.
+common-payment-refunded-title = Votre remboursement est en cours
+common-payment-refunded-text = La commande n’a pas pu aboutir ou a été annulée. Le montant est reversé sur votre moyen de paiement.
+common-payment-in_review-title = Paiement en cours d’examen
+common-payment-in_review-text = La somme reçue ne correspond pas à la commande. Contactez l’organisateur et ne payez pas à nouveau.
+common-payment-unknown-title = Vérifiez votre commande
+common-payment-unknown-text = Le résultat se trouve dans l’application ou le navigateur où vous avez commencé votre commande. Consultez-le avant de payer à nouveau.

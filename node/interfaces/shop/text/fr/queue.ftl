@@ -1,0 +1,124 @@
+### Model-translated; not yet reviewed by a native speaker.
+
+shop-queue-ahead = Personnes devant vous
+shop-queue-back = Retour à l’événement
+shop-queue-email = Adresse e-mail
+shop-queue-email_invalid = Saisissez une adresse e-mail, par exemple nom@example.org.
+shop-queue-email_optional = Adresse e-mail (facultatif)
+shop-queue-message = Message de l’organisateur
+shop-queue-offline = Vous êtes hors connexion. Vous gardez votre place, et cette page se remettra à jour.
+shop-queue-opens = La vente ouvre le { $time }, heure du lieu.
+shop-queue-out_of_reach = Les billets seront probablement épuisés avant votre tour. Vous pouvez tout de même attendre que des billets se libèrent.
+shop-queue-party = Billets
+shop-queue-party_invalid = Choisissez un nombre de billets entre 1 et { $most }.
+shop-queue-prices = Tarifs
+shop-queue-prices_dearer = Les billets les moins chers sont indisponibles actuellement. Encore disponibles : { $range }, frais compris.
+shop-queue-prices_left = Encore disponibles : { $range }, frais compris.
+shop-queue-progress = Progression dans la file d’attente
+shop-queue-refresh = Actualiser ma position
+shop-queue-skipped = Il reste trop peu de billets pour votre groupe. Si d’autres se libèrent, vous gardez la priorité sur les personnes derrière vous.
+shop-queue-tickets =
+    { $n ->
+        [one] { $n } billet
+       *[other] { $n } billets
+    }
+shop-queue-updated = Mis à jour à { $time }
+shop-queue-join-title = Rejoindre la file d’attente
+shop-queue-join-again = Revenir dans la file
+shop-queue-join-crowd = Personnes en attente : { $count }
+shop-queue-join-early = Vous pourrez rejoindre la file à partir du { $time }, heure du lieu.
+shop-queue-join-high_demand = Les billets sont nominatifs et incessibles. Chaque personne ne peut rejoindre la file qu’une fois et doit présenter sa pièce d’identité à l’entrée.
+shop-queue-join-limit =
+    { $n ->
+        [one] { $n } billet par acheteur
+       *[other] Jusqu’à { $n } billets par acheteur
+    }
+shop-queue-join-lobby = Toutes les personnes arrivées avant l’ouverture de la vente reçoivent une position au hasard. Arriver tôt ne donne aucun avantage.
+shop-queue-join-open = La vente a commencé. Vous prenez place en fin de file.
+shop-queue-join-returning = Déjà dans la file ? Voir ma position
+shop-queue-join-sign_in = Se connecter pour rejoindre la file
+shop-queue-lobby-title = Vous participez au tirage au sort
+shop-queue-lobby-note = Vous recevrez une position au hasard à l’ouverture de la vente. Actualiser la page n’y change rien.
+shop-queue-drawing-title = Le tirage au sort va commencer
+shop-queue-drawing-note = Il attend un nombre aléatoire public que personne ne pouvait connaître à l’avance.
+shop-queue-waiting-title = Vous êtes dans la file d’attente
+shop-queue-waiting-note = Vous gardez votre place si vous actualisez la page ou perdez la connexion.
+shop-queue-paused-title = La file d’attente est suspendue
+shop-queue-paused-note = L’organisateur ne laisse entrer personne pour le moment. Vous gardez votre place.
+shop-queue-sold_out-title = Vous êtes sur la liste d’attente
+shop-queue-sold_out-note = L’événement est complet. Si des billets se libèrent, l’accès se fait dans l’ordre de la file.
+shop-queue-ended-title = La vente est terminée
+shop-queue-ended-note = Plus aucun billet n’est vendu pour cet événement.
+shop-queue-closed-title = La file d’attente est fermée
+shop-queue-closed-note = L’organisateur n’accepte plus de nouveaux arrivants. Les personnes en attente gardent leur place.
+shop-queue-turn-title = C’est votre tour
+shop-queue-turn-note = Vous avez environ { $minutes } min pour choisir, jusqu’à { $time }, heure du lieu. Les billets ne sont réservés qu’une fois choisis.
+shop-queue-turn-bought = Déjà payé ? Voir mes billets
+shop-queue-turn-enter = Choisir des billets
+shop-queue-missed-title = Vous avez manqué votre tour
+shop-queue-missed-note = Le délai pour choisir vos billets est écoulé. Vous pouvez reprendre place en fin de file.
+shop-queue-served-title = Votre tour est terminé
+shop-queue-served-note = Votre panier et vos commandes sont inchangés. Pour choisir d’autres billets, reprenez place en fin de file.
+shop-queue-left-title = Vous avez quitté la file d’attente
+shop-queue-left-note = Cette place n’est plus valable. Vous pouvez revenir dans la file.
+shop-queue-removed-title = Votre place dans la file a été supprimée
+shop-queue-removed-note = L’organisateur a supprimé cette place en application de sa règle { $rule }. Contactez-le si vous pensez qu’il s’agit d’une erreur.
+shop-queue-wait-title = Attente estimée
+shop-queue-wait-hours = { $least } à { $most } heures
+shop-queue-wait-minutes = { $least } à { $most } minutes
+shop-queue-wait-short = Moins d’une minute
+shop-queue-wait-unknown = Aucune estimation pour le moment
+shop-queue-notify-title = Recevez un e-mail quand ce sera votre tour
+shop-queue-notify-change = Saisissez une adresse ici pour la modifier, ou si vous avez effacé vos données depuis.
+shop-queue-notify-done = Vous avez demandé un e-mail quand ce sera votre tour
+shop-queue-notify-hint = Nous envoyons un seul e-mail, lorsque vous pouvez acheter des billets.
+shop-queue-notify-submit = Me prévenir
+shop-queue-notify-unsaved = Vous avez votre place, mais nous n’avons pas pu enregistrer votre adresse e-mail. Saisissez-la à nouveau ci-dessous.
+shop-queue-names-title = Qui vient ?
+shop-queue-names-add = Ajouter la personne { $n }
+shop-queue-names-binding = Indiquez une personne par billet, avec le nom de sa pièce d’identité. Vous ne pourrez acheter des billets que pour ces personnes. Si vous êtes déjà dans la file, saisissez les mêmes personnes pour retrouver votre place.
+shop-queue-names-document = Numéro de carte d’identité ou de passeport
+shop-queue-names-has_ticket = La personne { $n } a déjà un billet. Chacun ne peut en avoir qu’un : retirez-la pour continuer.
+shop-queue-names-incomplete = Saisissez le nom et le numéro de pièce d’identité de la personne { $n }.
+shop-queue-names-name = Prénom et nom
+shop-queue-names-optional = Les billets sont nominatifs. Saisissez les noms dès maintenant pour gagner du temps lors du paiement.
+shop-queue-names-person = Personne { $n }
+shop-queue-names-queued = Le numéro de pièce d’identité indiqué pour { $name } a déjà été saisi. Chaque personne ne peut rejoindre la file qu’une fois.
+shop-queue-names-save = Enregistrer les noms
+shop-queue-names-saved = Les noms sont enregistrés pour la commande.
+shop-queue-names-too_long = Les informations de la personne { $n } sont trop longues. Un nom peut compter 100 caractères latins ou 33 caractères chinois, et un numéro de pièce d’identité 32.
+shop-queue-device-title = Continuer sur un autre appareil
+shop-queue-device-copied = Lien copié
+shop-queue-device-copy = Copier le lien
+shop-queue-device-note = Ouvrez l’adresse de cette page sur l’autre appareil. Ne la partagez pas : quiconque la détient peut utiliser votre place.
+shop-queue-draw-title = Fonctionnement du tirage au sort
+shop-queue-draw-commitment = Empreinte du nombre aléatoire
+shop-queue-draw-late = Vous avez rejoint la file après le tirage, en position { $place }.
+shop-queue-draw-mismatch = Votre appareil n’a pas pu confirmer le tirage. Faites une capture d’écran et contactez l’organisateur.
+shop-queue-draw-note = Le nombre aléatoire du tirage est fixé avant toute inscription. Lorsqu’il est révélé, votre appareil le compare à l’empreinte ci-dessous et calcule lui-même votre position.
+shop-queue-draw-back = Retour à ma position
+shop-queue-draw-entry = Votre inscription au tirage
+shop-queue-draw-list = Si l’organisateur publie la liste complète, ces informations vous permettent d’y retrouver votre inscription. Elles ne révèlent pas votre identité.
+shop-queue-draw-source = L’identifiant est le début de l’empreinte SHA-256 de ces octets
+shop-queue-draw-number = Votre numéro d’inscription
+shop-queue-draw-verified = Votre appareil a vérifié le tirage : position { $place } sur { $total }.
+shop-queue-draw-visitor = Votre identifiant anonyme
+shop-queue-leave-title = Quitter la file d’attente
+shop-queue-leave-note = Vous perdrez votre place. Pour modifier votre groupe, quittez la file puis rejoignez-la à nouveau.
+shop-queue-leave-submit = Renoncer à ma place
+shop-queue-challenge-title = Une vérification rapide
+shop-queue-challenge-again = Réessayer
+shop-queue-challenge-captcha = Cette vérification écarte les robots. En la lançant, vous connectez votre navigateur à { $company }.
+shop-queue-challenge-failed = La vérification n’a pas pu être chargée. Vérifiez votre connexion et réessayez.
+shop-queue-challenge-no_script = Cette vérification nécessite JavaScript. Activez-le ou réessayez dans quelques minutes.
+shop-queue-challenge-refused = La vérification n’a pas été acceptée. Veuillez réessayer.
+shop-queue-challenge-start = Lancer la vérification
+shop-queue-challenge-working = Votre appareil effectue un calcul qui écarte les robots. Vous n’avez rien à faire.
+shop-queue-waitlist-title = S’inscrire sur la liste d’attente
+shop-queue-waitlist-unavailable = La liste d’attente n’est pas disponible
+shop-queue-waitlist-no_email = Cette billetterie n’envoie pas d’e-mails pour le moment. Revenez voir si des billets sont disponibles.
+shop-queue-waitlist-available = Des billets sont disponibles dès maintenant.
+shop-queue-waitlist-done = Nous vous écrirons une seule fois, lorsqu’il y aura assez de billets pour votre groupe. Ils ne seront pas réservés : ne tardez pas.
+shop-queue-waitlist-note = Si des billets se libèrent, nous écrivons aux personnes de la liste dans l’ordre d’inscription. L’inscription est gratuite.
+
+shop-refusal-NAMES_DIFFER = Vous êtes déjà dans la file avec d’autres personnes. Saisissez les mêmes noms et numéros de pièce d’identité pour retrouver votre place. Pour les modifier, quittez d’abord la file depuis cette place.
