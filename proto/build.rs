@@ -102,6 +102,7 @@ const ADDED_AFTER_0_3: &[&str] = &[
     "AnnounceShop",
     "ChangeWaitlistPlace",
     "CheckMember",
+    "ConfirmConsent",
     "CorrectContact",
     "CreateWebhook",
     "DeleteWebhook",
@@ -116,6 +117,7 @@ const ADDED_AFTER_0_3: &[&str] = &[
     "GetWaitlistPlace",
     "GiveBackGift",
     "HoldAddOns",
+    "ListConsents",
     "ListWebhooks",
     "OfferGift",
     "ProbeSales",
@@ -129,6 +131,7 @@ const ADDED_AFTER_0_3: &[&str] = &[
     "TestWebhook",
     "UpdateWebhook",
     "WatchFeed",
+    "WithdrawConsent",
 ];
 
 /// Generates the table of partner rpcs: an array of `Method`, and an index constant and `Rpc` impl for each.

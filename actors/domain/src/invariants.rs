@@ -48,6 +48,11 @@ pub fn check(sale: &Sale) -> Vec<Violation> {
     if let Some(organiser) = sale.organiser() {
         organiser.bank.check(&mut claim);
         organiser.customers.check(&mut claim);
+        claim(
+            "a consent has a key and an envelope, and only the newest is active",
+            organiser.customers.has_sound_consents(sale.vault()),
+            String::new(),
+        );
     }
     sale.check_seasons(&mut claim);
     violations

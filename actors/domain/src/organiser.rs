@@ -132,6 +132,10 @@ queries! {
     51 customers::GetCustomerIds,
     52 customers::GetMirrors,
     53 customers::GetChecksums,
+    305 customers::consents::GetConsents,
+    306 customers::consents::ListSubscribers,
+    307 customers::tags::ListTags,
+    308 customers::tags::CountCustomers,
     125 crate::memberships::ListPlans,
     175 mappings::ListMappings,
 }

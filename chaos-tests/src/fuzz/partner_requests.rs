@@ -144,6 +144,9 @@ messages! {
     99 ReadFeedRequest => query::<pb::ReadFeedRequest>;
     100 WatchFeedRequest => query::<pb::WatchFeedRequest>;
     101 GetStatementRequest => query::<pb::GetStatementRequest>;
+    102 ConfirmConsentRequest => query::<pb::ConfirmConsentRequest>;
+    103 WithdrawConsentRequest => query::<pb::WithdrawConsentRequest>;
+    104 ListConsentsRequest => query::<pb::ListConsentsRequest>;
 }
 
 /// Decodes a message, and asserts that it survives a round trip.

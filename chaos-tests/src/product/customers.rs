@@ -5,7 +5,9 @@ use std::convert::Infallible;
 
 use domain::Sale;
 use domain::command::{Request, Service};
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
+use domain::organiser::customers::consents::Source;
+use domain::organiser::customers::tags::{Tag, TagChange};
 use domain::organiser::customers::{Customer, FindCustomers, GetChecksums, Key, Lookup, updates};
 use domain::organiser::{Organiser, Query as _};
 use domain::vault::Envelope;
@@ -57,6 +59,7 @@ pub(super) fn generate(d: &Draw<'_>) -> Option<()> {
         }
     }
     let (customer, duplicate) = (d.pick(all(organiser))?.id, d.pick(all(organiser))?.id);
+    host.send(marketing(d, &d.pick(all(organiser))?)?)?;
     host.send(if d.one_in(3) {
         Service::SeparateCustomer { customer }
     } else {
@@ -64,6 +67,40 @@ pub(super) fn generate(d: &Draw<'_>) -> Option<()> {
             customer,
             duplicate,
         }
+    })
+}
+
+fn marketing(d: &Draw<'_>, customer: &Customer) -> Option<Service> {
+    let key = d.pick(&customer.addresses)?.key;
+    let tags = || {
+        vec![Tag {
+            folded: d.below(3).to_string(),
+            ..Tag::default()
+        }]
+    };
+    Some(match d.below(5) {
+        0 => Service::WithdrawConsents {
+            keys: vec![key],
+            by_staff: d.one_in(2),
+        },
+        1 => Service::EraseConsents { keys: vec![key] },
+        2 => Service::ChangeTags {
+            change: Box::new(TagChange::Assign {
+                customer: customer.id,
+                add: tags(),
+                remove: tags(),
+            }),
+        },
+        _ => Service::ConfirmConsent {
+            key,
+            source: Box::new(Source {
+                event: d.event,
+                order: OrderId(d.id()),
+                partner: PartnerId(1),
+                at_ms: d.sale.now_ms(),
+            }),
+            envelope: d.person(),
+        },
     })
 }
 

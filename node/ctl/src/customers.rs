@@ -18,6 +18,9 @@ pub enum Verb {
         /// Only this organiser's customers.
         #[arg(long)]
         organiser: Option<String>,
+        /// Only the customers with this tag.
+        #[arg(long)]
+        tag: Option<String>,
         /// The `next_page` of the previous list.
         #[arg(long)]
         page: Option<String>,
@@ -44,6 +47,19 @@ pub enum Verb {
         #[arg(long)]
         keep_codes: bool,
     },
+    /// Add tags to a customer, or remove them.
+    Tag {
+        #[command(flatten)]
+        customer: Customer,
+        /// A tag to add. A new name creates one.
+        #[arg(long)]
+        add: Vec<String>,
+        /// A tag to remove.
+        #[arg(long)]
+        remove: Vec<String>,
+    },
+    /// Record that a customer has withdrawn their consent to marketing.
+    Unsubscribe(Customer),
     /// Print a customer's personal data, unmasked.
     Export(Customer),
     /// Erase a customer's personal data. Orders and tickets remain valid.
@@ -65,9 +81,16 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
         Verb::List {
             search,
             organiser,
+            tag,
             page,
         } => {
-            let given = [("q", search), ("organiser", organiser), ("page", page)].into_iter();
+            let given = [
+                ("q", search),
+                ("organiser", organiser),
+                ("tag", tag),
+                ("page", page),
+            ]
+            .into_iter();
             let query =
                 Vec::from_iter(given.filter_map(|(name, value)| {
                     Some(format!("{name}={}", percent_encode(&value?)))
@@ -101,6 +124,26 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
         } => {
             post(&customer, "merge", json!({ "duplicate_id": duplicate }))?;
             customer
+        }
+        Verb::Tag {
+            customer,
+            add,
+            remove,
+        } => {
+            post(&customer, "tags", json!({ "add": add, "remove": remove }))?;
+            let mut details: Value = client.get(&path(&customer))?;
+            return Ok(report(
+                details["marketing"].take(),
+                "",
+                &[("tags", "name by_staff by_rule")],
+            ));
+        }
+        Verb::Unsubscribe(customer) => {
+            return Ok(report(
+                post(&customer, "unsubscribe", json!({}))?,
+                "log_index",
+                &[],
+            ));
         }
         Verb::Separate(customer) => {
             post(&customer, "separate", json!({}))?;

@@ -1,5 +1,7 @@
 //! An organiser's customers, through the HTTP API.
 
+mod marketing;
+
 use serde_json::{Value, json};
 
 use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, unique_number};

@@ -39,3 +39,36 @@ test("a manager merges a duplicate, finds the returning buyer, corrects the addr
   await press(dialog, "Erase personal data");
   await page.getByText("No customers found").waitFor();
 });
+
+test("a manager tags buyers by rule and by hand, and filters by the tag", async (t) => {
+  const [norma, other] = [await rig.node.theatre("Norma"), await rig.node.theatre("Carmen")];
+  await rig.node.sell(norma, 1, { name: "Bo Lind", email: "bo@buyer.example" });
+  await rig.node.sell(other, 1, { name: "Cem Kaya", email: "cem@buyer.example" });
+  const page = await tab(t);
+  const dialog = page.locator("dialog[open]");
+  await go(page, "#/tags");
+  await press(page, "New tag");
+  await dialog.locator("[name=name]").fill("<i>Bel canto");
+  await press(dialog, "Save");
+  await press(page, "Add a rule");
+  await dialog.locator("select").selectOption({ index: 2 });
+  await dialog.locator("[name=product]").fill("stalls");
+  await inspect(page, "tag-rule");
+  await press(dialog, "Add");
+  await page.getByRole("link", { name: "1 customer" }).waitFor();
+  await inspect(page, "tags");
+
+  await go(page, "#/customers?q=cem@buyer.example");
+  await page.getByRole("link", { name: "Cem Kaya" }).click();
+  await press(page, "Add a tag");
+  await dialog.locator("[name=name]").fill(" <I>BEL  CANTO");
+  await press(dialog, "Add");
+  await page.getByRole("link", { name: "<i>Bel canto" }).click();
+  await page.getByText("2 customers").waitFor();
+  await inspect(page, "customers-by-tag");
+
+  await go(page, "#/tags");
+  await press(page, "Delete tag");
+  await press(dialog, "Delete");
+  await page.getByText("No tags").waitFor();
+});

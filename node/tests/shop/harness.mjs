@@ -172,7 +172,8 @@ export async function hold(page, url, quantity = 2) {
 }
 
 /** Fills in the checkout, and waits for the provider's page. */
-export async function checkOut(page, { name = "Ada Lovelace", email = "ada@example.org" } = {}) {
+export async function checkOut(page, { name = "Ada Lovelace", email = "ada@example.org", optIn } = {}) {
+  if (optIn) await page.check("[name=opt_in]");
   await page.fill("input[name=name]", name);
   await page.fill("input[name=email]", email);
   await page.click("#pay");

@@ -89,6 +89,7 @@ async function signIn(page, { cluster, url }, email) {
   await open(page, (await cluster.email(email, /sign_in/)).links[0]);
   await submit(page);
   await open(page, url("/orders/erase"));
+  await open(page, url("/orders/subscriptions"));
   await open(page, url("/basket"));
 }
 
@@ -116,6 +117,15 @@ async function afterSale(page, { url }, id, order) {
   await follow(page, "button[value=give-up]");
 }
 
+async function subscribe(page, { cluster, url }) {
+  const [id, email] = [await cluster.event({ top: 'organiser = "Opera"' }), "subscriber@example.org"];
+  await buy(page, url(`/e/${id}/tickets`), { quantity: 1, email, optIn: true });
+  const link = (await cluster.email(email)).links.find((it) => it.includes("/subscribe/"));
+  await open(page, link);
+  await submit(page);
+  await follow(page, "a[href*='/unsubscribe/']");
+}
+
 async function exchangeDate(page, { cluster, url }) {
   const id = await cluster.event({ name: "Two evenings" });
   await cluster.ctl("series", "create", id, "--every", "day", "--count", 2);
@@ -140,6 +150,7 @@ async function openEveryPage(shop) {
   await queue(page, shop);
   await waitAndGive(page, shop);
   await exchangeDate(page, shop);
+  await subscribe(page, shop);
   const order = await buy(page, url(`/e/${id}/tickets`), { quantity: 1, email });
   await signIn(page, shop, email);
   await afterSale(page, shop, id, order.split("?")[0]);

@@ -85,6 +85,7 @@ impl CommandKind {
                 | CommandKind::ExpireInvoices
                 | CommandKind::RewrapEnvelopes
                 | CommandKind::EraseCustomers
+                | CommandKind::EraseConsents
         )
     }
 

@@ -562,6 +562,18 @@ commands! {
     214 WriteBookings "write_bookings" Operator Neither Repeated Other 4 =>
         { version: u64, bookings: Vec<Arc<crate::organiser::bank::Booking>>, texts: crate::organiser::bank::Texts }
         seasons: Ok(()), apply: sale.write_bookings(*version, bookings, texts);
+    215 ConfirmConsent "confirm_consent" Leader Neither Repeated Other 4 =>
+        { key: u128, source: Box<crate::organiser::customers::consents::Source>, envelope: Arc<Envelope> }
+        seasons: Ok(()), apply: sale.confirm_consent(*key, **source, envelope);
+    216 WithdrawConsents "withdraw_consents" Operator Neither Repeated Other 4 =>
+        { keys: Vec<u128>, by_staff: bool }
+        seasons: Ok(()), apply: sale.withdraw_consents(keys, *by_staff);
+    187 EraseConsents "erase_consents" Leader Neither Repeated Other 4 =>
+        { keys: Vec<u128> }
+        seasons: Ok(()), apply: sale.erase_consents(keys);
+    217 ChangeTags "change_tags" Operator Neither Remembered Other 4 =>
+        { change: Box<crate::organiser::customers::tags::TagChange> }
+        seasons: Ok(()), apply: sale.change_tags(change);
     218 SaveMapping "save_mapping" Operator Neither Repeated Other 4 =>
         { layout: String, mapping: String }
         seasons: Ok(()), apply: sale.save_mapping(layout, mapping);

@@ -9,7 +9,9 @@ use crate::sale::Sale;
 impl Sale {
     pub(super) fn update_customers(&mut self, update: &Update) -> SeatsResult {
         let now_ms = self.now_ms;
-        Arc::make_mut(&mut self.organiser_mut()?.customers).update(update, now_ms)?;
+        for number in Arc::make_mut(&mut self.organiser_mut()?.customers).update(update, now_ms)? {
+            self.vault.remove(number);
+        }
         no_seats()
     }
 }

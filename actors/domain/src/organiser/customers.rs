@@ -1,11 +1,13 @@
 //! An organiser's customers. A customer has an ID and one or more *keys*: keyed digests of an email address, a phone
 //! number or a partner's subject. Each key lists its *contacts*, which are envelopes in the events' vaults.
 //!
-//! Only the IDs and the merges originate here. The rest mirrors the vaults in blocks with checksums, so one comparison
-//! covers new orders, migration, erasure and restores. A key ends with its last contact.
+//! IDs, merges, consents and tags originate here. The rest mirrors the vaults in blocks with checksums, so one comparison
+//! covers new orders, migration, erasure and restores. A key ends once it has neither a contact nor an active consent.
 
+pub mod consents;
 mod contacts;
 mod queries;
+pub mod tags;
 
 pub use contacts::{Contact, ContactKind, NodeCall, Scanned, Selection, Viewer, updates};
 pub use queries::{
@@ -41,6 +43,8 @@ pub struct Customers {
     contacts: ChunkedSet<((SaleId, u32), Key)>,
     /// Each key with its customer, and whether it came from a merged duplicate.
     keys: ChunkedSet<(Key, (CustomerId, bool))>,
+    consents: ChunkedSet<(Key, consents::Consent)>,
+    tags: tags::Tags,
     /// This and the following fields are derived.
     contacts_by_key: ChunkedSet<(Key, (SaleId, u32))>,
     keys_by_id: ChunkedSet<((CustomerId, bool), Key)>,
@@ -101,7 +105,8 @@ impl Customers {
         self.last_id != 0
     }
 
-    pub(crate) fn update(&mut self, update: &Update, now_ms: u64) -> Result<(), Rejection> {
+    /// Returns the envelopes of the consents whose keys have ended.
+    pub(crate) fn update(&mut self, update: &Update, now_ms: u64) -> Result<Vec<u32>, Rejection> {
         let (event, blocks, mut mirror) = (update.event, &update.blocks, update.base);
         let is_valid = blocks.len() <= BLOCKS_MAX
             && blocks.is_sorted_by(|a, b| a.index > b.index)
@@ -119,13 +124,16 @@ impl Customers {
             }
         }
         let successors = BTreeMap::from_iter(blocks.iter().flat_map(|it| &it.replaced).copied());
+        let mut envelopes = Vec::new();
         for block in blocks {
             let listed = self.contacts_in(event, numbers_in(block.index));
             for (number, key) in
                 Vec::from_iter(listed.filter(|it| block.contacts.binary_search(it).is_err()))
             {
-                let successor = successors.get(&number).copied();
-                self.remove_contact((event, number), key, successor);
+                self.contacts.remove(&((event, number), key));
+                self.contacts_by_key.remove(&(key, (event, number)));
+                let successor = successors.get(&number).and_then(|it| self.contacts_in(event, *it..=*it).next());
+                envelopes.extend(self.end_unused(key, successor.map(|(_, key)| key)));
             }
             let place = (event, block.index);
             let old = self
@@ -145,27 +153,29 @@ impl Customers {
         } else {
             self.mirrors.insert(event, mirror);
         }
-        Ok(())
+        Ok(envelopes)
     }
 
-    fn remove_contact(&mut self, contact: (SaleId, u32), key: Key, successor: Option<u32>) {
-        self.contacts.remove(&(contact, key));
-        self.contacts_by_key.remove(&(key, contact));
-        if self.contacts_of(key).next().is_some() {
-            return;
+    /// Ends a key unless it is in use, and returns the envelopes of its consents. `successor` has its last contact now.
+    fn end_unused(&mut self, key: Key, successor: Option<Key>) -> Vec<u32> {
+        if self.contacts_of(key).next().is_some() || self.is_subscribed(key) {
+            return Vec::new();
         }
-        let heir = successor
-            .and_then(|number| self.owner(self.contacts_in(contact.0, number..=number).next()?.1));
+        let Some(id) = self.unlink(key) else {
+            return Vec::new();
+        };
+        let remaining = self.keys_of(id).next().map(|(key, _)| key);
+        self.tags.pass_on(key, remaining.or(successor));
         // If a correction has moved everything to another address, the older of the two IDs survives.
-        if let Some(id) = self.unlink(key)
-            && !self.has(id)
-            && let Some((heir, _)) = heir
+        if remaining.is_none()
+            && let Some((heir, _)) = successor.and_then(|key| self.owner(key))
             && heir > id
         {
             for (key, is_merged) in Vec::from_iter(self.keys_of(heir)) {
                 self.link(key, id, is_merged);
             }
         }
+        self.trim_consents(key, 0)
     }
 
     /// Gives the duplicate's keys to the customer.
@@ -286,9 +296,12 @@ impl Customers {
 
     pub(crate) fn check(&self, claim: &mut InvariantReporter<'_>) {
         let mut used = Vec::from_iter(self.contacts_by_key.iter().map(|(key, _)| key));
+        used.extend(self.subscribers_from(0).map(|(key, _)| key));
+        used.sort_unstable();
         used.dedup();
+        claim("an assigned tag exists, and so does its key", self.has_sound_tags(), String::new());
         claim(
-            "a key has one customer exactly while it has a contact",
+            "a key has one customer exactly while it has a contact or an active consent",
             self.keys.iter().map(|(key, _)| key).eq(used),
             String::new(),
         );
@@ -307,6 +320,8 @@ impl Stored for Customers {
         self.checksums.put(out);
         self.contacts.put(out);
         self.keys.put(out);
+        self.consents.put(out);
+        self.tags.put(out);
     }
 
     fn take(bytes: &mut &[u8]) -> Option<Self> {
@@ -316,6 +331,8 @@ impl Stored for Customers {
             checksums: Stored::take(bytes)?,
             contacts: Stored::take(bytes)?,
             keys: Stored::take(bytes)?,
+            consents: Stored::take(bytes)?,
+            tags: Stored::take(bytes)?,
             ..Customers::default()
         };
         Some(stored.with_indexes())

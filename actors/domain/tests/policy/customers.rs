@@ -1,5 +1,7 @@
 //! Mirrors an event's contacts into its organiser's customers.
 
+mod marketing;
+
 use std::sync::Arc;
 
 use domain::Sale;

@@ -121,6 +121,16 @@ pub(super) fn all() -> Vec<Service> {
         EraseCustomers { update: Box::default() },
         MergeCustomers { customer: 1, duplicate: 2 },
         SeparateCustomer { customer: 1 },
+        ConfirmConsent {
+            key: 1,
+            source: Box::new(domain::organiser::customers::consents::Source {
+                event: domain::ids::SaleId(2), order: domain::ids::OrderId(3), partner: domain::ids::PartnerId(4), at_ms: 5,
+            }),
+            envelope: Default::default(),
+        },
+        WithdrawConsents { keys: vec![1], by_staff: true },
+        EraseConsents { keys: vec![1] },
+        ChangeTags { change: Box::new(domain::organiser::customers::tags::TagChange::Delete { id: 1 }) },
         AdoptRecords { sessions: vec![Default::default()], halls: vec![Default::default()], is_last: true },
         CancelEvent,
         SetPrivacy { terms: Arc::new(Terms { real_names: true, ..Terms::default() }) },

@@ -507,6 +507,30 @@ impl AfterSaleService for AfterSale {
         result.map(Response::new)
     }
 
+    async fn confirm_consent(
+        &self,
+        request: Request<pb::ConfirmConsentRequest>,
+    ) -> RpcResult<pb::ConfirmConsentResponse> {
+        let result = crate::consents::confirm(&self.port, request).await;
+        result.map(Response::new)
+    }
+
+    async fn withdraw_consent(
+        &self,
+        request: Request<pb::WithdrawConsentRequest>,
+    ) -> RpcResult<pb::WithdrawConsentResponse> {
+        let result = crate::consents::withdraw(&self.port, request).await;
+        result.map(Response::new)
+    }
+
+    async fn list_consents(
+        &self,
+        request: Request<pb::ListConsentsRequest>,
+    ) -> RpcResult<pb::ListConsentsResponse> {
+        let result = crate::consents::list(&self.port, request).await;
+        result.map(Response::new)
+    }
+
     async fn disown_order(
         &self,
         request: Request<pb::DisownOrderRequest>,

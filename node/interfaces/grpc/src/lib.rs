@@ -11,6 +11,7 @@ mod call;
 mod catalogue;
 mod config;
 mod connect;
+mod consents;
 mod contacts;
 mod corrections;
 mod deadline;

@@ -288,6 +288,8 @@ fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Pa
     let (notifier, wallets) = (&partners.config.notifier, &partners.config.wallets);
     let destinations = &mut offer.paper_carriers;
     offer.sends_email &= notifier.sends_email(&event.organiser, destinations);
+    offer.takes_opt_in =
+        offer.sends_email && domain::Feature::Customers.is_active_at(partners.router.log_level());
     destinations.retain(|name| !offer.rotating_code_only && notifier.carries_paper(name));
     crate::season::events::add_to(offer, event.event_id, partners);
     if domain::Feature::Protocol.is_active_at(partners.router.log_level()) {

@@ -270,6 +270,10 @@ impl EncryptedDetails {
 
 pub(crate) fn contact(person: Person) -> pb::Contact {
     pb::Contact {
+        opt_in: person.opt_in().map(|(organiser, wording)| pb::OptIn {
+            organiser: organiser.into(),
+            wording: wording.into(),
+        }),
         name: person.name,
         language: person.language,
         mail: person.mail,

@@ -108,6 +108,9 @@ const fn row(method: usize) -> Policy {
         rpc::GET_INVOICES => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::DISOWN_ORDER => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::CHECK_MEMBER => (Right::Sell, Scope::Event, Some(Holds)),
+        rpc::CONFIRM_CONSENT | rpc::LIST_CONSENTS => (Right::Sell, Scope::Listing, Some(Holds)),
+        // A mail provider does not repeat a one-click request.
+        rpc::WITHDRAW_CONSENT => (Right::Sell, Scope::Listing, CORE),
         rpc::SEND_LINK => (Right::Sell, Scope::Event, Some(Holds)),
         rpc::ANNOUNCE_SHOP => (Right::Sell, Scope::Listing, CORE),
         rpc::LIST_WEBHOOKS | rpc::TEST_WEBHOOK => (Right::Sell, Scope::Listing, Some(Watching)),

@@ -8,6 +8,7 @@ use actors::codec::record;
 use domain::Feature;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, PartnerId, SaleId};
+use domain::organiser::customers::consents::Reach;
 use domain::vault::{Envelope, Origin, VaultEntry};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::privacy::{Criterion, Field, Person, receipt};
@@ -171,7 +172,8 @@ impl<'a> SubjectCall<'a> {
         let query = parse_query(person, call.caller.partner)?;
         // A partner does not see the entries that staff added to its orders.
         let search = call.search().without_staff_entries();
-        let findings = match verified_address(partners, person, &query) {
+        let verified = verified_address(partners, person, &query);
+        let findings = match verified {
             Some(mail) => {
                 search
                     .across_channels()
@@ -181,8 +183,13 @@ impl<'a> SubjectCall<'a> {
             }
             None => search.find(&query).await,
         };
-        let findings = findings.map_err(search_error)?;
+        let mut findings = findings.map_err(search_error)?;
         check_unambiguous(&findings)?;
+        let reach = verified.map_or(Reach::Never, |_| Reach::UnlessDuplicate);
+        call.search()
+            .add_marketing(&query, reach, &mut findings)
+            .await
+            .map_err(search_error)?;
         Ok((call, findings))
     }
 
@@ -220,6 +227,10 @@ pub(crate) async fn export(
         SubjectCall::find(port, &request, request.get_ref().person.as_ref()).await?;
     // The access is recorded in the audit log before any data is returned.
     call.send(findings.audit_commands()).await?;
+    findings
+        .audit_marketing(&*call.partners.router)
+        .await
+        .map_err(search_error)?;
     // Staff's notes may name other people, so only staff export them.
     let is_note = |it: &VaultEntry| {
         it.by_staff && matches!(it.origin, Origin::Note { .. }) && !it.envelope.has_answers()
@@ -241,9 +252,19 @@ pub(crate) async fn export(
             texts: entry.person.non_empty_fields(),
         }
     });
-    Ok(pb::ExportSubjectResponse {
-        entries: entries.collect(),
-    })
+    let mut entries = Vec::from_iter(entries);
+    for (organiser, records) in &findings.marketing {
+        entries.extend(records.consents.iter().map(|it| pb::PersonalEntry {
+            event_id: it.consent.source.event.0,
+            purpose: "marketing".into(),
+            statement: it.wording().into(),
+            given_at_ms: it.consent.source.at_ms,
+            order_id: it.consent.source.order.0.to_be_bytes().to_vec().into(),
+            texts: it.texts(organiser, Person::clone).into_iter().collect(),
+            ..Default::default()
+        }));
+    }
+    Ok(pb::ExportSubjectResponse { entries })
 }
 
 pub(crate) async fn erase(
@@ -255,6 +276,10 @@ pub(crate) async fn erase(
     let router = &*call.partners.router;
     let kept_until = findings.keep_invoices(router).await.map_err(search_error)?;
     // Some events may already have erased their part, so every failure from here on is an unknown outcome.
+    let consents = findings
+        .erase_consents(router)
+        .await
+        .map_err(|_| status::unknown_outcome())?;
     let mut commits = Vec::new();
     for round in findings.erasures(router) {
         let result = call.send(round).await;
@@ -266,7 +291,7 @@ pub(crate) async fn erase(
     let scrubbed = findings.scrub_customers(router, &mut indexes).await;
     scrubbed.map_err(|_| status::unknown_outcome())?;
     Ok(pb::EraseSubjectResponse {
-        erased: findings.entries().len() as u32,
+        erased: findings.entries().len() as u32 + consents,
         receipt: receipt::write(&indexes),
         invoices_kept_until: kept_until.unwrap_or_default(),
     })

@@ -52,7 +52,7 @@ function findDuplicate({ customer_id, organiser, name }, choose) {
 
 /**
  * @param {Page} page
- * @param {Api["CustomerSummary"]} customer
+ * @param {Api["CustomerDetails"]} customer
  */
 export function customerActions(page, customer) {
   const path = /** @type {const} */ (`/v1/customers/${customer.customer_id}`);
@@ -119,7 +119,7 @@ export function customerActions(page, customer) {
       submit(t("buyer.erase"), "danger"),
     );
   return bar(
-    button(t("customer.correct"), correct),
+    customer.history.length > 0 && button(t("customer.correct"), correct),
     button(t("customer.merge"), () => findDuplicate(customer, merge)),
     customer.merged.length > 0 && button(t("customer.separate"), separate),
     action(t("buyer.export"), download),

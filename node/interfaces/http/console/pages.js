@@ -19,6 +19,7 @@ export const PAGES = [
   { part: "series", name: "series", right: "events:read", under: "events" },
   { part: "orders", name: "orders", right: "orders:read", icon: "receipt", key: "o" },
   { part: "customers", name: "customers", right: "personal:read", icon: "user" },
+  { part: "tags", name: "tags", right: "personal:read", under: "customers" },
   { part: "members", name: "members", right: "personal:read", icon: "card" },
   { part: "bank", name: "bank", right: "money:read", icon: "sheet" },
   { part: "gift-cards", name: "gift-cards", right: "orders:read", icon: "tag" },

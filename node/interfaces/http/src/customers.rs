@@ -39,7 +39,7 @@ pub fn routes(routes: &mut RouteTable) {
         .summary("Erases a customer's personal data. Orders and tickets remain valid.");
 }
 
-fn target(call: &Call) -> Result<(Operator, u128), Problem> {
+pub(crate) fn target(call: &Call) -> Result<(Operator, u128), Problem> {
     Ok((
         call.caller()?,
         requests::id("customer_id", call.param("customer_id"))?,

@@ -44,6 +44,7 @@ mod listener;
 mod live;
 mod login;
 mod mail_server;
+mod marketing;
 mod master_key;
 mod members;
 mod message_ids;

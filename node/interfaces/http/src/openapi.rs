@@ -161,7 +161,7 @@ fn parameters(route: &Endpoint, inputs: &mut SchemaGenerator) -> Vec<Value> {
     let in_path = in_path.map(|name| {
         let schema = match name {
             "event_id" | "actor_id" | "node_id" | "group_id" | "index" | "card_number"
-            | "place" | "sequence" | "partner_id" => {
+            | "tag_id" | "place" | "sequence" | "partner_id" => {
                 json!({ "type": "integer", "minimum": 0 })
             }
             "order_id" | "hold_id" | "debt_id" | "hall_id" | "till_id" | "customer_id" => {

@@ -64,6 +64,7 @@ pub(crate) fn table() -> RouteTable {
     table.add("After the purchase", crate::leases::routes);
     table.add("After the purchase", crate::emails::routes);
     table.add("Customers", crate::customers::routes);
+    table.add("Customers", crate::marketing::routes);
     table.add("Customers", crate::members::routes);
     table.add("Personal data", crate::privacy::routes);
     table.add("Gates", tickets::routes);

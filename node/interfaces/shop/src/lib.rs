@@ -21,6 +21,7 @@ mod checkout;
 mod client;
 mod color;
 mod config;
+mod consents;
 mod context;
 mod echo;
 #[doc(hidden)]
@@ -85,6 +86,7 @@ fn all_routes(routes: &mut routes::Routes) {
     after_sale::routes(routes);
     browse::routes(routes);
     checkout::routes(routes);
+    consents::routes(routes);
     echo::routes(routes);
     gift_cards::routes(routes);
     kinds::routes(routes);

@@ -273,8 +273,10 @@ impl Server {
     }
 
     async fn serve_post(&self, cx: &Context, route: &'static Route) -> Reply {
-        cx.check_form()?;
-        limit_requests(cx, route, &FORMS)?;
+        if route.pattern != crate::consents::ONE_CLICK {
+            cx.check_form()?;
+            limit_requests(cx, route, &FORMS)?;
+        }
         let permit = self.0.posts.clone().try_acquire_owned();
         let permit = permit.map_err(|_| Refusal::new("BUSY"))?;
         let handler = run(route, cx.clone());

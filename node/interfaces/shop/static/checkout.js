@@ -172,6 +172,13 @@ try {
       sessionStorage.setItem("contact", String(draft));
     });
   }
+  // A tick belongs to one purchase, so the next one starts without it.
+  const box = /** @type {HTMLInputElement | null} */ (find("[name=opt_in]"));
+  if (box) {
+    const key = `opt_in ${find("[data-purchase]")?.dataset.purchase}`;
+    box.checked = (sessionStorage.getItem(key) ?? String(box.checked)) === "true";
+    box.addEventListener("change", () => sessionStorage.setItem(key, String(box.checked)));
+  }
 } catch {
   // Storage is switched off.
 }

@@ -1,10 +1,12 @@
 //! Shows an organiser's customers to staff. An outside point of sale sees only what it has sold.
 
 mod changes;
+mod marketing;
 mod member_benefits;
 mod members;
 mod report;
 mod search;
+mod tags;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -19,6 +21,7 @@ use onsale_api::operation::{Answer, Operator};
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::{id_text, time_text};
+use onsale_engine::customers::marketing::Records;
 use onsale_engine::customers::{Customers, Found, Unavailable, run_all};
 
 use crate::Admin;
@@ -31,6 +34,7 @@ struct Loaded {
     organiser: String,
     customer: Customer,
     contacts: Vec<Found>,
+    marketing: Records,
     has_more: bool,
     /// An error if contacts may be missing.
     outcome: Result<(), Unavailable>,
@@ -54,10 +58,16 @@ impl Admin {
         )
         .await?;
         let memberships = Box::pin(self.memberships_of(&loaded)).await;
-        let is_complete = loaded.outcome.is_ok() && memberships.is_ok();
+        let mut is_complete = loaded.outcome.is_ok() && memberships.is_ok();
+        let mut marketing = None;
+        if self.customer_viewer(caller).is_none() {
+            let (view, has_all_tags) = Box::pin(self.customer_marketing(&loaded)).await?;
+            is_complete &= has_all_tags;
+            marketing = Some(view);
+        }
         let memberships = memberships.unwrap_or_default();
         Ok(CustomerDetails {
-            customer: summary(&loaded.organiser, &loaded.customer, &loaded.contacts)
+            customer: summary(&loaded.organiser, &loaded.customer, &loaded.contacts, &loaded.marketing)
                 .ok_or_else(unknown)?,
             history: loaded
                 .contacts
@@ -65,6 +75,7 @@ impl Admin {
                 .filter_map(|it| self.history_item(it))
                 .collect(),
             memberships,
+            marketing,
             has_more: loaded.has_more,
             is_complete,
         })
@@ -112,7 +123,8 @@ impl Admin {
         let (contacts, read) = client
             .contacts(&organiser, &found, self.customer_viewer(caller))
             .await;
-        if contacts.is_empty() {
+        let marketing = self.visible_consents(caller, &organiser, &found).await?;
+        if contacts.is_empty() && marketing.active().next().is_none() {
             return Err(read.err().map_or_else(unknown, unavailable).into());
         }
         let customer = found.pop().ok_or_else(unknown)?;
@@ -125,6 +137,7 @@ impl Admin {
             organiser,
             customer,
             contacts,
+            marketing,
         })
     }
 
@@ -190,16 +203,19 @@ fn address_of(person: &Person) -> String {
 }
 
 /// Takes each detail from the newest contact that has it, preferring the customer's own address to a duplicate's.
-fn summary(organiser: &str, customer: &Customer, contacts: &[Found]) -> Option<CustomerSummary> {
+fn summary(organiser: &str, customer: &Customer, contacts: &[Found], marketing: &Records) -> Option<CustomerSummary> {
     // A list reads only the last contacts of the newest event, and must show the same name as the customer's page.
     let mut contacts = Vec::from_iter(contacts);
     contacts.sort_by_key(|it| std::cmp::Reverse((it.event, it.contact.number)));
-    let people = |key| {
+    let people = |key: u128| {
+        // A subscriber may have no contact left.
+        let subscriber = marketing.active().filter(move |it| it.key == key);
         contacts
             .iter()
             .copied()
             .filter(move |it| it.key == key)
             .map(|it| &it.person)
+            .chain(subscriber.map(|it| &it.person))
     };
     let keys = || customer.addresses.iter().map(|it| it.key);
     let detail = |field: fn(&Person) -> &String| {

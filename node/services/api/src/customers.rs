@@ -17,6 +17,11 @@ pub struct CustomerQuery {
     pub event: Option<u64>,
     /// Finds the customer of this order.
     pub order_id: Option<String>,
+    /// Lists only the customers with the tag of this name. It cannot be combined with a search.
+    pub tag: Option<String>,
+    /// Lists only the customers who consent to marketing. It cannot be combined with a search.
+    #[serde(default)]
+    pub subscribed: bool,
     /// The `next_page` of the previous response.
     pub page: Option<String>,
 }
@@ -52,7 +57,7 @@ pub struct ReturningBuyersQuery {
 pub struct CustomerList {
     /// The newest come first.
     pub customers: Vec<CustomerSummary>,
-    /// The number of all customers. Null for a search, and for a key that may be confined to its own orders.
+    /// The number of customers on all pages. Null for a search, and for a key that may be confined to its own orders.
     pub total: Option<u32>,
     /// Continues a list without a search. A short page is not necessarily the last.
     pub next_page: Option<String>,
@@ -82,6 +87,8 @@ pub struct CustomerDetails {
     /// The newest comes first.
     pub history: Vec<CustomerItem>,
     pub memberships: Vec<crate::members::MemberCard>,
+    /// Null for a key that may be confined to its own orders.
+    pub marketing: Option<crate::marketing::CustomerMarketing>,
     /// Whether older items are left out, because an address has more than 1,000.
     pub has_more: bool,
     /// False if an event did not answer, or stored orders are still being given their customers.

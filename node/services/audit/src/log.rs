@@ -294,6 +294,7 @@ fn subject_of(kind: u8, caller: &Byline) -> Option<String> {
     let noun = match CommandKind::from_number(kind)? {
         CommandKind::AppendToTill => "till",
         CommandKind::PutHall | CommandKind::RemoveHall => "hall",
+        CommandKind::WithdrawConsents | CommandKind::ChangeTags if caller.object.contains("/customers/") => "customer",
         CommandKind::MergeCustomers | CommandKind::SeparateCustomer => "customer",
         _ => return None,
     };

@@ -98,6 +98,14 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
             // `changed` is the last state if it differs. `last` is `None` only if the event was deleted.
             let changed = later.get(&event).filter(|last| **last != stored);
             let mut changed = changed.map(|last| unpack(last)).transpose()?;
+            // An organiser keeps the consents of its last state, which lacks the withdrawals behind a hole.
+            for command in cut.facts.withdrawals.get(&event).into_iter().flatten() {
+                apply(
+                    changed.as_mut().unwrap_or(&mut sale),
+                    PartnerId(0),
+                    command.clone().into(),
+                );
+            }
             let last = changed.as_ref().or(later.get(&event).map(|_| &sale));
             // Repeat the later erasures of personal data.
             let mut erased = erased_envelopes(&sale, last);

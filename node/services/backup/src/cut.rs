@@ -58,6 +58,8 @@ pub struct LogFacts {
     pub options: BTreeMap<(u64, HoldId), PurchaseOptions>,
     /// The personal data that is erased by entries after a missing object, by event. No state includes those entries.
     pub erased: BTreeMap<u64, BTreeSet<u32>>,
+    /// The commands in such entries that withdraw or erase consents, by organiser.
+    pub withdrawals: BTreeMap<u64, Vec<Service>>,
     /// The keys that such entries revoke.
     pub revoked: BTreeSet<String>,
     /// The feature flag changes in such entries.
@@ -273,7 +275,7 @@ impl LogFacts {
         });
     }
 
-    /// Reads the erasures, revocations, drafts and feature flags in chunks that no replay reaches.
+    /// Reads the erasures, withdrawals, revocations, drafts and feature flags in chunks that no replay reaches.
     fn read_unreachable(&mut self, backup: &Backup, group: GroupId) -> anyhow::Result<()> {
         let history = backup.history(group)?;
         self.incomplete
@@ -305,12 +307,20 @@ impl LogFacts {
                 return Ok(());
             }
             each_record(&entry.payload, |event, bytes| {
-                if record::kind_number(bytes) == CommandKind::EraseEnvelopes as u8
+                if let Some(
+                    CommandKind::EraseEnvelopes
+                    | CommandKind::EraseConsents
+                    | CommandKind::WithdrawConsents,
+                ) = CommandKind::from_number(record::kind_number(bytes))
                     && let Ok(request) = record::decode(bytes, &mut scratch)
                     && let Command::Service(service) = request.command
-                    && let Service::EraseEnvelopes { numbers } = *service
                 {
-                    self.erased.entry(event).or_default().extend(numbers);
+                    match *service {
+                        Service::EraseEnvelopes { numbers } => {
+                            self.erased.entry(event).or_default().extend(numbers)
+                        }
+                        other => self.withdrawals.entry(event).or_default().push(other),
+                    }
                 }
             });
             Ok(())

@@ -5,6 +5,7 @@
 //! root group.
 
 mod carry_over;
+mod consents;
 mod cross_event;
 mod damage;
 mod day;

@@ -4,8 +4,10 @@
 //! feed, so it sees what was bought a moment ago. It checks every contact against its key, because a mirror may lag.
 
 mod feed;
+pub mod marketing;
 pub mod members;
 mod reads;
+mod segments;
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
@@ -53,6 +55,7 @@ pub struct Customers {
     cluster: Cluster,
     organisers: Organisers,
     progress: feed::Progress,
+    buyers: segments::Cache,
     pub invoices: Arc<Invoices>,
 }
 
@@ -149,11 +152,11 @@ pub async fn merged_contacts(
         .collect())
 }
 
-/// Follows an erasure in these events: removes the keys that have no contact left, and adds the organisers' files to
+/// Follows an erasure in these actors: removes the keys that have no contact left, and adds the organisers' files to
 /// those that must be scrubbed.
 pub async fn scrub(
     router: &dyn Router,
-    events: Vec<u64>,
+    actors: Vec<u64>,
     indexes: &mut Indexes,
 ) -> Result<(), Unavailable> {
     let Some(customers) = Customers::of(router) else {
@@ -161,9 +164,9 @@ pub async fn scrub(
     };
     let map = customers.cluster.map();
     let names = BTreeSet::from_iter(
-        events
+        actors
             .iter()
-            .filter_map(|id| Some(map.sales.get(id)?.organiser.clone())),
+            .filter_map(|id| Some(map.actor(*id)?.organiser.clone())),
     );
     let refreshes = Vec::from_iter(names.iter().map(|name| customers.refresh(name, false)));
     for result in run_all(refreshes).await {
@@ -227,6 +230,7 @@ impl Customers {
             cluster,
             organisers,
             progress: Default::default(),
+            buyers: Default::default(),
         });
         let service: Arc<dyn CustomerService> = Arc::<Customers>::clone(&customers);
         router.set_customers(&service);
@@ -461,6 +465,7 @@ impl CustomerService for Customers {
                         .to_bytes()
                         .into())
                 }
+                NodeCall::Buyers { filters, may_be_stale } => self.read_buyers(event, filters, may_be_stale).await,
                 NodeCall::Vouchers => {
                     let read = |sale: &domain::Sale, _: u64| sale.issued_vouchers().to_bytes();
                     self.read_latest(event, read).await

@@ -3,6 +3,7 @@
 //!
 //! Each event is read at its leader. If one is unreadable the search fails, so a partial erasure never looks complete.
 
+mod consents;
 pub mod leader;
 mod owned;
 #[doc(hidden)]
@@ -74,6 +75,9 @@ pub struct Findings {
     events: BTreeMap<u64, bool>,
     /// The entries that match directly. All others were reached through these.
     matched: BTreeSet<(u64, u32)>,
+    /// The consents and tags at each organiser that has any.
+    #[doc(hidden)]
+    pub marketing: BTreeMap<String, crate::customers::marketing::Records>,
     /// Whether the requested in-house subject exists at several organisers.
     pub is_ambiguous: bool,
     /// The events in which some older names, which lack a normalised tag, were not checked.
@@ -86,6 +90,8 @@ pub struct Search {
     router: Arc<dyn Router>,
     /// The organiser of each event.
     events: BTreeMap<u64, String>,
+    /// The organisers that have an actor. A consent may outlive all of their events.
+    organisers: Vec<String>,
     partner: Option<PartnerId>,
     includes_staff: bool,
     /// Whether a partner also sees the orders that the organiser itself has sold.
@@ -111,7 +117,12 @@ impl Search {
     ) -> Search {
         let mut events = router.events_after(SaleId(0), usize::MAX);
         events.retain(|event| knows_organiser(&event.organiser));
+        let map = router.cluster().map(|cluster| cluster.map());
+        let actors = map.iter().flat_map(|map| map.organisers.values());
+        let mut organisers = Vec::from_iter(actors.map(|it| it.organiser.clone()));
+        organisers.retain(|name| knows_organiser(name));
         Search {
+            organisers,
             events: events
                 .into_iter()
                 .map(|event| (event.sale.0, event.organiser))

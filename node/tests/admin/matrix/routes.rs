@@ -103,6 +103,8 @@ impl Row for Route {
             (_, path) if path.starts_with("/v1/invoices") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/halls/") => Some("404 UNKNOWN_HALL"),
             (_, path) if path.starts_with("/v1/gift-cards") => Some("403 FORBIDDEN"),
+            (_, path) if path.starts_with("/v1/customer-tags") => Some("403 FORBIDDEN"),
+            (_, "/v1/subscribers/export") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/customers/") => Some("404 UNKNOWN_CUSTOMER"),
             (_, "/v1/mail-server" | "/v1/mail-server/test") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/bank/") => Some("403 FORBIDDEN"),
@@ -307,6 +309,10 @@ impl Route {
                 crate::admin::halls::save(node);
                 node.get("/v1/organiser-actors")["organisers"][0]["actor_id"].to_string()
             }
+            "{tag_id}" => {
+                let tag = json!({ "name": unique_number().to_string() }).to_string();
+                node.post("/v1/customer-tags?organiser=Opera", &tag)["tag_id"].to_string()
+            }
             "{customer_id}" => crate::admin::customers::add(node),
             "{booking_id}" => {
                 let text = unique_number();
@@ -330,6 +336,8 @@ impl Route {
             (_, "/v1/mail-server" | "/v1/mail-server/test") => "?organiser=Opera",
             ("GET", "/changes") => "?from=0",
             (_, path) if path.starts_with("/v1/gift-cards") => "?organiser=Opera&test_mode=true",
+            (_, path) if path.starts_with("/v1/customer-tags") => "?organiser=Opera",
+            (_, "/v1/subscribers/export") => "?organiser=Opera",
             (_, path) if path.starts_with("/v1/invoices") => "?organiser=Opera",
             (_, path) if path.starts_with("/v1/agents") => "?organiser=Opera",
             (_, "/v1/identity-provider" | "/v1/second-factor-policy") => "?organiser=Opera",
@@ -429,6 +437,10 @@ impl Route {
         let body = match (self.method, self.tail()) {
             ("GET" | "DELETE", _) => return String::new(),
             (_, "/v1/events" | "/v1/plans/convert") => return HALL.into(),
+            (_, "/v1/customer-tags" | "/v1/customer-tags/{tag_id}") => {
+                json!({ "name": unique_number().to_string() })
+            }
+            (_, "/v1/customers/{customer_id}/tags") => json!({ "add": ["Press"] }),
             (_, "/v1/customers/{customer_id}/merge") => {
                 json!({ "duplicate_id": crate::admin::customers::add(node) })
             }

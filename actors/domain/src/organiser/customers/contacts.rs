@@ -73,6 +73,11 @@ pub enum NodeCall {
         orders: Vec<OrderId>,
         replaces_receipt: bool,
     },
+    /// Returns, for each list of filters, the `Buyers` who have a ticket that any of them matches.
+    Buyers {
+        filters: Vec<Vec<super::tags::TicketFilter>>,
+        may_be_stale: bool,
+    },
     /// Returns the keys of an event's own vouchers.
     Vouchers,
     /// Returns whether any of these membership cards was used for an event.
@@ -105,7 +110,8 @@ stored!(ContactKind: 1 Order, 2 CancelledOrder, 3 AwaitedPayment, 4 Reservation,
     8 Queue, 9 Reminder);
 stored!(Viewer: partner all_orders);
 stored!(NodeCall: 1 Feed { organiser events is_quick }, 2 Read { selection viewer }, 3 Cards { selection },
-    4 Benefit { members channel hold }, 5 Invoices { orders replaces_receipt }, 180 Vouchers, 181 CardUse { cards });
+    4 Benefit { members channel hold }, 5 Invoices { orders replaces_receipt }, 105 Buyers { filters may_be_stale },
+    180 Vouchers, 181 CardUse { cards });
 stored!(Selection: 1 Numbers { numbers }, 2 Order { order }, 3 Words { text });
 
 /// A block whose contacts have yet to be decrypted.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::tags::Segment;
 use super::{CustomerId, Key, Mirror};
 use crate::ids::SaleId;
 use crate::organiser::{Organiser, Query};
@@ -22,9 +23,23 @@ pub struct Address {
 }
 
 pub enum Lookup {
-    Id { id: CustomerId },
-    Keys { keys: Vec<Key> },
-    Newest { from: CustomerId, count: u32 },
+    Id {
+        id: CustomerId,
+    },
+    Keys {
+        keys: Vec<Key>,
+    },
+    Newest {
+        from: CustomerId,
+        count: u32,
+    },
+    /// Lists and counts only the customers of a segment or, without one, the subscribed ones.
+    Filtered {
+        from: CustomerId,
+        count: u32,
+        segment: Option<Segment>,
+        only_subscribed: bool,
+    },
 }
 
 /// Returns the number of all customers, and those that were looked up, newest first.
@@ -36,7 +51,7 @@ pub struct FindCustomers {
 
 stored!(Customer: id addresses);
 stored!(Address: key is_merged contacts);
-stored!(Lookup: 1 Id { id }, 2 Keys { keys }, 3 Newest { from count });
+stored!(Lookup: 1 Id { id }, 2 Keys { keys }, 3 Newest { from count }, 4 Filtered { from count segment only_subscribed });
 stored!(FindCustomers: lookup contacts_max);
 
 impl Query for FindCustomers {
@@ -44,7 +59,24 @@ impl Query for FindCustomers {
 
     fn run(&self, organiser: &Organiser) -> Self::Output {
         let all = &organiser.customers;
+        let mut total = all.count;
         let ids: BTreeSet<CustomerId> = match &self.lookup {
+            Lookup::Filtered {
+                from,
+                count,
+                segment,
+                only_subscribed,
+            } => {
+                let mut members = all.members(segment.as_ref());
+                members.retain(|id| !*only_subscribed || all.subscriptions(*id) > 0);
+                total = members.len() as u32;
+                members
+                    .range(..=*from)
+                    .rev()
+                    .take(*count as usize)
+                    .copied()
+                    .collect()
+            }
             Lookup::Id { id } => all.has(*id).then_some(*id).into_iter().collect(),
             Lookup::Keys { keys } => keys
                 .iter()
@@ -72,7 +104,7 @@ impl Query for FindCustomers {
             id,
             addresses: all.keys_of(id).map(address).collect(),
         });
-        (all.count, found.collect())
+        (total, found.collect())
     }
 }
 

@@ -87,6 +87,22 @@ impl Notice {
         }
     }
 
+    /// Returns the request to confirm a consent to marketing, which had this wording.
+    #[doc(hidden)]
+    pub fn opt_in_section(&self, wording: &str, link: &str) -> EmailSection {
+        let language = self.phrases();
+        let (title, label) = (
+            language.text("opt_in.title"),
+            language.text("opt_in.button"),
+        );
+        let text = single_line(&language.fill("opt_in.text", &[("wording", wording)]));
+        EmailSection {
+            html: html::request(self, title, &text, label, link),
+            text: format!("{title}\n{text}\n{link}"),
+            ..EmailSection::default()
+        }
+    }
+
     /// Returns the pictures of the codes, and the attachments.
     fn files(&self) -> (Vec<Attachment>, Vec<Attachment>) {
         let file = |name: &str, content_type: &str, bytes: &[u8]| {

@@ -73,6 +73,15 @@ pub(super) fn appendix(notice: &Notice, wording: &Wording) -> String {
     )
 }
 
+/// Returns a framed row that asks the reader to follow a link.
+pub(super) fn request(notice: &Notice, title: &str, text: &str, label: &str, address: &str) -> String {
+    let content = element("h2", "margin:0 0 6px;font-size:17px", title)
+        + &element("p", "margin:0 0 12px;font-size:14px", text)
+        + &button(label, address, notice.details.languages.brand);
+    let frame = format!("padding:16px;border:{RULE};border-radius:8px");
+    row("padding-top:24px", &table(&row(&frame, &content)))
+}
+
 /// Returns the rows with the event, its tickets, the price and the terms.
 fn order(notice: &Notice, wording: &Wording) -> String {
     let (language, details) = (notice.phrases(), &notice.details);

@@ -4,6 +4,7 @@ import { get, withQuery } from "../api.js";
 import { submit } from "../ask.js";
 import { badge, callout, empty, panel } from "../components.js";
 import { customerActions, customerLabel } from "../customer-actions.js";
+import { marketingCards } from "../customer-marketing.js";
 import { bar, card, h, link, mutedText } from "../dom.js";
 import { cardTable } from "../members/cards.js";
 import { table } from "../table.js";
@@ -59,6 +60,7 @@ async function customerPage(page, id) {
       merged.length > 0 && mutedText(t("customer.merged", { addresses: merged.join(", ") })),
       page.may("personal:manage") && customerActions(page, customer),
     ),
+    marketingCards(page, customer),
     customer.memberships.length > 0 && card(t("members.cards"), cardTable(page, customer.memberships, true)),
     card(
       t("customer.history"),
@@ -71,8 +73,9 @@ async function customerPage(page, id) {
 /** @param {Page} page */
 export async function open(page) {
   if (page.parts[0]) return customerPage(page, page.parts[0]);
-  const { q, event, order_id, page: start } = page.params;
-  const found = await get(withQuery("/v1/customers", { q, event, order_id, page: start }), page.signal);
+  const { q, event, order_id, organiser, tag, subscribed, page: start } = page.params;
+  const filter = { organiser, tag, subscribed };
+  const found = await get(withQuery("/v1/customers", { q, event, order_id, ...filter, page: start }), page.signal);
   if (order_id && found.customers.length > 0) {
     location.replace(`#/customers/${found.customers[0].customer_id}`);
     return null;
@@ -88,6 +91,9 @@ export async function open(page) {
     ].slice(0, columns),
   );
   const label = t("customers.search");
+  const isFiltered = Boolean(tag || subscribed);
+  const hint = isFiltered ? t("tags.filter.none") : t(q ? "customers.none.search" : "customers.none.hint");
+  page.heading({ actions: [link(t("page.tags"), withQuery("#/tags", { organiser }), "button")] });
   return [
     filterForm(
       "#/customers",
@@ -96,14 +102,20 @@ export async function open(page) {
         submit(t("find"), ""),
       ),
     ),
+    isFiltered &&
+      bar(
+        tag && badge(tag),
+        subscribed && badge(t("consent.active"), "good"),
+        link(t("tags.filter.clear"), "#/customers"),
+      ),
     !found.is_complete && callout("warn", t("customers.incomplete")),
     card(
       found.total ? t("customers.total", { count: found.total }) : null,
       rows.length > 0
         ? table(t("page.customers"), headings.slice(0, columns), rows)
-        : empty(q ? "search" : "user", t("customers.none"), t(q ? "customers.none.search" : "customers.none.hint")),
+        : empty(q ? "search" : "user", t("customers.none"), hint),
       found.has_more && mutedText(t("customers.more")),
-      found.next_page && bar(link(t("next"), withQuery("#/customers", { page: found.next_page }), "button")),
+      found.next_page && bar(link(t("next"), withQuery("#/customers", { ...filter, page: found.next_page }), "button")),
     ),
   ];
 }

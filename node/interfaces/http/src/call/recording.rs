@@ -161,7 +161,7 @@ pub(super) fn attach_author(call: &Call) -> Result<(), Problem> {
 fn safe_id<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
     let (text, admin) = (call.param(name), &call.app.admin);
     let is_id = match name {
-        "event_id" | "group_id" | "node_id" | "index" | "card_number" | "place" => {
+        "event_id" | "group_id" | "node_id" | "index" | "card_number" | "tag_id" | "place" => {
             text.parse::<u64>().is_ok()
         }
         "booking_id" => requests::id("id", text).is_ok(),

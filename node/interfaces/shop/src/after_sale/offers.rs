@@ -8,7 +8,7 @@ use crate::plan::{Plan, plan};
 use crate::prelude::*;
 use crate::questions::{Answers, AskedTicket, Questionnaire};
 use crate::queue::{self, Gate};
-use crate::{sign_in, terms};
+use crate::{consents, sign_in, terms};
 
 /// A started payment blocks its offer for ten minutes. The limit is for each client and event.
 const PURCHASES: Limit = Limit::new("resale_purchases", 8, Duration::from_secs(3_600));
@@ -158,12 +158,15 @@ async fn form(cx: &Context, sale: &Sale, person: &Person<'_>) -> Result<Markup, 
     let plan = plan(cx, event_id).await?;
     let answers = Answers::read(cx, event_id);
     let terms = terms::for_offer(cx, event_id, ticket, &event.time_zone).await;
+    let ticked_for = consents::posted(cx).map(|it| it.organiser);
+    let opt_in = consents::checkbox(cx, sale, ticked_for.as_deref()).await;
     let legal = |page: &str| cx.url(format!("/legal/{page}?event={event_id}"));
     Ok(cx.form(cx.path(), html! {
         @if offer.is_taken && !cx.is_post() { (ui::notice(Tone::Warning, cx.explain(&Refusal::new("OFFER_TAKEN")))) }
         section.card {
             h2 { (cx.t("checkout.your_details")) }
             (person.fields(true))
+            (opt_in)
             (deal::fields(cx, sale, offer.total, 0))
         }
         (questionnaire(cx, sale, &offer.ticket_type, &answers).render(cx, |_| cx.is_post()))
@@ -225,6 +228,7 @@ async fn buy(cx: &Context, sale: &Sale, person: &Person<'_>) -> Reply {
     }
     let client = sign_in::client(cx, sale.event.event_id);
     sign_in::limit_client(cx, &PURCHASES, sale.event.event_id, 1)?;
+    contact.opt_in = consents::posted(cx);
     contact.buyer_check = sign_in::buyer_check(cx, &contact.mail);
     let holder = sale.offer.real_names.then(|| api::Holder {
         place: 1,

@@ -16,8 +16,9 @@ const LIFETIME_MS: u64 = 30 * 86_400_000;
 /// The most payments that a basket can start, including those that were refused.
 const ATTEMPTS_MAX: u32 = 12;
 
-/// The contents of a link: the first part, the others, the answers and the billing details. Release 0.3 has only the first.
-type Sealed = (Basket, Vec<Basket>, Vec<Answers>, Billing);
+/// The contents of a link: the first part, the others, the answers, the billing details and the opt-in. Release 0.3 has
+/// only the first.
+type Sealed = (Basket, Vec<Basket>, Vec<Answers>, Billing, Option<String>);
 
 /// Identifies a hold, or the holds of a season ticket.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -140,10 +141,11 @@ impl BasketId {
 
 impl Basket {
     pub fn open(cx: &Context, token: &str) -> Result<Basket, Error> {
-        let Ok((mut first, others, answers, billing)) = cx.unseal::<Sealed>(PURPOSE, token) else {
+        let Ok((mut first, others, answers, billing, opt_in)) = cx.unseal::<Sealed>(PURPOSE, token)
+        else {
             return cx.unseal(PURPOSE, token);
         };
-        first.details.billing = billing;
+        (first.details.billing, first.details.opt_in) = (billing, opt_in);
         let parts = [first].into_iter().chain(others).zip(answers);
         Basket::join(parts.map(|(part, answers)| Basket { answers, ..part })).ok_or(Error::BadLink)
     }
@@ -167,12 +169,13 @@ impl Basket {
                 email,
                 provider,
                 billing,
+                opt_in,
                 ..
             }) = typed.clone()
             {
                 (part.details.name, part.details.email, part.details.provider) =
                     (name, email, provider);
-                part.details.billing = billing;
+                (part.details.billing, part.details.opt_in) = (billing, opt_in);
             }
         }
         let mut parts = parts.into_iter();
@@ -216,7 +219,13 @@ impl Basket {
         let expires_at_ms = self.reopened_ms.max(created_ms) + LIFETIME_MS;
         let events = self.parts().count();
         let answers = Vec::from_iter(self.parts().map(|part| part.answers.for_link(events)));
-        let sealed = (self, &self.others, answers, &self.details.billing);
+        let sealed = (
+            self,
+            &self.others,
+            answers,
+            &self.details.billing,
+            &self.details.opt_in,
+        );
         cx.seal(PURPOSE, &sealed, expires_at_ms)
     }
 

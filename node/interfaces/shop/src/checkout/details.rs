@@ -21,6 +21,9 @@ pub struct Details {
     /// The fields above are a released format, so a basket's link appends this.
     #[serde(skip)]
     pub billing: Billing,
+    /// The organiser whose box for marketing is ticked. The link appends this too.
+    #[serde(skip)]
+    pub opt_in: Option<String>,
 }
 
 /// The details for an invoice. They are empty if the buyer wants none.
@@ -55,6 +58,7 @@ impl Details {
             address: text(&format!("{prefix}address"), TEXT_BYTES_MAX),
             provider: text("provider", NAME_MAX),
             holders,
+            opt_in: crate::consents::posted(cx).map(|it| it.organiser),
             billing: Billing {
                 address: text("invoice_to", TEXT_BYTES_MAX),
                 vat_number: text("vat_number", DOCUMENT_MAX),

@@ -42,6 +42,7 @@ pub async fn show(
     }
     let (form, others) = (&forms[0], overview::notices(cx, basket).await);
     let (terms, conditions) = summary::conditions(cx, basket, held).await;
+    let opt_in = crate::consents::checkbox(cx, &held.sale, basket.details.opt_in.as_deref()).await;
     let note = note(cx, basket, held).await?;
     let group = super::group::condition_notice(cx, held).await;
     let body = html! {
@@ -59,10 +60,10 @@ pub async fn show(
             div.split {
                 div.stack {
                     @if basket.others.is_empty() {
-                        (form.tickets()) (form.other_events()) (form.contact()) (form.holders()) (form.questions()) (form.delivery())
+                        (form.tickets()) (form.other_events()) (form.contact(&opt_in)) (form.holders()) (form.questions()) (form.delivery())
                     } @else {
                         @for form in &forms { (form.part()) }
-                        (form.other_events()) (form.contact())
+                        (form.other_events()) (form.contact(&opt_in))
                     }
                     (form.providers())
                 }
@@ -333,7 +334,7 @@ impl Form<'_> {
         }
     }
 
-    fn contact(&self) -> Markup {
+    fn contact(&self, opt_in: &Markup) -> Markup {
         let (cx, basket, held, problems) = (self.cx, self.basket, self.held, self.problems);
         let details = &basket.details;
         let hint = if held.sale.offer.sends_email {
@@ -352,6 +353,7 @@ impl Form<'_> {
                 (Field::new(cx, "email", cx.t("checkout.email")).kind("email").autocomplete("email").required()
                     .max(254).hint(hint).value(&email).error(problems.get("email")))
                 (self.privacy_note(held.sale.offer.contact_use.as_ref()))
+                div data-purchase=(basket.own_group(cx)) hidden[opt_in.0.is_empty()] { (opt_in) }
                 @if held.parts().any(|part| part.price.total > 0) {
                     details id="billing" open[details.billing != Default::default()] {
                         summary { (cx.t("orders.invoice.wanted")) }

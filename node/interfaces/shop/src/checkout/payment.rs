@@ -330,6 +330,7 @@ fn contact(
         mail,
         paper_to,
         invoice_to: billing.address.clone(),
+        opt_in: crate::consents::posted(cx),
         vat_number: billing.vat_number.clone(),
         answers: answers::questionnaire(cx, basket, held)
             .check(cx, |field, error| problems.add(field, error)),

@@ -208,6 +208,7 @@ async fn buyer_orders(cx: &Context, email: &str) -> Result<Markup, Error> {
             h2 { (cx.t("orders.data.title")) }
             p.muted { (cx.t("orders.data.lead")) }
             div.row {
+                a.button href=(cx.url("/orders/subscriptions")) { (ui::icon("mail")) (cx.t("consent.list.title")) }
                 a.button href=(cx.url("/orders/export")) { (ui::icon("download")) (cx.t("orders.data.export")) }
                 a.button href=(cx.url("/orders/erase")) { (cx.t("orders.data.erase")) }
             }

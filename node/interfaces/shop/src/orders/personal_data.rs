@@ -64,7 +64,7 @@ fn entry(entry: &api::PersonalEntry) -> Value {
         "purpose": entry.purpose,
         "statement": entry.statement,
         "given_at": timestamp(entry.given_at_ms),
-        "kept_until": timestamp(entry.kept_until_ms),
+        "kept_until": timestamp(entry.kept_until_ms).filter(|_| entry.kept_until_ms > 0),
         "data": texts,
     })
 }

@@ -12,6 +12,7 @@ use onsale_api::problem::Problem;
 use onsale_api::responses::{Applied, ErasedPerson, PersonalEntries};
 use onsale_api::text::id_text;
 use onsale_engine::customers::{CONTACTS_MAX, address_key};
+use onsale_engine::privacy_search::Findings;
 use onsale_engine::routing::Router as _;
 use serde_json::json;
 
@@ -82,6 +83,7 @@ impl Admin {
         keeps_codes: bool,
     ) -> Answer<CorrectedCustomer> {
         let Loaded {
+            marketing,
             organiser,
             contacts,
             ..
@@ -98,6 +100,11 @@ impl Admin {
                 "some purchases may still have the old address. Repeat the request",
             )
         };
+        // The other addresses are wrong or out of use, and the new one's owner must confirm for themselves.
+        let stale = Vec::from_iter(marketing.active().map(|it| it.key).filter(|it| *it != key));
+        if !stale.is_empty() {
+            self.withdraw_consents(&organiser, stale).await?;
+        }
         let (mut moved, mut unchanged) = (BTreeSet::new(), 0);
         for found in contacts.iter().filter(|it| it.key != key) {
             let (event, contact) = (found.event.0, &found.contact);
@@ -134,19 +141,20 @@ impl Admin {
     }
 
     pub async fn export_customer(&self, caller: &Operator, id: u128) -> Answer<PersonalEntries> {
-        self.export_contacts(caller, &self.customer_entries(caller, id).await?)
+        self.export_findings(&self.customer_entries(caller, id).await?)
             .await
     }
 
     pub async fn erase_customer(&self, caller: &Operator, id: u128) -> Answer<ErasedPerson> {
-        self.erase_contacts(caller, &self.customer_entries(caller, id).await?)
+        self.erase_findings(&self.customer_entries(caller, id).await?)
             .await
     }
 
     /// Returns the customer's contacts, and what a request for their addresses would cover at this organiser, such as
     /// the names that they gave in a waiting room.
-    async fn customer_entries(&self, caller: &Operator, id: u128) -> Answer<Vec<(u64, u32)>> {
+    async fn customer_entries(&self, caller: &Operator, id: u128) -> Answer<Findings> {
         let Loaded {
+            marketing,
             organiser,
             contacts,
             ..
@@ -159,7 +167,7 @@ impl Admin {
                 .filter_map(|it| units::email::address(&it.person.mail)),
         );
         let confined = Operator {
-            organiser: Some(organiser.into()),
+            organiser: Some(organiser.as_str().into()),
             ..caller.clone()
         };
         for address in addresses {
@@ -167,7 +175,9 @@ impl Admin {
             let found = self.find_entries(&confined, &query).await?;
             entries.extend(found.entries().map(|it| (it.event_id, it.number)));
         }
-        Ok(entries.into_iter().collect())
+        let mut findings = self.find_contacts(caller, &Vec::from_iter(entries)).await?;
+        findings.marketing.insert(organiser, marketing);
+        Ok(findings)
     }
 
     /// Fails if any contact may be missing, so that a partial result never looks complete.

@@ -40,14 +40,18 @@ impl Admin {
             Problem::bad_request("page: must be the next_page of an earlier response")
         })?;
         let mut organisers = events_by_organiser(&self.map());
+        // A subscriber may outlive all of the organiser's events.
+        for name in self.organisers_visible_to(caller) {
+            organisers.entry(name).or_default();
+        }
         organisers.retain(|name, events| {
             events.retain(|event| query.event.is_none_or(|it| it == event.0));
             caller.can_access(name)
                 && query.organiser.as_ref().is_none_or(|it| it == name)
-                && !events.is_empty()
+                && (query.event.is_none() || !events.is_empty())
         });
         let searches = Vec::from_iter(organisers.iter().map(|(name, events)| {
-            self.matching_customers(name, events, selection.as_ref(), from, viewer)
+            self.matching_customers(name, events, selection.as_ref(), &query, from, viewer)
                 .boxed()
         }));
         let results = run_all(searches).await;
@@ -70,11 +74,21 @@ impl Admin {
         for (name, customers) in page {
             let (contacts, read) = client.contacts(name, &customers, viewer).await;
             is_complete &= read.is_ok();
+            let marketing = self.visible_consents(caller, name, &customers).await?;
+            if marketing
+                .active()
+                .any(|it| contacts.iter().all(|found| found.key != it.key))
+            {
+                client
+                    .audit_consents(name, DisclosureKind::List)
+                    .await
+                    .map_err(unavailable)?;
+            }
             events.extend(contacts.iter().map(|it| it.event));
             rows.extend(
                 customers
                     .iter()
-                    .filter_map(|it| Some((it.id, summary(name, it, &contacts)?))),
+                    .filter_map(|it| Some((it.id, summary(name, it, &contacts, &marketing)?))),
             );
         }
         self.audit_contacts(events, DisclosureKind::List).await?;
@@ -95,6 +109,7 @@ impl Admin {
         organiser: &str,
         events: &[SaleId],
         selection: Option<&Selection>,
+        query: &CustomerQuery,
         from: u64,
         viewer: Option<Viewer>,
     ) -> Answer<Matches> {
@@ -104,6 +119,29 @@ impl Admin {
             from,
             count: PAGE_SIZE as u32 + 1,
         };
+        if query.tag.is_some() || query.subscribed {
+            let mut tags = BTreeMap::new();
+            if let Some(name) = &query.tag {
+                tags = self.tags_named(organiser, name).await?;
+            }
+            if viewer.is_some() || (query.tag.is_some() && tags.is_empty()) {
+                return Ok(Matches {
+                    total: 0,
+                    customers: Vec::new(),
+                    is_complete,
+                });
+            }
+            let (mut segments, read) = client
+                .segments(organiser, &tags, None, query.page.is_some())
+                .await;
+            is_complete &= read.is_ok();
+            lookup = Lookup::Filtered {
+                from,
+                count: PAGE_SIZE as u32 + 1,
+                segment: segments.pop(),
+                only_subscribed: query.subscribed,
+            };
+        }
         let mut exact = BTreeSet::new();
         if let Some(selection) = selection {
             let mut events = events;
@@ -150,6 +188,11 @@ impl Admin {
 fn selection_of(query: &CustomerQuery) -> Result<Option<Selection>, Problem> {
     let text = query.q.trim().to_owned();
     requests::validate_text("q", &text, false)?;
+    if (query.tag.is_some() || query.subscribed) && (!text.is_empty() || query.order_id.is_some()) {
+        return Err(Problem::bad_request(
+            "tag and subscribed cannot be combined with q or order_id",
+        ));
+    }
     match (&query.order_id, query.event) {
         (None, None) => Ok((!text.is_empty()).then_some(Selection::Words { text })),
         (Some(id), Some(_)) if text.is_empty() => Ok(Some(Selection::Order {

@@ -11,6 +11,7 @@ mod destination;
 mod invoices;
 mod mail_servers;
 mod metrics;
+mod opt_in;
 mod priority;
 mod queue;
 mod session;

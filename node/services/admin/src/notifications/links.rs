@@ -72,6 +72,19 @@ impl OwnShop {
         Some(format!("{origin}{}", path?))
     }
 
+    /// Returns the origin that now serves the buyers of a stored one.
+    pub(crate) fn origin(
+        &self,
+        router: &ClusterRouter,
+        stored: &str,
+        partner: PartnerId,
+        organiser: &str,
+    ) -> Option<String> {
+        let (map, announced) = (router.map()?, router.shops()?.of(partner, organiser));
+        let own_url = (self.partner(&map) == Some(partner.0)).then_some(self.url.as_str());
+        Some(current_origin(stored, own_url, &announced).to_owned())
+    }
+
     fn partner(&self, map: &Map) -> Option<u32> {
         match onsale_auth::key::parse(&self.api_key) {
             Some(key) => Some(map.keys.get(key.key_id)?.partner),

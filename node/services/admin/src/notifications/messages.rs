@@ -255,6 +255,13 @@ impl Draft {
         (contact.tags.invoice_to != 0).then_some((order, *partner, self.entry.at_ms))
     }
 
+    /// Returns the order, if the message confirms a purchase to its buyer.
+    pub(super) fn confirmed_order(&self) -> Option<OrderId> {
+        let is_purchase =
+            matches!(&self.subject, Subject::Notice(facts, ..) if facts.occasion.is_checkout());
+        self.order.filter(|_| is_purchase)
+    }
+
     /// Returns the order that the message is about, even if it goes to the recipient of a gift.
     pub fn order(&self) -> Option<OrderId> {
         self.order

@@ -13,6 +13,7 @@ use cluster::node::Indexes;
 use domain::Feature;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, OrderId, PartnerId};
+use domain::organiser::customers::consents::Reach;
 use domain::vault::{DisclosureKind, Envelope, Purpose};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::operation::{Answer, Operator};
@@ -145,9 +146,8 @@ impl Admin {
         caller: &Operator,
         query: SubjectQuery,
     ) -> Answer<responses::PersonalEntries> {
-        let findings = self.find_person(caller, &query).await?;
-        self.run_commands(findings.audit_commands()).await?;
-        Ok(view(&findings, Person::clone))
+        self.export_findings(&self.find_person(caller, &query).await?)
+            .await
     }
 
     pub async fn erase_subject(
@@ -180,27 +180,19 @@ impl Admin {
         self.erase_findings(&findings).await
     }
 
-    /// Exports these contacts, given by event and entry number, and the entries that they own.
-    pub(crate) async fn export_contacts(
+    pub(crate) async fn export_findings(
         &self,
-        caller: &Operator,
-        contacts: &[(u64, u32)],
+        findings: &Findings,
     ) -> Answer<responses::PersonalEntries> {
-        let findings = self.find_contacts(caller, contacts).await?;
         self.run_commands(findings.audit_commands()).await?;
-        Ok(view(&findings, Person::clone))
-    }
-
-    /// Erases what `export_contacts` returns.
-    pub(crate) async fn erase_contacts(
-        &self,
-        caller: &Operator,
-        contacts: &[(u64, u32)],
-    ) -> Answer<responses::ErasedPerson> {
-        self.erase_findings(&self.find_contacts(caller, contacts).await?)
+        findings
+            .audit_marketing(&**self.router())
             .await
+            .map_err(problem)?;
+        Ok(view(findings, Person::clone))
     }
 
+    /// Finds these contacts, given by event and entry number, and the entries that they own.
     pub(crate) async fn find_contacts(
         &self,
         caller: &Operator,
@@ -230,7 +222,10 @@ impl Admin {
         Search::new(router, knows_organiser, partner, until)
     }
 
-    async fn erase_findings(&self, findings: &Findings) -> Answer<responses::ErasedPerson> {
+    pub(crate) async fn erase_findings(
+        &self,
+        findings: &Findings,
+    ) -> Answer<responses::ErasedPerson> {
         let router = &**self.router();
         let invoices_kept_until = findings.keep_invoices(router).await.map_err(problem)?;
         // Some events may already have erased their part, so any later failure has an unknown outcome.
@@ -238,6 +233,10 @@ impl Admin {
             Problem::unknown_outcome()
                 .with_explanation("the erasure may be incomplete. Repeat the request")
         };
+        let consents = findings
+            .erase_consents(router)
+            .await
+            .map_err(|_| unknown())?;
         let mut applied = Vec::new();
         for round in findings.erasures(router) {
             applied.extend(self.run_commands(round).await.map_err(|_| unknown())?);
@@ -252,7 +251,7 @@ impl Admin {
             .await
             .map_err(|_| unknown())?;
         let erased = responses::Erased {
-            erased: findings.entries().len() as u32,
+            erased: findings.entries().len() as u32 + consents,
             erasure: self.scrub_report(&indexes),
         };
         Ok(responses::ErasedPerson {
@@ -305,13 +304,19 @@ impl Admin {
     ) -> Answer<Findings> {
         self.require_feature(Feature::PersonalData)?;
         let search = self.personal_search(|it| caller.can_access(it), query.partner());
-        let findings = match query.criterion()? {
+        let criterion = query.criterion()?;
+        let findings = match &criterion {
             Criterion::Text(Field::Mail, mail) if self.has_feature(Feature::ContactCorrections) => {
-                search.find_owned(&mail, true).await
+                search.find_owned(mail, true).await
             }
-            criterion => search.find(&criterion).await,
+            criterion => search.find(criterion).await,
         };
-        Ok(findings.map_err(problem)?)
+        let mut findings = findings.map_err(problem)?;
+        search
+            .add_marketing(&criterion, Reach::Always, &mut findings)
+            .await
+            .map_err(problem)?;
+        Ok(findings)
     }
 
     /// Runs each command on its event. Returns each event's ID with the log index of its command.
@@ -370,8 +375,47 @@ fn view(findings: &Findings, show: fn(&Person) -> Person) -> responses::Personal
             texts: show(&entry.person).non_empty_fields(),
         }
     });
+    let mut entries = Vec::from_iter(entries);
+    for (organiser, records) in &findings.marketing {
+        entries.extend(records.consents.iter().map(|it| responses::PersonalEntry {
+            event_id: it.consent.source.event.0,
+            partner_id: it.consent.source.partner.0,
+            statement: it.wording().into(),
+            given_at: time_text(it.consent.source.at_ms),
+            order_id: Some(id_text(it.consent.source.order.0)),
+            ..marketing_entry(it.texts(organiser, show))
+        }));
+        for tag in &records.tags {
+            // A tag is masked like a note.
+            let tag = show(&Person {
+                note: tag.clone(),
+                ..Person::default()
+            })
+            .note;
+            entries.push(marketing_entry(vec![
+                ("organiser".into(), organiser.clone()),
+                ("tag".into(), tag),
+            ]));
+        }
+    }
     responses::PersonalEntries {
-        entries: entries.collect(),
+        entries,
         incomplete_events: findings.incomplete.iter().copied().collect(),
+    }
+}
+
+/// Describes a consent or a tag. It is in no event's vault, so it has no ID and no retention period.
+fn marketing_entry(texts: Vec<(String, String)>) -> responses::PersonalEntry {
+    responses::PersonalEntry {
+        entry: String::new(),
+        event_id: 0,
+        partner_id: 0,
+        purpose: "marketing".into(),
+        statement: String::new(),
+        given_at: String::new(),
+        kept_until: String::new(),
+        order_id: None,
+        place: None,
+        texts: texts.into_iter().collect(),
     }
 }

@@ -25,11 +25,13 @@ pub struct Person {
     /// The shop's page that notifications link to.
     pub order_url: String,
     pub vat_number: String,
-    /// The reason that staff gave for a refund. It has an envelope of its own.
+    /// The reason that staff gave for a refund. It has an envelope of its own. A contact keeps its opt-in here.
     pub note: String,
 }
 
 const STARS: &str = "***";
+/// Precedes each part of an opt-in in `note`, because the released `Person` cannot grow. No typed text contains it.
+const OPT_IN: char = '\u{1e}';
 /// The number of fields that exist at log level 2. A log level is a version of the replicated log's format.
 const LEVEL_2_FIELDS: usize = 8;
 const URL_BYTES_MAX: usize = 1_000;
@@ -73,6 +75,18 @@ impl Person {
             note,
             ..Person::default()
         }
+    }
+
+    /// Returns the `note` of a buyer who has ticked the box for an organiser's marketing.
+    #[doc(hidden)]
+    pub fn opt_in_note(organiser: &str, wording: &str) -> String {
+        format!("{OPT_IN}{organiser}{OPT_IN}{wording}")
+    }
+
+    /// Returns the organiser and the wording of a ticked box.
+    #[doc(hidden)]
+    pub fn opt_in(&self) -> Option<(&str, &str)> {
+        self.note.strip_prefix(OPT_IN)?.rsplit_once(OPT_IN)
     }
 
     /// Returns the lowest log level at which all nodes can read these fields.
@@ -125,7 +139,10 @@ impl Person {
         self.fields()
             .into_iter()
             .filter(|(_, text)| !text.is_empty())
-            .map(|(name, text)| (name.into(), text.clone()))
+            .map(|(name, text)| match (name, self.opt_in()) {
+                ("note", Some((_, wording))) => ("opt_in".to_owned(), wording.to_owned()),
+                _ => (name.to_owned(), text.clone()),
+            })
             .collect()
     }
 
@@ -164,7 +181,10 @@ impl Person {
             document: mask(&self.document, 0, 0),
             order_url: mask(&self.order_url, 0, 0),
             vat_number: mask(&self.vat_number, 0, 0),
-            note: mask(&self.note, 0, 0),
+            note: self.opt_in().map_or_else(
+                || mask(&self.note, 0, 0),
+                |_| Person::opt_in_note("", STARS),
+            ),
         }
     }
 

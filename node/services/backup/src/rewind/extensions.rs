@@ -104,7 +104,7 @@ pub fn keep_closed_sections(base: &mut ActorState, last: &Extensions) {
     }
 }
 
-/// Gives an organiser its later vault, which has the customers of the invoices that are kept.
+/// Gives an organiser its later vault, which has the people of the invoices and consents that are kept.
 pub fn keep_later_vault(base: &mut ActorState, last: &Sale) {
     let mut vault = last.actor_state().sale.vault;
     for entry in vault.iter_mut().flat_map(|it| &mut it.kept).flatten() {
@@ -130,8 +130,8 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
         // Undone. The events restate their use of shared codes once their orders are reinstated.
         offers,
         series,
-        // Kept, so that IDs stay, erased keys do not return, and a separated address does not regain access. The feed
-        // then matches the contacts to the restored events.
+        // Kept, so that IDs stay, erased keys and withdrawn consents do not return, and a separated address does not
+        // regain access. Tags are kept with them. The feed then matches the contacts to the restored events.
         customers,
         // Kept, because buyers have them.
         invoices,

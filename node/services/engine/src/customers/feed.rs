@@ -53,12 +53,12 @@ struct Fed {
 
 /// While these counters stay the same, so do an event's contacts.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-struct Head {
+pub(super) struct Head {
     envelopes: u32,
     live: u32,
     erased: u32,
     revision: u64,
-    archived: Option<Mirror>,
+    pub archived: Option<Mirror>,
 }
 
 impl Progress {
@@ -289,7 +289,7 @@ impl Customers {
     }
 }
 
-async fn read_head(replica: &SaleHandle) -> Result<Head, FailureReason> {
+pub(super) async fn read_head(replica: &SaleHandle) -> Result<Head, FailureReason> {
     let live = |sale: &Sale, _| Head {
         envelopes: sale.vault().total_stored(),
         live: sale.vault().live_count(),

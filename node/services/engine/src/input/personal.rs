@@ -14,6 +14,8 @@ use proto::channel::v1::{
 
 use super::{CommandBuffers, ToRecord, Violations};
 
+const WORDING_BYTES_MAX: usize = 1_000;
+
 /// A request that may contain personal data.
 pub trait HasPersonalData: ToRecord {
     /// Reads the person, and adds each invalid field to `violations`.
@@ -105,11 +107,25 @@ impl Violations {
             order_url,
             vat_number,
             buyer_check: _,
+            opt_in,
             answers,
         } = contact;
         if !answers.is_empty() {
             let reason = "are accepted only with a payment. Send them with SetAnswers";
             self.add(&format!("{field}.answers"), reason);
+        }
+        let mut note = String::new();
+        if let Some(pb::OptIn { organiser, wording }) = opt_in {
+            let is_line = |text: &str| {
+                text.len() <= WORDING_BYTES_MAX && !text.contains(units::text::is_forbidden)
+            };
+            if wording.trim().is_empty() || !is_line(wording) || !is_line(organiser) {
+                let reason = format!(
+                    "must have a wording of one line, and texts of at most {WORDING_BYTES_MAX} bytes"
+                );
+                self.add(&format!("{field}.opt_in"), reason);
+            }
+            note = Person::opt_in_note(organiser, wording);
         }
         let joined = |address: &str| address.lines().collect::<Vec<_>>().join(", ");
         let mut line = |name: &str, text: &str| self.text_line(&format!("{field}.{name}"), text);
@@ -124,7 +140,7 @@ impl Violations {
             document: String::new(),
             order_url: order_url.trim().into(),
             vat_number: line("vat_number", vat_number),
-            note: String::new(),
+            note,
         }
     }
 

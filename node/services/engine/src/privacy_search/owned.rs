@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use cluster::node::Indexes;
+use domain::ids::SaleId;
 use domain::vault::Origin;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::privacy::{Criterion, Field, Person};
@@ -144,12 +145,17 @@ impl Findings {
         router: &dyn Router,
         indexes: &mut Indexes,
     ) -> Result<(), SearchFailure> {
-        let events = Vec::from_iter(
+        let mut actors = Vec::from_iter(
             self.events
                 .iter()
                 .filter_map(|(id, has_data)| has_data.then_some(*id)),
         );
-        customers::scrub(router, events, indexes)
+        actors.extend(
+            self.marketing
+                .keys()
+                .map(|name| SaleId::of_organiser(name, 0).0),
+        );
+        customers::scrub(router, actors, indexes)
             .await
             .map_err(|it| SearchFailure::Unread(it.0))
     }

@@ -187,7 +187,7 @@ impl Destination {
                         .map(|it| invoices::attach(&context.resources, it)),
                 );
             }
-            let result = self.send(&event, draft, &sections, job.previous, render_permit);
+            let result = self.send(&event, draft, sections, job.previous, render_permit);
             drop(connection);
             let _abandoned = sender.send(result);
         };
@@ -223,7 +223,7 @@ impl Destination {
         &self,
         event: &EventState,
         mut draft: Draft,
-        sections: &[EmailSection],
+        mut sections: Vec<EmailSection>,
         previous: u32,
         render_permit: Option<OwnedSemaphorePermit>,
     ) -> Result<AttemptResult, DeliveryError> {
@@ -249,9 +249,12 @@ impl Destination {
             let is_sms = self.config.carries == PayloadKind::Sms;
             basket::describe(notice, basket, &event.router, is_sms);
         }
+        if let (Some(notice), PayloadKind::Mail) = (&message.notice, self.config.carries) {
+            sections.extend(super::opt_in::section(&event.router, event.sale.id(), &draft, notice));
+        }
         let receipt = self
             .adapter
-            .deliver_with(&message, sections)
+            .deliver_with(&message, &sections)
             .map_err(|mut error| {
                 let cause = cause_of(&mut error);
                 *cause = without_addresses(&draft.to.redact(cause));

@@ -211,6 +211,11 @@ impl Occasion {
             Occasion::Confirmation | Occasion::Issued(Season | Exchange | Resale)
         )
     }
+
+    /// Returns whether the buyer has entered their details for this purchase. An exchange inherits them.
+    pub fn is_checkout(&self) -> bool {
+        self.is_purchase() && !matches!(self, Occasion::Issued(IssueReason::Exchange))
+    }
 }
 
 /// Returns `None` unless one of the tickets is a valid pass with a cancelled day.

@@ -1,0 +1,14 @@
+//! `ChangeTags`: saves or deletes one of an organiser's tags, or changes those of a customer.
+
+use std::sync::Arc;
+
+use super::service::{SeatsResult, no_seats};
+use crate::organiser::customers::tags::TagChange;
+use crate::sale::Sale;
+
+impl Sale {
+    pub(super) fn change_tags(&mut self, change: &TagChange) -> SeatsResult {
+        Arc::make_mut(&mut self.organiser_mut()?.customers).change_tags(change)?;
+        no_seats()
+    }
+}

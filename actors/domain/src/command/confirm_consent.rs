@@ -1,0 +1,39 @@
+//! `ConfirmConsent`: records a consent to marketing that an address's owner has confirmed. An active one stays as it is.
+
+use std::sync::Arc;
+
+use super::service::{SeatsResult, no_seats};
+use crate::organiser::customers::Key;
+use crate::organiser::customers::consents::Source;
+use crate::sale::Sale;
+use crate::vault::{Envelope, Origin};
+
+impl Sale {
+    pub(super) fn confirm_consent(
+        &mut self,
+        key: Key,
+        source: Source,
+        envelope: &Arc<Envelope>,
+    ) -> SeatsResult {
+        self.vault.check_new(envelope)?;
+        let customers = &self.organiser_mut()?.customers;
+        if customers.is_subscribed(key) {
+            return no_seats();
+        }
+        customers.check_request(key, source)?;
+
+        let (origin, now_ms) = (
+            Origin::Order {
+                order: source.order,
+            },
+            self.now_ms,
+        );
+        let number =
+            self.store_envelope((source.partner, false), origin, envelope, None, Vec::new());
+        let customers = Arc::make_mut(&mut self.organiser_mut()?.customers);
+        for old in customers.confirm(key, source, number, now_ms) {
+            self.vault.remove(old);
+        }
+        no_seats()
+    }
+}

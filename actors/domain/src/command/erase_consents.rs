@@ -1,0 +1,18 @@
+//! `EraseConsents`: erases the active and withdrawn consents of some addresses, and makes every node scrub its files.
+
+use std::sync::Arc;
+
+use super::service::{SeatsResult, no_seats};
+use crate::organiser::customers::Key;
+use crate::sale::Sale;
+
+impl Sale {
+    pub(super) fn erase_consents(&mut self, keys: &[Key]) -> SeatsResult {
+        let customers = Arc::make_mut(&mut self.organiser_mut()?.customers);
+        let envelopes = Vec::from_iter(keys.iter().flat_map(|key| customers.erase_consents(*key)));
+        let erased = self.vault.erase(&envelopes);
+        let header = self.vault.header_mut();
+        header.erased = header.erased.saturating_add(erased);
+        no_seats()
+    }
+}

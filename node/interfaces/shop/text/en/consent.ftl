@@ -1,0 +1,13 @@
+shop-consent-wording = Send me news and offers from { $organiser } by email. I can unsubscribe at any time.
+shop-consent-hint = Optional. You confirm it at the end of the email with your tickets.
+shop-consent-confirm-title = Confirm your subscription
+shop-consent-confirm-text = { $organiser } will send you news and offers only if you confirm.
+shop-consent-confirm-button = Confirm subscription
+shop-consent-active-title = You are subscribed
+shop-consent-active-text = You will receive news and offers from { $organiser }. Each email has a link to unsubscribe.
+shop-consent-withdraw-title = Unsubscribe
+shop-consent-withdraw-text = Do you want to stop receiving news and offers from { $organiser }?
+shop-consent-ended-title = You are unsubscribed
+shop-consent-ended-text = { $organiser } no longer sends you news and offers. You still receive emails about your orders. To subscribe again, tick the box with your next order.
+shop-consent-list-title = Email subscriptions
+shop-consent-list-none = You are not subscribed to any organiser's news and offers.

@@ -1,0 +1,13 @@
+shop-consent-wording = 我同意通过电子邮件接收{ $organiser }的资讯和优惠，并可随时退订。
+shop-consent-hint = 可选。请在门票邮件的末尾确认。
+shop-consent-confirm-title = 确认订阅
+shop-consent-confirm-text = 只有在您确认后，{ $organiser }才会向您发送资讯和优惠。
+shop-consent-confirm-button = 确认订阅
+shop-consent-active-title = 订阅成功
+shop-consent-active-text = 您将收到{ $organiser }的资讯和优惠。每封邮件都附有退订链接。
+shop-consent-withdraw-title = 退订
+shop-consent-withdraw-text = 是否不再接收{ $organiser }的资讯和优惠？
+shop-consent-ended-title = 您已退订
+shop-consent-ended-text = { $organiser }不会再向您发送资讯和优惠。您仍会收到与订单有关的邮件。如需重新订阅，请在下次下单时勾选。
+shop-consent-list-title = 邮件订阅
+shop-consent-list-none = 您没有订阅任何主办方的资讯和优惠。

@@ -1,0 +1,252 @@
+//! Lists, saves and assigns the tags of an organiser's customers. An outside point of sale sees none.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use domain::command::Service;
+use domain::ids::{IdempotencyKey, SaleId};
+use domain::organiser::customers::CHANGED;
+use domain::organiser::customers::tags::{
+    CountCustomers, ListTags, RULES_MAX, Rule, TAGS_MAX, Tag, TagChange, TagId, TicketFilter,
+};
+use domain::rejection::Rejection;
+use onsale_api::marketing::{
+    AssignTags, CustomerTag, SaveTag, SavedTag, TagList, TagRule, TagSummary, parse_tag,
+};
+use onsale_api::operation::{Answer, Operator, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests::validate_text;
+use onsale_api::responses::Applied;
+use units::message;
+use units::text::fold;
+
+use super::{Loaded, unknown};
+use crate::Admin;
+
+#[doc(hidden)]
+impl Admin {
+    pub async fn list_tags(&self, caller: &Operator, organiser: &str) -> Answer<TagList> {
+        let client = self.customer_client()?;
+        let mut list = TagList {
+            is_complete: true,
+            ..TagList::default()
+        };
+        if self.customer_viewer(caller).is_some() {
+            return Ok(list);
+        }
+        let refreshed = client.refresh(organiser, true).await;
+        let tags = self.query_organiser(organiser, &ListTags).await?;
+        let (segments, read) = client.segments(organiser, &tags, None, false).await;
+        list.is_complete = refreshed.and(read).is_ok();
+        (list.customers, list.subscribers) = self
+            .query_organiser(organiser, &CountCustomers { segment: None })
+            .await?;
+        for ((tag_id, tag), segment) in tags.into_iter().zip(segments) {
+            let query = CountCustomers {
+                segment: Some(segment),
+            };
+            let (customers, subscribers) = self.query_organiser(organiser, &query).await?;
+            let (name, rules) = (tag.name.clone(), tag.rules.iter().map(rule_view).collect());
+            list.tags.push(TagSummary {
+                tag_id,
+                name,
+                rules,
+                customers,
+                subscribers,
+            });
+        }
+        list.tags.sort_by_cached_key(|it| fold(&it.name));
+        Ok(list)
+    }
+
+    /// Replaces a tag's name and rules. Without an ID, it creates a tag.
+    pub async fn save_tag(
+        &self,
+        organiser: &str,
+        key: IdempotencyKey,
+        id: Option<TagId>,
+        request: SaveTag,
+    ) -> Answer<SavedTag> {
+        let (mut tag, mut old) = (parse_tag(&request.name)?, Arc::<Tag>::default());
+        if let Some(id) = id {
+            let mut tags = self.query_organiser(organiser, &ListTags).await?;
+            old = tags
+                .remove(&id)
+                .ok_or_else(|| Problem::new(Reason::UnknownPath, message!("tag.unknown")))?;
+        }
+        if request.rules.len() > RULES_MAX {
+            return Err(Problem::bad_request(message!("tag.rules", RULES_MAX)).into());
+        }
+        for rule in &request.rules {
+            let rule = parse_rule(rule)?;
+            // A stored rule may outlive its event.
+            if !old.rules.contains(&rule) && !self.has_events_of(organiser, &rule) {
+                return Err(Problem::bad_request(message!("tag.event")).into());
+            }
+            tag.rules.push(rule);
+        }
+        let taken = Problem::bad_request(message!("tag.taken"));
+        self.change_tags(organiser, key, TagChange::Save { id, tag }, taken)
+            .await?;
+        Ok(SavedTag {
+            tag_id: self.marketing_tag(organiser, &request.name).await?,
+        })
+    }
+
+    fn has_events_of(&self, organiser: &str, rule: &Rule) -> bool {
+        let map = self.map();
+        let mut own = map.sales.values().filter(|it| it.organiser == organiser);
+        (rule.event.is_none() && rule.series.is_none())
+            || own.any(|it| rule.covers(SaleId(it.sale_id), map.series_of(it.sale_id)))
+    }
+
+    pub async fn delete_tag(
+        &self,
+        organiser: &str,
+        key: IdempotencyKey,
+        id: TagId,
+    ) -> Answer<Applied> {
+        let change = Box::new(TagChange::Delete { id });
+        self.run_for_organiser(organiser, key, Service::ChangeTags { change })
+            .await
+    }
+
+    pub async fn assign_tags(
+        &self,
+        caller: &Operator,
+        key: IdempotencyKey,
+        id: u128,
+        request: AssignTags,
+    ) -> Answer<Applied> {
+        let (organiser, customer) = self.split_customer_id(caller, id)?;
+        let (add, remove) = (parse_tags(&request.add)?, parse_tags(&request.remove)?);
+        self.change_tags(
+            &organiser,
+            key,
+            TagChange::Assign {
+                customer,
+                add,
+                remove,
+            },
+            unknown(),
+        )
+        .await
+    }
+
+    /// Fails with `conflict` if the change does not fit the organiser's current tags or customers.
+    async fn change_tags(
+        &self,
+        organiser: &str,
+        key: IdempotencyKey,
+        change: TagChange,
+        conflict: Problem,
+    ) -> Answer<Applied> {
+        let command = Service::ChangeTags {
+            change: Box::new(change),
+        };
+        let result = self.run_for_organiser(organiser, key, command).await;
+        let is = |problem: &Problem, rejection: Rejection| {
+            problem.reason == Problem::rejected(rejection).reason
+        };
+        match result {
+            Err(Refusal::Problem(it)) if is(&it, CHANGED) => Err(conflict.into()),
+            Err(Refusal::Problem(it))
+                if is(
+                    &it,
+                    Rejection::TooMuchToKeep {
+                        max: TAGS_MAX as u32,
+                    },
+                ) =>
+            {
+                Err(too_many().into())
+            }
+            result => result,
+        }
+    }
+
+    /// Returns at most one tag.
+    pub(super) async fn tags_named(
+        &self,
+        organiser: &str,
+        name: &str,
+    ) -> Answer<BTreeMap<TagId, Arc<Tag>>> {
+        let (mut tags, folded) = (
+            self.query_organiser(organiser, &ListTags).await?,
+            fold(name),
+        );
+        tags.retain(|_, tag| tag.folded == folded);
+        Ok(tags)
+    }
+
+    pub(crate) async fn marketing_tag(&self, organiser: &str, name: &str) -> Answer<TagId> {
+        let id = self.tags_named(organiser, name).await?.into_keys().next();
+        Ok(id.ok_or_else(|| Problem::bad_request(message!("tag.unknown")))?)
+    }
+
+    /// Returns a customer's tags, and whether all events were read.
+    pub(super) async fn tags_of(&self, loaded: &Loaded) -> Answer<(Vec<CustomerTag>, bool)> {
+        let tags = self.query_organiser(&loaded.organiser, &ListTags).await?;
+        let contacts = Vec::from_iter(
+            loaded
+                .customer
+                .addresses
+                .iter()
+                .flat_map(|it| &it.contacts)
+                .copied(),
+        );
+        let (client, events) = (
+            self.customer_client()?,
+            BTreeSet::from_iter(contacts.iter().map(|it| it.0)),
+        );
+        let (segments, read) = client
+            .segments(&loaded.organiser, &tags, Some(&events), false)
+            .await;
+        let all = tags
+            .values()
+            .zip(segments)
+            .map(|(tag, segment)| CustomerTag {
+                name: tag.name.clone(),
+                by_staff: loaded.marketing.tags.contains(&tag.name),
+                by_rule: contacts.iter().any(|it| segment.has_buyer(*it)),
+            });
+        let own = Vec::from_iter(all.filter(|it| it.by_staff || it.by_rule));
+        Ok((own, read.is_ok()))
+    }
+}
+
+fn too_many() -> Problem {
+    Problem::bad_request(message!("tag.limit", TAGS_MAX))
+}
+
+fn parse_tags(names: &[String]) -> Result<Vec<Tag>, Problem> {
+    if names.len() > TAGS_MAX {
+        return Err(too_many());
+    }
+    names.iter().map(|name| parse_tag(name)).collect()
+}
+
+fn parse_rule(rule: &TagRule) -> Result<Rule, Problem> {
+    let (product, ticket_type) = (
+        rule.product.trim().to_owned(),
+        rule.ticket_type.trim().to_owned(),
+    );
+    validate_text("product", &product, false)?;
+    validate_text("ticket_type", &ticket_type, false)?;
+    Ok(Rule {
+        event: rule.event_id.map(SaleId),
+        series: rule.series_id,
+        ticket: TicketFilter {
+            product,
+            ticket_type,
+        },
+    })
+}
+
+fn rule_view(rule: &Rule) -> TagRule {
+    TagRule {
+        event_id: rule.event.map(|it| it.0),
+        series_id: rule.series,
+        product: rule.ticket.product.clone(),
+        ticket_type: rule.ticket.ticket_type.clone(),
+    }
+}

@@ -1,0 +1,36 @@
+//! Asks a buyer who has ticked the box for marketing to confirm it, in the email with their tickets.
+//!
+//! The request is added only on delivery, so staff cannot reach its link through a preview.
+
+use domain::Feature;
+use domain::ids::SaleId;
+use onsale_engine::customers::address_key;
+use onsale_engine::customers::marketing::{confirmation_token, origin_of};
+use onsale_engine::routing::{ClusterRouter, Router as _};
+use post::{EmailSection, Notice};
+
+use crate::notifications::messages::Draft;
+
+pub fn section(
+    router: &ClusterRouter,
+    event: SaleId,
+    draft: &Draft,
+    notice: &Notice,
+) -> Option<EmailSection> {
+    let ((organiser, wording), order) = (draft.to.opt_in()?, draft.confirmed_order()?);
+    let url = &draft.to.order_url;
+    if url.is_empty()
+        || router.event(event)?.organiser != organiser
+        || !Feature::Customers.is_active_at(router.log_level())
+    {
+        return None;
+    }
+    let master = router.master_file().open().ok()?;
+    let token = confirmation_token(
+        &master,
+        event,
+        order,
+        address_key(&master, organiser, &draft.to.mail)?,
+    );
+    Some(notice.opt_in_section(wording, &format!("{}/subscribe/{token}", origin_of(url))))
+}
