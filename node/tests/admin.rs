@@ -25,6 +25,7 @@ mod hall_move;
 mod halls;
 mod imports;
 mod mail_server;
+mod mailings;
 pub mod matrix;
 mod members;
 mod moves;

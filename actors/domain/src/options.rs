@@ -12,6 +12,8 @@ pub struct EventOptions {
     pub waitlist_reserve_ms: Option<u64>,
     /// Season tickets show one code for all events. A scanner that checks only signatures cannot read it.
     pub shows_season_code: bool,
+    /// How long before their start the holders of tickets get a reminder.
+    pub reminder_ms: Option<u64>,
 }
 
 stored!(EventOptions:
@@ -19,11 +21,15 @@ stored!(EventOptions:
     waitlist_reserve_ms
     questions
     shows_season_code
+    reminder_ms
 );
 
 impl EventOptions {
     pub(crate) fn is_valid(&self) -> bool {
         questions::are_valid(&self.questions)
+            && self
+                .reminder_ms
+                .is_none_or(|it| (1..=crate::organiser::mailings::REMINDER_MS_MAX).contains(&it))
             && self
                 .waitlist_reserve_ms
                 .is_none_or(|it| (1..=crate::waitlist::RESERVE_MS_MAX).contains(&it))

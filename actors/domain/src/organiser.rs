@@ -20,6 +20,7 @@ pub mod bank;
 pub mod customers;
 pub mod halls;
 pub mod invoices;
+pub mod mailings;
 pub mod mappings;
 pub mod offers;
 pub mod series;
@@ -49,6 +50,7 @@ pub struct Organiser {
     pub bank: Arc<bank::Book>,
     pub halls: Arc<halls::Halls>,
     pub invoices: Arc<invoices::Invoices>,
+    pub mailings: mailings::Mailings,
     pub mappings: mappings::Mappings,
     pub offers: offers::Offers,
     pub gift_cards: Arc<crate::gift_cards::Books>,
@@ -73,6 +75,7 @@ stored!(Organiser:
     customers
     membership_plans
     mappings
+    mailings
 );
 
 /// A read of an organiser. It is a value, so that a node without a replica can send it to another.
@@ -138,6 +141,9 @@ queries! {
     308 customers::tags::CountCustomers,
     125 crate::memberships::ListPlans,
     175 mappings::ListMappings,
+    290 mailings::GetMailing,
+    291 mailings::ListMailings,
+    292 customers::FindContacts,
 }
 
 pub struct IsMigrated;

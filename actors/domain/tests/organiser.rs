@@ -6,6 +6,7 @@ use domain::Sale;
 use domain::command::{Command, Request, Service};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
 use domain::organiser::halls::{self, Hall, ListHalls};
+use domain::organiser::mailings::{self, Audience, Content, Filter, Progress, Status};
 use domain::organiser::mappings::{self, ListMappings};
 use domain::organiser::tills::{self, Action, ListSessions, Session, Step};
 use domain::organiser::{Organiser, Query as _};
@@ -191,4 +192,80 @@ fn rewind_keeps_cash_sessions_and_undoes_halls() {
     assert_eq!(restored.rewind_records(actor.state()), notes);
     assert_eq!(restored.tills, actor.state().tills);
     assert!(ListHalls.run(&restored).is_empty());
+}
+
+impl Actor {
+    fn mail(&mut self, id: u128, reminded_starts_ms: &[u64]) -> Result<(), Rejection> {
+        let filter = Filter {
+            reminded_starts_ms: reminded_starts_ms.iter().copied().collect(),
+            ..Filter::default()
+        };
+        let content = Box::new(Content {
+            id,
+            audience: Audience::Holders {
+                event: domain::ids::SaleId(1),
+                series: None,
+                filter,
+            },
+            texts: Vec::new(),
+            send_at_ms: NOW_MS - 1,
+            expected: 0,
+        });
+        self.run(Service::CreateMailing { content })
+    }
+
+    fn record_one_email(&mut self, id: u128, step: u32, next: Option<u128>) {
+        let progress = Box::new(Progress {
+            id,
+            step,
+            next,
+            sent: 1,
+            ..Progress::default()
+        });
+        self.run(Service::RecordMailing { progress }).unwrap();
+    }
+
+    fn mailings(&self) -> Vec<(Status, u32)> {
+        let all = self.state().mailings.all.iter();
+        all.map(|it| (it.status, it.sent)).collect()
+    }
+}
+
+#[test]
+fn mailing_ignores_repeats_and_is_paused_by_a_restore() {
+    use Status::{Active, Cancelled, Paused, Sent};
+    let mut actor = Actor::new();
+    for id in [1, 1, 2, 3] {
+        actor.mail(id, &[]).unwrap();
+        actor.record_one_email(id, 0, Some(7));
+    }
+    actor.run(Service::CancelMailing { id: 2 }).unwrap();
+    actor.record_one_email(2, 1, None);
+    actor.record_one_email(3, 1, None);
+    let (epoch, since_ms) = (NOW_MS, 0);
+    actor.run(Service::Resolve { epoch, since_ms }).unwrap();
+    assert_eq!(actor.mailings(), [(Paused, 1), (Cancelled, 2), (Sent, 2)]);
+    for id in 1..=3 {
+        actor.run(Service::ResumeMailing { id }).unwrap();
+    }
+    assert_eq!(actor.mailings(), [(Active, 1), (Cancelled, 2), (Sent, 2)]);
+
+    // Only the first of these reminders was due before the restore.
+    actor.mail(4, &[NOW_MS + 10]).unwrap();
+    actor.mail(5, &[NOW_MS + 10, NOW_MS + 20]).unwrap();
+    actor.mail(6, &[NOW_MS - 10, NOW_MS + 20]).unwrap();
+    assert_eq!(actor.mailings()[3..], [(Paused, 0), (Active, 0)]);
+}
+
+#[test]
+fn mailings_are_bounded() {
+    let mut actor = Actor::new();
+    for id in 0..300 {
+        actor.mail(id, &[]).unwrap();
+        actor.record_one_email(id, 0, None);
+    }
+    assert_eq!(actor.mailings().len(), mailings::FINISHED_MAX);
+    let accepted = (300..600).filter(|id| actor.mail(*id, &[]).is_ok());
+    assert_eq!(accepted.count(), mailings::OPEN_MAX);
+    actor.mail(600, &[NOW_MS + 1]).unwrap();
 }

@@ -23,6 +23,7 @@ mod groups;
 mod hall_move;
 mod holders;
 mod house_seats;
+mod mailings;
 mod memberships;
 mod month;
 mod museum;

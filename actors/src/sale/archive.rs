@@ -87,6 +87,7 @@ impl Resident {
         // change with time alone.
         let is_finished = (sale.phase() == Phase::Closed || is_over)
             && sale.next_deadline_ms().is_none()
+            && (is_over || sale.event_reminder_ms().is_none())
             && !sale.has_debts()
             && sale.next_series_update().is_none()
             && sale.after_sale_header().rebookings.is_empty()

@@ -259,6 +259,7 @@ impl Running {
         tokio::spawn(Arc::clone(&admin).run_schedule_sync());
         tokio::spawn(Arc::clone(&admin).run_series());
         tokio::spawn(Arc::clone(&admin).run_owner_emails());
+        admin.start_mailings();
         let (running_shop, shop) = watch::channel(None);
         let http = Http::start_with(
             crate::https::start(&config, &added.https, &admin, shop, stopping.subscribe())?,

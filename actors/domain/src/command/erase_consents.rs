@@ -10,6 +10,7 @@ impl Sale {
     pub(super) fn erase_consents(&mut self, keys: &[Key]) -> SeatsResult {
         let customers = Arc::make_mut(&mut self.organiser_mut()?.customers);
         let envelopes = Vec::from_iter(keys.iter().flat_map(|key| customers.erase_consents(*key)));
+        self.organiser_mut()?.drop_erased_recipients();
         let erased = self.vault.erase(&envelopes);
         let header = self.vault.header_mut();
         header.erased = header.erased.saturating_add(erased);

@@ -7,6 +7,7 @@ use crate::sale::Sale;
 impl Sale {
     pub(super) fn erase_customers(&mut self, update: &Update) -> SeatsResult {
         self.update_customers(update)?;
+        self.organiser_mut()?.drop_erased_recipients();
         self.vault.erase(&[]);
         no_seats()
     }

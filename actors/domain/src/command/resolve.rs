@@ -21,6 +21,12 @@ impl Sale {
             protocol.serial.epoch = epoch;
             protocol.reinstated_at_ms = None;
             self.restate(since_ms, changes);
+            // The lost part of the log may have sent or cancelled them.
+            if self.organiser().is_some_and(|it| it.mailings.has_active())
+                && let Ok(organiser) = self.organiser_mut()
+            {
+                organiser.mailings.pause();
+            }
         }
         no_seats()
     }

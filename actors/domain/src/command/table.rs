@@ -547,6 +547,18 @@ commands! {
     205 BlockGiftCard "block_gift_card" Operator Neither Remembered Other 4 =>
         { is_test: bool, number: u32, is_blocked: bool }
         seasons: Ok(()), apply: sale.block_gift_card(*is_test, *number, *is_blocked);
+    206 CreateMailing "create_mailing" Operator Neither Repeated Other 4 =>
+        { content: Box<crate::organiser::mailings::Content> }
+        seasons: Ok(()), apply: sale.create_mailing(content);
+    207 CancelMailing "cancel_mailing" Operator Neither Repeated Other 4 =>
+        { id: u128 }
+        seasons: Ok(()), apply: sale.cancel_mailing(*id);
+    208 ResumeMailing "resume_mailing" Operator Neither Repeated Other 4 =>
+        { id: u128 }
+        seasons: Ok(()), apply: sale.resume_mailing(*id);
+    209 RecordMailing "record_mailing" Leader Neither Repeated Other 4 =>
+        { progress: Box<crate::organiser::mailings::Progress> }
+        seasons: Ok(()), apply: sale.record_mailing(progress);
     210 ListOfferEvents "list_offer_events" Leader Neither Repeated Other 4 =>
         { map_version: u64, events: crate::organiser::offers::Events }
         seasons: Ok(()), apply: sale.list_offer_events(*map_version, events);

@@ -7,12 +7,14 @@
 pub mod consents;
 mod contacts;
 mod queries;
+mod recipients;
 pub mod tags;
 
 pub use contacts::{Contact, ContactKind, NodeCall, Scanned, Selection, Viewer, updates};
 pub use queries::{
     Address, Customer, FindCustomers, GetChecksums, GetCustomerIds, GetMirrors, Lookup,
 };
+pub use recipients::{FindContacts, KeyRange};
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -132,7 +134,9 @@ impl Customers {
             {
                 self.contacts.remove(&((event, number), key));
                 self.contacts_by_key.remove(&(key, (event, number)));
-                let successor = successors.get(&number).and_then(|it| self.contacts_in(event, *it..=*it).next());
+                let successor = successors
+                    .get(&number)
+                    .and_then(|it| self.contacts_in(event, *it..=*it).next());
                 envelopes.extend(self.end_unused(key, successor.map(|(_, key)| key)));
             }
             let place = (event, block.index);
@@ -299,7 +303,11 @@ impl Customers {
         used.extend(self.subscribers_from(0).map(|(key, _)| key));
         used.sort_unstable();
         used.dedup();
-        claim("an assigned tag exists, and so does its key", self.has_sound_tags(), String::new());
+        claim(
+            "an assigned tag exists, and so does its key",
+            self.has_sound_tags(),
+            String::new(),
+        );
         claim(
             "a key has one customer exactly while it has a contact or an active consent",
             self.keys.iter().map(|(key, _)| key).eq(used),

@@ -62,6 +62,15 @@ fn checkout(policy: &str, provider: &str) -> (Shop, HoldId, OrderId) {
 }
 
 #[test]
+fn message_reaches_an_awaited_transfer_but_not_an_open_checkout() {
+    for (provider, expected) in [(TRANSFER, 1), (CARD, 0)] {
+        let (shop, ..) = checkout(POLICY, provider);
+        let found = crate::policy::mailings::holders(&shop.sale, &Default::default());
+        assert_eq!(found.len(), expected);
+    }
+}
+
+#[test]
 fn cancelled_section_ends_the_wait_for_a_transfer() {
     let (mut shop, hold, order) = checkout(POLICY, TRANSFER);
     shop.run(crate::policy::plan::cancel(0));

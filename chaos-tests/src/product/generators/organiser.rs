@@ -6,6 +6,7 @@ use domain::command::Service;
 use domain::directory::{DirectoryEntry, NewSchedule};
 use domain::organiser::Query as _;
 use domain::organiser::halls::{GetHall, Hall};
+use domain::organiser::mailings::{Audience, Content, Filter, Progress, Retry};
 use domain::organiser::offers::ListOffers;
 use domain::organiser::series::SeriesChange;
 use domain::organiser::tills::{Action, Session, Step};
@@ -23,6 +24,7 @@ pub const GENERATORS: &[Generator] = &[
     (1, change_hall),
     (3, crate::product::bank::generate),
     (1, save_mapping),
+    (3, use_mailing),
     (4, crate::product::customers::generate),
     (3, crate::product::invoices::generate),
     (4, crate::product::members::generate),
@@ -162,6 +164,44 @@ fn save_mapping(d: &Draw<'_>) -> Option<()> {
     d.organiser()?.0.send(Service::SaveMapping {
         layout: layout.into(),
         mapping: "{}".into(),
+    })
+}
+
+fn use_mailing(d: &Draw<'_>) -> Option<()> {
+    let (d, organiser) = d.organiser()?;
+    let Some(mailing) = d.pick(&organiser.mailings.all).filter(|_| !d.one_in(4)) else {
+        let filter = Filter {
+            reminded_starts_ms: d.one_in(3).then_some(STARTS_MS).into_iter().collect(),
+            ..Filter::default()
+        };
+        let content = Box::new(Content {
+            id: d.id(),
+            audience: Audience::Holders {
+                event: d.pick(DATES)?,
+                series: None,
+                filter,
+            },
+            texts: Vec::new(),
+            send_at_ms: 0,
+            expected: 1,
+        });
+        return d.send(Service::CreateMailing { content });
+    };
+    let retry = Retry {
+        attempts: 1,
+        due_ms: 0,
+    };
+    let progress = Box::new(Progress {
+        next: d.one_in(2).then(|| d.id()),
+        sent: d.below(3),
+        retries: vec![(d.below(4).into(), d.one_in(2).then_some(retry))],
+        failures: vec![(d.id(), "550".into())],
+        ..mailing.progress()
+    });
+    d.send(match d.below(3) {
+        0 => Service::CancelMailing { id: progress.id },
+        1 => Service::ResumeMailing { id: progress.id },
+        _ => Service::RecordMailing { progress },
     })
 }
 

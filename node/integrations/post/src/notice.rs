@@ -5,6 +5,7 @@ mod calendar;
 mod email;
 mod html;
 mod languages;
+mod mailing;
 mod plain;
 mod wording;
 

@@ -44,6 +44,7 @@ mod listener;
 mod live;
 mod login;
 mod mail_server;
+mod mailings;
 mod marketing;
 mod master_key;
 mod members;

@@ -66,6 +66,7 @@ pub(crate) fn table() -> RouteTable {
     table.add("Customers", crate::customers::routes);
     table.add("Customers", crate::marketing::routes);
     table.add("Customers", crate::members::routes);
+    table.add("Customers", crate::mailings::routes);
     table.add("Personal data", crate::privacy::routes);
     table.add("Gates", tickets::routes);
     table.add("Gates", check_in::routes);

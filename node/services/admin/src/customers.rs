@@ -67,8 +67,13 @@ impl Admin {
         }
         let memberships = memberships.unwrap_or_default();
         Ok(CustomerDetails {
-            customer: summary(&loaded.organiser, &loaded.customer, &loaded.contacts, &loaded.marketing)
-                .ok_or_else(unknown)?,
+            customer: summary(
+                &loaded.organiser,
+                &loaded.customer,
+                &loaded.contacts,
+                &loaded.marketing,
+            )
+            .ok_or_else(unknown)?,
             history: loaded
                 .contacts
                 .iter()
@@ -189,7 +194,7 @@ impl Admin {
 }
 
 /// Returns an ID that also names the organiser.
-fn public_id(organiser: &str, id: CustomerId) -> u128 {
+pub(crate) fn public_id(organiser: &str, id: CustomerId) -> u128 {
     (u128::from(SaleId::of_organiser(organiser, 0).0) << 64) | u128::from(id)
 }
 
@@ -203,7 +208,12 @@ fn address_of(person: &Person) -> String {
 }
 
 /// Takes each detail from the newest contact that has it, preferring the customer's own address to a duplicate's.
-fn summary(organiser: &str, customer: &Customer, contacts: &[Found], marketing: &Records) -> Option<CustomerSummary> {
+fn summary(
+    organiser: &str,
+    customer: &Customer,
+    contacts: &[Found],
+    marketing: &Records,
+) -> Option<CustomerSummary> {
     // A list reads only the last contacts of the newest event, and must show the same name as the customer's page.
     let mut contacts = Vec::from_iter(contacts);
     contacts.sort_by_key(|it| std::cmp::Reverse((it.event, it.contact.number)));
@@ -248,7 +258,7 @@ fn unknown() -> Problem {
     Problem::new(Reason::UnknownCustomer, units::message!("customer.unknown"))
 }
 
-fn unavailable(Unavailable(actor_id): Unavailable) -> Problem {
+pub(crate) fn unavailable(Unavailable(actor_id): Unavailable) -> Problem {
     Problem::new(Reason::NoLeader, units::message!("customer.unavailable"))
         .with("actor_id", actor_id)
 }

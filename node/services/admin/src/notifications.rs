@@ -7,6 +7,7 @@ mod invoices;
 mod links;
 mod mail_probe;
 mod mail_server;
+mod mailings;
 mod message_id;
 mod messages;
 mod notices;

@@ -28,6 +28,8 @@ pub mod listing;
 pub mod local_time;
 pub mod mail_server;
 #[doc(hidden)]
+pub mod mailings;
+#[doc(hidden)]
 pub mod marketing;
 #[doc(hidden)]
 pub mod master_key;

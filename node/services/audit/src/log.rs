@@ -293,8 +293,15 @@ fn command_line(event_id: u64, record: &Record) -> Line {
 fn subject_of(kind: u8, caller: &Byline) -> Option<String> {
     let noun = match CommandKind::from_number(kind)? {
         CommandKind::AppendToTill => "till",
+        CommandKind::CreateMailing | CommandKind::CancelMailing | CommandKind::ResumeMailing => {
+            "mailing"
+        }
         CommandKind::PutHall | CommandKind::RemoveHall => "hall",
-        CommandKind::WithdrawConsents | CommandKind::ChangeTags if caller.object.contains("/customers/") => "customer",
+        CommandKind::WithdrawConsents | CommandKind::ChangeTags
+            if caller.object.contains("/customers/") =>
+        {
+            "customer"
+        }
         CommandKind::MergeCustomers | CommandKind::SeparateCustomer => "customer",
         _ => return None,
     };

@@ -4,6 +4,7 @@
 //! feed, so it sees what was bought a moment ago. It checks every contact against its key, because a mirror may lag.
 
 mod feed;
+pub mod holders;
 pub mod marketing;
 pub mod members;
 mod reads;
@@ -464,6 +465,14 @@ impl CustomerService for Customers {
                         .map_err(|_| FailureReason::NoLeader)?
                         .to_bytes()
                         .into())
+                }
+                NodeCall::Holders {
+                    numbers,
+                    filter,
+                    with_envelopes,
+                } => {
+                    self.read_holders(event, numbers, filter, with_envelopes)
+                        .await
                 }
                 NodeCall::Buyers { filters, may_be_stale } => self.read_buyers(event, filters, may_be_stale).await,
                 NodeCall::Vouchers => {

@@ -107,6 +107,7 @@ impl Row for Route {
             (_, "/v1/subscribers/export") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/customers/") => Some("404 UNKNOWN_CUSTOMER"),
             (_, "/v1/mail-server" | "/v1/mail-server/test") => Some("403 FORBIDDEN"),
+            (_, path) if path.starts_with("/v1/mailings") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/bank/") => Some("403 FORBIDDEN"),
             ("PUT", "/v1/payment-accounts/{account}") => Some("403 FORBIDDEN"),
             (_, path) if path.starts_with("/v1/payment-accounts/") => Some("404 UNKNOWN_PATH"),
@@ -314,6 +315,7 @@ impl Route {
                 node.post("/v1/customer-tags?organiser=Opera", &tag)["tag_id"].to_string()
             }
             "{customer_id}" => crate::admin::customers::add(node),
+            "{mailing_id}" => crate::admin::mailings::schedule(node),
             "{booking_id}" => {
                 let text = unique_number();
                 let file = format!("Date,Amount (EUR),Reference\n2026-09-04,5,Gift {text}");
@@ -334,6 +336,8 @@ impl Route {
             ("POST", "/imports" | "/imports/check") => "?kind=guests",
             ("POST", "/codes/import") => "?rule=guests",
             (_, "/v1/mail-server" | "/v1/mail-server/test") => "?organiser=Opera",
+            ("GET", "/v1/mailings") => "?organiser=Opera",
+            (_, path) if path.contains("{mailing_id}") => "?organiser=Opera",
             ("GET", "/changes") => "?from=0",
             (_, path) if path.starts_with("/v1/gift-cards") => "?organiser=Opera&test_mode=true",
             (_, path) if path.starts_with("/v1/customer-tags") => "?organiser=Opera",
@@ -446,6 +450,10 @@ impl Route {
             }
             (_, "/v1/customers/{customer_id}/correct-email") => {
                 json!({ "email": format!("new{}@buyer.example", unique_number()) })
+            }
+            (_, "/v1/mailings" | "/v1/mailings/preview") => crate::admin::mailings::campaign(),
+            (_, "/v1/mailings/test") => {
+                json!({ "mailing": crate::admin::mailings::campaign(), "to": "box@opera.example" })
             }
             (_, "/season/holds") => return crate::admin::seasons::CART.into(),
             (_, "/season/orders") => json!({}),

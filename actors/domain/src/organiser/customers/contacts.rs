@@ -84,6 +84,12 @@ pub enum NodeCall {
     CardUse {
         cards: Vec<crate::memberships::CardKey>,
     },
+    /// Returns the `Holders` among these contacts.
+    Holders {
+        numbers: Vec<u32>,
+        filter: crate::organiser::mailings::Filter,
+        with_envelopes: bool,
+    },
     /// Returns a list of [`Contact`].
     Read {
         selection: Selection,
@@ -111,7 +117,8 @@ stored!(ContactKind: 1 Order, 2 CancelledOrder, 3 AwaitedPayment, 4 Reservation,
 stored!(Viewer: partner all_orders);
 stored!(NodeCall: 1 Feed { organiser events is_quick }, 2 Read { selection viewer }, 3 Cards { selection },
     4 Benefit { members channel hold }, 5 Invoices { orders replaces_receipt }, 105 Buyers { filters may_be_stale },
-    180 Vouchers, 181 CardUse { cards });
+    180 Vouchers, 181 CardUse { cards },
+    190 Holders { numbers filter with_envelopes });
 stored!(Selection: 1 Numbers { numbers }, 2 Order { order }, 3 Words { text });
 
 /// A block whose contacts have yet to be decrypted.

@@ -21,6 +21,10 @@ impl Parser<'_> {
             questions: self.questions(fields.get("question")),
             limits: self.checkout_limits(fields),
             shows_season_code: self.flag(fields.get("season_code")),
+            reminder_ms: self.table(fields.get("event_reminder"), |parser, fields| {
+                let max_ms = domain::organiser::mailings::REMINDER_MS_MAX;
+                parser.duration_up_to(fields, "before", max_ms, "30 days")
+            }),
             waitlist_reserve_ms: self.table(fields.get("waiting_list"), |parser, fields| {
                 let max_ms = domain::waitlist::RESERVE_MS_MAX;
                 parser.duration_up_to(fields, "reserve_for", max_ms, "7 days")

@@ -22,6 +22,9 @@ pub(super) fn page(notice: &Notice, wording: &Wording, sections: &str) -> String
     let (language, details) = (notice.phrases(), &notice.details);
     let style = "margin:0 0 16px;font-size:26px;line-height:1.25";
     let mut body = element("h1", style, &wording.title);
+    if let Some(text) = notice.mailing_part("body") {
+        body += &typed_text(text);
+    }
     for text in [&wording.greeting, &wording.text, &wording.more] {
         body += &element("p", "margin:0 0 12px", text);
     }
@@ -29,11 +32,14 @@ pub(super) fn page(notice: &Notice, wording: &Wording, sections: &str) -> String
         row("", &body) + &section(&bank_details(notice)) + &order(notice, wording) + sections;
     let brand = details.languages.brand;
     let card = format!(
-        "padding:24px 20px;background-color:#ffffff;border-radius:10px;border-top:4px solid {}", brand.fill
+        "padding:24px 20px;background-color:#ffffff;border-radius:10px;border-top:4px solid {}",
+        brand.fill
     );
     let main = masthead(&details.organiser, brand) + &table(&rows);
     let footer_style = format!("padding:16px 20px;{MUTED}font-size:13px");
-    let content = row(&card, &main) + &row(&footer_style, &footer(&details.organiser, brand, wording));
+    let content =
+        row(&card, &main) + &row(&footer_style, &footer(&details.organiser, brand, wording));
+    let content = content + &row(&footer_style, &unsubscribe(notice));
     format!(
         r#"<!DOCTYPE html>
 <html lang="{tag}" dir="{direction}">
@@ -74,7 +80,13 @@ pub(super) fn appendix(notice: &Notice, wording: &Wording) -> String {
 }
 
 /// Returns a framed row that asks the reader to follow a link.
-pub(super) fn request(notice: &Notice, title: &str, text: &str, label: &str, address: &str) -> String {
+pub(super) fn request(
+    notice: &Notice,
+    title: &str,
+    text: &str,
+    label: &str,
+    address: &str,
+) -> String {
     let content = element("h2", "margin:0 0 6px;font-size:17px", title)
         + &element("p", "margin:0 0 12px;font-size:14px", text)
         + &button(label, address, notice.details.languages.brand);
@@ -161,10 +173,10 @@ fn bank_details(notice: &Notice) -> String {
 }
 
 fn button(label: &str, address: &str, Brand { fill, on_fill, .. }: Brand) -> String {
-    let style = format!("display:block;padding:13px;color:{on_fill};font-weight:bold;text-decoration:none");
-    let cell = format!(
-        "background-color:{fill};border-radius:8px;text-align:center;mso-padding-alt:13px"
-    );
+    let style =
+        format!("display:block;padding:13px;color:{on_fill};font-weight:bold;text-decoration:none");
+    let cell =
+        format!("background-color:{fill};border-radius:8px;text-align:center;mso-padding-alt:13px");
     table(&row(&cell, &link(address, &style, label)))
 }
 
@@ -246,6 +258,15 @@ fn footer(organiser: &Organiser, brand: Brand, wording: &Wording) -> String {
     Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join("<br><br>\n")
 }
 
+fn unsubscribe(notice: &Notice) -> String {
+    let Some(url) = notice.unsubscribe_url() else {
+        return String::new();
+    };
+    let language = notice.phrases();
+    element("div", "", language.text("mailing.reason"))
+        + &link(url, "color:inherit", language.text("mailing.unsubscribe"))
+}
+
 // These three take HTML, and return nothing for empty content.
 
 fn table(rows: &str) -> String {
@@ -281,6 +302,27 @@ fn link(address: &str, style: &str, label: &str) -> String {
         escape(address),
         escape(label)
     )
+}
+
+/// Keeps the line breaks, and makes each web address a link that shows where it leads.
+fn typed_text(text: &str) -> String {
+    let word = |word: &str| {
+        let address = word.trim_end_matches(['.', ',', ';', ':', '!', '?', '。']);
+        if is_web_address(address) {
+            link(address, "color:inherit", address) + &word[address.len()..]
+        } else {
+            escape(word)
+        }
+    };
+    let line = |line: &str| {
+        if line.contains("://") {
+            Vec::from_iter(line.split_whitespace().map(word)).join(" ")
+        } else {
+            escape(line)
+        }
+    };
+    let content = Vec::from_iter(text.trim().lines().map(line)).join("<br>\n");
+    format!("<p dir=\"auto\" style=\"margin:0 0 12px\">{content}</p>\n")
 }
 
 fn lines(text: &str) -> String {

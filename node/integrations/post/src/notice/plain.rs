@@ -30,6 +30,7 @@ pub(super) fn body(notice: &Notice, wording: &Wording, sections: &[EmailSection]
     let mut blocks = vec![
         block([&wording.greeting]),
         block([&wording.text]),
+        paragraphs(notice.mailing_part("body").unwrap_or_default()),
         order(notice, wording),
     ];
     blocks.extend(sections.iter().map(|section| section.text.clone()));
@@ -38,6 +39,11 @@ pub(super) fn body(notice: &Notice, wording: &Wording, sections: &[EmailSection]
         .chain(organiser.address.lines());
     let contact = [&organiser.email, &organiser.phone, &organiser.website].map(String::as_str);
     blocks.extend([block(postal.chain(contact)), paragraphs(&organiser.footer)]);
+    if let Some(url) = notice.unsubscribe_url() {
+        let [reason, label] =
+            ["mailing.reason", "mailing.unsubscribe"].map(|key| notice.phrases().text(key));
+        blocks.push(block([reason, label, url]));
+    }
     blocks.retain(|block| !block.is_empty());
     blocks.join("\n\n") + "\n"
 }

@@ -6,6 +6,7 @@
 use super::{EventChange, IssueReason, Notice, NoticeKind, RefundMethod, TicketOutcome};
 use crate::text::single_line;
 
+#[derive(Default)]
 pub struct Wording {
     pub title: String,
     pub subject: String,
@@ -25,6 +26,17 @@ pub struct Wording {
 impl Wording {
     pub fn new(notice: &Notice) -> Wording {
         let (language, details) = (notice.phrases(), &notice.details);
+        if let Some(subject) = notice.mailing_part("subject").map(single_line) {
+            let button = language.text("mailing.button").to_owned();
+            return Wording {
+                title: subject.clone(),
+                subject,
+                more: single_line(&language.paragraph(&details.remarks)),
+                link: is_web_address(&details.link).then(|| (button, details.link.clone())),
+                small_print: small_print(notice),
+                ..Wording::default()
+            };
+        }
         let occasion = occasion(notice);
         let title = phrase(notice, &format!("{occasion}.title"));
         let event = language.list(&[&notice.event, &details.short_date]);

@@ -83,6 +83,13 @@ pub fn compose(
     if let Some(reply_to) = &reply_to {
         builder = builder.reply_to(reply_to.header());
     }
+    // One-click unsubscribing (RFC 8058).
+    if let Some(url) = notice.unsubscribe_url() {
+        let action = Raw::new("List-Unsubscribe=One-Click");
+        builder = builder
+            .header("List-Unsubscribe", Raw::new(format!("<{url}>")))
+            .header("List-Unsubscribe-Post", action);
+    }
     let content = builder
         .write_to_vec()
         .map_err(|error| DeliveryError::refused(&error.to_string()))?;

@@ -86,6 +86,7 @@ function audienceBar(page, audience, { customers, subscribers }) {
     link(t("customers.total", { count: customers }), withQuery("#/customers", audience)),
     link(t("tags.subscribers", { count: subscribers }), withQuery("#/customers", { ...audience, subscribed: "true" })),
     subscribers > 0 && [
+      page.may("events:manage") && link(t("tags.campaign"), withQuery("#/messages/new", audience), "button"),
       page.may("personal:manage") && action(t("tags.export"), download),
     ],
   );

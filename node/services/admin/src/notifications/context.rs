@@ -62,6 +62,49 @@ impl Resources {
     }
 }
 
+impl Resources {
+    /// Returns the organiser as the head and the foot of an email show it.
+    pub fn organiser(&self, profile: &Profile, tag: &str, with_logo: bool) -> post::Organiser {
+        let logo = profile.logo.as_ref();
+        let logo = logo.filter(|_| with_logo).map(|logo| {
+            let upright = self.printer.upright_logo(&logo.content);
+            let (media_type, content, width, height) = match &upright {
+                Some((png, width, height)) => ("image/png", &png[..], *width, *height),
+                None => (
+                    logo.media_type.as_str(),
+                    &logo.content[..],
+                    logo.width,
+                    logo.height,
+                ),
+            };
+            let picture = post::Attachment {
+                name: media_type.replace("image/", "logo."),
+                content_type: media_type.to_owned(),
+                bytes: content.into(),
+            };
+            (picture, width, height)
+        });
+        post::Organiser {
+            name: profile.name.clone(),
+            address: profile.address.clone(),
+            email: profile.email.clone(),
+            phone: profile.phone.clone(),
+            website: profile.website.clone(),
+            logo,
+            message: String::new(),
+            footer: profile.footer(tag).to_owned(),
+        }
+    }
+}
+
+/// Reads the logo's file, which blocks. A logo that is being repaired is left out.
+pub fn load_logo(profile: &mut Profile, cluster: Option<&cluster::Cluster>) {
+    profile.logo = profile.logo.take().and_then(|mut logo| {
+        logo.content = cluster?.read_local_upload(&logo)?;
+        Some(logo)
+    });
+}
+
 impl SaleFacts {
     pub fn read(sale: &Sale) -> SaleFacts {
         SaleFacts {
@@ -104,10 +147,7 @@ impl RenderContext {
 
     /// Reads the logo's file, which blocks. Tickets are sent without a logo that is being repaired.
     pub fn with_logo(mut self, cluster: Option<&cluster::Cluster>) -> RenderContext {
-        self.profile.logo = self.profile.logo.take().and_then(|mut logo| {
-            logo.content = cluster?.read_local_upload(&logo)?;
-            Some(logo)
-        });
+        load_logo(&mut self.profile, cluster);
         self
     }
 

@@ -25,8 +25,10 @@ use actors::SaleHandle;
 use actors::outbox_worker::{DeliveryRound, Destinations};
 use anyhow::anyhow;
 use async_trait::async_trait;
+use cluster::map::Map;
 use domain::after_sale::OutboxCursor;
 use domain::command::{Attempts, Service};
+use domain::ids::PartnerId;
 use onsale_auth::breaker::{Breakers, Kind};
 use onsale_engine::routing::{ClusterRouter, Router as _};
 use onsale_engine::seat_names::SeatNames;
@@ -34,7 +36,8 @@ use post::{Adapter, DestinationConfig, PayloadKind};
 use prometheus::Registry;
 use tokio::sync::{Semaphore, watch};
 
-use self::destination::{Destination, Rendering};
+use self::destination::Rendering;
+pub(super) use self::destination::{Destination, storable};
 pub(crate) use self::mail_servers::STORED_SERVER;
 use self::metrics::DeliveryMetrics;
 use self::session::Session;
@@ -65,6 +68,7 @@ pub struct Dispatcher {
     names: SeatNames,
     resources: Arc<Resources>,
     rendering: Rendering,
+    render_threads: usize,
     sign_ins: sign_in::SignIns,
     /// Each email session holds a receiver until it has recorded its last attempt.
     stopping: watch::Sender<bool>,
@@ -76,6 +80,22 @@ pub struct Dispatcher {
 /// Returns whether a destination may get the messages of an organiser's events.
 pub(crate) fn serves(config: &DestinationConfig, organiser: &str) -> bool {
     config.organiser.is_empty() || config.organiser == organiser
+}
+
+/// Returns the only partner whose messages a destination gets, if it names one.
+fn partner_of(map: &Map, config: &DestinationConfig) -> anyhow::Result<Option<PartnerId>> {
+    let wanted = &config.partner;
+    if wanted.is_empty() {
+        return Ok(None);
+    }
+    // Organisers choose their agents' names, which must not affect an operator's destination.
+    let partners = (map.partners.values()).filter(|it| {
+        (it.name == *wanted && map.sellers.owner(it.id).is_none()) || it.id.to_string() == *wanted
+    });
+    match partners.collect::<Vec<_>>()[..] {
+        [partner] => Ok(Some(PartnerId(partner.id))),
+        _ => anyhow::bail!("{wanted:?} does not identify exactly one partner"),
+    }
 }
 
 impl Dispatcher {
@@ -97,6 +117,7 @@ impl Dispatcher {
         // Prefer an organiser's own destination to a shared one, and a real email server to a webhook.
         defaults.sort_by_key(|it| (it.organiser.is_empty(), destination::is_webhook(it)));
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
+        let render_threads = (cores / 2).max(2);
         Ok(Dispatcher {
             router: Arc::downgrade(router),
             destinations: destinations.collect(),
@@ -108,8 +129,9 @@ impl Dispatcher {
             sign_ins: Default::default(),
             stopping: watch::Sender::new(false),
             own_shop: None,
+            render_threads,
             rendering: Rendering {
-                threads: Arc::new(Semaphore::new((cores / 2).max(2))),
+                threads: Arc::new(Semaphore::new(render_threads)),
                 niceness: priority::IDLE,
             },
             metrics,
@@ -132,6 +154,47 @@ impl Dispatcher {
     pub async fn finish_emails(&self) {
         self.stopping.send_replace(true);
         self.stopping.closed().await;
+    }
+
+    /// Returns whether the node is stopping. `finish_emails` waits until the receiver is dropped.
+    pub(super) fn watch_stopping(&self) -> watch::Receiver<bool> {
+        self.stopping.subscribe()
+    }
+
+    pub(super) fn is_rendering(&self) -> bool {
+        self.rendering.threads.available_permits() < self.render_threads
+    }
+
+    pub(super) fn niceness(&self) -> i32 {
+        self.rendering.niceness
+    }
+
+    pub(super) fn default_route(&self, organiser: &str) -> Result<Arc<Destination>, String> {
+        self.destination(self.default_email(organiser, NO_SERVER), organiser)
+    }
+
+    /// Returns the one of an event's destinations that emails a partner's buyers. It prefers the partner's own.
+    pub(super) fn listed_route(
+        &self,
+        map: &Map,
+        organiser: &str,
+        listed: &[String],
+        partner: PartnerId,
+    ) -> Result<Option<Arc<Destination>>, String> {
+        let (mut shared, mut missing) = (None, Ok(None));
+        for name in listed {
+            match self.destination(name, organiser) {
+                Ok(it) if it.config.carries != PayloadKind::Mail => {}
+                Ok(it) if !serves(&it.config, organiser) => {}
+                Ok(it) => match partner_of(map, &it.config).map_err(|it| it.to_string())? {
+                    Some(only) if only == partner => return Ok(Some(it)),
+                    Some(_) => {}
+                    None => shared = shared.or(Some(it)),
+                },
+                Err(reason) => missing = Err(format!("{name}: {reason}")),
+            }
+        }
+        shared.map_or(missing, |it| Ok(Some(it)))
     }
 
     pub(crate) fn resources(&self) -> &Arc<Resources> {

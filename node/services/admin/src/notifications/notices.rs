@@ -17,8 +17,8 @@ use domain::after_sale::{EventStatus, GroupStage};
 use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
 use post::{
-    Attachment, Details, EventChange, Language, Notice, NoticeKind, NoticeTicket, Organiser,
-    RefundMethod, TicketOutcome,
+    Details, EventChange, Language, Notice, NoticeKind, NoticeTicket, Organiser, RefundMethod,
+    TicketOutcome,
 };
 use tickets::TicketId;
 
@@ -364,39 +364,15 @@ impl Writer<'_> {
 
     fn organiser(&self) -> Organiser {
         let profile = &self.context.profile;
-        let logo = profile.logo.as_ref();
-        let logo = logo.filter(|_| self.format == Format::Email).map(|logo| {
-            let upright = self.context.resources.printer.upright_logo(&logo.content);
-            let (media_type, content, width, height) = match &upright {
-                Some((png, width, height)) => ("image/png", &png[..], *width, *height),
-                None => (
-                    logo.media_type.as_str(),
-                    &logo.content[..],
-                    logo.width,
-                    logo.height,
-                ),
-            };
-            let picture = Attachment {
-                name: media_type.replace("image/", "logo."),
-                content_type: media_type.to_owned(),
-                bytes: content.into(),
-            };
-            (picture, width, height)
-        });
         let message = if self.facts.occasion.has_codes() {
             profile.message(self.tag)
         } else {
             ""
         };
+        let resources = &self.context.resources;
         Organiser {
-            name: profile.name.clone(),
-            address: profile.address.clone(),
-            email: profile.email.clone(),
-            phone: profile.phone.clone(),
-            website: profile.website.clone(),
-            logo,
             message: message.to_owned(),
-            footer: profile.footer(self.tag).to_owned(),
+            ..resources.organiser(profile, self.tag, self.format == Format::Email)
         }
     }
 
@@ -431,6 +407,10 @@ impl Writer<'_> {
 
     fn type_name(&self, names: &TypeNames) -> String {
         let (performance, language) = (&self.context.performance, self.language.locale());
-        names.split_last().map_or_else(String::new, |((_, id), names)| performance.type_name(language, self.tag, id, names))
+        names
+            .split_last()
+            .map_or_else(String::new, |((_, id), names)| {
+                performance.type_name(language, self.tag, id, names)
+            })
     }
 }

@@ -125,6 +125,8 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
         bank,
         // Kept, because they describe other systems' files, which a restore does not change.
         mappings,
+        // Kept, because sent emails cannot be undone. Unfinished ones are paused.
+        mailings,
         // Undone, because the restored map has the records again.
         is_migrated: _,
         // Undone. The events restate their use of shared codes once their orders are reinstated.
@@ -150,6 +152,13 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
     *customers = Arc::clone(&last.customers);
     *gift_cards = Arc::clone(&last.gift_cards);
     *mappings = Arc::clone(&last.mappings);
+    mailings.clone_from(&last.mailings);
+    mailings.pause();
+    if mailings.all.iter().any(|it| it.is_open()) {
+        notes.push(format!(
+            "kept: unfinished messages of organiser {name:?}, paused. Resume or cancel them under Messages"
+        ));
+    }
     membership_plans.clone_from(&last.membership_plans);
     notes.extend(offers.changes_until(&last.offers));
     if bank.version() != last.bank.version() {

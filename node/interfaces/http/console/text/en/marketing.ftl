@@ -18,6 +18,7 @@ console-tags-any_event = Any event
 console-tags-buyers_of = Buyers of
 console-tags-by_rule = Purchase
 console-tags-by_staff = Staff
+console-tags-campaign = Write a campaign
 console-tags-delete = Delete tag
 console-tags-delete-hint = All customers lose the tag “{ $name }”, and a scheduled campaign to it reaches nobody.
 console-tags-everybody = All customers

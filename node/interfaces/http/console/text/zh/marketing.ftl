@@ -18,6 +18,7 @@ console-tags-any_event = 任意活动
 console-tags-buyers_of = 购买的活动
 console-tags-by_rule = 购买记录
 console-tags-by_staff = 员工
+console-tags-campaign = 撰写营销邮件
 console-tags-delete = 删除标签
 console-tags-delete-hint = 所有客户都将失去标签“{ $name }”，已安排发往该标签的营销邮件将没有收件人。
 console-tags-everybody = 全部客户

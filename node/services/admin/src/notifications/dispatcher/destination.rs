@@ -1,5 +1,7 @@
 //! Renders and sends single messages to one destination. All events on this node share its connections and rate limit.
 
+mod bulk;
+
 use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
@@ -42,6 +44,7 @@ pub struct Destination {
     metrics: DeliveryMetrics,
     connections: Arc<Semaphore>,
     next_start: Mutex<Instant>,
+    bulk: bulk::Share,
     last_error: Mutex<String>,
 }
 
@@ -110,6 +113,7 @@ impl Destination {
         let min = if is_webhook(&config) { EVENTS_MAX } else { 1 };
         Destination {
             connections: Arc::new(Semaphore::new(config.connections().max(min))),
+            bulk: bulk::Share::new(config.connections()),
             config,
             adapter,
             breaker,
@@ -250,7 +254,12 @@ impl Destination {
             basket::describe(notice, basket, &event.router, is_sms);
         }
         if let (Some(notice), PayloadKind::Mail) = (&message.notice, self.config.carries) {
-            sections.extend(super::opt_in::section(&event.router, event.sale.id(), &draft, notice));
+            sections.extend(super::opt_in::section(
+                &event.router,
+                event.sale.id(),
+                &draft,
+                notice,
+            ));
         }
         let receipt = self
             .adapter
@@ -393,7 +402,7 @@ fn without_addresses(cause: &str) -> String {
 
 /// Returns the part of a cause that is safe to keep after personal data is erased. A webhook's response can quote
 /// anything from its payload.
-fn storable(cause: &str, is_webhook: bool) -> String {
+pub fn storable(cause: &str, is_webhook: bool) -> String {
     let words_max = if is_webhook && cause.starts_with("HTTP ") {
         2 // Only "HTTP" and the status.
     } else {

@@ -9,7 +9,7 @@ pub struct DeliveryMetrics(IntCounterVec);
 impl DeliveryMetrics {
     pub fn new() -> prometheus::Result<DeliveryMetrics> {
         let help = "Attempts to deliver a notification. `deferred` and `refused` concern one message, and \
-             `unavailable` the destination.";
+             `unavailable` the destination. The kind `mailing` has messages, reminders and campaigns.";
         let options = Opts::new("onsale_notification_attempts_total", help);
         let attempts = IntCounterVec::new(options, &["kind", "outcome"])?;
         for kind in ["email", "sms", "webhook"] {
@@ -30,6 +30,10 @@ impl DeliveryMetrics {
             PayloadKind::Sms => "sms",
             _ => "webhook",
         };
+        self.count(kind, error);
+    }
+
+    pub fn count(&self, kind: &str, error: Option<&DeliveryError>) {
         let outcome = match error {
             None => "delivered",
             Some(DeliveryError::Deferred { .. }) => "deferred",

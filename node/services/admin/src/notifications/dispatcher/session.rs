@@ -124,17 +124,7 @@ impl<'a> Session<'a> {
             serves(config, &event.organiser),
             "the destination is restricted to another organiser"
         );
-        let wanted = &config.partner;
-        // Organisers choose their agents' names, which must not affect an operator's destination.
-        let partners = (map.partners.values()).filter(|it| {
-            (it.name == *wanted && map.sellers.owner(it.id).is_none())
-                || it.id.to_string() == *wanted
-        });
-        let partner = match partners.collect::<Vec<_>>()[..] {
-            _ if wanted.is_empty() => None,
-            [partner] => Some(PartnerId(partner.id)),
-            _ => anyhow::bail!("{wanted:?} does not identify exactly one partner"),
-        };
+        let partner = super::partner_of(&map, config)?;
 
         let (name, payload_kind) = (config.name.clone(), config.carries);
         let expected = (self.reset_count, self.log_level, self.queue.recorded());

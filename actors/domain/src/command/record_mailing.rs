@@ -1,0 +1,58 @@
+//! `RecordMailing`: records the outcomes of some emails. Those in flight at a cancellation are counted too.
+
+use super::service::{SeatsResult, check_len, no_seats};
+use crate::after_sale::CAUSE_MAX;
+use crate::organiser::mailings::{FAILURES_MAX, Progress, RETRIES_MAX, Status, WINDOW};
+use crate::sale::Sale;
+
+impl Sale {
+    pub(super) fn record_mailing(&mut self, progress: &Progress) -> SeatsResult {
+        check_len(progress.retries.len().max(progress.failures.len()), WINDOW)?;
+        for cause in progress
+            .failures
+            .iter()
+            .map(|it| &it.1)
+            .chain([&progress.problem])
+        {
+            check_len(cause.len(), CAUSE_MAX)?;
+        }
+        let organiser = self.organiser_mut()?;
+        let mailing = organiser.mailings.get_mut(progress.id);
+        let Some(mailing) =
+            mailing.filter(|it| it.step == progress.step && it.status != Status::Sent)
+        else {
+            return no_seats();
+        };
+        mailing.step = mailing.step.wrapping_add(1);
+        mailing.sent = mailing.sent.saturating_add(progress.sent);
+        mailing.failed = mailing
+            .failed
+            .saturating_add(progress.failures.len() as u32);
+        for (key, cause) in &progress.failures {
+            mailing
+                .failures
+                .push((organiser.customers.id_of_key(*key), cause.clone()));
+        }
+        mailing.failures.truncate(FAILURES_MAX);
+        if !mailing.is_open() {
+            return no_seats();
+        }
+        mailing.next = progress.next;
+        mailing.problem.clone_from(&progress.problem);
+        for &(key, retry) in &progress.retries {
+            mailing.retries.remove(&key);
+            // The customer may have been erased meanwhile. A leader stays within the bound.
+            if let Some(retry) = retry
+                && organiser.customers.id_of_key(key).is_some()
+                && mailing.retries.len() < RETRIES_MAX + WINDOW
+            {
+                mailing.retries.insert(key, retry);
+            }
+        }
+        if mailing.next.is_none() && mailing.retries.is_empty() {
+            mailing.finish(Status::Sent);
+            organiser.mailings.trim();
+        }
+        no_seats()
+    }
+}

@@ -1,0 +1,119 @@
+//! Sends the emails of mailings, which give way to all others.
+//!
+//! Together they use at most half of a destination's connections and of its rate. They never reserve a later start, so
+//! a ticket waits for at most one of them. Their failures do not open the circuit breaker, which would stop tickets.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use onsale_api::privacy::Person;
+use onsale_auth::breaker::BreakerState;
+use post::{DeliveryError, Notification};
+use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::time::{Instant, sleep_until};
+
+use super::{
+    Destination, STOPPING, cause_of, is_webhook, priority, storable, unavailable, without_addresses,
+};
+use crate::locks::lock;
+
+/// The timer cannot wait for less.
+const TICK: Duration = Duration::from_millis(1);
+/// Microsoft 365 takes 30 emails a minute. Learning that from refusals would stop tickets for the rest of a minute.
+const SLOW_HOST: &str = "://smtp.office365.com";
+const SLOW_INTERVAL: Duration = Duration::from_secs(2);
+
+pub(super) struct Share {
+    connections: Arc<Semaphore>,
+    /// Mailings queue for this lock, and so take turns.
+    next_start: Mutex<Instant>,
+}
+
+/// The right to send one email now.
+pub struct Turn {
+    destination: Arc<Destination>,
+    permits: [OwnedSemaphorePermit; 2],
+}
+
+impl Share {
+    pub(super) fn new(connections: usize) -> Share {
+        Share {
+            connections: Arc::new(Semaphore::new((connections / 2).max(1))),
+            next_start: Mutex::new(Instant::now()),
+        }
+    }
+}
+
+impl Destination {
+    /// Waits until there is spare capacity. The caller may give up at any time.
+    pub async fn bulk_turn(self: Arc<Self>) -> Result<Turn, &'static str> {
+        if let BreakerState::Open | BreakerState::HeldOpen = self.breaker.current_state() {
+            return Err("the mail server's circuit breaker is open");
+        }
+        let mut own_start = self.bulk.next_start.lock().await;
+        let share = Arc::clone(&self.bulk.connections)
+            .acquire_owned()
+            .await
+            .map_err(|_| STOPPING)?;
+        loop {
+            let start = Instant::max(*own_start, *lock(&self.next_start));
+            if start <= Instant::now() + TICK {
+                break;
+            }
+            sleep_until(start).await;
+        }
+        let connection = Arc::clone(&self.connections)
+            .acquire_owned()
+            .await
+            .map_err(|_| STOPPING)?;
+        let (now, interval) = (
+            Instant::now(),
+            Duration::from_secs(1) / self.config.per_s.max(1),
+        );
+        let mut needed = interval.max(self.adapter.interval());
+        if self.config.to.to_ascii_lowercase().contains(SLOW_HOST) {
+            needed = needed.max(SLOW_INTERVAL);
+        }
+        *own_start = now.max(*own_start) + 2 * needed;
+        let mut next = lock(&self.next_start);
+        *next = now.max(*next) + interval;
+        Ok(Turn {
+            destination: Arc::clone(&self),
+            permits: [share, connection],
+        })
+    }
+}
+
+impl Turn {
+    /// Renders and sends an email on a thread of its own. An error has no personal data.
+    pub async fn send(
+        self,
+        message: Notification,
+        to: Person,
+        niceness: i32,
+    ) -> Result<(), DeliveryError> {
+        let Turn {
+            destination,
+            permits,
+        } = self;
+        let (sender, receiver) = oneshot::channel();
+        let adapter = Arc::clone(&destination.adapter);
+        let thread = std::thread::Builder::new().name("mailing".into());
+        let send = move || {
+            priority::lower(niceness);
+            let _abandoned = sender.send(adapter.deliver(&message).map(drop));
+            drop(permits);
+        };
+        thread.spawn(send).map_err(unavailable)?;
+        let result = receiver.await.map_err(unavailable)?;
+        destination.metrics.count("mailing", result.as_ref().err());
+        result.map_err(|mut error| {
+            let cause = cause_of(&mut error);
+            *cause = storable(
+                &without_addresses(&to.redact(cause)),
+                is_webhook(&destination.config),
+            );
+            error
+        })
+    }
+}

@@ -1,0 +1,110 @@
+//! Creates a mailing when a start in an event that this node leads is due for its reminder.
+//!
+//! Nothing is scheduled ahead, so a reminder follows a new date. The organiser ignores a start that it has had.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use actors::SaleHandle;
+use domain::after_sale::hash_key;
+use domain::command::Service;
+use domain::ids::IdempotencyKey;
+use domain::organiser::mailings::{Audience, Content, Filter};
+use domain::stored::Stored as _;
+use domain::{Feature, Sale};
+use onsale_engine::archive::ArchiveSummary;
+use onsale_engine::notifier::Notifications as _;
+use tokio::time::{sleep, timeout};
+
+use super::led_replica;
+use crate::Admin;
+
+const INTERVAL: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(15);
+/// An unchanged event is read once in this many rounds.
+const FULL_ROUND: u64 = 15;
+/// As many starts as fit a command.
+const STARTS_MAX: usize = 4_000;
+
+#[derive(Default)]
+struct Seen {
+    entries: Option<u64>,
+    starts_ms: BTreeSet<u64>,
+}
+
+pub async fn run(admin: Arc<Admin>) {
+    let mut events = BTreeMap::<u64, Seen>::new();
+    for round in 0..u64::MAX {
+        sleep(INTERVAL).await;
+        if !admin.parts.cluster.ready() || !admin.has_feature(Feature::Customers) {
+            continue;
+        }
+        let (map, mut last) = (admin.map(), std::mem::take(&mut events));
+        for (&id, entry) in &map.sales {
+            let Some(replica) = led_replica(&admin, id) else {
+                continue;
+            };
+            let (mut seen, entries) = (
+                last.remove(&id).unwrap_or_default(),
+                replica.applied_entries(),
+            );
+            if (seen.entries.replace(entries) != Some(entries) || round.is_multiple_of(FULL_ROUND))
+                && let Ok(Some(starts_ms)) =
+                    timeout(TIMEOUT, remind(&admin, &entry.organiser, &replica, &seen)).await
+            {
+                seen.starts_ms = starts_ms;
+            }
+            events.insert(id, seen);
+        }
+    }
+}
+
+/// Returns the due starts, if it has given new ones to the organiser.
+async fn remind(
+    admin: &Admin,
+    organiser: &str,
+    replica: &SaleHandle,
+    seen: &Seen,
+) -> Option<BTreeSet<u64>> {
+    let read = |sale: &Sale, now_ms: u64| {
+        let before_ms = sale
+            .event_reminder_ms()
+            .filter(|_| !sale.policy().is_silent && sale.vault().live_count() > 0)?;
+        Some((
+            before_ms,
+            sale.starts_to_remind_of(now_ms),
+            sale.policy().destinations.clone(),
+        ))
+    };
+    let read = replica.read_or_cached(read, |_: &ArchiveSummary| Some(None));
+    let (before_ms, due, listed) = read.await.ok()??;
+    let due = BTreeSet::from_iter(due.into_iter().take(STARTS_MAX));
+    let reminded_starts_ms = &due - &seen.starts_ms;
+    let send_at_ms = reminded_starts_ms.first()?.saturating_sub(before_ms);
+    if !admin.dispatcher().sends_email(organiser, &listed) {
+        return None;
+    }
+    let filter = Filter {
+        reminded_starts_ms,
+        ..Filter::default()
+    };
+    let audience = Audience::Holders {
+        event: replica.id(),
+        series: None,
+        filter,
+    };
+    let content = Box::new(Content {
+        id: hash_key(audience.to_bytes()),
+        audience,
+        texts: Vec::new(),
+        send_at_ms,
+        expected: 0,
+    });
+    let command = Service::CreateMailing { content };
+    admin
+        .run_for_organiser(organiser, IdempotencyKey(0), command)
+        .await
+        .ok()?;
+    Some(due)
+}

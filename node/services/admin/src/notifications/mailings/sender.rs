@@ -1,0 +1,321 @@
+//! Sends the due mailings of the organisers that this node leads.
+//!
+//! A mailing advances in *windows*: it proves its leadership, sends for up to a second, and records the outcomes. It
+//! starts no window before the last one is in the log, so a crash repeats at most one.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+use actors::codec::answer::Answer as Decision;
+use domain::command::Service;
+use domain::ids::{IdempotencyKey, SaleId};
+use domain::organiser::customers::Key;
+use domain::organiser::mailings::{Audience, Mailing, Progress, RETRIES_MAX, Retry, WINDOW};
+use onsale_api::operation::{Answer, Refusal};
+use onsale_api::problem::{Problem, Reason};
+use post::DeliveryError;
+use tokio::task::{JoinHandle, JoinSet};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
+
+use super::compose::Composer;
+use super::led_replica;
+use super::recipients::Recipients;
+use crate::Admin;
+use crate::notifications::dispatcher::storable;
+
+const POLL: Duration = Duration::from_secs(1);
+/// How long a window starts emails. A cancellation or a refund takes effect with the next one.
+const WINDOW_TIME: Duration = Duration::from_secs(1);
+/// The pause after the mail server has failed. Tickets are retried sooner, and so get its quota first.
+const PAUSE_MIN: Duration = Duration::from_secs(2);
+const PAUSE_MAX: Duration = Duration::from_secs(30);
+/// The pause before each email while tickets are being rendered, which gets only idle CPU time.
+const GIVE_WAY: Duration = Duration::from_millis(100);
+const RETRY_MS_MAX: u64 = 600_000;
+/// A recipient who is deferred this often, which takes about a day, has failed.
+const ATTEMPTS_MAX: u32 = 150;
+
+pub async fn run(admin: Arc<Admin>) {
+    let mut tasks = BTreeMap::<(u64, u128), JoinHandle<()>>::new();
+    loop {
+        sleep(POLL).await;
+        tasks.retain(|_, task| !task.is_finished());
+        let map = admin.map();
+        for (&actor, entry) in &map.organisers {
+            let (due, _) = due_mailings(&admin, actor).await.unwrap_or_default();
+            for mailing in due {
+                tasks.entry((actor, mailing.content.id)).or_insert_with(|| {
+                    let sender = Sender {
+                        admin: Arc::clone(&admin),
+                        organiser: entry.organiser.clone(),
+                        actor,
+                        listed: VecDeque::new(),
+                        unlisted: mailing.next,
+                        pause: Duration::ZERO,
+                    };
+                    tokio::spawn(sender.run(mailing.content.id, mailing.step))
+                });
+            }
+        }
+    }
+}
+
+/// Also returns the organiser's time.
+async fn due_mailings(admin: &Admin, actor: u64) -> Option<(Vec<Arc<Mailing>>, u64)> {
+    let (replica, term) = (led_replica(admin, actor)?, admin.map().seizure.term);
+    let read = replica.read_now(move |sale, now_ms| {
+        // After a takeover, the resolver is about to pause them.
+        let organiser = sale
+            .organiser()
+            .filter(|_| sale.due_resolution(term, now_ms).is_none())?;
+        let due = organiser.mailings.all.iter().filter(|it| it.is_due(now_ms));
+        Some((Vec::from_iter(due.cloned()), now_ms))
+    });
+    timeout(5 * POLL, read).await.ok()?.ok()?
+}
+
+struct Sender {
+    admin: Arc<Admin>,
+    organiser: String,
+    actor: u64,
+    /// The next recipients, and the start of the page after them.
+    listed: VecDeque<Key>,
+    unlisted: Option<Key>,
+    /// Zero unless the last window failed.
+    pause: Duration,
+}
+
+struct Window {
+    mailing: Arc<Mailing>,
+    now_ms: u64,
+    progress: Progress,
+    attempts: JoinSet<(Key, Result<(), DeliveryError>)>,
+    /// Set if the mail server or the recipients are unavailable, to the delay that was asked for.
+    outage: Option<Duration>,
+}
+
+impl Sender {
+    /// Runs until nothing is due, or another leader has taken over.
+    async fn run(mut self, id: u128, mut step: u32) {
+        let mut next = self.unlisted;
+        while let Some(mut window) = self.open(id, step).await {
+            let stopping = self.admin.dispatcher().watch_stopping();
+            // The late record of a former leader may have taken the place of the last one.
+            if window.mailing.next != next || *stopping.borrow() {
+                return;
+            }
+            if let Err(refusal) = self.start_emails(&mut window).await {
+                window.outage = Some(Duration::ZERO);
+                if let Refusal::Problem(problem) = refusal {
+                    window.progress.problem = storable(&problem.detail, false);
+                }
+            }
+            while let Some(joined) = window.attempts.join_next().await {
+                let Ok((key, result)) = joined else {
+                    return;
+                };
+                window.settle(key, result);
+            }
+            if window.has_changes() {
+                next = window.progress.next;
+                if !self.record(window.progress).await {
+                    return;
+                }
+                step = step.wrapping_add(1);
+            }
+            drop(stopping);
+            self.pause = window.outage.map_or(Duration::ZERO, |asked| {
+                asked.max(2 * self.pause).clamp(PAUSE_MIN, PAUSE_MAX)
+            });
+            sleep(self.pause).await;
+        }
+    }
+
+    async fn open(&self, id: u128, step: u32) -> Option<Window> {
+        led_replica(&self.admin, self.actor)?
+            .read_barrier()
+            .await
+            .ok()?;
+        let (due, now_ms) = due_mailings(&self.admin, self.actor).await?;
+        let mailing = due
+            .into_iter()
+            .find(|it| it.content.id == id && it.step == step)?;
+        Some(Window {
+            progress: mailing.progress(),
+            mailing,
+            now_ms,
+            attempts: JoinSet::new(),
+            outage: None,
+        })
+    }
+
+    async fn start_emails(&mut self, window: &mut Window) -> Answer<()> {
+        let content = Arc::clone(&window.mailing.content);
+        let recipients = Recipients::new(&self.admin, &self.organiser, &content);
+        // One key stays listed, so that `boundary` has it. Listing takes time, so the next window reads the state again.
+        if let Some(from) = self.unlisted.filter(|_| self.listed.len() <= WINDOW) {
+            let (keys, next) = recipients.page(from).await?;
+            self.listed.extend(keys);
+            self.unlisted = next;
+            return Ok(());
+        }
+        if self.listed.is_empty() {
+            window.progress.next = None;
+        }
+        let keys = self.choose(window);
+        let is_campaign = matches!(content.audience, Audience::Subscribers { .. });
+        let mut composer = Composer::new(&self.admin, &self.organiser, &content).await?;
+        let mut people = if is_campaign {
+            BTreeMap::new()
+        } else {
+            recipients.read(keys.clone()).await?
+        };
+        let (deadline, niceness) = (
+            Instant::now() + WINDOW_TIME,
+            self.admin.dispatcher().niceness(),
+        );
+        for key in keys {
+            if self.admin.dispatcher().is_rendering() {
+                sleep(GIVE_WAY).await;
+            }
+            let route = if is_campaign {
+                Some(recipients.default_route()?)
+            } else {
+                people.get(&key).map(|it| Arc::clone(&it.route))
+            };
+            let mut turn = None;
+            if let Some(route) = route {
+                let Ok(granted) = timeout_at(deadline, route.bulk_turn()).await else {
+                    break;
+                };
+                turn = Some(granted.map_err(|reason| Problem::new(Reason::Busy, reason))?);
+            }
+            while let Some(Ok((key, result))) = window.attempts.try_join_next() {
+                window.settle(key, result);
+            }
+            if window.outage.is_some() {
+                break;
+            }
+            // Consent is read after all waiting, so that a withdrawal counts up to the moment of sending.
+            if is_campaign {
+                people = recipients.read(vec![key]).await?;
+            }
+            if let Some((turn, to)) = turn.zip(people.remove(&key)) {
+                let sending = turn.send(composer.message(&to), to.person, niceness);
+                window.attempts.spawn(async move { (key, sending.await) });
+            } else {
+                window.end_retries(key);
+            }
+            if self.listed.front() == Some(&key) {
+                self.listed.pop_front();
+                window.progress.next = self.listed.front().map(|next| boundary(key, *next));
+            }
+            if Instant::now() >= deadline {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the due retries, and then new recipients. An outage is probed with one new recipient, because those who
+    /// have failed may be its cause.
+    fn choose(&self, window: &Window) -> Vec<Key> {
+        let retries = &window.mailing.retries;
+        let mut due = Vec::from_iter(retries.iter().filter(|it| it.1.due_ms <= window.now_ms));
+        due.sort_by_key(|it| it.1.due_ms);
+        let due = due.into_iter().map(|it| *it.0);
+        let new = self
+            .listed
+            .iter()
+            .copied()
+            .take(RETRIES_MAX.saturating_sub(retries.len()));
+        if self.pause.is_zero() {
+            due.chain(new).take(WINDOW).collect()
+        } else {
+            new.chain(due).take(1).collect()
+        }
+    }
+
+    /// Keeps trying while this node leads, because giving up would repeat the window.
+    async fn record(&self, progress: Progress) -> bool {
+        let client = self.admin.organiser_client();
+        loop {
+            let command = Service::RecordMailing {
+                progress: Box::new(progress.clone()),
+            };
+            if let Decision::Done { .. } = client
+                .submit(SaleId(self.actor), IdempotencyKey(0), command)
+                .await
+            {
+                return true;
+            }
+            if led_replica(&self.admin, self.actor).is_none() {
+                return false;
+            }
+            sleep(POLL).await;
+        }
+    }
+}
+
+impl Window {
+    fn settle(&mut self, key: Key, result: Result<(), DeliveryError>) {
+        let attempts = self
+            .mailing
+            .retries
+            .get(&key)
+            .map_or(1, |it| it.attempts.saturating_add(1));
+        match result {
+            Ok(()) => self.progress.sent += 1,
+            // A slow server has the whole email, and each retry would deliver it again.
+            Err(error) if error.is_unconfirmed() => self.progress.sent += 1,
+            Err(DeliveryError::Refused(cause)) => self.progress.failures.push((key, cause)),
+            Err(DeliveryError::Deferred { why, .. }) if attempts >= ATTEMPTS_MAX => {
+                self.progress.failures.push((key, why))
+            }
+            Err(error) => {
+                if let DeliveryError::Later { after, .. } = &error {
+                    self.outage = Some(after.unwrap_or_default());
+                }
+                self.progress.problem = error.reason().to_owned();
+                let due_ms = self.now_ms + RETRY_MS_MAX.min(1_000 << attempts.min(10));
+                self.progress
+                    .retries
+                    .push((key, Some(Retry { attempts, due_ms })));
+                return;
+            }
+        }
+        self.end_retries(key);
+    }
+
+    fn end_retries(&mut self, key: Key) {
+        if self.mailing.retries.contains_key(&key) {
+            self.progress.retries.push((key, None));
+        }
+    }
+
+    fn has_changes(&self) -> bool {
+        let (new, old) = (&self.progress, &self.mailing);
+        let is_finished = new.next.is_none() && old.retries.is_empty();
+        let has_new_problem = !new.problem.is_empty() && new.problem != old.problem;
+        new.next != old.next || !new.retries.is_empty() || is_finished || has_new_problem
+    }
+}
+
+/// Returns the roundest position above one key and up to the next. Unlike a key, it identifies nobody, so erasure need
+/// not reach it.
+fn boundary(last: Key, next: Key) -> Key {
+    next & (Key::MAX << (last ^ next).checked_ilog2().unwrap_or(0))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn boundary_separates_two_keys() {
+        assert_eq!(boundary(0x1234, 0x1789), 0x1400);
+        assert_eq!(boundary(6, 7), 7);
+        assert_eq!(boundary(0, Key::MAX), 1 << 127);
+    }
+}
