@@ -15,6 +15,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "onsale/channel/v1/payments.proto",
         "onsale/channel/v1/prices.proto",
         "onsale/channel/v1/privacy.proto",
+        "onsale/channel/v1/referrals.proto",
         "onsale/channel/v1/sales.proto",
         "onsale/channel/v1/season.proto",
         "onsale/channel/v1/seats.proto",
@@ -100,6 +101,7 @@ const HASHABLE_IN_LOG: &[&str] = &[
 const ADDED_AFTER_0_3: &[&str] = &[
     "AcceptGift",
     "AnnounceShop",
+    "AttachReferral",
     "ChangeWaitlistPlace",
     "CheckMember",
     "ConfirmConsent",
@@ -125,6 +127,7 @@ const ADDED_AFTER_0_3: &[&str] = &[
     "ReadFeed",
     "RecallGift",
     "RedeliverWebhook",
+    "ReportVisits",
     "RotateWebhookSecret",
     "SetAnswers",
     "StartBasketPayment",

@@ -218,8 +218,8 @@ fn respell_service(
             if policy.referral(referral).is_some() {
                 return None;
             }
-            let codes = Names::of_codes(policy.referrals.iter().map(|it| &it.code));
-            *referral = policy.referrals[codes.find(referral)?].code.clone();
+            let codes = Vec::from_iter(policy.referrals.iter().map(|it| it.code.clone()));
+            *referral = codes[find_referral(&codes, referral)?].clone();
         }
         Service::JoinGroup { name, .. } => *name = group_name(sale, partner, name)?,
         Service::MakeDeal { ask: request } => {
@@ -231,6 +231,13 @@ fn respell_service(
         _ => return None,
     }
     Some(())
+}
+
+/// Returns the position of the referral code that `typed` means.
+#[doc(hidden)]
+pub fn find_referral(codes: &[String], typed: &str) -> Option<usize> {
+    let exact = codes.iter().position(|it| it.eq_ignore_ascii_case(typed));
+    exact.or_else(|| Names::of_codes(codes).find(typed))
 }
 
 /// Returns the name under which a buyers' group exists or would be created, or `None` to keep the typed one.

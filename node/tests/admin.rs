@@ -37,6 +37,7 @@ mod problems;
 mod products;
 mod profile;
 mod promo_codes;
+mod promotion;
 mod references;
 mod refusals;
 mod replay;

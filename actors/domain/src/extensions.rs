@@ -34,6 +34,8 @@ pub struct Extensions {
     pub series: Arc<SeriesInbox>,
     /// `None` until a partner uses a reference of its own.
     pub references: Option<Arc<crate::references::References>>,
+    /// `None` until a hold gets a referral code.
+    pub referrals: Option<Arc<crate::referrals::HoldReferrals>>,
     /// `None` until the event issues or accepts a gift card.
     pub gift_cards: Option<Arc<crate::gift_cards::GiftCards>>,
     pub season_cards: Arc<crate::season::card::SeasonCards>,
@@ -78,6 +80,7 @@ stored!(Extensions:
     kept_numbers
     references
     sellers
+    referrals
 );
 
 impl Sale {

@@ -157,6 +157,7 @@ features! {
     4 StoredBackup "An operator can set up the backup in the console.";
     4 NewTicketNumbers "A ticket that is transferred or reissued gets new letters in its number.";
     4 PartnerFeed "Refunds, date changes and check-ins are recorded for each partner's feed.";
+    4 ReferralLinks "A hold can have a referral code, and shops report their visits.";
     4 PartnerReferences "A partner's own reference can replace an idempotency key, and finds its order.";
     4 Organisers "Each organiser has an actor, which owns its series, shared codes, halls and cash sessions.";
     4 Customers "An organiser has a record of each customer, across events.";

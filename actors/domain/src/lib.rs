@@ -123,6 +123,8 @@ pub mod questions;
 mod recent;
 #[doc(hidden)]
 pub mod references;
+#[doc(hidden)]
+pub mod referrals;
 pub mod rejection;
 #[doc(hidden)]
 pub mod reseating;

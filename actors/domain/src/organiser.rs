@@ -25,6 +25,7 @@ pub mod mappings;
 pub mod offers;
 pub mod series;
 pub mod tills;
+pub mod visits;
 
 use std::sync::Arc;
 
@@ -52,6 +53,7 @@ pub struct Organiser {
     pub invoices: Arc<invoices::Invoices>,
     pub mailings: mailings::Mailings,
     pub mappings: mappings::Mappings,
+    pub visits: Arc<visits::VisitCounts>,
     pub offers: offers::Offers,
     pub gift_cards: Arc<crate::gift_cards::Books>,
     pub series: Arc<series::SeriesTable>,
@@ -75,6 +77,7 @@ stored!(Organiser:
     customers
     membership_plans
     mappings
+    visits
     mailings
 );
 
@@ -141,6 +144,7 @@ queries! {
     308 customers::tags::CountCustomers,
     125 crate::memberships::ListPlans,
     175 mappings::ListMappings,
+    322 visits::GetVisits,
     290 mailings::GetMailing,
     291 mailings::ListMailings,
     292 customers::FindContacts,

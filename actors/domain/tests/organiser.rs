@@ -179,6 +179,47 @@ fn saved_mappings_are_bounded_and_the_oldest_is_dropped() {
 }
 
 #[test]
+fn visits_count_once_start_again_after_test_mode_and_are_bounded() {
+    use domain::ids::SaleId;
+    use domain::organiser::visits::{ENTRIES_MAX, GetVisits, Visits};
+
+    let (mut actor, shop) = (Actor::new(), PartnerId(1));
+    let mut count = |report: u64, is_test: bool, events: std::ops::Range<u64>| {
+        let visits = Visits {
+            is_test,
+            event_views: 5,
+            ..Visits::default()
+        };
+        let (report, events) = (
+            report.into(),
+            events.map(|it| (SaleId(it), visits)).collect(),
+        );
+        actor
+            .run(Service::CountVisits {
+                shop,
+                report,
+                events,
+            })
+            .unwrap();
+        let shops = GetVisits { event: SaleId(1) }.run(actor.state());
+        shops.get(&shop).map(|it| it.1.event_views)
+    };
+    for (report, is_test, views) in [
+        (1, true, 5),
+        (2, false, 5),
+        (3, false, 10),
+        (2, false, 10),
+        (4, true, 10),
+    ] {
+        assert_eq!(count(report, is_test, 1..2), Some(views));
+    }
+    for first in (200..ENTRIES_MAX as u64).step_by(200) {
+        assert_eq!(count(first, false, first..first + 200), Some(10));
+    }
+    assert_eq!(count(5, false, 90_000..90_200), None);
+}
+
+#[test]
 fn rewind_keeps_cash_sessions_and_undoes_halls() {
     let mut actor = Actor::new();
     actor.append(1, Action::Open, 0).unwrap();

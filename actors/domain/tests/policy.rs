@@ -36,6 +36,7 @@ mod promo_codes;
 mod questions;
 mod queue;
 mod railway;
+mod referrals;
 mod returns;
 mod reversals;
 mod schedule;

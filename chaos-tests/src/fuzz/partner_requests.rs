@@ -147,6 +147,8 @@ messages! {
     102 ConfirmConsentRequest => query::<pb::ConfirmConsentRequest>;
     103 WithdrawConsentRequest => query::<pb::WithdrawConsentRequest>;
     104 ListConsentsRequest => query::<pb::ListConsentsRequest>;
+    105 AttachReferralRequest => query::<pb::AttachReferralRequest>;
+    106 ReportVisitsRequest => query::<pb::ReportVisitsRequest>;
 }
 
 /// Decodes a message, and asserts that it survives a round trip.

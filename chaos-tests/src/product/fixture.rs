@@ -157,6 +157,11 @@ pub fn policy(refund_percent: u32) -> Arc<Policy> {
             share_ppm: 50_000,
             per_ticket: 0,
         }],
+        referrals: vec![domain::policy::Referral {
+            code: "radio".into(),
+            partner: PARTNER,
+            share_ppm: 20_000,
+        }],
         destinations: vec![DESTINATION.into()],
         remind_at_ms: STARTS_MS - 2,
         opens_at_ms: STARTS_MS - 1,

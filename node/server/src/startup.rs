@@ -81,6 +81,7 @@ pub(crate) async fn run(config: Config, added: AddedConfig, logs: Logs) -> anyho
         stopping,
         tracer,
         shipping,
+        shop,
     } = running;
     let mut is_bootstrapped = false;
     let failure = loop {
@@ -102,6 +103,10 @@ pub(crate) async fn run(config: Config, added: AddedConfig, logs: Logs) -> anyho
         return Err(failure);
     }
     let stop = async {
+        let running_shop = shop.borrow().clone();
+        if let Some(shop) = running_shop {
+            shop.report_visits().await;
+        }
         let _confirmed = timeout(EMAIL_TIMEOUT, dispatcher.finish_emails()).await;
         tracing::info!(target: LOG_TARGET, "shutting down: no longer ready");
         stopping.send_replace(true);
@@ -139,6 +144,8 @@ struct Running {
     tracer: Tracer,
     /// Continuously copies the log to the backup store.
     shipping: Arc<BackupService>,
+    /// The embedded shop, while it runs.
+    shop: watch::Receiver<Option<onsale_shop::Server>>,
 }
 
 impl Running {
@@ -262,7 +269,13 @@ impl Running {
         admin.start_mailings();
         let (running_shop, shop) = watch::channel(None);
         let http = Http::start_with(
-            crate::https::start(&config, &added.https, &admin, shop, stopping.subscribe())?,
+            crate::https::start(
+                &config,
+                &added.https,
+                &admin,
+                shop.clone(),
+                stopping.subscribe(),
+            )?,
             onsale_http::Settings {
                 address: config.node.http_address.clone(),
                 workers: config.http.workers,
@@ -302,6 +315,7 @@ impl Running {
             stopping,
             tracer,
             shipping,
+            shop,
         })
     }
 }

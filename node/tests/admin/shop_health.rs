@@ -15,7 +15,7 @@ fn start(nodes: usize) -> LocalCluster {
 }
 
 /// Waits until a node's shop reports this state, and returns the shop's address.
-fn until_health(local: &LocalCluster, node: usize, status: u16, reason: &str) -> String {
+pub(super) fn until_health(local: &LocalCluster, node: usize, status: u16, reason: &str) -> String {
     until(reason, || {
         let log = std::fs::read_to_string(&local.nodes()[node].log).ok()?;
         let (_, rest) = log.rsplit_once("onsale: shop: http://")?;

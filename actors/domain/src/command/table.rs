@@ -589,6 +589,9 @@ commands! {
     218 SaveMapping "save_mapping" Operator Neither Repeated Other 4 =>
         { layout: String, mapping: String }
         seasons: Ok(()), apply: sale.save_mapping(layout, mapping);
+    219 CountVisits "count_visits" Leader Neither Repeated Other 4 =>
+        { shop: PartnerId, report: u128, events: Vec<(SaleId, crate::organiser::visits::Visits)> }
+        seasons: Ok(()), apply: sale.count_visits(*shop, *report, events);
     220 StageExchange "stage_exchange" Operator Neither Repeated Other 4 =>
         { exchange: Box<Exchange>, contact: Option<Arc<Envelope>>, holders: Vec<Option<Arc<Envelope>>> }
         seasons: Ok(()), apply: sale.stage_exchange(exchange, contact.as_ref(), holders);
@@ -609,6 +612,9 @@ commands! {
     231 PayBasket "pay_basket" Partner Neither Remembered Checkout 4 =>
         { event: SaleId, basket: Arc<crate::basket::Basket>, provider: ShortString }
         seasons: Ok(()), apply: sale.pay_basket(partner, *event, basket, *provider, changes);
+    235 AttachReferral "attach_referral" Partner Neither Repeated Other 4 =>
+        { hold: HoldId, code: String }
+        seasons: Ok(()), apply: sale.attach_referral(partner, *hold, code);
     237 SetSellers "set_sellers" Leader Neither Repeated Other 4 =>
         { sellers: Arc<crate::sellers::Sellers> }
         seasons: Ok(()), apply: sale.set_sellers(sellers);

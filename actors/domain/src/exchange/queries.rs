@@ -8,6 +8,8 @@ use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::orders::Money;
 use crate::organiser::bank::GetTransfers;
 use crate::policy::query::GetPolicy;
+use crate::referrals::GetReferralCodes;
+use crate::referrals::report::SumReferrals;
 use crate::rejection::Rejection;
 use crate::sale::{CounterQuote, Sale};
 use crate::season::queries::{
@@ -44,6 +46,8 @@ impl Sale {
             QuoteRefund::NUMBER => self.answer_as::<QuoteRefund>(query, now_ms),
             GetTransfers::NUMBER => self.answer_as::<GetTransfers>(query, now_ms),
             GetPolicy::NUMBER => self.answer_as::<GetPolicy>(query, now_ms),
+            GetReferralCodes::NUMBER => self.answer_as::<GetReferralCodes>(query, now_ms),
+            SumReferrals::NUMBER => self.answer_as::<SumReferrals>(query, now_ms),
             GetCost::NUMBER => self.answer_as::<GetCost>(query, now_ms),
             QuoteTradeIn::NUMBER => self.answer_as::<QuoteTradeIn>(query, now_ms),
             GetProgress::NUMBER => self.answer_as::<GetProgress>(query, now_ms),

@@ -79,12 +79,24 @@ impl Sale {
 
     /// Splits a price among the parties to an order.
     pub(crate) fn shares(&self, order: OrderId, price: &Price, sections: &[u16]) -> Option<Shares> {
+        let referral = self.case(order).map_or("", |case| &case.referral);
+        self.shares_with(order, price, sections, referral)
+    }
+
+    /// Works like `shares`, as if the order had this referral code.
+    pub(crate) fn shares_with(
+        &self,
+        order: OrderId,
+        price: &Price,
+        sections: &[u16],
+        referral: &str,
+    ) -> Option<Shares> {
         let record = self.orders.get(order)?;
         let parties = Parties {
             policy: self.after_sale.policy_at(record.sold.index()),
             partner: record.partner,
             channel: self.seating.sold(record.sold)?.channel,
-            referral: self.case(order).map_or("", |case| &case.referral),
+            referral,
         };
         let price_list = self.orders.prices()?.list(price.version)?;
         Some(Shares::from_price(
@@ -118,6 +130,7 @@ impl Sale {
 
     /// Announces a new order in the outbox, drafts each party's share of it, and returns its total.
     pub(crate) fn draft_earnings(&mut self, order: OrderId) -> i64 {
+        self.adopt_referral(order);
         self.notify(order, OutboxTopic::Placed);
         let currency = self.currency();
         self.draft_cached_earnings(order, currency)
@@ -165,6 +178,7 @@ impl Sale {
     /// Posts the newest order as a plain purchase. Any provider payment must already be in the draft.
     #[inline(never)]
     pub(crate) fn post_sale(&mut self, order: OrderId, partner: PartnerId, channel: ChannelId) {
+        self.adopt_referral(order);
         if let Some(legs) = self.cached_legs(order, (partner, channel)) {
             debug_assert_eq!(
                 legs,

@@ -116,6 +116,8 @@ pub(super) fn all() -> Vec<Service> {
         PutHall { hall: Box::default() },
         RemoveHall { id: "studio".into() },
         WriteBookings { version: 0, bookings: vec![Default::default()], texts: [(1, Arc::default())].into() },
+        AttachReferral { hold: HoldId(57), code: text("radio") },
+        CountVisits { shop: domain::ids::PartnerId(1), report: 7, events: vec![Default::default()] },
         CreateMailing { content: Box::new(domain::organiser::mailings::Content {
             id: 1,
             audience: domain::organiser::mailings::Audience::Subscribers { tag: Some((1, "Opera".into())) },

@@ -25,6 +25,7 @@ pub const GENERATORS: &[Generator] = &[
     (3, crate::product::bank::generate),
     (1, save_mapping),
     (3, use_mailing),
+    (1, count_visits),
     (4, crate::product::customers::generate),
     (3, crate::product::invoices::generate),
     (4, crate::product::members::generate),
@@ -157,6 +158,18 @@ fn use_till(d: &Draw<'_>) -> Option<()> {
         });
     }
     d.send(Service::AppendToTill { change })
+}
+
+fn count_visits(d: &Draw<'_>) -> Option<()> {
+    let visits = domain::organiser::visits::Visits {
+        event_views: 3,
+        ..Default::default()
+    };
+    d.organiser()?.0.send(Service::CountVisits {
+        shop: PARTNER,
+        report: d.below(8).into(),
+        events: vec![(domain::ids::SaleId(1), visits)],
+    })
 }
 
 fn save_mapping(d: &Draw<'_>) -> Option<()> {

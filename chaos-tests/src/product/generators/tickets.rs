@@ -23,6 +23,7 @@ pub const GENERATORS: &[Generator] = &[
     (3, notify),
     (2, wrong_address),
     (1, |d| d.send(Service::DescribeOrder { order: d.order()?, contact: Some(d.person()), referral: String::new() })),
+    (2, |d| d.send(Service::AttachReferral { hold: d.hold()?, code: "Radio".into() })),
     (1, |d| d.send(Service::ResendOrder { order: d.order()? })),
     (2, |d| d.send(Service::SetAnswers { order: d.order()?, answers: d.answers() })),
     (1, |d| d.send(Service::AskReminder { contact: d.person() })),

@@ -499,6 +499,22 @@ impl AfterSaleService for AfterSale {
         result.map(Response::new)
     }
 
+    async fn attach_referral(
+        &self,
+        request: Request<pb::AttachReferralRequest>,
+    ) -> RpcResult<pb::AttachReferralResponse> {
+        let result = crate::referrals::attach(&self.port, request).await;
+        result.map(Response::new)
+    }
+
+    async fn report_visits(
+        &self,
+        request: Request<pb::ReportVisitsRequest>,
+    ) -> RpcResult<pb::ReportVisitsResponse> {
+        let result = crate::visits::report(&self.port, request).await;
+        result.map(Response::new)
+    }
+
     async fn check_member(
         &self,
         request: Request<pb::CheckMemberRequest>,

@@ -42,6 +42,7 @@ mod probe;
 mod profile;
 mod reads;
 mod references;
+mod referrals;
 mod sales;
 mod season;
 mod seat_labels;
@@ -59,6 +60,7 @@ mod stream_end;
 mod tickets;
 mod unary;
 mod vault;
+mod visits;
 mod waiting_room;
 mod webhooks;
 

@@ -107,6 +107,8 @@ const fn row(method: usize) -> Policy {
         rpc::GET_CONTACT | rpc::CORRECT_CONTACT => (Right::Sell, Scope::Event, CORE),
         rpc::GET_INVOICES => (Right::Sell, Scope::Event, Some(Browsing)),
         rpc::DISOWN_ORDER => (Right::Sell, Scope::Event, Some(Browsing)),
+        rpc::ATTACH_REFERRAL => (Right::Sell, Scope::Event, Some(Payments)),
+        rpc::REPORT_VISITS => (Right::Sell, Scope::Listing, Some(Browsing)),
         rpc::CHECK_MEMBER => (Right::Sell, Scope::Event, Some(Holds)),
         rpc::CONFIRM_CONSENT | rpc::LIST_CONSENTS => (Right::Sell, Scope::Listing, Some(Holds)),
         // A mail provider does not repeat a one-click request.

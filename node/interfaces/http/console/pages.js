@@ -56,6 +56,7 @@ export const EVENT_PAGES = [
   { part: "season-sale", name: "season-sale", right: "counter:sell", under: "events" },
   { part: "queue", name: "queue", right: "events:read", key: "w" },
   { part: "gate", name: "gate", right: "tickets:check", key: "t" },
+  { part: "promotion", name: "promotion", right: "money:read" },
   { part: "reports", name: "reports", right: "money:read", key: "r" },
   { part: "messages", name: "messages", right: "events:manage" },
   { part: "emails", name: "emails", right: "personal:read", key: "m" },

@@ -65,6 +65,7 @@ mod problems;
 mod products;
 mod profile;
 mod promo_codes;
+mod promotion;
 mod proxy;
 mod refunds;
 mod reinstate;

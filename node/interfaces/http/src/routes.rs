@@ -74,6 +74,7 @@ pub(crate) fn table() -> RouteTable {
     table.add("Gates", crate::pairing::routes);
     table.add("Gates", crate::door::routes);
     table.add("Reports", reports::routes);
+    table.add("Reports", crate::promotion::routes);
     table.add("Reports", crate::accounting::routes);
     table.add("Reports", crate::statement::routes);
     table.add("Money", ledger::routes);

@@ -21,6 +21,7 @@ mod methods;
 mod overview;
 mod payment;
 mod pending;
+mod referral;
 mod seat_map;
 mod state;
 mod status;
@@ -45,6 +46,7 @@ pub fn routes(routes: &mut Routes) {
     routes.get("/c/{token}", show);
     routes.post("/c/{token}", submit);
     routes.get("/o/{token}/payment", pending::reopen);
+    routes.get("/r/{event}/{code}", referral::follow);
 }
 
 async fn show(cx: Context) -> Reply {

@@ -65,6 +65,7 @@ mod timetable;
 mod token;
 mod total;
 mod ui;
+mod visits;
 mod voucher;
 mod waitlist;
 

@@ -29,6 +29,7 @@ const PROXY_IDLE_TIMEOUT: Duration = Duration::from_secs(75);
 const LIFETIME: Duration = Duration::from_secs(600);
 const LAST_RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(3);
+const LAST_REPORT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A connection to a browser or proxy.
 pub trait Connection: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -51,6 +52,9 @@ impl Server {
         Box::pin(async move {
             let _tasks = StopOnDrop(server.shop().clone());
             server.shop().spawn(probe::run(server.shop().clone()));
+            server
+                .shop()
+                .spawn(server.shop().clone().run_visit_reports());
             let (running, stopping) = watch::channel(());
             let mut connections = JoinSet::new();
             loop {
@@ -84,6 +88,15 @@ impl Server {
             drop((listener, running));
             let drained = async { while connections.join_next().await.is_some() {} };
             let _ = timeout(DRAIN_TIMEOUT, drained).await;
+            server.report_visits().await;
+        })
+    }
+
+    /// Reports the visits since the last report. A node calls this before it stops its engine.
+    #[doc(hidden)]
+    pub fn report_visits(self) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            let _ = timeout(LAST_REPORT_TIMEOUT, self.shop().report_visits()).await;
         })
     }
 }

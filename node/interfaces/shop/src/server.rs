@@ -123,6 +123,7 @@ impl Server {
         if let Some(response) = self.sales_health(&head) {
             return response.finish_private(&head.headers, &[]);
         }
+        let visit = crate::visits::of_request(&head);
         let (series, response) = if is_read(&head)
             && let Some(Ok(value)) = self.0.pages.fresh(target(&head))
         {
@@ -138,6 +139,9 @@ impl Server {
         self.0
             .metrics
             .count_response(series, response.status().as_u16());
+        if let (Some((event_id, stage)), 200 | 304) = (visit, response.status().as_u16()) {
+            self.shop().visits().count(event_id, stage);
+        }
         response
     }
 

@@ -22,6 +22,7 @@ use crate::language::Language;
 use crate::limit::{Limit, Limiter};
 use crate::metrics::Metrics;
 use crate::token::{Keys, random};
+use crate::visits::{REPORT_INTERVAL, Visits};
 
 const CACHE_BYTES: usize = 48 << 20;
 
@@ -36,6 +37,7 @@ struct Shared {
     cache: Cache,
     keys: Keys,
     limiter: Limiter,
+    visits: Visits,
     states: Mutex<HashMap<TypeId, Value>>,
     is_stopped: watch::Sender<bool>,
 }
@@ -48,6 +50,7 @@ impl Shop {
             cache: Cache::new(CACHE_BYTES),
             keys: Keys::new(&config.secrets).ok_or("the shop needs at least one secret")?,
             limiter: Limiter::new(config.limit_factor),
+            visits: Visits::default(),
             states: Mutex::default(),
             is_stopped: watch::Sender::new(false),
             config,
@@ -60,6 +63,22 @@ impl Shop {
 
     pub fn metrics(&self) -> &Metrics {
         &self.0.metrics
+    }
+
+    pub fn visits(&self) -> &Visits {
+        &self.0.visits
+    }
+
+    pub async fn report_visits(&self) {
+        self.0.visits.report(&self.0.client).await;
+    }
+
+    /// Reports visits until it is dropped.
+    pub async fn run_visit_reports(self) {
+        loop {
+            tokio::time::sleep(REPORT_INTERVAL).await;
+            self.report_visits().await;
+        }
     }
 
     /// Returns the public URL without a trailing slash.

@@ -18,6 +18,7 @@ mod prices;
 mod products;
 mod promo_codes;
 mod reads;
+mod referrals;
 pub(crate) mod rehearsal;
 mod reschedule;
 pub(crate) mod revision;

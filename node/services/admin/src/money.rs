@@ -17,7 +17,9 @@ pub mod payment_list;
 #[doc(hidden)]
 pub mod payment_outcome;
 mod payments;
+mod promotion;
 mod providers;
+mod referrals;
 pub mod refunds;
 pub(crate) mod reports;
 pub mod till;

@@ -52,6 +52,8 @@ pub mod products;
 pub mod profile;
 pub mod promo_codes;
 #[doc(hidden)]
+pub mod promotion;
+#[doc(hidden)]
 pub mod rehearsal;
 pub mod rejection;
 pub mod reports;

@@ -429,6 +429,13 @@ impl Customers {
         result.map_err(|_| Unavailable(SaleId::of_organiser(organiser, 0).0))
     }
 
+    /// Sends an organiser a command that is safe to repeat, after creating its actor if necessary.
+    pub async fn send_to(&self, organiser: &str, command: Service) -> Result<u64, Unavailable> {
+        let actor = self.organisers.ensure(organiser).await;
+        let actor = actor.map_err(|_| Unavailable(SaleId::of_organiser(organiser, 0).0))?;
+        self.submit(actor, command).await
+    }
+
     /// Returns the command's log index. It is not audited as part of the request that waits for it.
     async fn submit(&self, organiser: SaleId, command: Service) -> Result<u64, Unavailable> {
         match author::scope(
@@ -474,7 +481,10 @@ impl CustomerService for Customers {
                     self.read_holders(event, numbers, filter, with_envelopes)
                         .await
                 }
-                NodeCall::Buyers { filters, may_be_stale } => self.read_buyers(event, filters, may_be_stale).await,
+                NodeCall::Buyers {
+                    filters,
+                    may_be_stale,
+                } => self.read_buyers(event, filters, may_be_stale).await,
                 NodeCall::Vouchers => {
                     let read = |sale: &domain::Sale, _: u64| sale.issued_vouchers().to_bytes();
                     self.read_latest(event, read).await

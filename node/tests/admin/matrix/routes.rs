@@ -489,6 +489,7 @@ impl Route {
                 let agent = node.post("/v1/agents?organiser=Opera", &person.to_string());
                 json!({ "partner_id": agent["partner_id"], "amount": "1", "reference": "r" })
             }
+            (_, "/referral-links") => json!({ "code": "radio" }),
             (_, "/sellers") => json!({ "invited_only": true }),
             (_, "/sellers/{partner_id}") => json!({ "allotment": 5 }),
             (_, "/v1/team") => invitation(),

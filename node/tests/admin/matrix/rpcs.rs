@@ -306,6 +306,11 @@ impl Row for Rpc {
                 for_event!(SetAnswersRequest, idempotency_key: id(), order_id: order())
             }
             "get_order_details" => for_event!(GetOrderDetailsRequest, order_id: order()),
+            "attach_referral" => for_event!(AttachReferralRequest, hold_id: hold()),
+            "report_visits" => {
+                let (report_id, events) = (id(), Vec::new());
+                rpc_sample(node, label, pb::ReportVisitsRequest { report_id, events })
+            }
             "confirm_consent" | "withdraw_consent" | "list_consents" => rpc_sample(node, label, ()),
             "check_member" => for_event!(CheckMemberRequest, mail: "ada@example.org".into()),
             "get_invoices" => for_event!(GetInvoicesRequest, order_id: order()),

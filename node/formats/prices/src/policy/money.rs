@@ -76,13 +76,19 @@ impl Parser<'_> {
     }
 
     pub(super) fn referral(&mut self, fields: &mut Fields<'_, '_>) -> Option<Referral> {
-        let [code, percent] =
-            ["code", "percent"].map(|name| fields.require(name, &mut self.reader));
+        let code = fields.require("code", &mut self.reader);
+        // A code without a commission belongs to the venue itself, which is partner 0.
+        let (partner, share_ppm) = if fields.get("partner").or(fields.get("percent")).is_none() {
+            (PartnerId(0), 0)
+        } else {
+            let percent = fields.require("percent", &mut self.reader);
+            (self.partner(fields)?, self.percent(percent)?)
+        };
         let advice = "give each code its own table";
         Some(Referral {
-            partner: self.partner(fields)?,
+            partner,
             code: crate::lowercase_non_ascii(&self.reader.single_id(code?, advice)?),
-            share_ppm: self.percent(percent)?,
+            share_ppm,
         })
     }
 

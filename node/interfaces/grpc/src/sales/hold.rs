@@ -54,6 +54,7 @@ impl Unlabelled {
             }),
             codes,
             by_post: priced.as_ref().is_some_and(|it| it.price.is_by_post()),
+            referral: sale.referral_of_hold(hold.id).unwrap_or_default().into(),
             postage: details.postage,
             basket: (sale.basket_of_hold(hold.id)).map(|basket| payment::basket(sale, basket)),
             price: priced.map(|priced| price_message(&priced, hold.channel)),

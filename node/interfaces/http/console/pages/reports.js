@@ -6,6 +6,7 @@ import { formDialog, notify, problemBox, submit } from "../ask.js";
 import { chips, empty } from "../components.js";
 import { lineChart } from "../curve.js";
 import { bar, button, card, h, link, mutedText, select } from "../dom.js";
+import { shopFunnel } from "../promotion/funnel.js";
 import { exportLinks, records, reportTable, table } from "../table.js";
 import { money, nameWithDate, percent, plainAmount, t, time } from "../text.js";
 
@@ -217,6 +218,7 @@ export async function open(page) {
   });
   return [
     chips(t("page.reports"), links),
+    name === "funnel" && (await shopFunnel(page).catch((error) => problemBox(error, page.reload))),
     card(
       t(`report.${name}`),
       mutedText(t(`report.${name}.what`)),

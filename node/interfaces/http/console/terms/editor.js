@@ -18,6 +18,7 @@ import { amount, exampleCard } from "./example.js";
 import { feesForm } from "./fees.js";
 import { elementOf, showErrors } from "./fields.js";
 import { filesForm } from "./files.js";
+import { groupsForm } from "./groups.js";
 import { membersForm } from "./members.js";
 import { paymentsForm } from "./payments.js";
 import { firstPrices, pricesForm } from "./prices.js";
@@ -36,6 +37,7 @@ const TABS = {
   fees: { keys: ["tax", "fee"], form: feesForm },
   codes: { keys: ["rule"], form: discountsForm },
   members: { keys: [], form: membersForm },
+  groups: { keys: ["groups"], form: groupsForm },
   payments: {
     keys: [
       "statement_descriptor",

@@ -70,7 +70,7 @@ export function currencies() {
  * @param {string} old
  * @param {string | null} id
  */
-function replaceType(draft, old, id) {
+export function replaceType(draft, old, id) {
   const rules = draft.rows(["prices", "rule"]);
   // A bundle's `of` counts tickets by type. A removed type stays in it, so that the offer does not change unnoticed.
   const bundles = id ? rules.map((rule) => rule.of ?? {}) : [];
@@ -87,7 +87,8 @@ function replaceType(draft, old, id) {
     // Without its last type, the row would apply to all. It keeps that one, and the user gets an error to resolve.
     if (row.types && replaced(row.types).length) row.types = replaced(row.types);
   }
-  const { returns } = draft.values.policy;
+  const { groups, returns } = draft.values.policy;
+  if (groups?.types) groups.types = replaced([groups.types].flat());
   if (returns?.never) returns.never = replaced(returns.never);
 }
 

@@ -111,9 +111,9 @@ impl Job {
                 EventEdit::Queue(_) => ("PUT", "queue"),
                 EventEdit::QueueTimes(_) => ("PUT", "queue/times"),
                 EventEdit::QueueOptions(_) => ("PUT", "queue/options"),
-                EventEdit::Seller(_) => {
+                EventEdit::Seller(_) | EventEdit::ReferralLink(_) => {
                     let reason =
-                        "seller: the cluster's upgrade is unfinished. Finish it, and try again";
+                        "edit: the cluster's upgrade is unfinished. Finish it, and try again";
                     return Err(onsale_api::problem::Problem::bad_request(reason).into());
                 }
             };

@@ -6,7 +6,7 @@ use futures::future::join_all;
 
 use super::basket::{Basket, Ticket};
 use super::state::{HeldBasket, voucher_quote};
-use super::{answers, limits};
+use super::{answers, limits, referral};
 use crate::prelude::*;
 
 const CODES_MAX: usize = 5;
@@ -47,29 +47,28 @@ async fn apply_to_part(
     let by_post = cx.value(&basket.field("delivery")) == "post" && limits::can_post(held);
     // Resolves to whether anything changed. `limit_code_attempts` below runs it under the rate limit for wrong codes.
     let apply_changes = async {
+        let is_referral = !code.is_empty() && referral::enter(cx, basket, code).await;
         if !code.is_empty() {
             enter_code(cx, &mut wanted, code).await?;
         }
         if by_post == had_post && release_seat(cx, basket, &wanted).await? {
             return Ok(true);
         }
-        let mut change = wanted.change_request(cx, by_post);
-        if wanted.tickets == basket.tickets && wanted.codes == basket.codes {
-            if by_post == had_post {
-                return Ok(wanted.voucher != basket.voucher);
-            }
-            // Only the delivery changes. Leave the tickets out of the request, so that they keep their prices.
-            (change.lines, change.codes, change.trip) = (Vec::new(), Vec::new(), None);
-        } else if wanted.tickets == basket.tickets
-            && by_post == had_post
-            && !cx.has(&basket.field("remove_code"))
-        {
-            // The only change is a new code, which must not raise the price.
-            change.total_max = Some(held.price.total);
-        }
+        let Some(change) = request(cx, basket, &wanted, held, by_post) else {
+            return Ok(wanted.voucher != basket.voucher);
+        };
         crate::members::attach(cx, &held.sale, basket.id.hold_id()).await?;
         match cx.call(change).await {
             Ok(_) => Ok(true),
+            // A referral code may be a promo code too. This one is not, so make the other changes without it.
+            Err(refusal) if is_referral && refusal.is("UNKNOWN_CODE") => {
+                wanted = edited(cx, basket);
+                if let Some(mut change) = request(cx, basket, &wanted, held, by_post) {
+                    change.idempotency_key = cx.idempotency_key("change without code");
+                    cx.call(change).await?;
+                }
+                Ok(true)
+            }
             Err(refusal) if refusal.is("PRICE_ABOVE_MAXIMUM") => {
                 Err(Error::Invalid(cx.t("checkout.code_costs_more").into()))
             }
@@ -80,6 +79,32 @@ async fn apply_to_part(
         limits::limit_code_attempts(cx, usize::from(!code.is_empty()), apply_changes).await?;
     *basket = wanted;
     Ok(has_changed)
+}
+
+/// Returns the request that turns a part into the `wanted` one, or `None` if its hold stays as it is.
+fn request(
+    cx: &Context,
+    basket: &Basket,
+    wanted: &Basket,
+    held: &HeldBasket,
+    by_post: bool,
+) -> Option<api::ChangeHoldRequest> {
+    let had_post = held.hold.by_post;
+    let mut change = wanted.change_request(cx, by_post);
+    if wanted.tickets == basket.tickets && wanted.codes == basket.codes {
+        if by_post == had_post {
+            return None;
+        }
+        // Only the delivery changes. Leave the tickets out of the request, so that they keep their prices.
+        (change.lines, change.codes, change.trip) = (Vec::new(), Vec::new(), None);
+    } else if wanted.tickets == basket.tickets
+        && by_post == had_post
+        && !cx.has(&basket.field("remove_code"))
+    {
+        // The only change is a new code, which must not raise the price.
+        change.total_max = Some(held.price.total);
+    }
+    Some(change)
 }
 
 /// Returns whether the basket would give up its last wheelchair place, but keep a companion seat.

@@ -297,6 +297,11 @@ impl Form<'_> {
                     @if let Some(effect) = &voucher { (entry(&basket.voucher, effect, "remove_voucher")) }
                 }
             }
+            @if !held.hold.referral.is_empty() {
+                p class="small muted" id=(basket.field("referral")) {
+                    (cx.tf("referral.noted", &[("code", &held.hold.referral)]))
+                }
+            }
             details id=(basket.field("codes")) open[!cx.value(&basket.field("code")).is_empty()] {
                 summary { (cx.t("checkout.have_code")) }
                 div.code-entry {

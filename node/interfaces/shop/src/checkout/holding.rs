@@ -345,6 +345,9 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
         cx.call(request).await.map(drop)
     };
     drop(unpaid);
+    if placed.is_ok() {
+        cx.visits().count(event_id, crate::visits::Stage::Basket);
+    }
     match (placed, from_cookie(cx, event_id)) {
         // This form was submitted before and changed the cookie's basket, so show that one.
         (Err(refusal), Some(id)) if refusal.is("KEY_REUSED") => {
@@ -476,6 +479,7 @@ async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
 
 /// Updates the basket from its holds, joins it with the browser's others, and returns the checkout's path.
 pub async fn finish(cx: &Context, mut basket: Basket) -> Result<String, Error> {
+    super::referral::attach(cx, &basket).await;
     let parts = cookie::with(cx, &basket);
     if parts.len() > 1 {
         let overview = Box::pin(Overview::read(cx, parts)).await;

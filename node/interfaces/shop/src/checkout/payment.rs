@@ -45,6 +45,8 @@ pub async fn start(
         None if held.due() == 0 => "",
         None => return Err(Error::Invalid(cx.t("checkout.no_provider").into())),
     };
+    // The buyer may have followed a link since the tickets were chosen.
+    super::referral::attach(cx, basket).await;
     let mut attempt = next_attempt(cx, basket, held, provider).boxed();
     for (part, held) in basket.parts().zip(held.parts()) {
         // These orders take seats without any money up front, so they are rate-limited.

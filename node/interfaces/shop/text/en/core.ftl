@@ -30,7 +30,7 @@ shop-core-legal-facts-terms =
 
     Each event has its own rules for refunds, exchanges and transfers. They are shown on the event's page and at checkout.
 shop-core-legal-facts-privacy =
-    This shop has no advertising or analytics trackers. It sets cookies only when you choose tickets, join a queue or open your orders, and only for those purposes. Your network address is used to limit abuse. A busy queue may ask for a CAPTCHA from another provider.
+    This shop has no advertising or analytics trackers. It counts page views without identifying you. It sets cookies only when you follow a referral link, choose tickets, join a queue or open your orders, and only for those purposes. Your network address is used to limit abuse. A busy queue may ask for a CAPTCHA from another provider.
 
     The details that you enter go to the organiser, to issue and deliver your tickets. You enter payment details only at the payment provider.
 

@@ -117,21 +117,8 @@ impl Admin {
         let (organiser, partner) = (self.event_entry(event_id)?.organiser, edit.partner_id);
         let dates = self.dates_in_scope(event_id, &organiser, is_series);
         if dates.len() > 1 {
-            let edits = vec![SeriesEdit {
-                events: Some(dates),
-                edit: json!({ "seller": edit }),
-            }];
-            let task = SeriesTask::Edit(EditSeries { edits });
-            let (_, rows) = Box::pin(self.change_series(caller, event_id, key, task)).await?;
-            if let Some(row) = rows
-                .into_iter()
-                .find(|it| !matches!(it.outcome, Changed | Unchanged))
-            {
-                let problem = row.error.unwrap_or_else(Problem::unknown_outcome);
-                return Err(problem
-                    .with("event_id", row.event_id.unwrap_or(event_id))
-                    .into());
-            }
+            self.edit_dates(caller, (event_id, dates), key, json!({ "seller": edit }))
+                .await?;
         } else {
             Box::pin(self.set_seller_terms(caller, event_id, key, edit)).await?;
         }
@@ -246,7 +233,38 @@ impl Admin {
         Ok(draft.sets_policy || sets_rules)
     }
 
-    fn dates_in_scope(&self, event_id: u64, organiser: &str, is_series: bool) -> Vec<u64> {
+    /// Applies an `EventEdit` to dates of an event's series, and reports the first that fails.
+    pub(super) async fn edit_dates(
+        &self,
+        caller: &Operator,
+        (event_id, dates): (u64, Vec<u64>),
+        key: IdempotencyKey,
+        edit: Value,
+    ) -> Answer<()> {
+        let edits = vec![SeriesEdit {
+            events: Some(dates),
+            edit,
+        }];
+        let task = SeriesTask::Edit(EditSeries { edits });
+        let (_, rows) = Box::pin(self.change_series(caller, event_id, key, task)).await?;
+        if let Some(row) = rows
+            .into_iter()
+            .find(|it| !matches!(it.outcome, Changed | Unchanged))
+        {
+            let problem = row.error.unwrap_or_else(Problem::unknown_outcome);
+            return Err(problem
+                .with("event_id", row.event_id.unwrap_or(event_id))
+                .into());
+        }
+        Ok(())
+    }
+
+    pub(crate) fn dates_in_scope(
+        &self,
+        event_id: u64,
+        organiser: &str,
+        is_series: bool,
+    ) -> Vec<u64> {
         let map = self.map();
         let Some(series) = map.series_of(event_id).filter(|_| is_series) else {
             return vec![event_id];

@@ -27,6 +27,7 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         baskets: _,
         add_ons: _,
         references: _,
+        referrals: _,
         // Changes to cards and visits are kept. The plan and the claims of holds are undone.
         memberships,
         // Undone. The organiser keeps the documents, and the event copies them again.
@@ -125,6 +126,8 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
         bank,
         // Kept, because they describe other systems' files, which a restore does not change.
         mappings,
+        // Kept, because the visits took place.
+        visits,
         // Kept, because sent emails cannot be undone. Unfinished ones are paused.
         mailings,
         // Undone, because the restored map has the records again.
@@ -152,6 +155,7 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
     *customers = Arc::clone(&last.customers);
     *gift_cards = Arc::clone(&last.gift_cards);
     *mappings = Arc::clone(&last.mappings);
+    *visits = Arc::clone(&last.visits);
     mailings.clone_from(&last.mailings);
     mailings.pause();
     if mailings.all.iter().any(|it| it.is_open()) {
@@ -216,6 +220,7 @@ pub fn settings_of(last: Extensions) -> Extensions {
         sellers: last.sellers,
         erased_buyers: None,
         references: None,
+        referrals: None,
         kept_numbers: Arc::default(),
     }
 }
@@ -242,6 +247,7 @@ pub fn reinstate(
         add_ons,
         imports,
         references,
+        referrals,
         // `reapply::hall_move` has merged it.
         moved: _,
         // The current list is kept. It drops the parties whose holds became orders.
@@ -265,6 +271,9 @@ pub fn reinstate(
     } = recorded;
     if let Some(references) = references {
         merged.reinstate_references(references, changed);
+    }
+    if let Some(referrals) = referrals {
+        merged.reinstate_referrals(referrals, changed);
     }
     merged.reinstate_baskets(baskets, |order| changed.contains(&order));
     merged.reinstate_add_ons(add_ons.as_deref());

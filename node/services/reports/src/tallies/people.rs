@@ -50,6 +50,14 @@ impl Tally for Funnel {
         stages.push(("ordered", event.orders.into()));
         stages.push(("kept", self.still_paid));
         stages.push(("entered", self.entered));
+        Funnel::stage_rows(&stages)
+    }
+}
+
+impl Funnel {
+    /// Returns the rows for these stages and counts.
+    #[doc(hidden)]
+    pub fn stage_rows(stages: &[(&str, u64)]) -> Vec<Row> {
         let rows = stages.iter().enumerate().map(|(index, &(stage, count))| {
             let share_of = |other: usize| Cell::share(count, stages[other].1);
             vec![

@@ -57,6 +57,8 @@ pub enum EventEdit {
     QueueOptions(QueueOptions),
     /// Sets a partner's allotment and commission, without inviting it.
     Seller(onsale_api::agents::SellerEdit),
+    /// Creates, changes or ends a referral link.
+    ReferralLink(onsale_api::promotion::ReferralEdit),
 }
 
 impl SeriesTask {
@@ -67,7 +69,10 @@ impl SeriesTask {
             SeriesTask::Edit(request) => request.edits.iter().any(|it| {
                 matches!(
                     it.parse(),
-                    Ok(EventEdit::Terms(_) | EventEdit::PaymentAccounts(_) | EventEdit::Seller(_))
+                    Ok(EventEdit::Terms(_)
+                        | EventEdit::PaymentAccounts(_)
+                        | EventEdit::Seller(_)
+                        | EventEdit::ReferralLink(_))
                 )
             }),
         }
@@ -154,6 +159,10 @@ impl Admin {
             EventEdit::Seller(edit) => {
                 let is_changed =
                     Box::pin(self.set_seller_terms(caller, event_id, key, edit)).await?;
+                return Ok((is_changed, Vec::new()));
+            }
+            EventEdit::ReferralLink(edit) => {
+                let is_changed = Box::pin(self.set_referral(caller, event_id, key, edit)).await?;
                 return Ok((is_changed, Vec::new()));
             }
             EventEdit::Block(seats) => self.block(event_id, key, seats).await,

@@ -71,8 +71,8 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         // Existing events and price lists keep their behaviour.
         UploadFiles => vec![],
         StoredBackup => vec![],
-        Agents | PartnerFeed | PartnerReferences => vec![],
         OfferedLanguages => vec![],
+        Agents | PartnerFeed | PartnerReferences | ReferralLinks => vec![],
         SecondFactors | DerivedAccess => vec![],
         LongCalendars => vec![],
         AddOnsFollowSlots => when(|sale, _| !sale.slots().is_empty() && !sale.inventory().additions.is_empty()),

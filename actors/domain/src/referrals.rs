@@ -1,0 +1,174 @@
+//! Keeps the referral code of a hold until the hold becomes an order. `report` adds up what each code has sold.
+
+pub mod report;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::exchange::queries::EventQuery;
+use crate::ids::{HoldId, OrderId, PartnerId};
+use crate::policy::SLOW_PAYMENT_MAX_MS;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+use crate::sorted_table::Table;
+
+/// The most different codes that an event's holds can ever have.
+const CODES_MAX: usize = 10_000;
+/// Late money can still buy the seats of an expired hold, so its claim stays this long.
+const KEEP_MS: u64 = 2 * SLOW_PAYMENT_MAX_MS;
+/// Above this number of claims, only those of live holds stay.
+const CLAIMS_MAX: u32 = 50_000;
+/// The number of old claims that are examined for each new one.
+const SWEEP_STEP: usize = 4;
+
+/// A *claim* is a code's index, and the time at which a hold got it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct HoldReferrals {
+    codes: Vec<String>,
+    claims: Table<HoldId, (u32, u64)>,
+    count: u32,
+    /// The hold ID at which the search for ended claims continues.
+    sweep_from: u128,
+}
+
+stored!(HoldReferrals: codes claims count sweep_from);
+
+impl HoldReferrals {
+    fn get(&self, hold: HoldId) -> Option<&str> {
+        Some(self.codes.get(self.claims.get(hold)?.0 as usize)?.as_str())
+    }
+
+    fn set(&mut self, hold: HoldId, code: &str, at_ms: u64) {
+        let known = self.codes.iter().position(|it| it == code);
+        let index = known.unwrap_or(self.codes.len());
+        if known.is_none() {
+            self.codes.push(code.to_owned());
+        }
+        self.remove(hold);
+        self.claims.set(hold, (index as u32, at_ms));
+        self.count = self.count.saturating_add(1);
+    }
+
+    fn remove(&mut self, hold: HoldId) {
+        if self.claims.get(hold).is_some() {
+            self.claims.remove(hold);
+            self.count = self.count.saturating_sub(1);
+        }
+    }
+
+    fn sweep(&mut self, now_ms: u64, is_live: impl Fn(HoldId) -> bool) {
+        let rest = self
+            .claims
+            .range(HoldId(self.sweep_from), HoldId(u128::MAX));
+        let step = Vec::from_iter(rest.take(SWEEP_STEP));
+        let last = step.last().filter(|_| step.len() == SWEEP_STEP);
+        self.sweep_from = last.map_or(0, |(hold, _)| hold.0.wrapping_add(1));
+        for (hold, (_, at_ms)) in step {
+            let is_due = self.count > CLAIMS_MAX || now_ms.saturating_sub(at_ms) > KEEP_MS;
+            if is_due && !is_live(hold) {
+                self.remove(hold);
+            }
+        }
+    }
+}
+
+impl Sale {
+    #[doc(hidden)]
+    pub fn referral_of_hold(&self, hold: HoldId) -> Option<&str> {
+        self.extensions.referrals.as_ref()?.get(hold)
+    }
+
+    pub(crate) fn put_referral(&mut self, hold: HoldId, code: &str) -> Result<(), Rejection> {
+        if let Some(referrals) = &self.extensions.referrals
+            && referrals.codes.len() >= CODES_MAX
+            && referrals.codes.iter().all(|it| it != code)
+        {
+            return Err(Rejection::TooMuchToKeep {
+                max: CODES_MAX as u32,
+            });
+        }
+        self.changing = true;
+        let referrals = Arc::make_mut(self.extensions.referrals.get_or_insert_default());
+        referrals.sweep(self.now_ms, |hold| self.seating.hold(hold).is_some());
+        referrals.set(hold, code, self.now_ms);
+        Ok(())
+    }
+
+    /// Gives a new order the code of its hold. It must come before the order's shares are drafted.
+    #[inline]
+    pub(crate) fn adopt_referral(&mut self, order: OrderId) {
+        if let Some(referrals) = &mut self.extensions.referrals
+            && let Some(hold) = self.orders.get(order).map(|it| it.hold)
+            && let Some(code) = referrals.get(hold).map(str::to_owned)
+        {
+            Arc::make_mut(referrals).remove(hold);
+            self.change_case(order, |case| {
+                // An exchange keeps the code of its purchase.
+                if case.referral.is_empty() {
+                    case.referral = code;
+                }
+            });
+        }
+    }
+
+    /// Gives reinstated payments the codes that they had. Reinstated orders carry their own.
+    #[doc(hidden)]
+    pub fn reinstate_referrals(&mut self, recorded: &HoldReferrals, changed: &BTreeSet<OrderId>) {
+        let own = Arc::make_mut(self.extensions.referrals.get_or_insert_default());
+        for (hold, (_, at_ms)) in recorded.claims.iter() {
+            if let (None, Some(code)) = (own.get(hold), recorded.get(hold)) {
+                own.set(hold, code, at_ms);
+            }
+        }
+        for order in changed {
+            if let Some(record) = self.orders.get(*order) {
+                own.remove(record.hold);
+            }
+        }
+    }
+}
+
+/// Returns the codes that a hold can get, and the one that it has.
+pub struct GetReferralCodes {
+    pub hold: HoldId,
+    pub partner: PartnerId,
+}
+
+stored!(GetReferralCodes: hold partner);
+
+impl EventQuery for GetReferralCodes {
+    const NUMBER: u32 = 320;
+    type Output = (Vec<String>, Option<String>);
+
+    fn run(&self, sale: &Sale, _: u64) -> Result<Self::Output, Rejection> {
+        let _own = sale.seating.check_hold(self.hold, self.partner)?;
+        let codes = sale.policy().referrals.iter().map(|it| it.code.clone());
+        Ok((
+            codes.collect(),
+            sale.referral_of_hold(self.hold).map(str::to_owned),
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn claims_of_ended_holds_are_bounded_and_live_ones_stay() {
+        let mut referrals = HoldReferrals::default();
+        let is_live = |hold: HoldId| hold.0 == 1;
+        for hold in 1..55_000 {
+            referrals.sweep(0, is_live);
+            referrals.set(HoldId(hold), "radio", 0);
+        }
+        assert!(referrals.count < 50_010);
+        for _ in 0..CLAIMS_MAX {
+            referrals.sweep(u64::MAX, is_live);
+        }
+        assert_eq!(
+            (referrals.count, referrals.get(HoldId(1))),
+            (1, Some("radio"))
+        );
+    }
+}

@@ -1,0 +1,51 @@
+//! `AttachReferral`: gives a hold a referral code. An unknown or unchanged code costs no log entry.
+
+use actors::normalization::find_referral;
+use domain::Feature;
+use domain::after_sale::TEXT_MAX;
+use domain::command::Service;
+use domain::ids::{HoldId, SaleId};
+use domain::referrals::GetReferralCodes;
+use onsale_engine::exchanges;
+use onsale_engine::input::Violations;
+use proto::channel::v1 as pb;
+use tonic::{Request, Status};
+
+use crate::privacy::{self, SubjectCall};
+use crate::{Port, status};
+
+const CODES_MAX: usize = 8;
+
+pub(crate) async fn attach(
+    port: &Port,
+    request: Request<pb::AttachReferralRequest>,
+) -> Result<pb::AttachReferralResponse, Status> {
+    let partners = privacy::partners(port)?;
+    let call = SubjectCall::new(partners, partners.admit(&request)?, &request)?;
+    let (message, router) = (request.into_inner(), &*partners.router);
+    let (event, partner) = (SaleId(message.event_id), call.caller.partner);
+    partners.check_visible(&call.caller, event)?;
+    let mut violations = Violations::default();
+    let hold = HoldId(violations.uuid("hold_id", &message.hold_id));
+    if message.codes.len() > CODES_MAX {
+        violations.add("codes", "must have at most 8 entries");
+    }
+    violations.finish(()).map_err(status::bad_request)?;
+    if !Feature::ReferralLinks.is_active_at(router.log_level()) {
+        return Err(status::upgrade_unfinished(Feature::ReferralLinks.level()));
+    }
+    let (known, current) = exchanges::read(router, event, GetReferralCodes { hold, partner })
+        .await
+        .map_err(|reason| status::failed(reason, 0))?
+        .map_err(|rejection| status::rejected(rejection, partners.clock.now_ms()))?;
+    let found = (message.codes.iter())
+        .filter(|it| it.len() <= TEXT_MAX)
+        .find_map(|typed| known.get(find_referral(&known, typed.trim())?));
+    if let Some(code) = found.cloned().filter(|it| Some(it) != current.as_ref()) {
+        call.send(vec![(event.0, Service::AttachReferral { hold, code })])
+            .await?;
+    }
+    Ok(pb::AttachReferralResponse {
+        code: found.cloned().unwrap_or_default(),
+    })
+}

@@ -1,0 +1,1 @@
+shop-referral-noted = Referral code { $code } is noted for this order.

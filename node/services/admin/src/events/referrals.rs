@@ -1,0 +1,139 @@
+//! Creates, changes and ends referral links. A link is a row of the policy's `referrals`, so the safeguard checks its
+//! commission, and a new date copies it.
+
+use actors::normalization::find_referral;
+use cluster::map::MapRejection;
+use cluster::node::MapFailure;
+use domain::Feature;
+use domain::ids::IdempotencyKey;
+use domain::price::ShortString;
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::problem::Problem;
+use onsale_api::promotion::ReferralEdit;
+use onsale_api::terms::{ChangeTerms, FileEdit, Saved};
+use serde_json::{Value, json};
+use units::message;
+
+use crate::refusals::map_change_failed;
+use crate::{Admin, step};
+
+#[doc(hidden)]
+impl Admin {
+    pub async fn change_referral(
+        &self,
+        caller: &Operator,
+        (event_id, is_series): (u64, bool),
+        key: IdempotencyKey,
+        edit: ReferralEdit,
+    ) -> Answer<()> {
+        self.require_feature(Feature::ReferralLinks)?;
+        let organiser = self.event_entry(event_id)?.organiser;
+        let dates = self.dates_in_scope(event_id, &organiser, is_series);
+        if dates.len() > 1 {
+            self.edit_dates(
+                caller,
+                (event_id, dates),
+                key,
+                json!({ "referral_link": edit }),
+            )
+            .await
+        } else {
+            Box::pin(self.set_referral(caller, event_id, key, edit))
+                .await
+                .map(drop)
+        }
+    }
+
+    /// Writes a link into one event, at its leader. Returns whether that changed anything.
+    pub(crate) async fn set_referral(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        edit: ReferralEdit,
+    ) -> Answer<bool> {
+        self.leading_replica(event_id)?;
+        let _guard = self.event_locks.lock(event_id).await;
+        if let Some(id) = edit.partner_id {
+            self.await_latest_map().await?;
+            let (map, organiser) = (self.map(), self.event_entry(event_id)?.organiser);
+            if !map.partners.contains_key(&id) || !map.sellers.is_known_to(&organiser, id) {
+                return Err(map_change_failed(MapFailure::Rejected(
+                    MapRejection::UnknownPartner,
+                )));
+            }
+        }
+        let saved = self.saved_terms(event_id).await?;
+        let change = with_referral(&saved, &edit)?;
+        let draft = self.parse(event_id, move || saved.draft(&change)).await??;
+        draft.check()?;
+        if draft.sets_policy {
+            self.put_policy(caller, event_id, step(key, 0x20), draft.policy.text)
+                .await?;
+        }
+        Ok(draft.sets_policy)
+    }
+}
+
+/// Returns the edit of a policy's `referrals`. A code that is listed already keeps its spelling.
+fn with_referral(saved: &Saved, edit: &ReferralEdit) -> Result<ChangeTerms, Problem> {
+    let file = saved.terms().policy;
+    let mut values = file.values.as_object().cloned().unwrap_or_default();
+    let mut rows = match values.remove("referrals") {
+        Some(Value::Array(rows)) => rows,
+        single => Vec::from_iter(single),
+    };
+    let codes = Vec::from_iter(saved.policy.referrals.iter().map(|it| it.code.clone()));
+    let code = edit.code.trim();
+    match (
+        find_referral(&codes, code).filter(|at| *at < rows.len()),
+        edit.ended,
+    ) {
+        (Some(at), true) => drop(rows.remove(at)),
+        (Some(at), false) if edit.only_new && rows[at] != row(code, edit)? => {
+            return Err(Problem::bad_request(message!("referrals.exists")));
+        }
+        (Some(at), false) => rows[at] = row(&codes[at], edit)?,
+        (None, true) => return Ok(ChangeTerms::default()),
+        (None, false) if suits_link(code) => rows.push(row(code, edit)?),
+        (None, false) => return Err(Problem::bad_request(message!("referrals.code"))),
+    }
+    if !rows.is_empty() {
+        values.insert("referrals".into(), rows.into());
+    }
+    Ok(ChangeTerms {
+        policy: Some(FileEdit {
+            base: file.text,
+            text: None,
+            values: Some(values),
+        }),
+        ..ChangeTerms::default()
+    })
+}
+
+fn row(code: &str, edit: &ReferralEdit) -> Result<Value, Problem> {
+    let percent = edit
+        .percent
+        .as_deref()
+        .map(str::trim)
+        .filter(|it| !it.is_empty());
+    match (edit.partner_id, percent) {
+        (None, None | Some("0")) => Ok(json!({ "code": code })),
+        (Some(id), Some(percent)) => {
+            Ok(json!({ "code": code, "partner": id.to_string(), "percent": percent }))
+        }
+        _ => Err(Problem::bad_request(message!("referrals.commission"))),
+    }
+}
+
+/// Returns whether a code stays whole when its link is pasted into a message.
+fn suits_link(code: &str) -> bool {
+    let is_break = |it: char| {
+        it.is_whitespace()
+            || it.is_control()
+            || (it.is_ascii_punctuation() && !matches!(it, '-' | '_'))
+    };
+    code.len() <= ShortString::LEN_MAX
+        && code.contains(char::is_alphanumeric)
+        && !code.contains(is_break)
+}
