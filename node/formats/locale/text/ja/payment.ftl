@@ -1,0 +1,31 @@
+### Model-translated; not yet reviewed by a native speaker.
+
+common-payment-title = お支払い
+common-payment-continue = お支払いへ進む
+common-payment-back = ショップに戻る
+common-payment-scan = WeChatでスキャンしてお支払いください
+common-payment-open_in_browser = お支払いには、右上の「…」をタップし、このページをブラウザで開いてください。
+common-payment-bad_link = このお支払いリンクは無効です。ショップに戻り、お支払いをやり直してください。
+common-payment-my_tickets = マイチケット
+common-payment-find_order = ご注文は、メールアドレスを使って「マイチケット」からもご確認いただけます。
+common-payment-busy = ただいま決済が混み合っています。このページは自動的に切り替わります。
+common-payment-refused = 決済事業者がこのお支払いを承認しませんでした。ショップに戻り、別の方法をお選びください。
+common-payment-already_open = このお支払いはすでに手続き中です。開始した画面で完了するか、ショップでやり直してください。
+common-payment-not_accepted = 現在、主催者はこのお支払い方法を受け付けておりません。ショップに戻り、別の方法をお選びください。
+common-payment-unreachable = 決済事業者に接続できません。しばらくしてからページを再読み込みしてください。
+common-payment-paid-title = お支払いを確認しました
+common-payment-paid-text = チケットは、ご注文を開始したアプリまたはブラウザでご覧いただけます。
+common-payment-awaited-title = お支払いはまだ確認できていません
+common-payment-awaited-text = お支払い済みの場合は、重ねてお支払いにならないでください。このページは自動的に更新されます。お済みでない場合は、ご注文を開始したアプリまたはブラウザでお手続きください。
+common-payment-cancelled-title = お支払いを中止しました
+common-payment-cancelled-text = お支払いが完了しないまま決済ページを離れました。ご注文を開始したアプリまたはブラウザでお手続きを続けられます。
+common-payment-processing-title = お支払いを処理しています
+common-payment-processing-text = 入金まで数日かかる場合があります。重ねてお支払いにならないでください。
+common-payment-unpaid-title = お支払いは完了していません
+common-payment-unpaid-text = 入金はありませんでした。改めてご注文いただけます。
+common-payment-refunded-title = 返金の手続き中です
+common-payment-refunded-text = ご注文は完了できなかったか、キャンセルされました。お支払い時と同じ方法で返金いたします。
+common-payment-in_review-title = お支払い内容を確認中です
+common-payment-in_review-text = 入金額がご注文と一致しません。重ねてお支払いにならず、主催者にお問い合わせください。
+common-payment-unknown-title = ご注文をご確認ください
+common-payment-unknown-text = 結果は、ご注文を開始したアプリまたはブラウザに表示されます。再度お支払いになる前にご確認ください。

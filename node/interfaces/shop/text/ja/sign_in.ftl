@@ -1,0 +1,35 @@
+### Model-translated; not yet reviewed by a native speaker.
+
+shop-sign_in-title = ログイン
+shop-sign_in-lead = 続けるには、メールアドレスの確認が必要です。
+shop-sign_in-for_order = チケットを保護するため、ご注文時のメールアドレスでログインしてください。
+shop-sign_in-email = メールアドレス
+shop-sign_in-send = リンクをメールで受け取る
+shop-sign_in-no_password = パスワードは不要です。リンクとコードをお送りします。ログイン状態はCookieで保持されます。
+shop-sign_in-bad_email = name@example.orgのような形式でメールアドレスを入力してください。
+shop-sign_in-check_email = メールをご確認ください
+shop-sign_in-sent = { $email }にメールをお送りしました。{ $minutes }分以内にリンクを開くか、コードを入力してください。
+shop-sign_in-limited = このアドレスには続けてメールをお送りしたため、今回は送信していません。最新のメールを使うか、数分後にお試しください。
+shop-sign_in-code = メールに記載のコード
+shop-sign_in-bad_code = コードが正しくないか、期限が切れています。10文字のコードを確認するか、メールを再送してください。
+shop-sign_in-remember = ログイン状態を30日間保持する
+shop-sign_in-missing = メールが届かない場合は、迷惑メールフォルダをご確認ください。
+shop-sign_in-other_address = 別のアドレスを使う
+shop-sign_in-resend = メールを再送する
+shop-sign_in-confirm = { $email }で続けますか？
+shop-sign_in-expired = このリンクは有効期限が切れています。下記から新しいリンクをお申し込みください。
+shop-sign_in-current = { $email }でログイン中
+shop-sign_in-sign_out = ログアウト
+shop-sign_in-at_limit = 続けるには、このチケットに使うメールアドレスでログインしてください。カートの内容は保持されます。
+shop-sign_in-working = ブラウザで簡単な確認を行っています。数秒で完了し、その後メールをお送りします。
+shop-sign_in-no_script = ログイン用メールのお申し込みが集中しています。すぐに続けるにはJavaScriptを有効にするか、後ほどお試しください。
+shop-sign_in-unpaid-title = 未払いのご予約を置き換えますか？
+shop-sign_in-unpaid-replace = 予約をキャンセルして今回の注文を確定
+shop-refusal-ADDRESS_UNVERIFIED = お一人様あたりの上限を超えます。「マイチケット」で他のご注文を確認するか、主催者にお問い合わせください。
+shop-refusal-UNPAID_ORDERS = お客様のメールアドレスによる未払いのご予約が、お一人様あたりの上限に算入されています。お心当たりがない場合や不要な場合は、今回のご注文に置き換えられます。そのご予約に入金があった場合は返金いたします。
+shop-refusal-DISCOUNT_USED = お一人様あたりの回数制限がある割引をご利用済みのため、適用を解除しました。新しい合計をご確認ください。
+shop-refusal-LIMIT_PER_BUYER_first = チケットはお一人様{ $limit }枚までです。
+shop-refusal-TRANSFER_LIMIT = 現在、銀行振込でのご予約はこれ以上承れません。別のお支払い方法を選ぶか、後ほどお試しください。
+shop-refusal-TRANSFER_LIMIT_buyer = お振り込み待ちにできるチケットは、お一人様{ $max }枚までです。別のお支払い方法を選ぶか、枚数を減らしてください。
+shop-refusal-NO_EMAIL_SERVER = 現在メールを送信できないため、ログインいただけません。主催者にお問い合わせください。ご注文のリンクは引き続きご利用いただけます。
+shop-refusal-TOO_MANY_EMAILS = このアドレスへの送信回数が上限に達しました。最新のメールを使うか、数分後にお試しください。

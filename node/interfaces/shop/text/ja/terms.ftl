@@ -1,0 +1,37 @@
+### Model-translated; not yet reviewed by a native speaker.
+
+shop-terms-until = { $time }まで
+shop-terms-until_unused = 未使用であれば{ $time }まで
+shop-terms-any_time = 未使用であればいつでも
+shop-terms-until_end = 未使用であればイベント終了まで
+shop-terms-until_slot_end = 未使用であればご予約の時間枠の終了まで
+shop-terms-until_start = ご予約の時間枠の開始まで
+shop-terms-days = ご予約の時間枠の{ $n }日前まで
+shop-terms-hours = ご予約の時間枠の{ $n }時間前まで
+shop-terms-minutes = ご予約の時間枠の{ $n }分前まで
+shop-terms-refund_amount = { $until }、{ $amount }を払い戻します。
+shop-terms-refund_whole = { $until }、チケット代金を払い戻します。
+shop-terms-refund_share = { $until }、{ $percent }%を払い戻します。
+shop-terms-refund_less_fee = { $until }、{ $percent }%から1枚につき{ $fee }を差し引いて払い戻します。
+shop-terms-refund_nothing = { $until }、返金なしで返却できます。
+shop-terms-no_refund = イベントの中止・延期の場合を除き、払い戻しはできません。
+shop-terms-no_refund_later = それ以降は払い戻しできません。
+shop-terms-fees_kept = 購入手数料は払い戻しの対象外です。
+shop-terms-exchange_free = { $until }、差額の精算のみで交換できます。
+shop-terms-exchange_fee = { $until }、1枚につき{ $fee }の手数料と差額の精算で交換できます。
+shop-terms-exchange_share = 交換前のチケットは、代金の{ $percent }%が充当されます。
+shop-terms-return_unpaid = { $until }、チケットを返却できます。
+shop-terms-exchange_unpaid = { $until }、チケットを交換できます。
+shop-terms-pass_on = チケットは譲渡できます。
+shop-terms-no_exchange = 交換はできません。
+shop-terms-final = 次の券種は払い戻し・交換ができません：{ $types }。
+shop-terms-postponed = イベントの日程または会場が変更されました。{ $time }まで全額払い戻しを承ります。
+shop-terms-cancelled = イベントは中止になりました。すべてのチケットを全額払い戻します。
+shop-terms-unavailable = 現在、払い戻し条件を表示できません。ページを再読み込みしてください。
+shop-terms-personal = チケットは譲渡できません。
+shop-terms-gift = チケットは譲渡できますが、リセールはできません。
+shop-terms-face_value = チケットは譲渡、またはこのショップで定価以下でのリセールができます。
+shop-terms-free = チケットは譲渡、またはこのショップでのリセールができます。
+shop-terms-ticket = チケット { $places }
+shop-terms-tickets = チケット { $places }
+shop-terms-comma = 、
