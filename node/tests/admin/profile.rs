@@ -34,7 +34,7 @@ fn profile_and_logo_reach_shops_but_not_other_organisers() {
     // The languages outlast the replacement of the profile.
     let (languages, choice) = (
         "/v1/profile/languages",
-        r#"{"offered": [" ZH", "en_GB", "zh"]}"#,
+        r#"{"offered": [" DE", "en_GB", "de"]}"#,
     );
     assert_eq!(node.call_as(&owner, "PUT", languages, choice).status, 200);
     assert_eq!(
@@ -90,7 +90,7 @@ fn profile_and_logo_reach_shops_but_not_other_organisers() {
         assert_eq!(profile.name, name);
         assert_eq!(
             profile.languages.join(","),
-            if is_owner { "zh,en" } else { "" }
+            if is_owner { "de,en" } else { "" }
         );
         assert_eq!(profile.logo_id == id, is_owner);
         let request = pb::GetUploadRequest {

@@ -223,6 +223,14 @@ mod tests {
     use super::*;
 
     #[test]
+    fn german_amounts_have_a_decimal_comma() {
+        let german = crate::language::Language::from_code("de").unwrap();
+        let amounts = ["1.250", "12,50\u{a0}€", "12.50", "12,345"]
+            .map(|text| parse_amount(&with_decimal_point(text, german), 2));
+        assert_eq!(amounts, [Some(125_000), Some(1250), Some(1250), None]);
+    }
+
+    #[test]
     fn amounts_are_read_as_people_write_them() {
         for text in [
             "1200.5",

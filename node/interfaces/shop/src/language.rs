@@ -172,6 +172,9 @@ mod tests {
             ("ZH-tw,en", "", "zh"),
             ("it, en;q=0.5, zh; q=0.8", "", "zh"),
             ("zh;q=0", "", "en"),
+            ("fr-CH, en;q=0.5", "de en", "en"),
+            ("fr-CH", "de en", "de"),
+            ("fr-CH", "tlh", "fr"),
         ] {
             let profile = Profile {
                 languages: offered.split_whitespace().map(String::from).collect(),
@@ -183,5 +186,22 @@ mod tests {
                 "{header}"
             );
         }
+    }
+
+    #[test]
+    fn emails_have_the_language_of_the_page_and_the_region_of_the_browser() {
+        let german = Language::from_code("de").unwrap();
+        let headers = [
+            "",
+            "de-at,de;q=0.9",
+            "en-US, de-CH;q=0.5",
+            "fr",
+            "it",
+            "de-<b>",
+        ];
+        assert_eq!(
+            headers.map(|header| german.reader_tag(header)),
+            ["de", "de-AT", "de-CH", "de", "de", "de"]
+        );
     }
 }

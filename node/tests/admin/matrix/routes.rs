@@ -628,7 +628,7 @@ impl Route {
             (_, "/payments/{order_id}/refund") => json!({ "charge": "ch_1" }),
             (_, "/v1/partners") => json!({ "name": "Shop" }),
             ("PATCH", "/v1/upload-settings") => json!({ "organiser_mib": 500 }),
-            (_, "/v1/profile/languages") => json!({ "offered": ["zh", "en"] }),
+            (_, "/v1/profile/languages") => json!({ "offered": ["de", "en"] }),
             (_, "/v1/profile") => {
                 json!({ "name": "City Opera", "texts": { "en": { "message": "Welcome" } } })
             }

@@ -1,0 +1,31 @@
+### Model-translated; not yet reviewed by a native speaker.
+
+common-payment-title = Zahlung
+common-payment-continue = Weiter zur Zahlung
+common-payment-back = Zurück zum Shop
+common-payment-scan = Zum Bezahlen mit WeChat scannen
+common-payment-open_in_browser = Tippen Sie zum Bezahlen oben rechts auf … und öffnen Sie diese Seite in Ihrem Browser.
+common-payment-bad_link = Dieser Zahlungslink ist ungültig. Kehren Sie zum Shop zurück und starten Sie die Zahlung erneut.
+common-payment-my_tickets = Meine Tickets
+common-payment-find_order = Mit Ihrer E-Mail-Adresse finden Sie Ihre Bestellung auch unter „Meine Tickets“.
+common-payment-busy = Gerade bezahlen sehr viele Personen. Es geht automatisch weiter.
+common-payment-refused = Der Anbieter hat diese Zahlung abgelehnt. Kehren Sie zum Shop zurück und wählen Sie eine andere Zahlungsart.
+common-payment-already_open = Diese Zahlung läuft bereits. Schließen Sie sie dort ab, wo Sie sie begonnen haben, oder starten Sie im Shop eine neue.
+common-payment-not_accepted = Der Veranstalter kann diese Zahlungsart derzeit nicht annehmen. Kehren Sie zum Shop zurück und wählen Sie eine andere.
+common-payment-unreachable = Der Zahlungsanbieter ist nicht erreichbar. Laden Sie diese Seite gleich noch einmal.
+common-payment-paid-title = Zahlung eingegangen
+common-payment-paid-text = Ihre Tickets finden Sie in der App oder dem Browser, wo Sie die Bestellung begonnen haben.
+common-payment-awaited-title = Noch kein Zahlungseingang
+common-payment-awaited-text = Falls Sie bezahlt haben, zahlen Sie nicht erneut: Diese Seite aktualisiert sich selbst. Fahren Sie andernfalls in der App oder dem Browser fort, wo Sie die Bestellung begonnen haben.
+common-payment-cancelled-title = Zahlung abgebrochen
+common-payment-cancelled-text = Sie haben die Zahlungsseite verlassen, ohne zu bezahlen. Fahren Sie zum Bezahlen in der App oder dem Browser fort, wo Sie die Bestellung begonnen haben.
+common-payment-processing-title = Zahlung in Bearbeitung
+common-payment-processing-text = Bis zum Geldeingang kann es einige Tage dauern. Zahlen Sie nicht erneut.
+common-payment-unpaid-title = Zahlung nicht abgeschlossen
+common-payment-unpaid-text = Es ist kein Geld eingegangen. Sie können erneut bestellen.
+common-payment-refunded-title = Sie erhalten Ihr Geld zurück
+common-payment-refunded-text = Die Bestellung konnte nicht abgeschlossen werden oder wurde storniert. Die Erstattung erfolgt über die ursprüngliche Zahlungsart.
+common-payment-in_review-title = Zahlung wird geprüft
+common-payment-in_review-text = Der eingegangene Betrag passt nicht zur Bestellung. Wenden Sie sich an den Veranstalter und zahlen Sie nicht erneut.
+common-payment-unknown-title = Prüfen Sie Ihre Bestellung
+common-payment-unknown-text = Das Ergebnis sehen Sie in der App oder dem Browser, wo Sie die Bestellung begonnen haben. Sehen Sie dort nach, bevor Sie erneut zahlen.

@@ -1,0 +1,35 @@
+### Model-translated; not yet reviewed by a native speaker.
+
+shop-sign_in-title = Anmelden
+shop-sign_in-lead = Bestätigen Sie Ihre E-Mail-Adresse, um fortzufahren.
+shop-sign_in-for_order = Melden Sie sich zum Schutz Ihrer Tickets mit der E-Mail-Adresse dieser Bestellung an.
+shop-sign_in-email = E-Mail-Adresse
+shop-sign_in-send = Link per E-Mail senden
+shop-sign_in-no_password = Kein Passwort nötig. Wir senden Ihnen einen Link und einen Code. Ein Cookie hält Sie angemeldet.
+shop-sign_in-bad_email = Geben Sie eine E-Mail-Adresse wie name@example.org ein.
+shop-sign_in-check_email = Sehen Sie in Ihr Postfach
+shop-sign_in-sent = Wir haben eine E-Mail an { $email } gesendet. Öffnen Sie innerhalb von { $minutes } Minuten den Link darin oder geben Sie den Code ein.
+shop-sign_in-limited = An diese Adresse gingen gerade mehrere E-Mails, daher haben wir keine neue gesendet. Verwenden Sie die neueste oder versuchen Sie es in einigen Minuten erneut.
+shop-sign_in-code = Code aus der E-Mail
+shop-sign_in-bad_code = Dieser Code ist falsch oder abgelaufen. Prüfen Sie die zehn Zeichen oder fordern Sie eine neue E-Mail an.
+shop-sign_in-remember = 30 Tage angemeldet bleiben
+shop-sign_in-missing = Keine E-Mail erhalten? Sehen Sie im Spam-Ordner nach.
+shop-sign_in-other_address = Andere Adresse verwenden
+shop-sign_in-resend = Neue E-Mail senden
+shop-sign_in-confirm = Als { $email } fortfahren?
+shop-sign_in-expired = Dieser Link ist abgelaufen. Fordern Sie unten einen neuen an.
+shop-sign_in-current = Angemeldet als { $email }
+shop-sign_in-sign_out = Abmelden
+shop-sign_in-at_limit = Um fortzufahren, melden Sie sich mit der E-Mail-Adresse an, die Sie für diese Tickets verwenden. Ihr Warenkorb bleibt erhalten.
+shop-sign_in-working = Ihr Browser führt eine kurze Prüfung durch. Das dauert wenige Sekunden, danach senden wir Ihre E-Mail.
+shop-sign_in-no_script = Gerade wurden viele Anmelde-E-Mails angefordert. Aktivieren Sie JavaScript, um sofort fortzufahren, oder versuchen Sie es später erneut.
+shop-sign_in-unpaid-title = Unbezahlte Reservierung ersetzen?
+shop-sign_in-unpaid-replace = Ersetzen und zahlungspflichtig bestellen
+shop-refusal-ADDRESS_UNVERIFIED = Damit würde ein Limit pro Person überschritten. Prüfen Sie Ihre anderen Bestellungen unter „Meine Tickets“ oder wenden Sie sich an den Veranstalter.
+shop-refusal-UNPAID_ORDERS = Eine unbezahlte Reservierung unter Ihrer E-Mail-Adresse wird auf das Limit pro Person angerechnet. Wenn sie nicht von Ihnen stammt oder Sie sie nicht mehr möchten, können Sie sie ersetzen. Noch dafür eingehendes Geld wird zurückgezahlt.
+shop-refusal-DISCOUNT_USED = Sie haben einen pro Person begrenzten Rabatt bereits genutzt, daher haben wir ihn entfernt. Bitte prüfen Sie die neue Summe.
+shop-refusal-LIMIT_PER_BUYER_first = Das Ticketlimit liegt bei { $limit } pro Person.
+shop-refusal-TRANSFER_LIMIT = Derzeit können keine weiteren Tickets zur Zahlung per Überweisung reserviert werden. Wählen Sie eine andere Zahlungsart oder versuchen Sie es später erneut.
+shop-refusal-TRANSFER_LIMIT_buyer = Das Limit für Tickets mit offener Überweisung liegt bei { $max } pro Person. Wählen Sie eine andere Zahlungsart oder weniger Tickets.
+shop-refusal-NO_EMAIL_SERVER = Dieser Shop kann derzeit keine E-Mails senden, daher ist keine Anmeldung möglich. Wenden Sie sich an den Veranstalter. Der Link zu einer bestehenden Bestellung funktioniert weiterhin.
+shop-refusal-TOO_MANY_EMAILS = An diese Adresse gingen zu viele E-Mails. Verwenden Sie die neueste oder versuchen Sie es in einigen Minuten erneut.
