@@ -115,6 +115,8 @@ test("what proves nothing accuses nobody, and a saved file does as well", async 
     new RegExp(`^yes: [^]*第 ${link.place + 1} 位`),
   );
   await picture(chinese.page, "place-zh");
+  const spanish = await phone(t, { locale: "es-MX" });
+  assert.match(await spanish.open(link, file), /^yes: [^{]*Puesto \d+ de [^{]*modelo de lenguaje/);
 });
 
 test("the page's SHA-256 is Node's for each length that it takes", async (t) => {

@@ -17,7 +17,7 @@ export { until } from "../support/program.mjs";
 export { Cluster, soon, source } from "./cluster.mjs";
 
 const PHONE = { width: 360, height: 740 };
-const LOCALES = { en: "en-GB", zh: "zh-CN", de: "de-DE", fr: "fr-FR", ja: "ja-JP" };
+const LOCALES = { en: "en-GB", zh: "zh-CN", de: "de-DE", es: "es-ES", fr: "fr-FR", ja: "ja-JP" };
 export const EVERY_LANGUAGE = { languages: Object.keys(LOCALES) };
 const { CHECKS, LANGUAGES = Object.keys(LOCALES), PICTURES, SOURCES } = process.env;
 

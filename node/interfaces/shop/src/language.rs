@@ -133,6 +133,12 @@ mod tests {
             onsale_locale::catalogue!("place", "$CARGO_MANIFEST_DIR/../assets/place/text");
         assert_eq!(CATALOGUE.problems(), [""; 0]);
         assert_eq!(DRAW_PAGE.problems(), [""; 0]);
+        for code in ["de", "es", "fr", "ja"] {
+            let note = Language::from_code(code)
+                .unwrap()
+                .text("core.translation_note");
+            assert!(note.is_some_and(|note| !note.is_empty()), "{code}");
+        }
     }
 
     /// Returns the literal translation keys in the sources under `path` that have no English text.

@@ -107,6 +107,15 @@ mod tests {
     use super::*;
 
     #[test]
+    fn buyers_have_the_same_languages_everywhere() {
+        for catalogue in &CATALOGUES[..3] {
+            let languages = Languages::new(catalogue, &Translations::default());
+            let tags = Vec::from_iter(languages.all().iter().map(|it| it.tag()));
+            assert_eq!(tags, ["en", "de", "es", "fr", "ja", "zh"]);
+        }
+    }
+
+    #[test]
     fn template_is_a_valid_file_with_every_text() {
         let directory = tempfile::tempdir().unwrap();
         std::fs::write(

@@ -1,0 +1,31 @@
+### Model-translated; not yet reviewed by a native speaker.
+
+common-payment-title = Pago
+common-payment-continue = Continuar con el pago
+common-payment-back = Volver a la tienda
+common-payment-scan = Escanee con WeChat para pagar
+common-payment-open_in_browser = Para pagar, toque … arriba a la derecha y abra esta página en su navegador.
+common-payment-bad_link = Este enlace de pago no es válido. Vuelva a la tienda e inicie el pago de nuevo.
+common-payment-my_tickets = Mis entradas
+common-payment-find_order = También encontrará su pedido en «Mis entradas», con su dirección de correo.
+common-payment-busy = Hay muchas personas pagando ahora. Esta página continuará automáticamente.
+common-payment-refused = El proveedor ha rechazado este pago. Vuelva a la tienda y elija otro método.
+common-payment-already_open = Este pago ya está abierto. Complételo donde lo empezó o inicie otro en la tienda.
+common-payment-not_accepted = El organizador no puede aceptar este método de pago por ahora. Vuelva a la tienda y elija otro.
+common-payment-unreachable = No se puede conectar con el proveedor de pagos. Recargue esta página en un momento.
+common-payment-paid-title = Pago recibido
+common-payment-paid-text = Sus entradas están en la aplicación o el navegador donde empezó el pedido.
+common-payment-awaited-title = Aún no hay pago
+common-payment-awaited-text = Si ha pagado, no vuelva a hacerlo: esta página se actualiza sola. Si no, continúe en la aplicación o el navegador donde empezó el pedido.
+common-payment-cancelled-title = Pago cancelado
+common-payment-cancelled-text = Ha salido de la página de pago sin pagar. Para hacerlo, continúe en la aplicación o el navegador donde empezó el pedido.
+common-payment-processing-title = Pago en curso
+common-payment-processing-text = El dinero puede tardar unos días en llegar. No vuelva a pagar.
+common-payment-unpaid-title = Pago no completado
+common-payment-unpaid-text = No se ha recibido dinero. Puede hacer otro pedido.
+common-payment-refunded-title = Le estamos devolviendo el dinero
+common-payment-refunded-text = El pedido no se ha podido completar o se ha anulado. El dinero se devuelve por el mismo medio de pago.
+common-payment-in_review-title = Pago en revisión
+common-payment-in_review-text = El importe recibido no coincide con el pedido. Contacte con el organizador y no vuelva a pagar.
+common-payment-unknown-title = Compruebe su pedido
+common-payment-unknown-text = El resultado está en la aplicación o el navegador donde empezó el pedido. Consúltelo antes de volver a pagar.

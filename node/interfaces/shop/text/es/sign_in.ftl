@@ -1,0 +1,35 @@
+### Model-translated; not yet reviewed by a native speaker.
+
+shop-sign_in-title = Iniciar sesión
+shop-sign_in-lead = Confirme su dirección de correo para continuar.
+shop-sign_in-for_order = Para proteger sus entradas, inicie sesión con la dirección de correo de este pedido.
+shop-sign_in-email = Correo electrónico
+shop-sign_in-send = Enviarme un enlace
+shop-sign_in-no_password = No necesita contraseña. Le enviamos un enlace y un código, y una cookie mantiene su sesión abierta.
+shop-sign_in-bad_email = Introduzca una dirección de correo, por ejemplo nombre@example.org.
+shop-sign_in-check_email = Revise su correo
+shop-sign_in-sent = Hemos enviado un correo a { $email }. Abra el enlace o introduzca el código en un plazo de { $minutes } minutos.
+shop-sign_in-limited = Esta dirección acaba de recibir varios correos, así que no hemos enviado otro. Use el más reciente o inténtelo en unos minutos.
+shop-sign_in-code = Código recibido por correo
+shop-sign_in-bad_code = Este código es incorrecto o ha caducado. Compruebe sus diez caracteres o pida otro correo.
+shop-sign_in-remember = Mantener la sesión abierta 30 días
+shop-sign_in-missing = ¿No le llega? Mire en el correo no deseado.
+shop-sign_in-other_address = Usar otra dirección
+shop-sign_in-resend = Enviar otro correo
+shop-sign_in-confirm = ¿Continuar como { $email }?
+shop-sign_in-expired = Este enlace ha caducado. Pida otro abajo.
+shop-sign_in-current = Sesión iniciada como { $email }
+shop-sign_in-sign_out = Cerrar sesión
+shop-sign_in-at_limit = Para continuar, inicie sesión con la dirección de correo que usa para estas entradas. Su cesta se conserva.
+shop-sign_in-working = Su navegador está haciendo una breve comprobación. Tarda unos segundos; después le enviaremos el correo.
+shop-sign_in-no_script = Se acaban de solicitar muchos correos de inicio de sesión. Active JavaScript para continuar ahora o inténtelo más tarde.
+shop-sign_in-unpaid-title = ¿Sustituir su reserva sin pagar?
+shop-sign_in-unpaid-replace = Cancelarla y hacer este pedido
+shop-refusal-ADDRESS_UNVERIFIED = Superaría un límite por persona. Consulte sus otros pedidos en «Mis entradas» o contacte con el organizador.
+shop-refusal-UNPAID_ORDERS = Una reserva sin pagar hecha con su dirección de correo cuenta para el límite por persona. Si no es suya o ya no la quiere, puede sustituirla. Se devolverá cualquier importe que llegue para ella.
+shop-refusal-DISCOUNT_USED = Ya ha usado un descuento limitado por persona, así que lo hemos quitado. Compruebe el nuevo total.
+shop-refusal-LIMIT_PER_BUYER_first = El límite de entradas es de { $limit } por persona.
+shop-refusal-TRANSFER_LIMIT = Por ahora no se pueden reservar más entradas con pago por transferencia. Elija otro método de pago o inténtelo más tarde.
+shop-refusal-TRANSFER_LIMIT_buyer = El límite de entradas pendientes de transferencia es de { $max } por persona. Elija otro método de pago o menos entradas.
+shop-refusal-NO_EMAIL_SERVER = Esta tienda no puede enviar correos por ahora, así que no es posible iniciar sesión. Contacte con el organizador. Si tiene un pedido, su enlace sigue funcionando.
+shop-refusal-TOO_MANY_EMAILS = Esta dirección ha recibido demasiados correos. Use el más reciente o inténtelo en unos minutos.
