@@ -3,7 +3,7 @@
 import { get, send, withQuery } from "./api.js";
 import { action, formDialog, notify, submit } from "./ask.js";
 import { badge } from "./components.js";
-import { bar, button, card, figures, fill, h, input, link, mutedText } from "./dom.js";
+import { bar, button, card, fill, h, input, link, mutedText } from "./dom.js";
 import { table } from "./table.js";
 import { browserZone, t, timeElement } from "./text.js";
 
@@ -26,7 +26,7 @@ function consentRecord(consent) {
     { class: "stack" },
     h("p", {}, withdrawn_at ? badge(t("consent.withdrawn")) : badge(t("consent.active"), "good"), " ", email),
     h("p", {}, h("q", { lang: language }, wording)),
-    figures(facts),
+    table(t("consent.title"), [t("column.state"), t("customer.at")], facts),
     mutedText(
       t("consent.source", { shop, language }),
       " ",

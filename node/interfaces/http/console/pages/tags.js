@@ -24,8 +24,8 @@ function scopesOf(events) {
   return [
     { label: t("tags.any_event"), sample: events[0]?.event_id },
     ...series.values(),
-    ...events.map(({ event_id, name, starts_at }) => ({
-      label: nameWithDate(name, starts_at),
+    ...events.map(({ event_id, name, starts_at_local }) => ({
+      label: nameWithDate(name, starts_at_local),
       sample: event_id,
       event_id,
     })),

@@ -3,7 +3,7 @@
 shop-consent-wording = Ich möchte Neuigkeiten und Angebote von { $organiser } per E-Mail erhalten. Ich kann mich jederzeit abmelden.
 shop-consent-hint = Freiwillig. Sie bestätigen dies am Ende der E-Mail mit Ihren Tickets.
 shop-consent-confirm-title = Bestätigen Sie Ihre Newsletter-Anmeldung
-shop-consent-confirm-text = Neuigkeiten und Angebote von { $organiser } erhalten Sie erst nach Ihrer Bestätigung.
+shop-consent-confirm-text = Neuigkeiten und Angebote von { $organiser } erhalten Sie erst nach Ihrer Bestätigung. Name und E-Mail-Adresse bleiben dann für die Dauer des Abonnements gespeichert.
 shop-consent-confirm-button = Anmeldung bestätigen
 shop-consent-active-title = Sie haben den Newsletter abonniert
 shop-consent-active-text = Sie erhalten künftig Neuigkeiten und Angebote von { $organiser }. Jede E-Mail enthält einen Abmeldelink.

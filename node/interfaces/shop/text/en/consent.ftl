@@ -1,7 +1,7 @@
 shop-consent-wording = Send me news and offers from { $organiser } by email. I can unsubscribe at any time.
 shop-consent-hint = Optional. You confirm it at the end of the email with your tickets.
 shop-consent-confirm-title = Confirm your subscription
-shop-consent-confirm-text = { $organiser } will send you news and offers only if you confirm.
+shop-consent-confirm-text = { $organiser } will send you news and offers only if you confirm. Your name and email address are then kept for as long as you subscribe.
 shop-consent-confirm-button = Confirm subscription
 shop-consent-active-title = You are subscribed
 shop-consent-active-text = You will receive news and offers from { $organiser }. Each email has a link to unsubscribe.

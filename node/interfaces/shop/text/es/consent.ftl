@@ -3,7 +3,7 @@
 shop-consent-wording = Deseo recibir novedades y ofertas de { $organiser } por correo electrónico. Puedo darme de baja en cualquier momento.
 shop-consent-hint = Opcional. Podrá confirmarlo al final del correo con sus entradas.
 shop-consent-confirm-title = Confirme su suscripción
-shop-consent-confirm-text = { $organiser } solo le enviará novedades y ofertas si usted lo confirma.
+shop-consent-confirm-text = { $organiser } solo le enviará novedades y ofertas si usted lo confirma. Su nombre y su correo se conservarán mientras dure la suscripción.
 shop-consent-confirm-button = Confirmar la suscripción
 shop-consent-active-title = Suscripción confirmada
 shop-consent-active-text = Recibirá novedades y ofertas de { $organiser }. Cada correo incluye un enlace para darse de baja.

@@ -1,7 +1,7 @@
 shop-consent-wording = 我同意通过电子邮件接收{ $organiser }的资讯和优惠，并可随时退订。
 shop-consent-hint = 可选。请在门票邮件的末尾确认。
 shop-consent-confirm-title = 确认订阅
-shop-consent-confirm-text = 只有在您确认后，{ $organiser }才会向您发送资讯和优惠。
+shop-consent-confirm-text = 只有在您确认后，{ $organiser }才会向您发送资讯和优惠。订阅期间，您的姓名和邮箱将一直保留。
 shop-consent-confirm-button = 确认订阅
 shop-consent-active-title = 订阅成功
 shop-consent-active-text = 您将收到{ $organiser }的资讯和优惠。每封邮件都附有退订链接。
