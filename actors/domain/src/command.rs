@@ -6,6 +6,8 @@
 #[macro_use]
 mod declare;
 mod kind;
+#[macro_use]
+mod organiser_table;
 mod table;
 
 mod abort_import;
