@@ -91,6 +91,9 @@ async function compare(cluster, page, name, { event, field, seat, times }) {
     }
   }
 
+  const receipt = await (await get(`${new URL(page.url()).pathname}/invoice/1`)).text();
+  assert.ok(receipt.includes(`Adult, ${place}`), `${name}: the receipt lacks ${place}`);
+
   const link = (await get(await page.getAttribute("a[href$='/google']", "href"))).headers().location;
   const { payload } = JSON.parse(Buffer.from(link.split(".").at(-2), "base64url"));
   const [[face], [pass]] = [payload.eventTicketClasses, payload.eventTicketObjects];

@@ -272,9 +272,10 @@ impl Invoices {
                 Vec::from_iter(facts),
                 sale.rules().test_mode,
                 sale.reset_count(),
+                sale.policy().inventory.tables.clone(),
             )
         });
-        let (facts, is_test, resets) = read.await?;
+        let (facts, is_test, resets, tables) = read.await?;
         let history = self.cluster.history().context("the node is starting")?;
         let seats = self.names.map(&replica.layout().await?)?;
         let composer = Composer {
@@ -282,6 +283,7 @@ impl Invoices {
             performance: Performance::in_map(&map, event.0).context("the event was deleted")?,
             master: self.router.master_file(),
             seats,
+            tables,
             seller,
             zero_rate_reason,
             history,

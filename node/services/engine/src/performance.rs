@@ -3,9 +3,12 @@
 use std::sync::Arc;
 
 use cluster::map::Map;
+use domain::ids::SeatRef;
 use onsale_api::performance::zone_of;
 use onsale_api::time_zone::Zone;
 use onsale_locale::{Language, names};
+use plan::names::{SeatRange, seat_names};
+use proto::channel::v1::SeatMap;
 use proto::log::v1::PutListing;
 use units::visit::Visit;
 
@@ -89,6 +92,40 @@ impl Performance {
     /// Translates a section's name. One such as `Coach 1 (Hamburg – Berlin)` is translated part by part.
     pub fn translate_section(&self, name: &str, language: &str) -> String {
         names::section(name, &|part| self.translate(part, language).to_owned())
+    }
+
+    /// Names a ticket's seat for a reader of `tag`. A trip ends in `last_section`, and the rows of the sections in
+    /// `tables` are tables.
+    #[doc(hidden)]
+    pub fn seat_name(
+        &self,
+        language: &Language,
+        tag: &str,
+        map: &SeatMap,
+        tables: &[u16],
+        (place, last_section): (SeatRef, u16),
+    ) -> String {
+        let run = SeatRange {
+            section: place.section,
+            first: place.seat,
+            count: 1,
+        };
+        let Some(seat) = seat_names(map, run).pop() else {
+            return String::new();
+        };
+        let name = match map.sections.get(usize::from(last_section)) {
+            Some(last) if last.name != seat.section => {
+                names::trip_section(seat.section, &last.name)
+            }
+            _ => seat.section.to_owned(),
+        };
+        let name = self.translate_section(&name, tag);
+        language.seats(
+            &name,
+            seat.row,
+            [seat.first; 2],
+            tables.contains(&place.section),
+        )
     }
 
     /// Names a ticket type for a reader of `tag`. `names` are the price list's, by language.

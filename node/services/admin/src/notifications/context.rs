@@ -6,8 +6,6 @@ use cluster::map::{Map, SaleEntry};
 use domain::{Sale, Ticket};
 use onsale_engine::performance::{Performance, calendar_id};
 use onsale_engine::profile::Profile;
-use onsale_engine::seat_names::trip_section_name;
-use plan::names::{SeatRange, seat_names};
 use post::Languages;
 use proto::channel::v1::SeatMap;
 use tickets::EventKey;
@@ -153,21 +151,9 @@ impl RenderContext {
 
     /// Names a seat, such as `Stalls, Row 6, Seat 18`. For a trip, the section names the first and the last stop.
     pub fn seat_label(&self, ticket: &Ticket, language: &str) -> String {
-        let (section, first) = (ticket.place.section, ticket.place.seat);
-        let run = SeatRange {
-            section,
-            first,
-            count: 1,
-        };
-        let Some(seat) = seat_names(&self.map, run).pop() else {
-            return String::new();
-        };
-        let name = match self.map.sections.get(usize::from(ticket.last_section)) {
-            Some(last) if last.name != seat.section => trip_section_name(seat.section, &last.name),
-            _ => seat.section.to_owned(),
-        };
-        let name = self.performance.translate_section(&name, language);
-        let language = self.resources.languages.find(language);
-        language.seat(&name, seat.row, seat.first, self.tables.contains(&section))
+        let texts = self.resources.languages.find(language).locale();
+        let place = (ticket.place, ticket.last_section);
+        self.performance
+            .seat_name(texts, language, &self.map, &self.tables, place)
     }
 }

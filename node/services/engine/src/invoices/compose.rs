@@ -20,7 +20,6 @@ use super::event_copy;
 use crate::performance::Performance;
 use crate::privacy::MasterKeyFile;
 use crate::profile::Profile;
-use crate::seat_names::ticket_seat_name;
 
 /// One read of an order.
 pub(super) struct OrderFacts {
@@ -42,6 +41,8 @@ pub(super) struct Composer {
     pub performance: Performance,
     pub master: Arc<MasterKeyFile>,
     pub seats: Arc<SeatMap>,
+    /// The sections whose rows are tables.
+    pub tables: Vec<u16>,
     pub seller: Seller,
     pub zero_rate_reason: String,
     pub history: History,
@@ -231,7 +232,10 @@ impl Composer {
         Heading {
             seller: self.seller.clone(),
             event_name: self.performance.title(&language).into(),
-            venue: self.performance.venue.clone(),
+            venue: self
+                .performance
+                .translate(&self.performance.venue, &language)
+                .into(),
             time_zone: self.performance.zone.name().into(),
             currency: list.map(|it| it.currency.clone()).unwrap_or_default(),
             decimals: list.map_or(0, |it| it.decimals),
@@ -258,21 +262,15 @@ impl Composer {
                 last_section,
                 ..
             } => {
-                let place = ticket_seat_name(&self.seats, SeatRef { section, seat }, last_section);
-                let place = place.trim_end_matches(": 1 standing").to_owned();
-                let Some(kind) = list.and_then(|it| it.types.get(usize::from(kind?))) else {
-                    return Some(place);
-                };
                 // Any node may freeze an invoice, so this uses no node's own language files.
                 static LANGUAGES: LazyLock<onsale_locale::Languages> =
                     LazyLock::new(Default::default);
-                let name = self.performance.type_name(
-                    LANGUAGES.find(language),
-                    language,
-                    &kind.id,
-                    &kind.names,
-                );
-                Some(format!("{name}, {place}"))
+                let (texts, event) = (LANGUAGES.find(language), &self.performance);
+                let place = (SeatRef { section, seat }, last_section);
+                let place = event.seat_name(texts, language, &self.seats, &self.tables, place);
+                let kind = list.and_then(|it| it.types.get(usize::from(kind?)));
+                let name = kind.map(|it| event.type_name(texts, language, &it.id, &it.names));
+                Some(texts.list(&[name.unwrap_or_default(), place]))
             }
             InvoiceItem::Fee { index } => {
                 let fee = list?.fees.get(usize::from(index))?;
