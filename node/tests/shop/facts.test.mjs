@@ -84,6 +84,7 @@ async function compare(cluster, page, name, { event, field, seat, times }) {
   const email = await newestEmail(cluster, id, 1);
   const [html, input] = [String(await email()), await email("tickets.pdf")];
   const pdf = execFileSync("pdftotext", ["-", "-"], { input, encoding: "utf8" });
+  assert.match(words(pdf), /Price before fees/);
   for (const [where, text] of Object.entries({ checkout, order: await page.textContent("main"), html, pdf })) {
     const deadline = `[Uu]ntil (\\w+, )?${local(times.refund)}`;
     for (const fact of [place, "Adult", local(times.start), deadline, where === "pdf" ? "€45.00" : "€93.00"]) {

@@ -8,6 +8,7 @@ email-label-holder = Name
 email-label-date = Termin
 email-label-entry = Einlass
 email-label-price = Preis
+email-label-price_before_fees = Preis ohne Gebühren
 email-label-refunds = Erstattungsbedingungen
 email-bank-amount = Zu überweisen
 email-bank-reference = Verwendungszweck

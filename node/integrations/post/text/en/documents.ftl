@@ -8,6 +8,7 @@ email-label-holder = Name
 email-label-date = Date
 email-label-entry = Entry
 email-label-price = Price
+email-label-price_before_fees = Price before fees
 email-label-refunds = Refund terms
 
 email-bank-amount = Amount to transfer

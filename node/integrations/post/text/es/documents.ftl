@@ -8,6 +8,7 @@ email-label-holder = Nombre
 email-label-date = Fecha
 email-label-entry = Acceso
 email-label-price = Precio
+email-label-price_before_fees = Precio sin gastos
 email-label-refunds = Condiciones de reembolso
 email-bank-amount = Importe a transferir
 email-bank-reference = Concepto

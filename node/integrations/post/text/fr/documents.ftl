@@ -8,6 +8,7 @@ email-label-holder = Nom
 email-label-date = Date
 email-label-entry = Accès
 email-label-price = Prix
+email-label-price_before_fees = Prix hors frais
 email-label-refunds = Conditions de remboursement
 
 email-bank-amount = Montant à virer

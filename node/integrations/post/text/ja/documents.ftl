@@ -8,6 +8,7 @@ email-label-holder = お名前
 email-label-date = 日時
 email-label-entry = 入場
 email-label-price = 料金
+email-label-price_before_fees = 料金（手数料別）
 email-label-refunds = 払い戻し条件
 email-bank-amount = お振込金額
 email-bank-reference = 照会番号

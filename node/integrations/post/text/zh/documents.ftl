@@ -6,6 +6,7 @@ email-label-holder = 持票人
 email-label-date = 时间
 email-label-entry = 入场时间
 email-label-price = 价格
+email-label-price_before_fees = 价格（不含手续费）
 email-label-refunds = 退票规则
 
 email-bank-amount = 转账金额

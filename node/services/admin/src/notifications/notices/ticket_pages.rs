@@ -103,6 +103,11 @@ impl Writer<'_> {
         let season = self.season_name();
         let is_gift_card = !self.facts.gift_cards.is_empty();
         let has_prices = self.bill().is_some() && season.is_none() && !is_gift_card;
+        // The shop's prices include fees.
+        let price_label = match self.bill() {
+            Some(bill) if bill.fees.iter().any(|fee| fee.1 > 0) => "label.price_before_fees",
+            _ => "label.price",
+        };
         let first_date = match season {
             Some(_) => language.text("ticket.season").to_owned(),
             None => self.dates().into_iter().next().unwrap_or_default(),
@@ -111,7 +116,7 @@ impl Writer<'_> {
             let ticket = self.ticket(item);
             let mut details = ticket.details;
             if let Some(price) = item.price.filter(|_| has_prices) {
-                details.push(self.detail("label.price", self.printed_price(price)));
+                details.push(self.detail(price_label, self.printed_price(price)));
             }
             details.push(self.detail("label.order", self.order_number()));
             pdf::Ticket {
