@@ -170,7 +170,7 @@ async fn render(
     html! {
         ul.facts.terms {
             @if let Some(until_ms) = terms.full_refund_until_ms.filter(|_| !is_free) {
-                li { (ui::icon("calendar")) span { (cx.tf("terms.postponed", &[("time", &cx.date_time(until_ms, zone))])) } }
+                li { (ui::icon("calendar")) span { (cx.tf("common.terms.moved", &[("time", &cx.date_time(until_ms, zone))])) } }
             }
             @for set in &terms.tickets { (writer.tickets(set)) }
             @if !final_types.is_empty() {
@@ -213,13 +213,13 @@ impl Writer<'_> {
                     li { (ui::icon("undo")) span {
                         (self.refund(tier))
                         @if at == set.refunds.len() { span.muted {
-                            @if last.before_ms > Some(0) { " " (cx.t("terms.no_refund_later")) }
-                            @if self.has_fees && !terms.refunds_fees { " " (cx.t("terms.fees_kept")) }
+                            @if last.before_ms > Some(0) { " " (cx.t("common.terms.later")) }
+                            @if self.has_fees && !terms.refunds_fees { " " (cx.t("common.terms.fees_kept")) }
                         } }
                     } }
                 }
             } @else if !is_postponed {
-                li { (ui::icon("undo")) span { (cx.t("terms.no_refund")) } }
+                li { (ui::icon("undo")) span { (cx.t("common.terms.none")) } }
             }
             @if let Some(tier) = &set.exchange {
                 li { (ui::icon("swap")) span { (self.exchange(tier)) } }
