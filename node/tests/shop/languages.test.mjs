@@ -69,6 +69,10 @@ async function choice({ t, tab }) {
     assert.equal(page.url(), `${cluster.shop}/de/e/${chosen}`);
   }
   assert.deepEqual(await offered(), ["de", "en"]);
+  const swiss = await tab({ locale: "de-CH" });
+  await swiss.goto(`${cluster.shop}/e/${chosen}`);
+  assert.equal(await swiss.getAttribute(".languages [aria-current]", "href"), `/de-CH/e/${chosen}`);
+  assert.match(await swiss.innerText("main"), /(EUR|€)\s?\d+\.\d\d/);
   const sitemap = await (await fetch(`${cluster.shop}/sitemap.xml`)).text();
   assert.ok(sitemap.includes(`/fr/e/${open}<`) && !sitemap.includes(`/fr/e/${chosen}<`), sitemap);
 

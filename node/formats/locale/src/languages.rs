@@ -7,11 +7,18 @@ use crate::language::Language;
 use crate::tag::{self, ENGLISH, canonical_tag, weighted};
 use crate::translations::Translations;
 
+/// The regions whose readers get their own formats without a file. Each adds a copy of the shop's pages to caches.
+const REGIONS: &str =
+    "de-AT de-CH en-AU en-CA en-IN en-NZ en-US es-419 es-AR es-CL es-CO es-MX es-US fr-CA fr-CH";
+
 /// The built-in languages of a catalogue, and all of the operator's. Cloning is cheap.
 ///
 /// A reader's tag only ever selects one of them, so no request can add a formatter.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Languages(Arc<[Language]>);
+pub struct Languages {
+    all: Arc<[Language]>,
+    regions: Arc<[Language]>,
+}
 
 impl Default for Languages {
     fn default() -> Languages {
@@ -26,21 +33,37 @@ impl Languages {
         tags.extend(translations.0.iter().map(|file| file.tag.as_str()));
         tags.sort_by_key(|tag| (*tag != ENGLISH, *tag));
         tags.dedup();
-        let all = tags
-            .into_iter()
-            .map(|tag| Language::new(tag, catalogue, translations));
-        Languages(all.collect())
+        let language = |tag: &str| Language::new(tag, catalogue, translations);
+        let regions = REGIONS
+            .split(' ')
+            .filter(|region| tags.contains(&tag::base(region)) && !tags.contains(region));
+        Languages {
+            all: tags.iter().copied().map(language).collect(),
+            regions: regions.map(language).collect(),
+        }
     }
 
     /// Returns English, and then the others in the order of their tags.
     pub fn all(&self) -> &[Language] {
-        &self.0
+        &self.all
+    }
+
+    /// Returns the variants of `all` that differ only in their formats. They are not offered as a choice.
+    pub fn regions(&self) -> &[Language] {
+        &self.regions
+    }
+
+    /// Like `find`, but with the formats of the reader's region.
+    pub fn for_reader(&self, tag: &str) -> &Language {
+        let exact = canonical_tag(tag).unwrap_or_default();
+        let region = self.regions.iter().find(|it| it.tag() == exact);
+        region.unwrap_or_else(|| self.find(tag))
     }
 
     /// Returns the language with exactly this tag, in any spelling.
     pub fn get(&self, tag: &str) -> Option<&Language> {
         let tag = canonical_tag(tag)?;
-        self.0.iter().find(|language| language.tag() == tag)
+        self.all.iter().find(|language| language.tag() == tag)
     }
 
     /// Returns the language with this tag or a shorter form of it, such as `de` for `de-AT`.
@@ -50,7 +73,7 @@ impl Languages {
 
     /// Returns the closest language, or else English.
     pub fn find(&self, tag: &str) -> &Language {
-        self.closest(tag).unwrap_or(&self.0[0])
+        self.closest(tag).unwrap_or(&self.all[0])
     }
 
     /// Returns the best offered language for an `Accept-Language` header. Another region is better than another
@@ -64,7 +87,7 @@ impl Languages {
         for (tag, weight) in weighted(header) {
             let closest = tag::with_parents(tag).filter_map(|tag| self.get(tag));
             let siblings = self
-                .0
+                .all
                 .iter()
                 .filter(|it| tag::base(it.tag()).eq_ignore_ascii_case(tag::base(tag)));
             if weight > best.1

@@ -58,6 +58,17 @@ fn each_text_falls_back_on_its_own() {
 }
 
 #[test]
+fn common_regions_have_their_formats_without_a_file() {
+    let all = load(&[("de.ftl", "sample-title = Billette")]).unwrap();
+    let swiss = all.for_reader("de_ch");
+    assert_eq!(swiss.text("title"), "Billette");
+    assert_eq!(swiss.decimal(150, 2), "1.50");
+    assert!(!all.all().contains(swiss));
+    let tags = ["de-DE", "en-US", "fr-CA"].map(|tag| all.for_reader(tag).tag());
+    assert_eq!(tags, ["de", "en-US", "en"]);
+}
+
+#[test]
 fn plurals_follow_cldr() {
     let source =
         "sample-seats = { $n ->\n [one] miejsce\n [few] { $n } miejsca\n *[many] { $n } miejsc\n }";

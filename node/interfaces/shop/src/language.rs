@@ -33,8 +33,18 @@ impl Default for Language {
 }
 
 impl Language {
+    /// Includes the regional variants. Each has its own URLs, so no cached page depends on a header.
     pub fn all() -> impl Iterator<Item = Language> {
-        languages().all().iter().map(Language)
+        languages()
+            .all()
+            .iter()
+            .chain(languages().regions())
+            .map(Language)
+    }
+
+    /// Returns whether this is an offered language, or a built-in region of it.
+    pub fn belongs_to(self, offered: Language) -> bool {
+        self == offered || languages().find(self.code()) == offered.0
     }
 
     pub fn from_code(code: &str) -> Option<Language> {
@@ -47,7 +57,8 @@ impl Language {
         let chosen = profile.languages.iter();
         let mut offered: Vec<_> = chosen.filter_map(|tag| Language::from_code(tag)).collect();
         if offered.is_empty() {
-            offered.extend(Language::all().filter(|it| it.0.is_translated()));
+            let translated = languages().all().iter().filter(|it| it.is_translated());
+            offered.extend(translated.map(Language));
         }
         offered
     }
@@ -58,7 +69,12 @@ impl Language {
         let is_offered =
             |language: &onsale_locale::Language| offered.iter().any(|it| it.0 == language);
         let best = languages().negotiate(header, &is_offered).map(Language);
-        best.or(offered.first().copied()).unwrap_or_default()
+        let best = best.or(offered.first().copied()).unwrap_or_default();
+        by_preference(header)
+            .find(|tag| best.matches(tag))
+            .and_then(Language::from_code)
+            .filter(|region| region.belongs_to(best))
+            .unwrap_or(best)
     }
 
     /// Returns the tag in which to write to somebody who reads a page in this language. Their browser adds the region,
@@ -180,7 +196,9 @@ mod tests {
             ("zh;q=0", "", "en"),
             ("fr-CH, en;q=0.5", "de en", "en"),
             ("fr-CH", "de en", "de"),
-            ("fr-CH", "tlh", "fr"),
+            ("fr-FR", "tlh", "fr"),
+            ("fr-CA, de-ch;q=0.5", "de en", "de-CH"),
+            ("en-GB, en-US;q=0.9", "", "en"),
         ] {
             let profile = Profile {
                 languages: offered.split_whitespace().map(String::from).collect(),

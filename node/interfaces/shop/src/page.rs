@@ -121,7 +121,7 @@ impl Page {
         // A basket or an order keeps the language of its link.
         let is_entrance = cx.request().is_public || !cx.param("event").is_empty();
         if let Some(default) = offered.first()
-            && !offered.contains(&cx.language())
+            && !offered.iter().any(|it| cx.language().belongs_to(*it))
             && is_entrance
             && self.status == 200
             && !cx.is_post()
@@ -199,8 +199,9 @@ impl Page {
                 summary title=(cx.t("core.language")) { (ui::icon("globe")) span { (current.locale().name()) } }
                 div {
                     @for language in offered {
-                        a href=(self.url_in(*language)) lang=(language.code()) hreflang=(language.code())
-                            aria-current=[(*language == current).then_some("true")] { (language.locale().name()) }
+                        @let target = if current.belongs_to(*language) { current } else { *language };
+                        a href=(self.url_in(target)) lang=(language.code()) hreflang=(language.code())
+                            aria-current=[(target == current).then_some("true")] { (language.locale().name()) }
                     }
                 }
             }

@@ -57,7 +57,8 @@ impl Languages {
 
     fn new(translations: Translations) -> Languages {
         let locales = onsale_locale::Languages::new(&CATALOGUE, &translations);
-        let all = Arc::from_iter(locales.all().iter().map(|locale| Language {
+        let all = locales.all().iter().chain(locales.regions());
+        let all = Arc::from_iter(all.map(|locale| Language {
             tag: locale.tag().to_ascii_lowercase(),
             locale: locale.clone(),
         }));
@@ -71,7 +72,7 @@ impl Languages {
 
     /// Returns the closest language: for `de-AT` that is `de-at`, then `de`, then English.
     pub fn find(&self, tag: &str) -> &Language {
-        let tag = self.locales.find(tag).tag();
+        let tag = self.locales.for_reader(tag).tag();
         let found = self.all.iter().find(|it| it.locale.tag() == tag);
         found.unwrap_or(&self.all[0])
     }

@@ -32,6 +32,7 @@ impl Pages {
     pub fn for_buyer(languages: &Languages, purchase: &str, accepted: &str) -> Pages {
         let language = languages
             .closest(purchase)
+            .map(|_| languages.for_reader(purchase))
             .or_else(|| languages.negotiate(accepted, &|_| true));
         Pages(language.unwrap_or_else(|| languages.find("en")).clone())
     }

@@ -374,11 +374,13 @@ fn confirmation_has_seats_price_and_open_refund_tiers() {
 #[test]
 fn amounts_follow_the_language_and_keep_an_sms_in_gsm_7() {
     let (facts, context) = (facts(Occasion::Confirmation, 2), context());
-    let notice = |format| write(&facts, &context, &recipient("de-AT"), format);
+    let notice = |format| write(&facts, &context, &recipient("de-DE"), format);
     let (text, sms) = (notice(Format::Text).email().text, notice(Format::Sms).sms());
     assert!(text.contains("94,00\u{a0}€"), "{text}");
     assert!(text.contains("Samstag, 1. März 2031"), "{text}");
     assert!(sms.contains("94,00 €"), "{sms}");
+    let mexican = context.resources.languages.find("es-MX");
+    assert_eq!(mexican.money(150, "MXN"), "$1.50");
     let english = context.resources.languages.find("en");
     assert_eq!(english.money_for_sms(150_000, "INR"), "1,500.00 INR");
 }
