@@ -21,6 +21,8 @@ async function subscribeAndWithdraw({ cluster, url, tab, text }) {
         .find((it) => it.includes("/subscribe/") && !used.has(it)),
     );
     used.add(link);
+    const elsewhere = await fetch(link, { headers: { "accept-language": "ja" } });
+    assert.ok(elsewhere.url.startsWith(url("/subscribe/")), elsewhere.url);
     await page.goto(link);
     assert.equal(await count(), 0);
     await inspect(page, "consent-confirm");
@@ -56,7 +58,7 @@ async function subscribeAndWithdraw({ cluster, url, tab, text }) {
   for (const body of [new URLSearchParams(), new FormData()]) {
     assert.equal(await count(), 1);
     body.set("List-Unsubscribe", "One-Click");
-    assert.equal(await post(oneClick, body), 200);
+    assert.equal(await post(`${oneClick}?lang=de`, body), 200);
     await page.goto([...used].pop());
     await shown("ended");
     await buy(page, picker, { quantity: 1, email, optIn: true });

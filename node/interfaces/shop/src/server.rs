@@ -355,7 +355,10 @@ async fn nearest_page(cx: &Context, routes: &Routes) -> Reply {
             Arc::default()
         };
         let accepted = cx.header("accept-language").unwrap_or_default();
-        let code = Language::preferred(accepted, &profile).code();
+        // A link that must also accept a POST without a redirect names its language in the query.
+        let code = Language::from_code(cx.value("lang"))
+            .unwrap_or_else(|| Language::preferred(accepted, &profile))
+            .code();
         let target = cx
             .target()
             .get(start..)

@@ -37,7 +37,7 @@ fn opt_in(node: &TestNode, event_id: u64, mail: &str) -> (bytes::Bytes, String) 
         let mut texts = files.filter_map(|it| std::fs::read_to_string(it.path()).ok());
         let text = texts.find(|it| it.contains(&id_text(&order_id)))?;
         let (_, rest) = text.split_once("https://shop.example/subscribe/")?;
-        rest.split('\\').next().map(String::from)
+        Some(rest.split_once("?lang=en")?.0.to_owned())
     });
     (order_id, token)
 }

@@ -32,5 +32,7 @@ pub fn section(
         order,
         address_key(&master, organiser, &draft.to.mail)?,
     );
-    Some(notice.opt_in_section(wording, &format!("{}/subscribe/{token}", origin_of(url))))
+    let tag = notice.details.languages.find(&notice.language).tag();
+    let link = format!("{}/subscribe/{token}?lang={tag}", origin_of(url));
+    Some(notice.opt_in_section(wording, &link))
 }

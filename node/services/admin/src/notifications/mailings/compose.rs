@@ -104,7 +104,12 @@ impl<'a> Composer<'a> {
             ];
             let [subject, body] = [&text.subject, &text.body]
                 .map(|it| template::fill(it, &values).unwrap_or_else(|_| it.clone()));
-            notice.about = NoticeKind::mailing(subject, body, to.unsubscribe_url.clone());
+            let mut link = to.unsubscribe_url.clone();
+            if !link.is_empty() {
+                link.push_str("?lang=");
+                link.push_str(notice.details.languages.find(tag).tag());
+            }
+            notice.about = NoticeKind::mailing(subject, body, link);
         }
         notice
     }
