@@ -84,4 +84,6 @@ async function subscribeAndWithdraw({ cluster, url, tab, text }) {
   assert.notEqual(await post(oneClick.slice(0, -2)), 200);
 }
 
-check(56, "a buyer subscribes by confirming, and unsubscribes with one click", subscribeAndWithdraw, { cluster: {} });
+check(56, "a buyer subscribes by confirming, and unsubscribes with one click", subscribeAndWithdraw, {
+  cluster: { shop: "" },
+});
