@@ -30,6 +30,7 @@ const OPTIONAL = [
   "css.properties.font-family.ui-monospace",
   "css.properties.scrollbar-width",
   "css.properties.text-wrap",
+  "css.properties.word-break.auto-phrase",
   "css.properties.zoom in http/console/console.css",
   "css.selectors.user-invalid in http/console/console.css",
   // The script tests for it.

@@ -1,7 +1,7 @@
 ### Model-translated; not yet reviewed by a native speaker.
 
 shop-checkout-title = Finalizar compra
-shop-checkout-reserved_for = Reserva válida durante
+shop-checkout-reserved_for = Caduca en
 shop-checkout-reserved_until = Fin de la reserva: { $time }
 shop-checkout-minutes =
     { $n ->
