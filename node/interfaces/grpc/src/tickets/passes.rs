@@ -206,7 +206,7 @@ fn pass_content(
         organiser: event.organiser.clone(),
         venue: event.translate(&event.venue, tag).into(),
         address: event.address.clone(),
-        city: city.into(),
+        city: event.translate(city, tag).into(),
         starts_at: time(visit.starts_ms),
         ends_at: time(visit.ends_ms),
         // A leader of an older version does not supply the typed number.
