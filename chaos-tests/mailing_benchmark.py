@@ -1,7 +1,7 @@
 """Sends a message to the buyers of one event on three nodes, kills the leader, and audits what arrived.
 
 Meanwhile it times ticket emails. All actors are in one group, so one node sends both kinds. The SMTP server runs on
-loopback, and at first refuses what exceeds its rate limit. Needs Linux.
+loopback, and for a while refuses what exceeds its rate limit. Needs Linux.
 """
 
 import argparse
@@ -55,7 +55,12 @@ class Run:
         self.sink.update()
         self.peak_mib = max(self.peak_mib, *(node.usage().resident_bytes >> 20 for node in self.nodes))
         if time.monotonic() > self.deadline:
-            raise RunError(f"out of time after {len(self.sink.others)} recipients")
+            raise RunError(f"out of time after {len(self.sink.others)} recipients: {self.call('GET', '/v1/mailings')}")
+
+    def wait_for(self, more: int) -> None:
+        recipients = min(self.customers, len(self.sink.others) + more)
+        while len(self.sink.others) < recipients:
+            self.pause()
 
     def import_orders(self) -> None:
         for first in range(0, self.customers, ROWS_PER_FILE):
@@ -94,16 +99,18 @@ class Run:
         alone_s, before_mib = min(self.time_ticket() for _ in range(3)), self.peak_mib
         print(f"setup: {preview['recipients']} recipients in {time.monotonic() - begun:.0f} s", flush=True)
 
-        begun, self.sink.per_s.value = time.monotonic(), LIMITED_PER_S
+        begun = time.monotonic()
         self.call("POST", "/v1/mailings", message)
-        limited_s = self.slowest_ticket(customers // 4, LIMITED_S, pauses=7)
+        busy_s = self.slowest_ticket(customers // 3)
+        # A node remembers a rate limit for minutes, so this comes just before its end.
+        self.sink.per_s.value = LIMITED_PER_S
+        limited_s = self.slowest_ticket(customers * 3 // 4, LIMITED_S, pauses=7)
         self.sink.per_s.value = 0
-        busy_s = self.slowest_ticket(customers // 2)
+        self.wait_for(REPEATS_MAX // 2)
         self.nodes[self.call("GET", f"/v1/events/{self.final}")["leader"] - 1].kill()
         killed_at = len(self.sink.others)
         print(f"leader killed after {killed_at} recipients and {time.monotonic() - begun:.0f} s", flush=True)
-        while len(self.sink.others) < min(customers, killed_at + 4 * REPEATS_MAX):
-            self.pause()
+        self.wait_for(4 * REPEATS_MAX)
         busy_s = max(busy_s, self.slowest_ticket(customers))
         while (mailing := self.call("GET", "/v1/mailings")["mailings"][0])["state"] != "sent":
             self.pause()
@@ -137,6 +144,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as directory, mail_sink(Path(directory), 0) as sink:
         settings = f"""
             cluster.sale_groups = 1
+            privacy.master_key = "{directory}/master.key"
             notifications.allow_private = ["{LOOPBACK}"]
             [[notifications.destinations]]
             name = "email"
