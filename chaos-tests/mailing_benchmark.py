@@ -142,9 +142,12 @@ def main() -> None:
     parser.add_argument("--limit-s", type=float, default=900, help="fail if the run takes longer")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory, mail_sink(Path(directory), 0) as sink:
+        master_key = Path(directory, "master.key")
+        master_key.touch(0o600)
+        master_key.write_text(os.urandom(32).hex())
         settings = f"""
             cluster.sale_groups = 1
-            privacy.master_key = "{directory}/master.key"
+            privacy.master_key = "{master_key}"
             notifications.allow_private = ["{LOOPBACK}"]
             [[notifications.destinations]]
             name = "email"
