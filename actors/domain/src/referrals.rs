@@ -1,4 +1,5 @@
-//! Keeps the referral code of a hold until the hold becomes an order. `report` adds up what each code has sold.
+//! Keeps the referral code of a hold until the hold becomes an order, and the commission of that order after its link
+//! has ended. `report` adds up what each code has sold.
 
 pub mod report;
 
@@ -7,12 +8,12 @@ use std::sync::Arc;
 
 use crate::exchange::queries::EventQuery;
 use crate::ids::{HoldId, OrderId, PartnerId};
-use crate::policy::SLOW_PAYMENT_MAX_MS;
+use crate::policy::{Referral, SLOW_PAYMENT_MAX_MS};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::sorted_table::Table;
 
-/// The most different codes that an event's holds can ever have.
+/// The most different codes and rates that an event's holds can ever have.
 const CODES_MAX: usize = 10_000;
 /// Late money can still buy the seats of an expired hold, so its claim stays this long.
 const KEEP_MS: u64 = 2 * SLOW_PAYMENT_MAX_MS;
@@ -24,28 +25,44 @@ const SWEEP_STEP: usize = 4;
 /// A *claim* is a code's index, and the time at which a hold got it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HoldReferrals {
-    codes: Vec<String>,
+    codes: Vec<Referral>,
+    /// The index of the terms of each order that came through a link.
+    orders: Table<OrderId, u32>,
     claims: Table<HoldId, (u32, u64)>,
     count: u32,
     /// The hold ID at which the search for ended claims continues.
     sweep_from: u128,
 }
 
-stored!(HoldReferrals: codes claims count sweep_from);
+stored!(HoldReferrals: codes orders claims count sweep_from);
 
 impl HoldReferrals {
-    fn get(&self, hold: HoldId) -> Option<&str> {
-        Some(self.codes.get(self.claims.get(hold)?.0 as usize)?.as_str())
+    fn get(&self, hold: HoldId) -> Option<&Referral> {
+        self.codes.get(self.claims.get(hold)?.0 as usize)
     }
 
-    fn set(&mut self, hold: HoldId, code: &str, at_ms: u64) {
+    fn of_order(&self, order: OrderId) -> Option<&Referral> {
+        self.codes.get(self.orders.get(order)? as usize)
+    }
+
+    fn intern(&mut self, code: &Referral) -> u32 {
         let known = self.codes.iter().position(|it| it == code);
         let index = known.unwrap_or(self.codes.len());
         if known.is_none() {
-            self.codes.push(code.to_owned());
+            self.codes.push(code.clone());
         }
+        index as u32
+    }
+
+    fn set_order(&mut self, order: OrderId, code: &Referral) {
+        let index = self.intern(code);
+        self.orders.set(order, index);
+    }
+
+    fn set(&mut self, hold: HoldId, code: &Referral, at_ms: u64) {
+        let index = self.intern(code);
         self.remove(hold);
-        self.claims.set(hold, (index as u32, at_ms));
+        self.claims.set(hold, (index, at_ms));
         self.count = self.count.saturating_add(1);
     }
 
@@ -75,10 +92,33 @@ impl HoldReferrals {
 impl Sale {
     #[doc(hidden)]
     pub fn referral_of_hold(&self, hold: HoldId) -> Option<&str> {
-        self.extensions.referrals.as_ref()?.get(hold)
+        Some(self.extensions.referrals.as_ref()?.get(hold)?.code.as_str())
     }
 
-    pub(crate) fn put_referral(&mut self, hold: HoldId, code: &str) -> Result<(), Rejection> {
+    /// Returns an order's commission: that of its policy or, if the link had ended by then, the one that it kept.
+    pub(crate) fn referral_terms(&self, order: OrderId) -> Option<&Referral> {
+        let code = &self
+            .case(order)
+            .filter(|it| !it.referral.is_empty())?
+            .referral;
+        self.policy_of_order(order)?.referral(code).or_else(|| {
+            let kept = self.extensions.referrals.as_ref()?.of_order(order);
+            kept.filter(|it| it.code.eq_ignore_ascii_case(code))
+        })
+    }
+
+    /// Returns the terms that an exchange passes on. A code from `DescribeOrder` has none, as in released logs.
+    pub(crate) fn link_terms(&self, order: OrderId) -> Option<Referral> {
+        let kept = self.extensions.referrals.as_ref()?.of_order(order);
+        kept.and(self.referral_terms(order)).cloned()
+    }
+
+    /// It must come before the order's shares are drafted.
+    pub(crate) fn keep_link_terms(&mut self, order: OrderId, terms: &Referral) {
+        Arc::make_mut(self.extensions.referrals.get_or_insert_default()).set_order(order, terms);
+    }
+
+    pub(crate) fn put_referral(&mut self, hold: HoldId, code: &Referral) -> Result<(), Rejection> {
         if let Some(referrals) = &self.extensions.referrals
             && referrals.codes.len() >= CODES_MAX
             && referrals.codes.iter().all(|it| it != code)
@@ -99,19 +139,18 @@ impl Sale {
     pub(crate) fn adopt_referral(&mut self, order: OrderId) {
         if let Some(referrals) = &mut self.extensions.referrals
             && let Some(hold) = self.orders.get(order).map(|it| it.hold)
-            && let Some(code) = referrals.get(hold).map(str::to_owned)
+            && let Some(terms) = referrals.get(hold).cloned()
         {
             Arc::make_mut(referrals).remove(hold);
-            self.change_case(order, |case| {
-                // An exchange keeps the code of its purchase.
-                if case.referral.is_empty() {
-                    case.referral = code;
-                }
-            });
+            // An exchange keeps the code of its purchase.
+            if self.case(order).is_none_or(|it| it.referral.is_empty()) {
+                self.keep_link_terms(order, &terms);
+                self.change_case(order, |case| case.referral = terms.code);
+            }
         }
     }
 
-    /// Gives reinstated payments the codes that they had. Reinstated orders carry their own.
+    /// Gives reinstated payments and orders the terms that they had.
     #[doc(hidden)]
     pub fn reinstate_referrals(&mut self, recorded: &HoldReferrals, changed: &BTreeSet<OrderId>) {
         let own = Arc::make_mut(self.extensions.referrals.get_or_insert_default());
@@ -123,6 +162,9 @@ impl Sale {
         for order in changed {
             if let Some(record) = self.orders.get(*order) {
                 own.remove(record.hold);
+            }
+            if let Some(terms) = recorded.of_order(*order) {
+                own.set_order(*order, terms);
             }
         }
     }
@@ -157,10 +199,15 @@ mod tests {
     #[test]
     fn claims_of_ended_holds_are_bounded_and_live_ones_stay() {
         let mut referrals = HoldReferrals::default();
+        let radio = Referral {
+            code: "radio".into(),
+            partner: PartnerId(0),
+            share_ppm: 0,
+        };
         let is_live = |hold: HoldId| hold.0 == 1;
         for hold in 1..55_000 {
             referrals.sweep(0, is_live);
-            referrals.set(HoldId(hold), "radio", 0);
+            referrals.set(HoldId(hold), &radio, 0);
         }
         assert!(referrals.count < 50_010);
         for _ in 0..CLAIMS_MAX {
@@ -168,7 +215,7 @@ mod tests {
         }
         assert_eq!(
             (referrals.count, referrals.get(HoldId(1))),
-            (1, Some("radio"))
+            (1, Some(&radio))
         );
     }
 }

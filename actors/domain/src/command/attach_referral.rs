@@ -14,7 +14,7 @@ impl Sale {
     ) -> SeatsResult {
         let _own = self.seating.check_hold(hold, partner)?;
         self.orders.prices().ok_or(Rejection::NoPrices)?;
-        let known = self.policy().referral(code).map(|it| it.code.clone());
+        let known = self.policy().referral(code).cloned();
         self.put_referral(hold, &known.ok_or(Rejection::UnknownReferral)?)?;
         no_seats()
     }

@@ -274,6 +274,9 @@ impl Sale {
             (case.chosen_at_ms, case.lineage) = (chosen_at_ms, lineage.map(Box::new));
             (case.funds, case.at_partner, case.referral) = (funds, at_partner, referral)
         });
+        if let Some(terms) = exchanged.and_then(|(old, _)| self.link_terms(old)) {
+            self.keep_link_terms(order, &terms);
+        }
         // 5. Add the earnings to the ledger's draft, attach the contact details, and write the draft as one posting.
         if let Some((_, goodwill)) = exchanged.filter(|_| self.has(Feature::ExchangesKeepTerms)) {
             self.draft_exchange(order, goodwill, moved_premium);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{Basis, Exchange, ExchangeWork, SUBJECT};
 use crate::ids::{BuyerId, OrderId, PartnerId};
-use crate::policy::{Policy, ReturnPolicy};
+use crate::policy::{Policy, Referral, ReturnPolicy};
 use crate::protocol::Finding;
 use crate::purchase::{Link, SourceKind};
 use crate::rejection::Rejection;
@@ -31,10 +31,12 @@ pub struct Inheritance {
     pub is_imported: bool,
     /// See `Case::taken_elsewhere`.
     pub taken_elsewhere: i64,
+    /// The commission of the purchase's referral link.
+    pub link_terms: Option<Referral>,
 }
 
 stored!(Inheritance: purchase seller buyer basis credits method returns starts_ms notice_ms referral email_changes
-    is_imported taken_elsewhere);
+    is_imported taken_elsewhere link_terms);
 
 impl Sale {
     /// Collects, in the old event, what the new order inherits from the `old` tickets.
@@ -68,6 +70,7 @@ impl Sale {
             email_changes: self.case(order).map_or(0, |it| it.email_changes),
             is_imported: self.is_imported(order),
             taken_elsewhere: self.collected_by_other_counters(order),
+            link_terms: self.link_terms(order),
         })
     }
 
@@ -110,6 +113,9 @@ impl Sale {
             ))
         }));
         self.change_lineage(order, |it| it.notices_ms = notices_ms);
+        if let Some(terms) = &old.link_terms {
+            self.keep_link_terms(order, terms);
+        }
         self.change_case(order, |case| {
             case.referral.clone_from(&old.referral);
             case.email_changes = old.email_changes;

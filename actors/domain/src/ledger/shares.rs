@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::{Account, Currency, Ledger, Leg, PostedShares, sum};
 use crate::ids::{ChannelId, PartnerId};
-use crate::policy::Policy;
+use crate::policy::{Policy, Referral};
 use crate::price::{List, Price, WHOLE_PPM, prorate};
 
 /// The parties to one order.
@@ -15,7 +15,7 @@ pub(crate) struct Parties<'a> {
     pub(crate) policy: &'a Policy,
     pub(crate) partner: PartnerId,
     pub(crate) channel: ChannelId,
-    pub(crate) referral: &'a str,
+    pub(crate) referral: Option<&'a Referral>,
 }
 
 /// An amount and the parts of it that go to specific accounts. The remainder goes to an account that the caller names.
@@ -153,9 +153,7 @@ impl Shares {
         if let Some(seller) = parties.policy.seller(parties.partner) {
             earn(seller.partner, tickets, seller.share_ppm, seller.per_ticket);
         }
-        if !parties.referral.is_empty()
-            && let Some(referral) = parties.policy.referral(parties.referral)
-        {
+        if let Some(referral) = parties.referral {
             earn(referral.partner, tickets, referral.share_ppm, 0);
         }
         for supplier in &parties.policy.suppliers {

@@ -38,7 +38,7 @@ pub struct SumReferrals {
 
 #[derive(Default)]
 pub struct ReferralPage {
-    /// By code and partner. The partner is `None` for orders whose policy lacks their code.
+    /// By code and partner. The partner is `None` for orders whose code has no terms.
     pub sales: BTreeMap<(String, Option<PartnerId>), ReferredSales>,
     /// The currency's code and its number of decimals.
     pub currency: Option<(String, u8)>,
@@ -67,10 +67,7 @@ impl EventQuery for SumReferrals {
         };
         for order in (self.first..end).filter_map(|number| sale.nth_order(number)) {
             if let Some(case) = sale.case(order).filter(|it| !it.referral.is_empty()) {
-                let terms = sale
-                    .policy_of_order(order)
-                    .and_then(|it| it.referral(&case.referral));
-                let partner = terms.map(|it| it.partner);
+                let partner = sale.referral_terms(order).map(|it| it.partner);
                 let sales = page
                     .sales
                     .entry((case.referral.clone(), partner))
@@ -111,7 +108,7 @@ impl Sale {
         };
         let price = self.orders.price_of(order);
         let unreferred =
-            price.and_then(|price| self.shares_with(order, price, &self.sections_of(order), ""));
+            price.and_then(|price| self.shares_with(order, price, &self.sections_of(order), None));
         match earned(&unreferred.unwrap_or_default().posted()) {
             0 => earned(posted),
             other => {

@@ -11,6 +11,7 @@ use crate::ids::{ChannelId, OrderId, PartnerId};
 use crate::ledger::{Account, CachedShares, Cause, Currency, Leg, Parties, Shares};
 use crate::order::OrderState;
 use crate::orders::{Orders, Payment, Prices};
+use crate::policy::Referral;
 use crate::price::Price;
 use crate::sale::Sale;
 
@@ -79,7 +80,7 @@ impl Sale {
 
     /// Splits a price among the parties to an order.
     pub(crate) fn shares(&self, order: OrderId, price: &Price, sections: &[u16]) -> Option<Shares> {
-        let referral = self.case(order).map_or("", |case| &case.referral);
+        let referral = self.referral_terms(order);
         self.shares_with(order, price, sections, referral)
     }
 
@@ -89,7 +90,7 @@ impl Sale {
         order: OrderId,
         price: &Price,
         sections: &[u16],
-        referral: &str,
+        referral: Option<&Referral>,
     ) -> Option<Shares> {
         let record = self.orders.get(order)?;
         let parties = Parties {

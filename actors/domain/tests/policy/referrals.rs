@@ -85,16 +85,21 @@ fn report_omits_what_the_referrer_earns_as_a_supplier() {
 }
 
 #[test]
-fn order_that_is_paid_after_its_link_ended_counts_without_commission() {
+fn order_that_is_paid_and_exchanged_after_its_link_ended_keeps_its_commission() {
     let mut shop = Shop::new(POLICY);
     let order = shop.check_out(1, "");
     attach(&mut shop, order, "air").unwrap();
-    shop.set_policy("");
+    shop.set_policy(POLICY.split_once('\n').unwrap().1);
     shop.pay(order);
     assert_eq!(
         (report(&shop), owed_to_referrer(&shop)),
-        ((1, 1, 11_000, 0), 0)
+        ((1, 1, 11_000, 200), 200)
     );
+    let places = vec![0];
+    let dearer = shop.deal(Deal::Exchange { old: order, places }, 1).unwrap();
+    shop.pay(dearer);
+    assert!(owed_to_referrer(&shop) > 200);
+    assert_eq!(report(&shop).3, owed_to_referrer(&shop));
 }
 
 #[test]

@@ -73,7 +73,7 @@ impl Sale {
             policy: self.policy(),
             partner: hold.partner,
             channel: hold.channel,
-            referral: "",
+            referral: None,
         };
         let taxes = taxes_in(&Shares::from_price(&price, list, &[], parties).posted());
         let (heads, trip) = (

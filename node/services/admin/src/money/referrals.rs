@@ -144,7 +144,7 @@ async fn read<Q: EventQuery>(admin: &Admin, date: u64, query: Q) -> Result<Q::Ou
         .map_err(Problem::rejected)
 }
 
-/// Counts the orders that were paid or exchanged after their link had ended in that link's row.
+/// Counts the orders whose code has no terms, such as one from `DescribeOrder` after an exchange, in that code's row.
 fn merge_late_orders(links: &mut BTreeMap<Key, Link>) {
     for key in Vec::from_iter(links.keys().filter(|key| key.2.is_none()).cloned()) {
         let sales = links[&key].sales;
