@@ -118,3 +118,20 @@ check(
   },
   { ...ENGLISH, cluster: { nodes: 3 } },
 );
+
+check(
+  "referral",
+  "the picker's promo field takes a referral code",
+  async ({ cluster, url, tab, text }) => {
+    const id = await cluster.event({ ...SEATED, plan: '[[section]]\nname = "Stalls"\nplaces = 10' });
+    const page = await tab();
+    await page.goto(url(`/e/${id}/tickets?code=cafe`));
+    await page.getByText(text("referral.noted", { code: "cafe" })).waitFor();
+    await page.fill('[name^="n."][name$=".adult"]', "1");
+    await page.click("#continue");
+    await checkOut(page);
+    await pay(page);
+    assert.deepEqual(await revenue(cluster, id), { Café: "20.00" });
+  },
+  ENGLISH,
+);

@@ -1,10 +1,12 @@
-//! `AttachReferral`: gives a hold a referral code. An unknown or unchanged code costs no log entry.
+//! `AttachReferral`: gives a hold a referral code. An unknown or unchanged code costs no log entry. Without a hold,
+//! it only checks the codes.
 
 use actors::normalization::find_referral;
 use domain::Feature;
 use domain::after_sale::TEXT_MAX;
 use domain::command::Service;
 use domain::ids::{HoldId, SaleId};
+use domain::policy::query::GetPolicy;
 use domain::referrals::GetReferralCodes;
 use onsale_engine::exchanges;
 use onsale_engine::input::Violations;
@@ -26,7 +28,8 @@ pub(crate) async fn attach(
     let (event, partner) = (SaleId(message.event_id), call.caller.partner);
     partners.check_visible(&call.caller, event)?;
     let mut violations = Violations::default();
-    let hold = HoldId(violations.uuid("hold_id", &message.hold_id));
+    let is_check = message.hold_id.is_empty() && !message.codes.is_empty();
+    let hold = (!is_check).then(|| HoldId(violations.uuid("hold_id", &message.hold_id)));
     if message.codes.len() > CODES_MAX {
         violations.add("codes", "must have at most 8 entries");
     }
@@ -34,14 +37,28 @@ pub(crate) async fn attach(
     if !Feature::ReferralLinks.is_active_at(router.log_level()) {
         return Err(status::upgrade_unfinished(Feature::ReferralLinks.level()));
     }
-    let (known, current) = exchanges::read(router, event, GetReferralCodes { hold, partner })
-        .await
+    let read = if let Some(hold) = hold {
+        exchanges::read(router, event, GetReferralCodes { hold, partner }).await
+    } else {
+        exchanges::read(router, event, GetPolicy)
+            .await
+            .map(|answer| {
+                let (_, policy) = answer?;
+                Ok((
+                    Vec::from_iter(policy.referrals.iter().map(|it| it.code.clone())),
+                    None,
+                ))
+            })
+    };
+    let (known, current) = read
         .map_err(|reason| status::failed(reason, 0))?
         .map_err(|rejection| status::rejected(rejection, partners.clock.now_ms()))?;
     let found = (message.codes.iter())
         .filter(|it| it.len() <= TEXT_MAX)
         .find_map(|typed| known.get(find_referral(&known, typed.trim())?));
-    if let Some(code) = found.cloned().filter(|it| Some(it) != current.as_ref()) {
+    if let Some(hold) = hold
+        && let Some(code) = found.cloned().filter(|it| Some(it) != current.as_ref())
+    {
         call.send(vec![(event.0, Service::AttachReferral { hold, code })])
             .await?;
     }

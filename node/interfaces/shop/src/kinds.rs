@@ -96,15 +96,23 @@ async fn page(cx: Context) -> Reply {
         (trips::chooser(&visit, &inventory), Vec::new())
     };
     // A promo code can add ticket types, and a group invitation can remove some.
-    let unlock = quotes::unlock(&visit, trip.clone(), &mut products);
-    let (has_code, mut problem) =
-        match limit_code_attempts(&cx, visit.codes().len(), Box::pin(unlock)).await {
-            Ok(is_accepted) => (is_accepted, None),
-            Err(error) if total::is_requested(&cx) => {
-                return total::reply(&cx, &visit.sale, Err(error)).await;
-            }
-            Err(error) => (false, Some(visit.problem(error, None)?)),
-        };
+    let codes = visit.codes().len();
+    let unlock = async {
+        let result = quotes::unlock(&visit, trip.clone(), &mut products).await;
+        if let Err(error) = &result
+            && visit.accept_referral(error).await
+        {
+            return Ok(false);
+        }
+        result
+    };
+    let (has_code, mut problem) = match limit_code_attempts(&cx, codes, Box::pin(unlock)).await {
+        Ok(is_accepted) => (is_accepted, None),
+        Err(error) if total::is_requested(&cx) => {
+            return total::reply(&cx, &visit.sale, Err(error)).await;
+        }
+        Err(error) => (false, Some(visit.problem(error, None)?)),
+    };
     groups::restrict(&cx, &inventory, &mut products);
     let has_products = !products.is_empty();
     products.retain(|product| !product.prices.is_empty());
@@ -128,6 +136,7 @@ async fn page(cx: Context) -> Reply {
     let links = links(&visit, &inventory).await;
     let body = html! {
         @if has_code && problem.is_none() { (ui::notice(Tone::Success, cx.t("kinds.code_accepted"))) }
+        @if visit.is_referred { (ui::notice(Tone::Info, cx.tf("referral.noted", &[("code", &cx.value("code"))]))) }
         (group)
         @if cx.value("group").is_empty() { (links) }
         (chooser)

@@ -81,6 +81,12 @@ pub async fn enter(cx: &Context, part: &Basket, code: &str) -> bool {
     is_known
 }
 
+/// Returns whether the request's `code` is a referral code. `attach` gives it to the hold later.
+pub async fn has_referral_code(cx: &Context, event_id: u64) -> bool {
+    let links = [(event_id, cx.value("code").to_owned())];
+    attach_to_hold(cx, event_id, Bytes::new(), &links).await
+}
+
 /// Returns whether the hold has got one of the codes. Another organiser's link never counts, even with the same code.
 async fn attach_to_hold(
     cx: &Context,

@@ -1,6 +1,6 @@
 //! The request state and the page layout that all pickers in `kinds` share.
 
-use crate::checkout::Selection;
+use crate::checkout::{Selection, has_referral_code};
 use crate::offer::Sale;
 use crate::plan::Plan;
 use crate::prelude::*;
@@ -18,6 +18,8 @@ pub struct PickerRequest {
     pub plan: Option<Arc<Plan>>,
     pub tickets_max: u32,
     pub is_open: bool,
+    /// Whether the typed code is only a referral code, which prices must ignore.
+    pub is_referred: bool,
 }
 
 /// Why the buyer's choice was refused.
@@ -52,6 +54,7 @@ impl PickerRequest {
         };
         Ok(Ok(PickerRequest {
             cx: cx.clone(),
+            is_referred: false,
             is_open: is_open && !sale.event.cancelled,
             sale,
             plan,
@@ -101,11 +104,18 @@ impl PickerRequest {
 
     pub fn codes(&self) -> Vec<String> {
         let code = self.cx.value("code");
-        Vec::from_iter((!code.is_empty()).then(|| code.to_owned()))
+        Vec::from_iter((!code.is_empty() && !self.is_referred).then(|| code.to_owned()))
+    }
+
+    /// Returns whether a quote failed only because the typed code is a referral code, and then leaves it out of quotes.
+    pub async fn accept_referral(&mut self, error: &Error) -> bool {
+        self.is_referred = matches!(error, Error::Refused(it) if it.is("UNKNOWN_CODE"))
+            && has_referral_code(&self.cx, self.event_id()).await;
+        self.is_referred
     }
 
     pub fn code_field(&self, is_expanded: bool) -> Markup {
-        let (cx, has_code) = (&self.cx, !self.codes().is_empty());
+        let (cx, has_code) = (&self.cx, !self.cx.value("code").is_empty());
         html! {
             @if self.sale.offer.takes_codes || has_code {
                 details open[is_expanded || has_code] {
