@@ -34,11 +34,13 @@ check(
       assert.equal(response.url(), url(`/e/${queued}`));
       assert.equal(await response.headerValue("set-cookie"), null);
     }
+    await page.goto(url(`/e/${queued}/tickets?group=7`));
     await page.goto(url(`/e/${queued}/queue/join`));
     await page.click("#join");
     await until("the visitor is admitted", async () =>
       (await page.goto(url(`/e/${queued}/tickets`))).url().includes("/tickets"),
     );
+    assert.match(page.url(), /group=7/, "a group's invitation survives the queue too");
     await hold(page, `${cluster.shop}/zh/e/${queued}/tickets`, 1);
     await hold(page, url(`/e/${other}/tickets`));
     const phone = await tab();

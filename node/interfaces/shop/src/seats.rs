@@ -25,12 +25,18 @@ async fn tickets(cx: Context) -> Reply {
     let sale = offer::from_path(&cx).await?;
     let pass = match gate(&cx, event_id).await? {
         Gate::Open(pass) => pass,
-        Gate::Queue(path) if cx.value("basket").is_empty() => return Ok(Response::redirect(&path)),
+        Gate::Queue(path) if cx.value("basket").is_empty() => {
+            kinds::keep_invitation(&cx, event_id);
+            return Ok(Response::redirect(&path));
+        }
         // A buyer who adds to a basket has already passed the waiting room.
         Gate::Queue(_) => None,
     };
     if let Some(exchange) = crate::after_sale::resume_exchange(&cx, event_id) {
         return Ok(exchange);
+    }
+    if let Some(path) = kinds::resume_invitation(&cx, event_id) {
+        return cx.redirect(path);
     }
     // Special kinds of event, such as those with time slots, have their own picker.
     if let Some(response) = kinds::picker(&cx, event_id).await? {

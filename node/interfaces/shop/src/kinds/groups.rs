@@ -4,6 +4,9 @@ use super::products::Product;
 use super::visit::PickerRequest;
 use crate::prelude::*;
 
+const COOKIE: &str = "invitation";
+const NAME_BYTES_MAX: usize = 256;
+
 pub async fn explain(visit: &PickerRequest, inventory: &api::GetInventoryResponse) -> Markup {
     let Some(terms) = &inventory.groups else {
         return html! {};
@@ -73,4 +76,23 @@ pub fn restrict(cx: &Context, inventory: &api::GetInventoryResponse, products: &
             group_types.any(|id| id.eq_ignore_ascii_case(&price.ticket_type))
         });
     }
+}
+
+/// Remembers an invitation while its visitor is in the waiting room.
+pub fn keep_invitation(cx: &Context, event_id: u64) {
+    let group = cx.value("group");
+    if (1..=NAME_BYTES_MAX).contains(&group.len()) {
+        cx.set_cookie(COOKIE, &cx.seal(COOKIE, &(event_id, group), u64::MAX), None);
+    }
+}
+
+/// Returns the path of the invitation with which an admitted visitor came, once.
+pub fn resume_invitation(cx: &Context, event_id: u64) -> Option<String> {
+    let (invited_to, group): (u64, String) = cx.unseal(COOKIE, cx.cookie(COOKIE)?).ok()?;
+    if invited_to != event_id || cx.is_post() {
+        return None;
+    }
+    cx.set_cookie(COOKIE, "", Some(Duration::ZERO));
+    let query = serde_urlencoded::to_string([("group", group)]).ok()?;
+    (!cx.has("group")).then(|| format!("/e/{event_id}/tickets?{query}&{}", cx.query_string()))
 }
