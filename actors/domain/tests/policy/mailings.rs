@@ -92,3 +92,16 @@ fn slot_has_its_own_audience_and_reminder_until_the_event_is_cancelled() {
     event.apply(Service::CancelEvent).unwrap();
     assert!(holders(&event.sale, &reminder).is_empty());
 }
+
+#[test]
+fn message_reaches_the_buyers_whom_a_cancellation_refunded() {
+    let mut shop = Shop::new("returns = {}");
+    let (returned, kept) = (shop.buy(1, ""), shop.buy(2, ""));
+    shop.run(contact(returned));
+    shop.run(contact(kept));
+    shop.refund(returned, &[]).unwrap();
+    shop.run(Service::CancelEvent);
+    shop.run(Service::SweepOrders);
+    assert!(shop.sale.tickets(kept).is_err());
+    assert_eq!(holders(&shop.sale, &Filter::default()), [1]);
+}

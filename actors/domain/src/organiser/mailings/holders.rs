@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::after_sale::EventStatus;
+use crate::after_sale::{EventStatus, ReversalReason};
 use crate::ids::{OrderId, PartnerId};
 use crate::plan::SectionStatus;
 use crate::product::ProductKind;
 use crate::sale::Sale;
+use crate::ticket::TicketNumber;
 use crate::vault::{Envelope, Origin, VaultEntry};
 
 /// The conditions that one ticket must meet. The default matches all.
@@ -58,7 +59,7 @@ struct Held {
 
 #[doc(hidden)]
 impl Sale {
-    /// Returns those of the contacts who now hold a matching ticket.
+    /// Returns those of the contacts who now hold a matching ticket, or did until the event was cancelled.
     pub fn ticket_holders(&self, numbers: &[u32], filter: &Filter, now_ms: u64) -> Holders {
         let holder = |&number: &u32| {
             let entry = self.vault.get(number)?;
@@ -126,12 +127,18 @@ impl Sale {
     }
 
     fn held_by_contact(&self, number: u32, entry: &VaultEntry) -> Option<BTreeSet<Held>> {
-        let mut tickets = Vec::new();
+        let (mut tickets, mut refunded) = (Vec::new(), Vec::new());
         match entry.origin {
             Origin::Order { order } => {
                 // Orders from exchanges share the contact.
                 let mut orders = self.exchange_family(order);
                 orders.retain(|it| self.buyer_contact(*it) == Some(number));
+                refunded.extend(
+                    orders
+                        .iter()
+                        .filter_map(|it| self.lost_by_cancellation(*it))
+                        .flatten(),
+                );
                 tickets.extend(
                     orders
                         .into_iter()
@@ -144,7 +151,9 @@ impl Sale {
                 });
             }
             Origin::Recipient { order, .. } => {
-                tickets = self.tickets(order).ok()?;
+                refunded = self.lost_by_cancellation(order).unwrap_or_default();
+                refunded.retain(|it| self.recipient(it.0) == Some(entry));
+                tickets = self.tickets(order).unwrap_or_default();
                 tickets.retain(|it| self.recipient(it.number) == Some(entry));
             }
             Origin::Checkout {
@@ -182,7 +191,41 @@ impl Sale {
             section: it.place.section,
             ticket_type: self.ticket_class(it).kind.to_owned(),
         });
-        Some(held.collect())
+        Some(held.chain(refunded.into_iter().map(|it| it.1)).collect())
+    }
+
+    /// Returns the last tickets of an order in a cancelled event, unless the buyer returned, exchanged or resold them.
+    fn lost_by_cancellation(&self, order: OrderId) -> Option<Vec<(TicketNumber, Held)>> {
+        if self.after_sale_header().fate != EventStatus::Cancelled || self.is_paid(order) {
+            return None;
+        }
+        let last = self.reversals(order).iter().rfind(|it| it.tickets > 0)?;
+        if last.reason != ReversalReason::Imposed || last.credit > 0 || last.resale_profit.is_some()
+        {
+            return None;
+        }
+        let (number, case) = (self.orders.get(order)?.sold.index(), self.case(order)?);
+        let (priced, moved) = (
+            self.listed_price_of_order(order),
+            self.moved_ticket_numbers(order),
+        );
+        let type_at = |index: usize| {
+            let priced = priced.as_ref()?;
+            let kind = priced.price.tickets.get(index)?.kind;
+            Some(priced.by.list.types.get(usize::from(kind))?.id.clone())
+        };
+        let numbers = (0..=u16::MAX)
+            .map_while(|at| moved.map_or(Some(at), |all| all.get(usize::from(at)).copied()))
+            .filter(|place| !case.gone.contains(place))
+            .map(|place| TicketNumber {
+                order: number,
+                place,
+            });
+        let held = last.seats.iter().enumerate().map(|(index, seat)| Held {
+            section: seat.0,
+            ticket_type: type_at(index).unwrap_or_default(),
+        });
+        Some(numbers.zip(held).collect())
     }
 
     /// Returns `None` if the ticket does not match, and otherwise its start if it has one.
