@@ -41,6 +41,8 @@ pub struct Recipient {
 /// One contact for each key, with the destination that emails it.
 type Routed = BTreeMap<Key, (FoundHolder, Arc<Destination>)>;
 
+type People = BTreeMap<Key, Option<Recipient>>;
+
 impl Recipient {
     pub fn in_language(&self, language: &str) -> Recipient {
         let mut reader = self.clone();
@@ -132,27 +134,21 @@ impl<'a> Recipients<'a> {
         })
     }
 
-    /// Reads those who are still in the audience.
-    pub fn read(self, keys: Vec<Key>) -> BoxFuture<'a, Answer<BTreeMap<Key, Recipient>>> {
+    /// Reads those who are still in the audience. A contact that cannot be decrypted is `None`.
+    pub fn read(self, keys: Vec<Key>) -> BoxFuture<'a, Answer<People>> {
         Box::pin(async move {
             let mut all = BTreeMap::new();
             if let Audience::Holders { filter, .. } = self.audience {
                 let (found, _) = self.holders(KeyRange::Exactly { keys }, filter).await?;
                 for (key, (found, route)) in found {
-                    let (person, visit) = (
-                        self.decrypt(&found)?,
-                        Some((found.event, found.holder.starts_ms)),
-                    );
-                    all.insert(
+                    let recipient = self.decrypt(&found).ok().map(|person| Recipient {
                         key,
-                        Recipient {
-                            key,
-                            person,
-                            visit,
-                            unsubscribe_url: String::new(),
-                            route,
-                        },
-                    );
+                        person,
+                        visit: Some((found.event, found.holder.starts_ms)),
+                        unsubscribe_url: String::new(),
+                        route,
+                    });
+                    all.insert(key, recipient);
                 }
                 return Ok(all);
             }
@@ -165,7 +161,7 @@ impl<'a> Recipients<'a> {
                         unsubscribe_url: found.unsubscribe_url,
                         route: self.default_route()?,
                     };
-                    all.insert(key, recipient);
+                    all.insert(key, Some(recipient));
                 }
             }
             Ok(all)

@@ -4,6 +4,7 @@
 //! starts no window before the last one is in the log, so a crash repeats at most one.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,6 +13,7 @@ use domain::command::Service;
 use domain::ids::{IdempotencyKey, SaleId};
 use domain::organiser::customers::Key;
 use domain::organiser::mailings::{Audience, Mailing, Progress, RETRIES_MAX, Retry, WINDOW};
+use futures::FutureExt as _;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use post::DeliveryError;
@@ -182,7 +184,10 @@ impl Sender {
             let route = if is_campaign {
                 Some(recipients.default_route()?)
             } else {
-                people.get(&key).map(|it| Arc::clone(&it.route))
+                people
+                    .get(&key)
+                    .and_then(Option::as_ref)
+                    .map(|it| Arc::clone(&it.route))
             };
             let mut turn = None;
             if let Some(route) = route {
@@ -201,9 +206,16 @@ impl Sender {
             if is_campaign {
                 people = recipients.read(vec![key]).await?;
             }
-            if let Some((turn, to)) = turn.zip(people.remove(&key)) {
+            let found = people.remove(&key);
+            if matches!(found, Some(None)) {
+                let why = "a buyer's contact cannot be decrypted. Check this node's master key"
+                    .to_owned();
+                window.settle(key, Err(DeliveryError::Deferred { why, after: None }));
+            } else if let Some((turn, to)) = turn.zip(found.flatten()) {
                 let sending = turn.send(composer.message(&to), to.person, niceness);
-                window.attempts.spawn(async move { (key, sending.await) });
+                window
+                    .attempts
+                    .spawn(async move { (key, contain_panic(sending).await) });
             } else {
                 window.end_retries(key);
             }
@@ -237,7 +249,7 @@ impl Sender {
         }
     }
 
-    /// Keeps trying while this node leads, because giving up would repeat the window.
+    /// Keeps trying while this node leads, even after a rejection, because giving up would repeat the window.
     async fn record(&self, progress: Progress) -> bool {
         let client = self.admin.organiser_client();
         loop {
@@ -302,6 +314,18 @@ impl Window {
     }
 }
 
+/// Makes a panic fail one email, so that the others of its window are recorded.
+async fn contain_panic(
+    sending: impl Future<Output = Result<(), DeliveryError>>,
+) -> Result<(), DeliveryError> {
+    let caught = AssertUnwindSafe(sending).catch_unwind().await;
+    caught.unwrap_or_else(|_| {
+        Err(DeliveryError::Refused(
+            "internal error. See the node's log".into(),
+        ))
+    })
+}
+
 /// Returns the roundest position above one key and up to the next. Unlike a key, it identifies nobody, so erasure need
 /// not reach it.
 fn boundary(last: Key, next: Key) -> Key {
@@ -311,6 +335,12 @@ fn boundary(last: Key, next: Key) -> Key {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn panic_fails_only_its_email() {
+        let result = contain_panic(std::future::poll_fn(|_| panic!("broken"))).now_or_never();
+        assert!(matches!(result, Some(Err(DeliveryError::Refused(_)))));
+    }
 
     #[test]
     fn boundary_separates_two_keys() {
