@@ -3,6 +3,7 @@
 //! Together they use at most half of a destination's connections and of its rate. They never reserve a later start, so
 //! a ticket waits for at most one of them. Their failures do not open the circuit breaker, which would stop tickets.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,11 +23,15 @@ const TICK: Duration = Duration::from_millis(1);
 /// Microsoft 365 takes 30 emails a minute. Learning that from refusals would stop tickets for the rest of a minute.
 const SLOW_HOST: &str = "://smtp.office365.com";
 const SLOW_INTERVAL: Duration = Duration::from_secs(2);
+const DAY: Duration = Duration::from_secs(86_400);
+const QUOTA_USED: &str = "the rest of the mail provider's daily quota is kept for tickets. Wait, or use a bulk email service";
 
 pub(super) struct Share {
     connections: Arc<Semaphore>,
     /// Mailings queue for this lock, and so take turns.
     next_start: Mutex<Instant>,
+    /// The turns of the last day, if the provider has a daily quota.
+    recent: Mutex<VecDeque<Instant>>,
 }
 
 /// The right to send one email now.
@@ -40,8 +45,34 @@ impl Share {
         Share {
             connections: Arc::new(Semaphore::new((connections / 2).max(1))),
             next_start: Mutex::new(Instant::now()),
+            recent: Mutex::default(),
         }
     }
+}
+
+/// Returns four fifths of the emails that a known provider takes from one mailbox in a day.
+fn daily_share(server: &str, user: &str) -> Option<usize> {
+    let (server, user) = (server.to_ascii_lowercase(), user.to_ascii_lowercase());
+    if server.contains("://smtp.gmail.com") {
+        let is_workspace = user
+            .split_once('@')
+            .is_some_and(|it| !matches!(it.1, "gmail.com" | "googlemail.com"));
+        return Some(if is_workspace { 1_600 } else { 400 });
+    }
+    server.contains(SLOW_HOST).then_some(8_000)
+}
+
+fn count_turn(
+    recent: &mut VecDeque<Instant>,
+    max: usize,
+    now: Instant,
+) -> Result<(), &'static str> {
+    recent.retain(|at| now.duration_since(*at) < DAY);
+    if recent.len() >= max {
+        return Err(QUOTA_USED);
+    }
+    recent.push_back(now);
+    Ok(())
 }
 
 impl Destination {
@@ -66,6 +97,10 @@ impl Destination {
             .acquire_owned()
             .await
             .map_err(|_| STOPPING)?;
+        if let Some(max) = daily_share(&self.config.to, &self.config.user) {
+            let mut recent = self.bulk.recent.lock().await;
+            count_turn(&mut recent, max, Instant::now())?;
+        }
         let (now, interval) = (
             Instant::now(),
             Duration::from_secs(1) / self.config.per_s.max(1),
@@ -115,5 +150,25 @@ impl Turn {
             );
             error
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn mailings_leave_a_part_of_the_daily_quota() {
+        assert_eq!(
+            daily_share("smtps://mail.example", "box@opera.example"),
+            None
+        );
+        let max = daily_share("smtps://SMTP.gmail.com", "box@opera.example").unwrap();
+        let (mut recent, now) = (VecDeque::new(), Instant::now());
+        let granted = (0..2_000)
+            .filter(|_| count_turn(&mut recent, max, now).is_ok())
+            .count();
+        assert_eq!(granted, 1_600);
+        count_turn(&mut recent, max, now + DAY).unwrap();
     }
 }
