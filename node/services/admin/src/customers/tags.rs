@@ -93,6 +93,36 @@ impl Admin {
         })
     }
 
+    /// Makes the rules follow an event's renamed products. `renames` has their new names by the folded old ones.
+    pub(crate) async fn rename_tagged_products(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        renames: &BTreeMap<String, String>,
+    ) -> Answer<()> {
+        let organiser = self.event_entry(event_id)?.organiser;
+        let series = self.map().series_of(event_id);
+        let mut outcome = Ok(());
+        for (id, old) in self.query_organiser(&organiser, &ListTags).await? {
+            let rules = renamed_rules(&old.rules, SaleId(event_id), series, renames);
+            if rules.len() > RULES_MAX {
+                outcome = Err(Problem::bad_request(message!("tag.rules", RULES_MAX)).into());
+            } else if rules != old.rules {
+                // The dates of a series may share the request's key.
+                let key =
+                    IdempotencyKey(key.0 ^ (u128::from(event_id as u32) << 32) ^ u128::from(id));
+                let tag = Tag {
+                    rules,
+                    ..Tag::clone(&old)
+                };
+                let change = Box::new(TagChange::Save { id: Some(id), tag });
+                self.run_for_organiser(&organiser, key, Service::ChangeTags { change })
+                    .await?;
+            }
+        }
+        outcome
+    }
+
     fn has_events_of(&self, organiser: &str, rule: &Rule) -> bool {
         let map = self.map();
         let mut own = map.sales.values().filter(|it| it.organiser == organiser);
@@ -249,4 +279,30 @@ fn rule_view(rule: &Rule) -> TagRule {
         product: rule.ticket.product.clone(),
         ticket_type: rule.ticket.ticket_type.clone(),
     }
+}
+
+/// A rule for several events also keeps the old name, which the others may still use.
+fn renamed_rules(
+    old: &[Rule],
+    event: SaleId,
+    series: Option<u64>,
+    renames: &BTreeMap<String, String>,
+) -> Vec<Rule> {
+    let mut rules = Vec::new();
+    for rule in old {
+        let mut new = rule.clone();
+        if rule.covers(event, series)
+            && !rule.ticket.product.is_empty()
+            && let Some(name) = renames.get(&fold(&rule.ticket.product))
+        {
+            new.ticket.product.clone_from(name);
+        }
+        let kept = rule.event.is_none().then(|| rule.clone());
+        for it in kept.into_iter().chain([new]) {
+            if !rules.contains(&it) {
+                rules.push(it);
+            }
+        }
+    }
+    rules
 }

@@ -23,8 +23,10 @@ use onsale_api::revision::{CategoryPrice, PlanConflict, Revised};
 use onsale_api::text::id_text;
 use onsale_engine::seat_names::place_name;
 use plan::revision::{Hints, Merged, Wanted, capacity};
+use plan::slots::product_name;
 use proto::channel::v1::SeatMap;
 use units::message;
+use units::text::fold;
 
 use crate::Admin;
 use crate::refusals::internal;
@@ -54,6 +56,15 @@ pub(crate) struct Prepared {
     pub merged: Merged,
     pub command: PlanRevision,
     report: Revised,
+}
+
+/// Returns the new names by the folded old ones.
+fn renamed_products(before: &SeatMap, after: &SeatMap) -> BTreeMap<String, String> {
+    let pairs = before.sections.iter().zip(&after.sections);
+    pairs
+        .map(|(old, new)| (fold(product_name(old)), product_name(new).to_owned()))
+        .filter(|(old, new)| *old != fold(new))
+        .collect()
 }
 
 impl Admin {
@@ -143,9 +154,9 @@ impl Admin {
     ) -> Answer<Revised> {
         let Prepared {
             before,
+            merged,
             command,
             mut report,
-            ..
         } = prepared;
         let revision = Arc::new(command);
         if !report.changed {
@@ -199,6 +210,15 @@ impl Admin {
         report
             .warnings
             .extend(super::terms::new_warnings(warnings, &previous));
+        let renames = renamed_products(&before, &merged.seat_map);
+        if !renames.is_empty()
+            && Box::pin(self.rename_tagged_products(event_id, key, &renames))
+                .await
+                .is_err()
+        {
+            let warning = "the rules of customer tags may still have a product's old name. Check them under Customers";
+            report.warnings.push(warning.into());
+        }
         (report.applied, report.plan_version) = (true, before.version + 1);
         Ok(report)
     }
