@@ -94,6 +94,12 @@ impl Printer {
 
     /// Returns whether the fonts have every character of a text.
     pub fn can_print(&self, text: &str) -> bool {
+        self.check_text(text, None)
+    }
+
+    /// Like `can_print`, but remembers the event whose text cannot be printed.
+    #[doc(hidden)]
+    pub fn check_text(&self, text: &str, event_id: Option<u64>) -> bool {
         if text.is_ascii() {
             return true;
         }
@@ -102,13 +108,20 @@ impl Printer {
             |it: &char| !glyphs::is_invisible(*it) && fallback::loses(*it) && !self.fonts.has(*it);
         let lost = text::clean(text).chars().find(is_lost);
         // The caller will leave the text out, which staff should know as well.
-        lost.inspect(|it| self.missing.record(*it)).is_none()
+        lost.inspect(|it| self.missing.record(*it, event_id))
+            .is_none()
     }
 
     /// Returns the names of the scripts that PDFs needed recently, and that still have no font. It reads directories.
     #[doc(hidden)]
     pub fn missing_scripts(&self) -> Vec<String> {
         self.missing.check(&self.fonts)
+    }
+
+    /// Returns the latest events that have needed one of the `missing_scripts`.
+    #[doc(hidden)]
+    pub fn events_without_font(&self) -> Vec<u64> {
+        self.missing.events()
     }
 
     /// Returns a logo that has an EXIF orientation as an upright PNG with its width and height. Some email programs
@@ -192,7 +205,7 @@ impl Printer {
         let (pdf, missing) = catch_unwind(AssertUnwindSafe(|| attempt(&self.fonts)))
             .unwrap_or_else(|_| attempt(&Fonts::default()));
         for character in missing {
-            self.missing.record(character);
+            self.missing.record(character, None);
         }
         pdf
     }

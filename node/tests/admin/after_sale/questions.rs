@@ -100,5 +100,11 @@ fn badge_with_a_character_that_no_font_has_raises_a_problem() {
         Some(response.json().to_string()).filter(|it| it.contains("font_missing"))
     });
     assert!(problems.contains(r#"["Han"]"#) && problems.contains("fonts-noto-cjk"));
+    until("the event needs attention", || {
+        let call = crate::admin::client::ApiCall::new(&sale.local, "GET", "/v1/attention");
+        let response = call.send_to(&sale.local.nodes()[0].http_address);
+        let matters = response.json()["matters"].to_string();
+        matters.contains("font_missing").then_some(())
+    });
     assert!(!problems.contains("Looms") && !problems.contains('\u{323ae}'));
 }

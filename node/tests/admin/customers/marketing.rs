@@ -64,15 +64,34 @@ fn consent_and_tags_follow_their_customer() {
 }
 
 fn rules_follow_a_renamed_product(node: &TestNode) {
-    let plan = |name: &str| crate::admin::revision::sketch(&[format!("name = '{name}'; places = 5").as_str()]);
-    let event = node.post("/v1/events?name=Fair&organiser=Fair", &plan("Pit").to_string())["event_id"].take();
+    let plan = |name: &str| {
+        crate::admin::revision::sketch(&[format!("name = '{name}'; places = 5").as_str()])
+    };
+    let event = node.post(
+        "/v1/events?name=Fair&organiser=Fair",
+        &plan("Pit").to_string(),
+    )["event_id"]
+        .take();
     let tags = "/v1/customer-tags?organiser=Fair";
     let rules = json!([{ "event_id": event, "product": "PIT" }, { "product": "Pit" }]);
-    node.post(tags, &json!({ "name": "Dancers", "rules": rules }).to_string());
+    node.post(
+        tags,
+        &json!({ "name": "Dancers", "rules": rules }).to_string(),
+    );
     let revision = json!({ "plan": plan("Floor"), "renames": { "Pit": "Floor" } });
-    node.post(&format!("/v1/events/{event}/plan/revisions"), &revision.to_string());
+    node.post(
+        &format!("/v1/events/{event}/plan/revisions"),
+        &revision.to_string(),
+    );
     let rules = node.get(tags)["tags"][0]["rules"].take();
-    assert_eq!([&rules[0]["product"], &rules[1]["product"], &rules[2]["product"]], ["Floor", "Pit", "Floor"]);
+    assert_eq!(
+        [
+            &rules[0]["product"],
+            &rules[1]["product"],
+            &rules[2]["product"]
+        ],
+        ["Floor", "Pit", "Floor"]
+    );
 }
 
 fn consent_lasts_from_confirmation_to_withdrawal_or_erasure(node: &TestNode) {

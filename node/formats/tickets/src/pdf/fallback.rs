@@ -1,6 +1,6 @@
 //! Handles characters that no font has: prints them in the viewer's Helvetica, and remembers which scripts were lost.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::iter::once;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
@@ -13,30 +13,46 @@ use super::lock;
 
 /// There may be no font at all for a rare character, so a report also ends when the script is no longer missed.
 const REPORT_LIFETIME: Duration = Duration::from_secs(7 * 86_400);
+const EVENTS_MAX: usize = 20;
 
 /// For each script, only the latest character that could not be printed, so that no name can be read from it.
 #[derive(Default)]
-pub struct MissingScripts(Mutex<BTreeMap<&'static str, (char, Instant)>>);
+pub struct MissingScripts {
+    scripts: Mutex<BTreeMap<&'static str, (char, Instant)>>,
+    /// The events that have lacked one of these scripts, with the latest first.
+    events: Mutex<VecDeque<(u64, &'static str)>>,
+}
 
 impl MissingScripts {
-    pub fn record(&self, character: char) {
+    pub fn record(&self, character: char, event_id: Option<u64>) {
         let name = match Script::from(character) {
             // No font would help with unassigned or private characters.
             Script::Unknown => return,
             Script::Common | Script::Inherited => "Symbols",
             script => script.full_name(),
         };
-        lock(&self.0).insert(name, (character, Instant::now()));
+        lock(&self.scripts).insert(name, (character, Instant::now()));
+        if let Some(event_id) = event_id {
+            let mut events = lock(&self.events);
+            events.retain(|it| *it != (event_id, name));
+            events.push_front((event_id, name));
+            events.truncate(EVENTS_MAX);
+        }
+    }
+
+    pub fn events(&self) -> Vec<u64> {
+        lock(&self.events).iter().map(|it| it.0).collect()
     }
 
     /// Forgets the scripts that have a font by now, and returns the others.
     pub fn check(&self, fonts: &Fonts) -> Vec<String> {
-        let mut scripts = lock(&self.0);
+        let mut scripts = lock(&self.scripts);
         if !scripts.is_empty() {
             fonts.refresh(Duration::ZERO);
         }
         scripts
             .retain(|_, (character, at)| at.elapsed() < REPORT_LIFETIME && !fonts.has(*character));
+        lock(&self.events).retain(|it| scripts.contains_key(it.1));
         scripts.keys().map(|name| name.replace('_', " ")).collect()
     }
 }

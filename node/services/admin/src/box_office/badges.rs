@@ -101,6 +101,12 @@ pub async fn print(
             badges.extend(party.badges(event_id, &venue.map, key, &decryptor)?);
         }
         badges.sort_by_cached_key(|it| (it.name.is_empty(), fold(&it.name)));
+        let texts = badges
+            .iter()
+            .flat_map(|it| [&it.name, &it.subtitle, &it.product]);
+        for text in texts {
+            resources.printer.check_text(text, Some(event_id));
+        }
         Ok(resources.printer.print_badges(&title, &badges))
     };
     Ok(blocking(print).await?.map_err(Problem::rejected)?)

@@ -14,6 +14,7 @@ const ISSUES_MAX: usize = 100;
 impl Admin {
     pub async fn attention(&self, caller: &Operator) -> Attention {
         let (mut issues, mut events_elsewhere) = (Vec::new(), 0);
+        let without_font = self.events_without_font();
         for event in self.events_visible_to(caller) {
             let totals = match self.replica(event.sale_id) {
                 Ok(replica) => {
@@ -40,7 +41,12 @@ impl Admin {
             };
             let at_cap = (("awaited_at_cap", Right::ReadOrders), awaited);
             let reported = (("disowned_orders", Right::ReadOrders), disowned);
-            let kinds = KINDS.into_iter().zip(totals).chain([at_cap, reported]);
+            let lacks_font = without_font.contains(&event.sale_id);
+            let font = (("font_missing", Right::ManageEvents), u64::from(lacks_font));
+            let kinds = KINDS
+                .into_iter()
+                .zip(totals)
+                .chain([at_cap, reported, font]);
             for (urgency, ((kind, right), count)) in kinds.enumerate() {
                 if count > 0 && caller.role.may(right) {
                     let issue = Matter {

@@ -74,6 +74,12 @@ kinds! {
     BACKUP_UNTESTED "backup_untested" false,
 }
 
+/// Names the events behind `FONT_MISSING` for their organisers. It is not listed or emailed by itself.
+const EVENT_WITHOUT_FONT: Kind = Kind {
+    name: "event_without_font",
+    is_urgent: false,
+};
+
 pub struct Settings {
     pub registry: Registry,
     pub recipients: Recipients,
@@ -119,6 +125,16 @@ impl Admin {
             problems: problems.collect(),
             emails: self.problem_emails(),
         }
+    }
+
+    /// Returns the events whose PDFs have lacked a font on any node.
+    pub(crate) fn events_without_font(&self) -> BTreeSet<u64> {
+        let found = EVENT_WITHOUT_FONT.find(&self.parts.cluster.problem_reports());
+        found
+            .subjects
+            .iter()
+            .filter_map(|id| id.parse().ok())
+            .collect()
     }
 
     fn describe_problem(

@@ -7,3 +7,4 @@ console-languages-model = German, French, Spanish and Japanese were translated b
 console-describe-in = Description in { $language }
 console-describe-title-in = Title in { $language }
 console-describe-languages = To write in other languages, choose them under Settings → Languages.
+console-matter-font_missing = Some text is missing from PDFs. The tickets are valid. Ask your operator to install the missing font

@@ -7,3 +7,4 @@ console-languages-model = 德语、法语、西班牙语和日语由语言模型
 console-describe-in = { $language }介绍
 console-describe-title-in = { $language }标题
 console-describe-languages = 如需填写其他语言，请在“设置 → 语言”中选择。
+console-matter-font_missing = PDF 缺少部分文字，门票仍然有效。请联系平台运营方安装缺少的字体

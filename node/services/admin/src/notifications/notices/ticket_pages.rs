@@ -85,7 +85,7 @@ impl Writer<'_> {
         // These texts stand in for the language's script when checking the fonts.
         let date = self.time(0);
         let samples = ["label.type", "seat.row", "terms.later"].map(|key| self.language.text(key));
-        if resources.printer.can_print(&(samples.concat() + &date)) {
+        if self.check_text(&(samples.concat() + &date)) {
             return self.print();
         }
         Writer {
@@ -94,6 +94,12 @@ impl Writer<'_> {
             ..*self
         }
         .print()
+    }
+
+    /// Returns whether the fonts can print a text, and otherwise reports it to the event's staff.
+    fn check_text(&self, text: &str) -> bool {
+        let printer = &self.context.resources.printer;
+        printer.check_text(text, Some(self.context.event_id))
     }
 
     fn print(&self) -> Vec<u8> {
@@ -155,7 +161,7 @@ impl Writer<'_> {
             notes.push(language.text("remark.group_waiting").to_owned());
         }
         // Leave out the organiser's message if the fonts lack any of its characters.
-        if message.lines().all(|line| printer.can_print(line)) {
+        if message.lines().all(|line| self.check_text(line)) {
             notes.push(message.to_owned());
         }
         notes.push(language.paragraph(&self.refund_terms()));
@@ -173,6 +179,18 @@ impl Writer<'_> {
             notes,
             tickets: pages.collect(),
         };
+        for page in &document.tickets {
+            let details = page.details.iter().map(|it| &it.1);
+            for text in details.chain([
+                &page.title,
+                &page.venue,
+                &page.address,
+                &page.seat,
+                &profile.name,
+            ]) {
+                self.check_text(text);
+            }
+        }
         printer.print_branded(&document, units::color::Brand::of(&profile.color))
     }
 }

@@ -9,7 +9,7 @@ use proto::cluster::v1::ProblemFinding;
 
 use super::money::MoneyProblems;
 use super::test_accounts::barred_events;
-use super::{Kind, POLL_INTERVAL};
+use super::{EVENT_WITHOUT_FONT, Kind, POLL_INTERVAL};
 use crate::Admin;
 
 const LOG_TARGET: &str = "onsale::office::courier";
@@ -52,6 +52,9 @@ impl Admin {
             scripts = self.scripts_without_font(&scripts).await;
             for script in scripts.iter().take(SUBJECTS_MAX) {
                 current.push(finding(Kind::FONT_MISSING, script.clone()));
+            }
+            for event in self.dispatcher().resources().printer.events_without_font() {
+                current.push(finding(EVENT_WITHOUT_FONT, event.to_string()));
             }
             // A finding must last for two rounds, so that a startup or an election does not raise one.
             let mut findings =
