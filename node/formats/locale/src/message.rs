@@ -102,6 +102,28 @@ fn syntax_error(source: &str, error: &ParserError) -> Mistake {
     (before.trim_ascii_end().len().max(start), reason)
 }
 
+/// Refuses two slips that are valid Fluent, and that buyers would therefore read.
+fn check_text(source: &str, text: &str) -> Result<(), Mistake> {
+    let is_name = |word: &str| word.starts_with(|it: char| it.is_ascii_lowercase());
+    let is_id = |word: &str| {
+        let is_allowed = |it: char| it.is_ascii_alphanumeric() || "-_".contains(it);
+        is_name(word) && word.contains('-') && word.chars().all(is_allowed)
+    };
+    let starts_line = || {
+        source[..offset(source, text)]
+            .trim_end_matches(' ')
+            .ends_with('\n')
+    };
+    let reason = if text.split('$').skip(1).any(is_name) {
+        r#"a placeholder needs braces. Write { $name }, or { "$" } for a dollar sign"#
+    } else if text.split_once('=').is_some_and(|it| is_id(it.0.trim())) && starts_line() {
+        "an indented line continues the text above. Remove the space before this ID"
+    } else {
+        return Ok(());
+    };
+    Err((offset(source, text), reason.into()))
+}
+
 fn write_plain(parts: &[Part], out: &mut String) {
     for part in parts {
         match part {
@@ -147,7 +169,10 @@ impl Message {
         let mut parts = Vec::new();
         for element in &pattern.elements {
             parts.push(match element {
-                PatternElement::TextElement { value } => Part::Text(String::from(*value)),
+                PatternElement::TextElement { value } => {
+                    check_text(source, value)?;
+                    Part::Text(String::from(*value))
+                }
                 PatternElement::Placeable { expression } => self.expression(source, expression)?,
             });
         }

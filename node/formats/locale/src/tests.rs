@@ -212,6 +212,13 @@ fn broken_file_is_refused_with_its_line() {
             3,
             "already in use",
         ),
+        ("it.ftl", "sample-hello = Ciao $name", 2, "needs braces"),
+        (
+            "it.ftl",
+            "sample-title = a\n sample-hello = b",
+            3,
+            "Remove the space",
+        ),
         ("it.ftl", "-brand = x", 2, "not supported"),
         ("it.ftl", "date-locale = Italian", 2, "language tag"),
         ("it.toml", "seat.row = x", 2, "string"),
