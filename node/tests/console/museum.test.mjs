@@ -84,6 +84,7 @@ test("a year of slots is set up in 40 clicks, admits a walk-up visitor, and chan
   await shop.click("#pay");
   await shop.click("button[value=pay]:not(#pay)");
   await shop.locator(".ticket .qr").waitFor();
+  assert.match(await shop.textContent(".ticket-facts"), /Entry\d+:\d\d – \d+:\d\d/);
   await picture(shop, "museum-ticket");
 
   await go(page, `#/events/${id}/products`);

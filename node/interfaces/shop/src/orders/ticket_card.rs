@@ -20,7 +20,16 @@ pub fn card(
     let included = Vec::from_iter(additions.map(|seat| cx.seats(event, seat, false)));
     let when = cx.event_dates(&at_ticket_time(event, std::slice::from_ref(ticket)));
     let buyer = if ticket.holder.is_empty() { buyer } else { "" };
+    let entry = ticket
+        .entry
+        .filter(|it| ticket.slot_starts_ms > 0 && it.from_ms > 0 && it.until_ms > 0);
+    let entry = entry.map(|it| {
+        [it.from_ms, it.until_ms]
+            .map(|ms| cx.time(ms, &event.time_zone))
+            .join(" – ")
+    });
     let facts = [
+        (cx.t("orders.ticket.entry"), entry.unwrap_or_default()),
         (cx.t("orders.ticket.kind"), type_name(cx, event, ticket)),
         (cx.t("orders.ticket.holder"), ticket.holder.clone()),
         (cx.t("orders.ticket.buyer"), buyer.to_owned()),

@@ -97,6 +97,7 @@ shop-orders-ticket-code = QR code of the ticket
 shop-orders-ticket-kind = Ticket type
 shop-orders-ticket-holder = Name
 shop-orders-ticket-buyer = Bought by
+shop-orders-ticket-entry = Entry
 shop-orders-ticket-includes = Includes
 shop-orders-ticket-number = Ticket number
 shop-orders-ticket-test = Test ticket

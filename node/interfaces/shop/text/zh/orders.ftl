@@ -93,6 +93,7 @@ shop-orders-ticket-code = 门票二维码
 shop-orders-ticket-kind = 票种
 shop-orders-ticket-holder = 持票人
 shop-orders-ticket-buyer = 购票人
+shop-orders-ticket-entry = 入场时间
 shop-orders-ticket-includes = 包含
 shop-orders-ticket-number = 票号
 shop-orders-ticket-test = 测试门票
