@@ -92,9 +92,6 @@ async function compare(cluster, page, name, { event, field, seat, times }) {
     }
   }
 
-  const receipt = await (await get(`${new URL(page.url()).pathname}/invoice/1`)).text();
-  assert.ok(receipt.includes(`Adult, ${place}`), `${name}: the receipt lacks ${place}`);
-
   const link = (await get(await page.getAttribute("a[href$='/google']", "href"))).headers().location;
   const { payload } = JSON.parse(Buffer.from(link.split(".").at(-2), "base64url"));
   const [[face], [pass]] = [payload.eventTicketClasses, payload.eventTicketObjects];
@@ -119,6 +116,11 @@ async function compare(cluster, page, name, { event, field, seat, times }) {
   const moved = entry(String(await (await newestEmail(cluster, id, 2))("event.ics")));
   assert.deepEqual(moved.slice(0, 2), [mailed[0], "SEQUENCE:1"]);
   await until("the shop has the same revision", async () => String(await saved()) === String(moved));
+
+  await page.goto(`${cluster.shop}${new URL(page.url()).pathname}/invoice`);
+  await page.fill("[name=invoice_to]", "1 High Street");
+  await page.click("main button.primary");
+  assert.match(await page.innerText(".invoice table"), new RegExp(`Adult, ${place}`));
 }
 
 check(
