@@ -9,7 +9,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 /// Folded words that stand for each other.
 const CONJUNCTIONS: [&str; 6] = ["&", "+", "and", "et", "und", "y"];
 /// Folded words that an event need not contain: English, German, French and Spanish, one line each.
-const NEEDLESS: &str = "ticket tickets buy for at in the \
+const NEEDLESS: &str = "ticket tickets buy for at in the live near me \
     karte karten eintrittskarte eintrittskarten kaufen fur im der die das \
     billet billets billetterie places acheter pour le la les \
     entrada entradas boleto boletos comprar para en el los las";
@@ -35,6 +35,11 @@ impl Document {
         let mut words = keys(names);
         let all = format!("{} {}", words.join(" "), keys(descriptions).join(" "));
         words.extend(names.iter().copied().flat_map(text::words));
+        // A missing space is a typing error too.
+        for name in names {
+            let parts = Vec::from_iter(name.split_whitespace().map(text::fold));
+            words.extend(parts.windows(2).map(|pair| pair.concat()));
+        }
         words.sort_unstable();
         words.dedup();
         Document {
@@ -174,7 +179,7 @@ impl Word {
                 && document
                     .names
                     .iter()
-                    .any(|name| is_one_edit_apart(key, name))
+                    .any(|name| key == name || is_one_edit_apart(key, name))
         };
         self.occurs(document) || (!self.has_digit && self.keys.iter().any(is_near))
     }
@@ -242,7 +247,10 @@ mod tests {
             &["beyonse", "ebyonce", "beyonec", "beynce", "beyonnce"],
             &["Beyoncé"],
         );
-        assert_finds(&["theater", "nihgt theater"], &["Theatre Night"]);
+        assert_finds(
+            &["theater", "nihgt theater", "theatrenight"],
+            &["Theatre Night"],
+        );
         assert_finds(&["spidreman", "spyder"], &["Spider-Man"]);
         assert_finds(&["rock"], &["Rock"]);
         assert_finds(&["ruck"], &["Rock", "Rick"]);
@@ -254,6 +262,7 @@ mod tests {
         assert_finds(
             &[
                 "Tickets for Beyonse",
+                "beyonce live near me",
                 "Karten für beyonce",
                 "billets pour beyonce",
                 "entradas para beyonce",
