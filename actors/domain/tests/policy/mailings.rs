@@ -31,7 +31,8 @@ fn contact(order: OrderId) -> Service {
 
 #[test]
 fn message_follows_an_accepted_gift_and_ends_with_a_refund() {
-    let (mut shop, all) = (Shop::new("returns = {}"), Filter::default());
+    let mut shop = Shop::new("returns.refund_tiers = [{ before = '1 h', percent = 50 }]");
+    let all = Filter::default();
     let order = shop.buy(2, "");
     shop.run(contact(order));
     shop.run(Service::OfferGift {
