@@ -24,9 +24,12 @@ pub fn card(
         .entry
         .filter(|it| ticket.slot_starts_ms > 0 && it.from_ms > 0 && it.until_ms > 0);
     let entry = entry.map(|it| {
-        [it.from_ms, it.until_ms]
-            .map(|ms| cx.time(ms, &event.time_zone))
-            .join(" – ")
+        let (bounds, zone) = ([it.from_ms, it.until_ms], event.time_zone.as_str());
+        if cx.date(it.from_ms, zone) == cx.date(it.until_ms, zone) {
+            bounds.map(|ms| cx.time(ms, zone)).join(" – ")
+        } else {
+            bounds.map(|ms| cx.date_time(ms, zone)).join(" – ")
+        }
     });
     let facts = [
         (cx.t("orders.ticket.entry"), entry.unwrap_or_default()),
