@@ -88,6 +88,9 @@ check(
     await checkOut(page, { email: "alone@example.org" });
     await page.click("button[value=pay]");
     const invitation = await page.getAttribute("#invitation", "href");
+    await page.getByText(text("checkout.group.order")).click();
+    await page.getByText(text("orders.group_invite")).waitFor();
+    await page.getByText("Your group needs 1 more buyer").waitFor();
     await cluster.email("alone@example.org", /refund/i);
     await until("the order is cancelled", async () => (await rows(cluster, id, "buying-groups"))[0][7] === "cancelled");
     assert.deepEqual((await rows(cluster, id, "buying-groups"))[0].slice(2, 5), ["failed", 1, 2]);

@@ -77,6 +77,7 @@ pub async fn page(cx: Context) -> Reply {
         div.split.order {
             div.stack {
                 (view.status())
+                (invitation(&cx, &order, &event).await)
                 (successors(&cx, &order).await)
                 (view.tickets())
                 @if order.details.has_linked_orders {
@@ -222,6 +223,26 @@ async fn basket_parts(cx: &Context, order: &Order) -> Markup {
     }
 }
 
+/// Shows what the order's buying group still needs, and its link.
+async fn invitation(cx: &Context, order: &Order, event: &api::Event) -> Markup {
+    let (event_id, group) = (order.link.event_id, order.details.group.clone());
+    if !order.details.is_waiting_for_group
+        || group.is_empty()
+        || no_tickets_texts(cx, &order.order).is_some()
+    {
+        return Markup::default();
+    }
+    let query = serde_urlencoded::to_string([("group", &group)]).unwrap_or_default();
+    let group = cx.call(api::GetGroupRequest { event_id, group }).await;
+    html! {
+        @if let Ok(group) = group {
+            h2 { (cx.tn("checkout.group.missing", group.buyers_needed.saturating_sub(group.order_ids.len() as u32))) }
+            p { (cx.tf("checkout.group.deadline", &[("time", &cx.date_time(group.until_ms, &event.time_zone))])) }
+        }
+        p { (cx.t("orders.group_invite")) " " span.code { (cx.absolute_url(format!("/e/{event_id}/tickets?{query}"))) } }
+    }
+}
+
 /// Links to each date of a season ticket.
 async fn season_dates(cx: &Context, order: &Order) -> Markup {
     let (link, event_id) = (order.link, order.details.season_event_id);
@@ -260,17 +281,13 @@ async fn season_dates(cx: &Context, order: &Order) -> Markup {
 
 impl View<'_> {
     fn status(&self) -> Markup {
-        let (cx, link) = (self.cx, self.order.link);
+        let cx = self.cx;
         let Order { order, details, .. } = self.order;
-        let group = serde_urlencoded::to_string([("group", &details.group)]).unwrap_or_default();
         html! {
             @if let Some([_, text]) = no_tickets_texts(cx, order) {
                 div.card { (ui::event_header(cx, self.event)) p { (text) } }
             } @else {
                 (ticket_card::warnings(cx, self.event, details))
-                @if details.is_waiting_for_group && !details.group.is_empty() {
-                    p { (cx.t("orders.group_invite")) " " span.code { (cx.absolute_url(format!("/e/{}/tickets?{group}", link.event_id))) } }
-                }
             }
         }
     }
