@@ -142,7 +142,7 @@ shop-checkout-provider-bank_transfer = Überweisung
 shop-checkout-provider-alipay = Alipay
 shop-checkout-provider-wechatpay = WeChat Pay
 shop-checkout-provider-sandbox = Testzahlung (kein echtes Geld)
-shop-checkout-group-condition = Dies ist ein Gruppenangebot. Die Tickets werden gültig, wenn rechtzeitig { $n } Personen mitmachen. Andernfalls erhalten Sie den vollen Betrag zurück.
+shop-checkout-group-condition = Dies ist ein Gruppenangebot. Die Tickets werden gültig, wenn rechtzeitig { $n } Personen mitmachen. Andernfalls erhalten Sie den vollen Betrag zurück. Das gilt für die gesamte Bestellung. Kaufen Sie andere Tickets daher separat.
 shop-checkout-group-missing =
     { $n ->
         [one] Ihrer Gruppe fehlt noch { $n } Person

@@ -136,7 +136,7 @@ shop-checkout-provider-bank_transfer = Bank transfer
 shop-checkout-provider-alipay = Alipay
 shop-checkout-provider-wechatpay = WeChat Pay
 shop-checkout-provider-sandbox = Sandbox (no real money)
-shop-checkout-group-condition = This is a group offer. The tickets become valid when { $n } buyers have joined in time. Otherwise you get a full refund.
+shop-checkout-group-condition = This is a group offer. The tickets become valid when { $n } buyers have joined in time. Otherwise you get a full refund. This applies to the whole order, so buy other tickets separately.
 shop-checkout-group-missing =
     { $n ->
         [one] Your group needs { $n } more buyer

@@ -142,7 +142,7 @@ shop-checkout-provider-bank_transfer = Transferencia bancaria
 shop-checkout-provider-alipay = Alipay
 shop-checkout-provider-wechatpay = WeChat Pay
 shop-checkout-provider-sandbox = Simulación (sin dinero real)
-shop-checkout-group-condition = Es una oferta de grupo. Las entradas serán válidas si se unen a tiempo { $n } compradores. Si no, recibirá el reembolso íntegro.
+shop-checkout-group-condition = Es una oferta de grupo. Las entradas serán válidas si se unen a tiempo { $n } compradores. Si no, recibirá el reembolso íntegro. Esto se aplica a todo el pedido, así que compre las demás entradas por separado.
 shop-checkout-group-missing =
     { $n ->
         [one] A su grupo le falta { $n } comprador

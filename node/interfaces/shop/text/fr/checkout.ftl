@@ -138,7 +138,7 @@ shop-checkout-provider-bank_transfer = Virement bancaire
 shop-checkout-provider-alipay = Alipay
 shop-checkout-provider-wechatpay = WeChat Pay
 shop-checkout-provider-sandbox = Paiement test (sans argent réel)
-shop-checkout-group-condition = Il s’agit d’une offre de groupe. Les billets deviennent valables si { $n } acheteurs participent à temps. Sinon, ils vous sont intégralement remboursés.
+shop-checkout-group-condition = Il s’agit d’une offre de groupe. Les billets deviennent valables si { $n } acheteurs participent à temps. Sinon, ils vous sont intégralement remboursés. Cela vaut pour toute la commande. Achetez donc les autres billets séparément.
 shop-checkout-group-missing =
     { $n ->
         [one] Il manque { $n } acheteur à votre groupe
