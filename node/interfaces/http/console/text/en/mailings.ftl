@@ -7,7 +7,7 @@ console-messages-count = { $count ->
     [one] { $count } recipient
    *[other] { $count } recipients
     }
-console-messages-count-later = This is today’s number. The recipients are chosen again when the message is sent.
+console-messages-count-later = This is today’s number. The recipients are chosen again when the message is sent. It is sent at that time even if you postpone or cancel the event.
 console-messages-date = This date
 console-messages-dates = Dates
 console-messages-day = Day of the visit
@@ -30,7 +30,7 @@ console-messages-reminder = Reminder
 console-messages-reminder-applied = All upcoming dates now have this setting.
 console-messages-reminder-before = Remind ticket holders { $before } before the start
 console-messages-reminder-day = Remind ticket holders a day before the start
-console-messages-reminder-hint = An email in the buyer’s language, with the time, the place and a link to the tickets.
+console-messages-reminder-hint = An email in the buyer’s language, with the time, the place and, for online orders, a link to the tickets.
 console-messages-reminder-off = The reminder is off.
 console-messages-reminder-on = The reminder is on.
 console-messages-reminder-series = Apply to all dates
