@@ -149,6 +149,7 @@ features! {
     4 CounterGroups "The counter sells group-buying tickets only to a whole group, and they admit at once.";
     4 AwaitedBuyers "A buyer whose payment is awaited keeps the terms of the checkout, and is notified of a new date.";
     4 PlanRevisions "A plan, and its passes, add-ons, tables and coaches, can change during the sale.";
+    4 ImportedPasses "Imported guests and orders can have passes.";
     4 Protocol "Work that spans events uses one protocol of messages and transactions.";
     4 AddOnsFollowSlots "An add-on's refund and exchange deadlines count back from the time slot of its tickets.";
     4 LongCalendars "An event can have more than 1,000 time slots.";

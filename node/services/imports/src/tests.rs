@@ -113,11 +113,15 @@ impl SaleClient for Theatre {
 
 impl Theatre {
     fn new() -> Theatre {
+        Theatre::with_hall(HALL)
+    }
+
+    fn with_hall(seats: &str) -> Theatre {
         let query = SeatListQuery {
             name: "Hall".into(),
             ..Default::default()
         };
-        let json = seat_list(HALL.as_bytes(), query).unwrap().plan.unwrap();
+        let json = seat_list(seats.as_bytes(), query).unwrap().plan.unwrap();
         let hall = plan::read(json.to_string().as_bytes(), &plan::Options::default()).unwrap();
         let mut list = List::plain(&vec![5_000; hall.venue.categories()]);
         list.types[0].tax_ppm = 70_000;

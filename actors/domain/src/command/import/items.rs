@@ -10,6 +10,7 @@ use crate::bounds::PINNED_MS;
 use crate::change::{Change, SeatState};
 use crate::command::service::{check_len, check_texts};
 use crate::command::{CategoryChoice, HoldLine, PlaceHold};
+use crate::features::Feature;
 use crate::hold::Hold;
 use crate::ids::{BuyerId, SaleId, SeatRef};
 use crate::import::{ImportedOrder, Item, Places};
@@ -113,11 +114,18 @@ impl Sale {
                 self.best_imported_seats(&hold, order.tickets.len() as u16, *section)?
             }
         };
-        let places = self.check_exact_seats(&hold, &seats)?;
-        // Each place must be a ticket by itself, and together they must form a valid order.
-        self.seating.check_single(&places)?;
+        let heads = self.check_exact_seats(&hold, &seats)?;
+        // Each place must be a ticket by itself or a named pass, and together they must form a valid order.
+        let mut singles = heads.as_slice().to_vec();
+        if self.has(Feature::ImportedPasses) && matches!(order.places, Places::Named { .. }) {
+            let passes = &self.inventory().passes;
+            singles.retain(|run| passes.iter().all(|pass| pass.section != run.section));
+        }
+        self.seating.check_single(&SeatRuns::from_slice(&singles))?;
+        let places = self.seating.complete_places(heads.as_slice(), None);
+        let places = self.seating.normalize(&places)?;
         self.seating.check_valid_combination(&places)?;
-        if places.seats() as usize != order.tickets.len() {
+        if heads.seats() as usize != order.tickets.len() {
             return Err(Rejection::UnknownTicket);
         }
         let held = self.with_house_seats(&places, changes, |sale, changes| {

@@ -2,6 +2,8 @@
 
 use domain::check_in::Scan;
 use domain::import::barcode_key;
+use domain::inventory::Pass;
+use domain::policy::Policy;
 
 use super::*;
 
@@ -99,4 +101,32 @@ async fn import_after_an_undo_restores_no_refunded_order_or_erased_name() {
     assert_eq!(theatre.import(kind("orders"), ORDERS).await, Some((1, 1)));
     assert_eq!(theatre.sale(0).vault().live_count(), 0);
     assert!(theatre.sale(0).has_debts());
+}
+
+#[tokio::test]
+async fn imported_pass_takes_a_place_on_each_day_until_it_is_undone() {
+    let theatre =
+        Theatre::with_hall("Section,Row,Seat,Places\nFriday,,,3\nSaturday,,,3\nWeekend,,,9\n");
+    let mut policy = Policy::default();
+    policy.inventory.passes.push(Pass {
+        section: 2,
+        includes: vec![0, 1],
+    });
+    let policy = policy.into();
+    theatre.apply(0, Service::SetPolicy { policy });
+    let fits = |row: &str| {
+        let (report, _) = theatre.preview(kind("guests"), format!("Name,Tickets,Section\n{row}\n"));
+        report.must_be_clean().is_ok()
+    };
+
+    let file = "Name,Tickets,Section\nAda,2,Weekend\nAda,1,Friday\n";
+    assert_eq!(theatre.import(kind("guests"), file).await, Some((3, 0)));
+    assert_eq!(theatre.import(kind("guests"), file).await, Some((0, 3)));
+    assert!(fits("Bo,1,Saturday"));
+    assert!(!fits("Bo,2,Saturday"));
+    assert!(!fits("Bo,1,Weekend"));
+
+    begin_undo(&theatre).unwrap();
+    theatre.run_relays().await;
+    assert!(fits("Bo,3,Weekend"));
 }

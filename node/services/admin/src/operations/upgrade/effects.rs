@@ -57,7 +57,7 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         SnapshotChapters | Documents | RecordMarks | AuditLog | Moves | Sites | Invitations | Roles | FeatureFlags
         | LoadShedding | Team | AbridgedPriceLists | LedgerDigest | Protocol | Organisers => vec![],
         // It only accepts changes that were refused before.
-        PlanRevisions => vec![],
+        ImportedPasses | PlanRevisions => vec![],
         // Stored orders get their customers in the background, and do not change.
         InvoiceDocuments => vec![],
         Customers => vec![],
