@@ -33,7 +33,6 @@ test("a gift card is bought online, and pays in parts for other events", async (
   const cluster = await Cluster.start();
   t.after(() => cluster.stop());
   const [node] = cluster.nodes;
-  const [first, second] = [await cluster.event(SHOW), await cluster.event(SHOW)];
   const page = await tab(t, { node });
   const dialog = page.locator("dialog[open]");
   const visitor = () => tab(t, { node, key: null, origins: [cluster.shop, cluster.provider.url] });
@@ -41,10 +40,13 @@ test("a gift card is bought online, and pays in parts for other events", async (
   await go(page, "#/gift-cards");
   await press(page, "Sell gift cards");
   await dialog.locator("[name=currency]").selectOption("EUR");
+  // The organiser has no event yet.
+  await dialog.locator("[name=organiser][required]").fill("Playhouse");
   await inspect(page, "gift-cards-new");
   await press(dialog, "Put on sale");
   await page.waitForURL(/#\/events\/\d+/);
   const seller = /events\/(\d+)/.exec(page.url())[1];
+  const [first, second] = [await cluster.event(SHOW), await cluster.event(SHOW)];
 
   const shop = await visitor();
   await shop.goto(`${cluster.shop}/en/e/${seller}`);

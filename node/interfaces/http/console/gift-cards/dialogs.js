@@ -46,17 +46,21 @@ async function startSelling(organiser, given, key) {
 }
 
 /**
+ * @param {Api["Session"]} session
  * @param {string} organiser
  * @param {Api["EventEntry"][]} events The organiser's.
  * @param {boolean} isTest
  */
-export function sellDialog(organiser, events, isTest) {
+export function sellDialog(session, organiser, events, isTest) {
   const zone = events.find(({ time_zone }) => time_zone?.includes("/"))?.time_zone ?? browserZone;
   const amount = { type: "number", min: 1, step: "any" };
+  // Cards without an organiser pay only for events without one.
+  const owner = { required: Boolean(organiser) || !events.length, maxlength: 200, value: organiser };
   formDialog(
     t("gift.sell"),
     [
       input(t("column.name"), "name", { required: true, maxlength: 200, value: t("page.gift-cards") }),
+      !session.organiser && input(t("event.organiser"), "organiser", owner, t("gift.organiser.hint")),
       h(
         "div",
         { class: "halves" },
@@ -69,7 +73,7 @@ export function sellDialog(organiser, events, isTest) {
       check(t("gift.test_mode"), "test", isTest),
       mutedText(t("gift.sell.hint")),
     ],
-    (given, key) => startSelling(organiser, given, key),
+    (given, key) => startSelling(given.organiser?.trim() ?? organiser, given, key),
     submit(t("gift.sell.confirm")),
   );
 }

@@ -7,6 +7,7 @@ import { bar, button, card, figures, input, link, mutedText } from "../dom.js";
 import { knownReading, readingsOf } from "../door/reader.js";
 import { convertDialog, sellDialog } from "../gift-cards/dialogs.js";
 import { icon } from "../icons.js";
+import { soleOrganiser } from "../setup/organiser.js";
 import { table } from "../table.js";
 import { browserZone, money, t, timeElement } from "../text.js";
 
@@ -84,7 +85,7 @@ export async function open(page) {
   const all = (await get("/v1/events", signal)).events.sort((a, b) => b.event_id - a.event_id);
   // An address cannot have an empty parameter, so events without an organiser come first.
   const names = [...new Set(all.map(({ organiser }) => organiser))].sort();
-  const organiser = session.organiser || (params.organiser ?? names[0] ?? "");
+  const organiser = session.organiser || (params.organiser ?? names[0] ?? (await soleOrganiser(session, signal)));
   const own = all.filter((event) => event.organiser === organiser);
   const modes = new Set(own.map(({ test_mode }) => test_mode));
   const isTest = params.test_mode ? params.test_mode === "true" : modes.has(true) && !modes.has(false);
@@ -102,7 +103,7 @@ export async function open(page) {
       page.may("events:manage") &&
         button(
           [icon("plus"), t("gift.sell")],
-          () => sellDialog(organiser, own, isTest),
+          () => sellDialog(session, organiser, own, isTest),
           sellers.length ? "" : "primary",
         ),
     ],

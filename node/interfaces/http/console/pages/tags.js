@@ -5,6 +5,7 @@ import { action, formDialog, submit } from "../ask.js";
 import { callout, chips, empty, panel, saveFile } from "../components.js";
 import { bar, button, card, field, fill, h, input, link, mutedText, select } from "../dom.js";
 import { icon } from "../icons.js";
+import { soleOrganiser } from "../setup/organiser.js";
 import { table } from "../table.js";
 import { nameWithDate, t } from "../text.js";
 
@@ -143,7 +144,7 @@ export async function open(page) {
   const { params, session, signal } = page;
   const events = (await get("/v1/events", signal)).events.sort((a, b) => b.event_id - a.event_id);
   const names = [...new Set(events.map(({ organiser }) => organiser))].sort();
-  const organiser = session.organiser || (params.organiser ?? names[0] ?? "");
+  const organiser = session.organiser || (params.organiser ?? names[0] ?? (await soleOrganiser(session, signal)));
   const path = withQuery("/v1/customer-tags", { organiser });
   const list = await get(path, signal);
   const scopes = scopesOf(events.filter((event) => event.organiser === organiser));

@@ -25,6 +25,7 @@ console-gift-live = Live cards
 console-gift-look_up = Look up
 console-gift-none = No gift cards yet
 console-gift-none-hint = A gift card pays for any of your events, at once or in parts.
+console-gift-organiser-hint = The cards pay only for this organiser's events.
 console-gift-product = Gift card { $amount }
 console-gift-refund = Credit to a gift card
 console-gift-refund-done = Give the buyer this code now, because it is shown only once. It is also in the email about the refund, if the order has an address.

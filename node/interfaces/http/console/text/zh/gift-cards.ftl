@@ -25,6 +25,7 @@ console-gift-live = 正式礼品卡
 console-gift-look_up = 查询
 console-gift-none = 暂无礼品卡
 console-gift-none-hint = 礼品卡可用于您的任何活动，并可分次使用。
+console-gift-organiser-hint = 礼品卡仅可用于该主办方的活动。
 console-gift-product = 礼品卡 { $amount }
 console-gift-refund = 退至礼品卡
 console-gift-refund-done = 此卡号仅显示一次，请立即交给购票人。若订单有邮箱地址，退款邮件中也会包含卡号。
