@@ -58,6 +58,10 @@ test("a coach line is set up in 40 clicks, admits a through ticket, and gets a l
   t.diagnostic(`${clicks} clicks`);
   const id = Number(/series\/(\d+)/.exec(page.url())[1]);
 
+  // Two adults and a child travel the whole line.
+  await go(page, `#/events/${id}/prices`);
+  await page.locator(".terms-bill", { hasText: "£45.00" }).waitFor();
+
   await go(page, `#/events/${id}/sell`);
   await press(page, /^\+ Coach/);
   const pay = page.locator(".counter .primary.large", { hasText: "£18.00" });

@@ -90,6 +90,8 @@ pub struct Preview {
     options: PurchaseOptions,
     /// Each ticket's category and section.
     locations: Vec<PriceLocation>,
+    /// The multiple of the list price that each ticket costs. Missing entries count as 1.
+    fares: Vec<u16>,
     /// Each rule's assumed usage: tickets sold, budget left, and whether the buyer has reached their limit.
     stock: Vec<RuleStock>,
     channel: ChannelId,
@@ -160,6 +162,7 @@ impl PriceList {
             categories: event.categories.iter().map(|it| (*it).to_owned()).collect(),
             options,
             locations: locations.collect::<Result<_, _>>()?,
+            fares: Vec::new(),
             stock: stock.collect(),
             channel: ChannelId(request.channel.unwrap_or(0)),
             now_ms: request.now_ms,
@@ -182,6 +185,14 @@ impl PriceList {
 }
 
 impl Preview {
+    /// Makes every ticket a trip that costs this multiple of its list price.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_fare(mut self, fare: u16) -> Preview {
+        self.fares = vec![fare; self.locations.len()];
+        self
+    }
+
     /// Prices the order. A sale contributes its add-ons, its added promo codes and the use of its rules so far.
     pub fn quote(&self, sale: Option<&Sale>) -> Result<Quote, QuoteError> {
         Ok(self.price(sale)?.0)
@@ -195,7 +206,7 @@ impl Preview {
             channel,
             wishes: &self.options,
             spots: &self.locations,
-            fares: &[],
+            fares: &self.fares,
             add_ons: &[],
             stock: &self.stock,
         };

@@ -102,6 +102,12 @@ impl Draft {
         let slots = &self.parsed_policy.inventory.slots;
         let slot = slots.iter().find(|slot| Some(slot.section) == section);
         let starts_ms = slot.map_or(schedule.starts_at_ms.unwrap_or(now_ms), |it| it.starts_ms);
+        // On a line, the example travels from the first stop to the last.
+        let line = self.parsed_policy.inventory.line.as_ref();
+        let fare = line
+            .filter(|it| it.coaches.iter().flatten().any(|leg| Some(*leg) == section))
+            .and_then(|it| it.fares.first()?.last().copied())
+            .unwrap_or(1);
         // One ticket over the limit is enough for the quote to refuse the order.
         let kinds = order.tickets.iter().take(TICKETS_MAX + 1);
         let tickets = kinds.map(|kind| TicketRequest {
@@ -140,6 +146,7 @@ impl Draft {
                 list.allow_corrected(saved.is_corrected);
                 with_event(&saved.map, saved.starts_at_ms, |event| {
                     list.preview(&request, Some(event))
+                        .map(|it| it.with_fare(fare))
                 })
             }),
             policy: Arc::clone(&self.parsed_policy),
