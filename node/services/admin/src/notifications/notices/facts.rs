@@ -329,7 +329,7 @@ impl Facts {
             ..Facts::default()
         };
         if let Some(hold) = &hold {
-            facts.own_starts_ms = own_starts_of(sale, &hold.seats);
+            facts.own_starts_ms = ticket_starts_of(sale, &hold.seats);
             facts.has_slots = !sale.inventory().slots.is_empty() && !facts.own_starts_ms.is_empty();
         }
         // Slow payments, reminders and messages to waiting visitors have no order.
@@ -399,7 +399,7 @@ impl Facts {
             .filter_map(|item| Some((item.ticket.place.section, item.terms.own_start_ms?)));
         self.own_starts_ms = starts.collect();
         if tickets.is_empty() {
-            self.own_starts_ms = own_starts_of(sale, &order.seats);
+            self.own_starts_ms = ticket_starts_of(sale, &order.seats);
         }
         let has_slot = |section: u16| sale.product(section).slot.is_some();
         self.has_slots = self
@@ -546,6 +546,21 @@ fn own_starts_of(sale: &Sale, seats: &SeatRuns) -> BTreeSet<(u16, u64)> {
     let start = |section| Some((section, sale.product(section).starts_ms?));
     let sections = BTreeSet::from_iter(runs.iter().map(|run| run.section));
     sections.into_iter().filter_map(start).collect()
+}
+
+/// Returns the starts of the tickets that a hold's or an order's places make up. Beside other starts, 0 is the event's.
+pub(super) fn ticket_starts_of(sale: &Sale, places: &SeatRuns) -> BTreeSet<(u16, u64)> {
+    let heads = sale.primary_places(places);
+    let mut starts = own_starts_of(sale, &heads);
+    if !starts.is_empty() {
+        for run in heads.as_slice() {
+            let product = sale.product(run.section);
+            if product.starts_ms.is_none() && !sale.is_undated(&product) {
+                starts.insert((run.section, 0));
+            }
+        }
+    }
+    starts
 }
 
 fn bill(sale: &Sale, order: &Order, tickets: &[TicketFacts]) -> Option<Bill> {

@@ -539,3 +539,36 @@ fn closed_sale_sends_no_reminder() {
     let outcome = sale.apply(NOW_MS, &close, &mut Vec::new());
     assert!(Facts::read(&sale, reminder, None).is_none(), "{outcome:?}");
 }
+
+#[test]
+fn held_pass_is_not_dated_by_its_second_day() {
+    use domain::command::{Request, Service};
+    use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+    use domain::outcome::{SeatRun, SeatRuns};
+    use domain::venue::{SectionPlan, Venue};
+
+    let sections = Vec::from([1, 1, 1].map(|capacity| SectionPlan::General { capacity, category: 0 }));
+    let mut sale = domain::Sale::new(&Venue { sections }, Default::default(), 1).unwrap();
+    sale.raise_level(domain::Feature::HIGHEST_LEVEL);
+    let mut policy = domain::policy::Policy::default();
+    policy.inventory.passes.push(domain::inventory::Pass { section: 2, includes: vec![0, 1] });
+    for (sections, from_ms) in [(vec![0, 2], 0), (vec![1, 2], START_MS)] {
+        policy.entry.ways.push(domain::check_in::EntryRule { sections, from_ms, ..Default::default() });
+    }
+    let policy = policy.into();
+    let request = Request {
+        partner: PartnerId(0),
+        channel: ChannelId(0),
+        key: IdempotencyKey(u128::from(NOW_MS) << 80 | 7 << 76 | 1),
+        hash: 0,
+        command: Service::SetPolicy { policy }.into(),
+    };
+    let outcome = sale.apply(NOW_MS, &request, &mut Vec::new());
+    let starts = |sections: &[u16]| {
+        let runs = sections.iter().map(|&section| SeatRun { section, first: 0, count: 1 });
+        Vec::from_iter(facts::ticket_starts_of(&sale, &SeatRuns::Many(runs.collect())))
+    };
+    assert_eq!(starts(&[1]), [(1, START_MS)], "{outcome:?}");
+    assert_eq!(starts(&[0, 1]), [(0, 0), (1, START_MS)]);
+    assert!(starts(&[0, 1, 2]).is_empty());
+}
