@@ -14,7 +14,7 @@ function choices(events) {
   const seen = new Set();
   const firsts = events.filter(({ series_id }) => series_id && !seen.has(series_id) && seen.add(series_id));
   return [
-    ...firsts.map(({ event_id, name }) => [`${event_id}s`, t("agents.all_dates", { name })]),
+    ...firsts.map((one) => [`${one.event_id}s`, t("agents.all_dates", { name: one.season ?? one.name })]),
     ...events.map(({ event_id, name, starts_at_local }) => [`${event_id}`, nameWithDate(name, starts_at_local)]),
   ];
 }

@@ -61,7 +61,7 @@ function row(page, organiser, events, agent) {
   const invitations = [
     ...agent.series_ids
       .flatMap((id) => events.find((one) => (one.series_id ?? one.event_id) === id) ?? [])
-      .map((one) => eventLink(one, t("agents.all_dates", { name: one.name }))),
+      .map((one) => eventLink(one, t("agents.all_dates", { name: one.season ?? one.name }))),
     ...events
       .filter((one) => agent.event_ids.includes(one.event_id))
       .map((one) => eventLink(one, nameWithDate(one.name, one.starts_at_local))),

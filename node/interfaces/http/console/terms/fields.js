@@ -280,6 +280,7 @@ export class Fields {
   /** Restricts a ticket type or a discount to members. */
   members() {
     const classes = [...new Map(this.draft.plans.map(({ terms, name }) => [terms.class, name]))];
+    if (this.get("members")?.includes("season")) classes.push(["season", t("page.season")]);
     return classes.length > 0 && this.checks("members", classes, { label: t("members.only") });
   }
 
