@@ -180,6 +180,7 @@ check(
     await page.check("[name=ticket][value='1']");
     await go(page);
     await page.check("[name=category][value='3']");
+    await page.locator("#price-note").waitFor();
     await inspect(page, "exchange-seats");
     await go(page);
     await quotes(page, "37.60");

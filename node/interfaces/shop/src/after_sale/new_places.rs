@@ -157,8 +157,14 @@ impl NewPlaces {
     /// Renders the form, which posts to `url`.
     pub async fn form(&self, change: &OrderChange<'_>, url: &str) -> Result<Markup, Error> {
         let (cx, event_id) = (change.cx, self.sale.event.event_id);
+        // Only the quote knows which discounts carry over. Trips are listed without prices.
+        let note = html! {
+            @if !self.sale.is_free() && self.trip.is_none() {
+                p id="price-note" { b { (cx.t("after.exchange.prices")) } }
+            }
+        };
         if !self.has_seat_picker() {
-            return Ok(self.section_form(change, url));
+            return Ok(html! { (note) (self.section_form(change, url)) });
         }
         let options = Picker {
             event_id,
@@ -168,7 +174,8 @@ impl NewPlaces {
             extra: Some(self.code_field(change)),
             ..Picker::default()
         };
-        picker(cx, options).await
+        let form = picker(cx, options).await?;
+        Ok(html! { (note) (form) })
     }
 
     pub fn is_other_date(&self, change: &OrderChange<'_>) -> bool {

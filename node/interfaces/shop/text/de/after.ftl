@@ -43,6 +43,7 @@ shop-after-exchange-other_names = Dieser Termin wird nur an die Personen verkauf
 shop-after-exchange-which = Welche Tickets möchten Sie umtauschen?
 shop-after-exchange-old = Sie geben zurück
 shop-after-exchange-new = Neue Tickets
+shop-after-exchange-prices = Die folgenden Preise gelten für Neukäufe. Für Ihren Umtausch können andere Rabatte und Gebühren gelten. Ihren Preis sehen Sie im nächsten Schritt.
 shop-after-exchange-hint = Wählen Sie, was Sie stattdessen möchten. Sie sehen die Preisdifferenz, bevor sich etwas ändert.
 shop-after-exchange-from = Von
 shop-after-exchange-to = Nach

@@ -41,6 +41,7 @@ shop-after-exchange-other_names = This date is sold only to the people whom you 
 shop-after-exchange-which = Which tickets do you want to exchange?
 shop-after-exchange-old = You give back
 shop-after-exchange-new = New tickets
+shop-after-exchange-prices = The prices below are for new purchases. Other discounts and fees may apply to your exchange. The next step shows your price.
 shop-after-exchange-hint = Choose what you would like instead. You see the difference in price before anything changes.
 shop-after-exchange-from = From
 shop-after-exchange-to = To

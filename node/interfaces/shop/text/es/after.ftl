@@ -43,6 +43,7 @@ shop-after-exchange-other_names = Esta fecha solo se vende a las personas que in
 shop-after-exchange-which = ¿Qué entradas desea cambiar?
 shop-after-exchange-old = Usted devuelve
 shop-after-exchange-new = Entradas nuevas
+shop-after-exchange-prices = Los precios siguientes son para compras nuevas. A su cambio pueden aplicarse otros descuentos y gastos. Verá su precio en el siguiente paso.
 shop-after-exchange-hint = Elija lo que prefiere a cambio. Verá la diferencia de precio antes de confirmar.
 shop-after-exchange-from = Origen
 shop-after-exchange-to = Destino

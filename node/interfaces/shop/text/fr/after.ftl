@@ -43,6 +43,7 @@ shop-after-exchange-other_names = Cette date n’est vendue qu’aux personnes q
 shop-after-exchange-which = Quels billets souhaitez-vous échanger ?
 shop-after-exchange-old = Vous rendez
 shop-after-exchange-new = Nouveaux billets
+shop-after-exchange-prices = Les prix ci-dessous concernent les nouveaux achats. Les réductions et les frais peuvent différer pour votre échange. Vous verrez votre prix à l’étape suivante.
 shop-after-exchange-hint = Choisissez ce que vous souhaitez à la place. Vous verrez la différence de prix avant toute modification.
 shop-after-exchange-from = Départ
 shop-after-exchange-to = Arrivée

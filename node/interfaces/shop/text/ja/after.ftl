@@ -39,6 +39,7 @@ shop-after-exchange-other_names = この日程は、順番待ちの際に登録�
 shop-after-exchange-which = 交換するチケットをお選びください
 shop-after-exchange-old = 交換前のチケット
 shop-after-exchange-new = 新しいチケット
+shop-after-exchange-prices = 以下は新規購入時の価格です。交換では割引や手数料が異なる場合があります。実際の金額は次の画面でご確認いただけます。
 shop-after-exchange-hint = ご希望のチケットをお選びください。確定する前に差額をご確認いただけます。
 shop-after-exchange-from = 出発地
 shop-after-exchange-to = 到着地

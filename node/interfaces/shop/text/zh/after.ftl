@@ -41,6 +41,7 @@ shop-after-exchange-other_names = 该日期仅售给您排队时登记的观众�
 shop-after-exchange-which = 要换哪些门票？
 shop-after-exchange-old = 退回的门票
 shop-after-exchange-new = 新门票
+shop-after-exchange-prices = 以下为新购票价格。换票适用的优惠和手续费可能不同，实际金额将在下一步显示。
 shop-after-exchange-hint = 请选择想换成的门票，确认前会显示差价。
 shop-after-exchange-from = 出发站
 shop-after-exchange-to = 到达站
