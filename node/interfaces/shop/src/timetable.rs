@@ -99,6 +99,32 @@ pub fn visits(event: &api::Event, times: &[TicketTimes]) -> Vec<Visit> {
     Visit::of_event(event.starts_at_ms, event.ends_at_ms).of_tickets(times)
 }
 
+/// Ends the visit of each trip at its arrival, if the line has a timetable.
+pub async fn extend_to_arrivals(
+    cx: &Context,
+    event: &api::Event,
+    visits: &mut [Visit],
+    tickets: &[api::Ticket],
+) {
+    if tickets.iter().all(|it| it.departs_ms == 0) {
+        return;
+    }
+    let Ok(line) = cx.inventory(event.event_id, INVENTORY_TTL_S).await else {
+        return;
+    };
+    for ticket in tickets {
+        if let Some(trip) = &ticket.trip
+            && let Some(stop) = line.stops.iter().position(|it| *it == trip.to_stop)
+            && let Some(arrival_ms) = stop_ms(event, &line, stop)
+            && let Some(visit) = visits
+                .iter_mut()
+                .find(|it| it.starts_ms == ticket.departs_ms as i64)
+        {
+            visit.ends_ms = visit.ends_ms.max(arrival_ms);
+        }
+    }
+}
+
 /// Returns a copy of the event that runs from the tickets' earliest start to their latest end.
 fn spanning(event: &api::Event, times: &[TicketTimes]) -> api::Event {
     let (visits, mut event) = (visits(event, times), event.clone());

@@ -39,7 +39,8 @@ async fn event_calendar(cx: &Context, event_id: u64, tickets: &[api::Ticket]) ->
         Some(listing) if event.address.is_empty() => cx.name(event, &listing.city),
         _ => event.address.as_str(),
     };
-    let visits = timetable::visits(event, &timetable::ticket_times(tickets));
+    let mut visits = timetable::visits(event, &timetable::ticket_times(tickets));
+    timetable::extend_to_arrivals(cx, event, &mut visits, tickets).await;
     let calendar = Calendar {
         entries: calendar::entries(&id, &visits),
         title: cx.title(event),

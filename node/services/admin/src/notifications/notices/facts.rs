@@ -34,6 +34,8 @@ pub struct Facts {
     /// `None` unless the recipient is the buyer.
     pub purchase: Option<Purchase>,
     pub tickets: Vec<TicketFacts>,
+    /// The arrival of each trip that has a timetable.
+    pub arrivals_ms: BTreeMap<TicketNumber, u64>,
     /// The stage of the group booking that the order belongs to, if any.
     pub group: Option<GroupStage>,
     pub is_rotating_only: bool,
@@ -463,9 +465,17 @@ impl Facts {
         self.is_rotating_only = sale.is_rotating_only(order.id);
         self.has_new_seats = sale.moved_ticket_numbers(order.id).is_some();
         self.is_bank_transfer = sale.is_paid_by_transfer(order.id);
+        let arrival = |it: &TicketFacts| Some((it.ticket.number, arrival_ms(sale, &it.ticket)?));
+        self.arrivals_ms = tickets.iter().filter_map(arrival).collect();
         self.tickets = tickets;
         Some(())
     }
+}
+
+fn arrival_ms(sale: &Sale, ticket: &Ticket) -> Option<u64> {
+    let line = sale.inventory().line.as_ref()?;
+    let minutes = *line.minutes.get(usize::from(ticket.trip?.to))?;
+    Some(sale.event_starts_ms()?.saturating_add(u64::from(minutes) * 60_000))
 }
 
 fn purchase_occasion(sale: &Sale, order: &Order) -> Occasion {

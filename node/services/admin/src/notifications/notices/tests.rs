@@ -572,3 +572,14 @@ fn held_pass_is_not_dated_by_its_second_day() {
     assert_eq!(starts(&[0, 1]), [(0, 0), (1, START_MS)]);
     assert!(starts(&[0, 1, 2]).is_empty());
 }
+
+#[test]
+fn trip_ends_at_its_arrival() {
+    let mut facts = facts(Occasion::Confirmation, 1);
+    let terms = Arc::make_mut(&mut facts.tickets[0].terms);
+    (terms.own_start_ms, terms.is_timed) = (Some(START_MS), true);
+    facts.arrivals_ms = [(facts.tickets[0].ticket.number, START_MS + 3 * HOUR_MS)].into();
+    let email = email_as(Format::Email, &facts);
+    assert!(email.text.contains("19:30 – 22:30"), "{}", email.text);
+    assert!(calendar(&email).contains("DTEND:20310301T213000Z"));
+}

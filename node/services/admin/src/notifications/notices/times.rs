@@ -89,7 +89,21 @@ impl Writer<'_> {
             });
         let tickets = facts.tickets.iter().filter(|_| !facts.is_section_cancelled);
         let times = Vec::from_iter(tickets.filter_map(TicketFacts::times).chain(starts));
-        self.event_visit().of_tickets(&times)
+        let mut visits = self.event_visit().of_tickets(&times);
+        for item in &facts.tickets {
+            self.extend_to_arrival(&mut visits, item);
+        }
+        visits
+    }
+
+    fn extend_to_arrival(&self, visits: &mut [Visit], item: &TicketFacts) {
+        if let Some(arrival_ms) = self.facts.arrivals_ms.get(&item.ticket.number)
+            && let Some(visit) = visits
+                .iter_mut()
+                .find(|it| Some(it.starts_ms as u64) == item.terms.own_start_ms)
+        {
+            visit.ends_ms = visit.ends_ms.max(*arrival_ms as i64);
+        }
     }
 
     pub(super) fn first_start_ms(&self) -> Option<u64> {
@@ -106,7 +120,8 @@ impl Writer<'_> {
     }
 
     pub(super) fn ticket_date(&self, item: &TicketFacts) -> Option<String> {
-        let visits = self.event_visit().of_tickets(&[item.times()?]);
+        let mut visits = self.event_visit().of_tickets(&[item.times()?]);
+        self.extend_to_arrival(&mut visits, item);
         visits.first().map(|it| self.visit_text(it))
     }
 
