@@ -583,3 +583,11 @@ fn trip_ends_at_its_arrival() {
     assert!(email.text.contains("19:30 – 22:30"), "{}", email.text);
     assert!(calendar(&email).contains("DTEND:20310301T213000Z"));
 }
+
+#[test]
+fn both_ends_of_a_pass_have_one_style() {
+    let mut facts = facts(Occasion::Confirmation, 1);
+    Arc::make_mut(&mut facts.tickets[0].terms).last_entry_ms = START_MS + 2 * DAY_MS;
+    let notice = write(&facts, &context(), &recipient("en"), Format::Text);
+    assert_eq!(notice.details.dates, ["Saturday, 1 March 2031 at 19:30 – Monday, 3 March 2031 at 19:30"]);
+}

@@ -38,7 +38,7 @@ impl Writer<'_> {
     /// Writes the deadline of an admitted visitor, which is often minutes away. It names the time zone, because the
     /// visitor may be in another.
     pub(super) fn deadline(&self, until_ms: u64) -> String {
-        let time = self.period_end(self.facts.at_ms, until_ms);
+        let time = self.period_end("date.short", self.facts.at_ms, until_ms);
         match self.zone_name() {
             Some(zone) => format!("{time} ({zone})"),
             None => time,
@@ -46,21 +46,17 @@ impl Writer<'_> {
     }
 
     /// Writes the end of a period, without the date if the period began on that day.
-    fn period_end(&self, from_ms: u64, until_ms: u64) -> String {
+    fn period_end(&self, pattern: &str, from_ms: u64, until_ms: u64) -> String {
         let day = |at_ms: u64| self.context.performance.zone.civil(at_ms as i64).date();
         let is_same_day = day(from_ms) == day(until_ms);
-        let pattern = if is_same_day {
-            "date.time"
-        } else {
-            "date.short"
-        };
+        let pattern = if is_same_day { "date.time" } else { pattern };
         self.date(pattern, until_ms)
     }
 
     fn period(&self, pattern: &str, from_ms: u64, until_ms: Option<u64>) -> String {
         let from = self.date(pattern, from_ms);
         match until_ms {
-            Some(until_ms) => format!("{from} – {}", self.period_end(from_ms, until_ms)),
+            Some(until_ms) => format!("{from} – {}", self.period_end(pattern, from_ms, until_ms)),
             None => from,
         }
     }
