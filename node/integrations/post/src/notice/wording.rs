@@ -232,6 +232,11 @@ fn instructions(notice: &Notice) -> String {
         0 => String::new(),
         count => language.fill("ticket.more", &[("count", &count.to_string())]),
     };
+    // The entrance refuses these codes for now. The released `Details` has no field for that.
+    let waiting = language.text("remark.group_waiting");
+    if notice.details.remarks.iter().any(|it| it == waiting) {
+        return more;
+    }
     let attached = if is_gift_card(notice) {
         "gift_card.attached"
     } else {

@@ -591,3 +591,13 @@ fn both_ends_of_a_pass_have_one_style() {
     let notice = write(&facts, &context(), &recipient("en"), Format::Text);
     assert_eq!(notice.details.dates, ["Saturday, 1 March 2031 at 19:30 – Monday, 3 March 2031 at 19:30"]);
 }
+
+#[test]
+fn waiting_group_is_not_sent_to_the_entrance() {
+    let mut facts = facts(Occasion::Confirmation, 1);
+    for group in [None, Some(GroupStage::Waiting)] {
+        facts.group = group;
+        let text = email_as(Format::Email, &facts).text;
+        assert_eq!(text.contains("Show the code"), group.is_none(), "{text}");
+    }
+}
