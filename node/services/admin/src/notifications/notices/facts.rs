@@ -475,7 +475,10 @@ impl Facts {
 fn arrival_ms(sale: &Sale, ticket: &Ticket) -> Option<u64> {
     let line = sale.inventory().line.as_ref()?;
     let minutes = *line.minutes.get(usize::from(ticket.trip?.to))?;
-    Some(sale.event_starts_ms()?.saturating_add(u64::from(minutes) * 60_000))
+    Some(
+        sale.event_starts_ms()?
+            .saturating_add(u64::from(minutes) * 60_000),
+    )
 }
 
 fn purchase_occasion(sale: &Sale, order: &Order) -> Occasion {
