@@ -212,7 +212,7 @@ check(14, "a time slot is chosen from a calendar", async ({ cluster, language, u
   await checkOut(page);
   await pay(page);
   assert.equal(await checkIn(page, cluster, id), 1);
-  assert.match(await page.innerText(".ticket"), /Visit \S+ 14:00/);
+  assert.match(await page.innerText(".ticket"), /Visit[^-\n]+14:00/);
 });
 
 check(14, "a trip has its own fare and times", async ({ cluster, language, url, tab, text }) => {

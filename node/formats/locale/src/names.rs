@@ -1,7 +1,7 @@
 //! Names seats and ticket types, and chooses among an organiser's own translations. The shop, emails, PDFs, invoices and
 //! wallet passes all use these rules.
 
-use crate::Language;
+use crate::{DateStyle, Language};
 
 /// Chooses among pairs of a language tag and a text: the exact tag, or else another variant of its language.
 pub fn in_language<'a>(
@@ -71,6 +71,14 @@ pub fn has_word(label: &str) -> bool {
 }
 
 impl Language {
+    /// Writes the date in a time slot's name, such as `Entry 2083-03-02 10:00`, in this language. Other names stay.
+    pub fn dated_section(&self, name: &str) -> String {
+        let Some(slot) = units::slot::SlotStart::from_name(name) else {
+            return name.to_owned();
+        };
+        self.list(&[slot.product, self.date(DateStyle::Short, slot.start)])
+    }
+
     /// Names a seat or adjacent seats, such as `Stalls, Row 6, Seats 4–5`. Empty parts are left out.
     pub fn seats(
         &self,
@@ -162,6 +170,15 @@ mod tests {
         assert_eq!(
             english.ticket_type("de", "adult", &names, &|_| "Normal".to_owned()),
             "Normal"
+        );
+    }
+
+    #[test]
+    fn slot_has_a_local_date() {
+        let names = ["Entry 2031-03-01 19:30", "Stalls"];
+        assert_eq!(
+            names.map(|it| Language::default().dated_section(it)),
+            ["Entry, 1 Mar 2031, 19:30", "Stalls"]
         );
     }
 

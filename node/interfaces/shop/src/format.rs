@@ -132,7 +132,8 @@ impl Context {
 
     /// Like `name`, but also translates the parts of `Entry 2083-03-02 10:00` and `Coach 1 (Ulm – Paris)`.
     pub fn section(&self, event: &api::Event, raw: &str) -> String {
-        names::section(raw, &|part| self.name(event, part).to_owned())
+        let name = names::section(raw, &|part| self.name(event, part).to_owned());
+        self.language().locale().dated_section(&name)
     }
 
     /// Names adjacent seats, such as `Stalls, Row C, Seats 4–5`.

@@ -119,7 +119,7 @@ impl Performance {
             }
             _ => seat.section.to_owned(),
         };
-        let name = self.translate_section(&name, tag);
+        let name = language.dated_section(&self.translate_section(&name, tag));
         language.seats(
             &name,
             seat.row,

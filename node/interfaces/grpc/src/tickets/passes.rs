@@ -193,7 +193,7 @@ fn pass_content(
         others.clear();
     }
     let seats = first.into_iter().chain(others).map(|seat| Seat {
-        section: event.translate_section(&seat.section, tag),
+        section: style.language.dated_section(&event.translate_section(&seat.section, tag)),
         row: seat.row,
         number: seat.first,
     });

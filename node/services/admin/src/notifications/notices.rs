@@ -231,7 +231,8 @@ impl Writer<'_> {
     fn translated_section(&self, section: u16) -> String {
         let section = self.context.map.sections.get(usize::from(section));
         let name = section.map_or("", |it| &it.name);
-        self.context.performance.translate_section(name, self.tag)
+        let name = self.context.performance.translate_section(name, self.tag);
+        self.language.locale().dated_section(&name)
     }
 
     /// Names an offered ticket without its number, which staff accept at the entrance.
