@@ -110,6 +110,7 @@ test("a club is set up in 40 clicks, admits a season ticket to every match, and 
     messages.map((text) => text.replaceAll("=\r\n", "")).filter((text) => text.includes("ada@example.org"));
   const shop = await tab(t, { key: null, origins: [node.shop] });
   await shop.goto(`${node.shop}/en/e/${matches[1]}`);
+  await shop.locator("#dates").getByText("Riverside v Town").waitFor();
   await follow(shop, "Buy a season ticket");
   await shop.getByText("99.99").first().waitFor();
   await picture(shop, "club-shop");

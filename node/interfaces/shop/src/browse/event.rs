@@ -320,6 +320,7 @@ async fn other_dates(cx: &Context, event: &api::Event) -> Markup {
                     @for other in others {
                         (cards::row(cx, other, html! {
                             b { (cx.event_dates(other)) }
+                            @if cx.title(other) != cx.title(event) { small { (cx.title(other)) } }
                             @if other.venue != event.venue { small.muted { (cx.venue_and_city(other)) } }
                         }))
                     }
