@@ -297,3 +297,16 @@ check(
   },
   { cluster: {}, languages: ["en"] },
 );
+
+check(14, "an event with only final tickets promises no refund", async ({ cluster, language, url, tab }) => {
+  const id = await cluster.event({
+    name: `Final (${language})`,
+    plan: FLOOR,
+    prices: 'currency = "EUR"\n[[type]]\nid = "adult"\n[prices]\nFloor = 20',
+    policy: '[returns]\nladder = [{ before = "1 h" }]\nnever = "adult"',
+  });
+  const page = await tab();
+  await page.goto(url(`/e/${id}`));
+  // One line names the final type, and the other is about passing tickets on.
+  assert.equal(await page.locator(".terms li").count(), 2);
+});

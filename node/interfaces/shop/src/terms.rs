@@ -124,6 +124,7 @@ async fn render(
     };
     let is_event_wide = terms.tickets.iter().all(|set| set.places.is_empty());
     let mut final_types = Vec::new();
+    let mut are_all_final = false;
     let mut until_end = "terms.until_end";
     let (mut has_fees, mut is_free) = (true, false);
     if let Ok(sale) = offer::load(cx, event_id).await {
@@ -140,6 +141,7 @@ async fn render(
                 final_types.push(sale.type_name(cx, &public.ticket_type));
             }
         }
+        are_all_final = !final_types.is_empty() && final_types.len() == sale.offer.ticket_types.len();
         let categories = sale.offer.categories.iter();
         let prices: Vec<_> = categories.flat_map(|it| &it.prices).collect();
         // Mention fees unless there are certainly none. Postage for paper tickets counts as one.
@@ -172,7 +174,7 @@ async fn render(
             @if let Some(until_ms) = terms.full_refund_until_ms.filter(|_| !is_free) {
                 li { (ui::icon("calendar")) span { (cx.tf("common.terms.moved", &[("time", &cx.date_time(until_ms, zone))])) } }
             }
-            @for set in &terms.tickets { (writer.tickets(set)) }
+            @if !are_all_final { @for set in &terms.tickets { (writer.tickets(set)) } }
             @if !final_types.is_empty() {
                 li { (ui::icon("info")) span { (cx.tf("terms.final", &[("types", &final_types.join(cx.t("terms.comma")))])) } }
             }
