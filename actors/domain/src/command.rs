@@ -36,6 +36,7 @@ mod change_offer_codes;
 mod change_series;
 mod change_tags;
 mod change_waitlist_place;
+mod check_mailing;
 mod check_out;
 mod close_payment;
 mod close_period;

@@ -148,6 +148,7 @@ queries! {
     290 mailings::GetMailing,
     291 mailings::ListMailings,
     292 customers::FindContacts,
+    293 mailings::ListPaused,
 }
 
 pub struct IsMigrated;
@@ -216,7 +217,7 @@ impl CommandKind {
         use CommandKind::*;
         matches!(self as u8, 181..=219)
             || self.erases()
-            || matches!(self, ExpireHolds | SkipGap | NoteReading)
+            || matches!(self, ExpireHolds | SkipGap | NoteReading | CheckMailing)
     }
 }
 

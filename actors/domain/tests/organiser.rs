@@ -5,6 +5,7 @@ use std::sync::Arc;
 use domain::Sale;
 use domain::command::{Command, Request, Service};
 use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+use domain::organiser::customers::{Block, Mirror, Update};
 use domain::organiser::halls::{self, Hall, ListHalls};
 use domain::organiser::mailings::{self, Audience, Content, Filter, Progress, Status};
 use domain::organiser::mappings::{self, ListMappings};
@@ -266,6 +267,30 @@ impl Actor {
         self.run(Service::RecordMailing { progress }).unwrap();
     }
 
+    fn check_mailing(&mut self, id: u128, starts_ms: u64, is_cancelled: bool) {
+        let events = [(domain::ids::SaleId(1), (Some(starts_ms), is_cancelled))].into();
+        self.run(Service::CheckMailing { id, events }).unwrap();
+    }
+
+    /// `version` counts the calls from 0.
+    fn set_contacts(&mut self, version: u64, contacts: &[(u32, u128)], replaced: &[(u32, u32)]) {
+        let update = Box::new(Update {
+            event: domain::ids::SaleId(1),
+            base: Mirror {
+                checksum: version,
+                erased: 0,
+            },
+            erased: 0,
+            blocks: vec![Block {
+                index: 0,
+                checksum: version + 1,
+                contacts: contacts.to_vec(),
+                replaced: replaced.to_vec(),
+            }],
+        });
+        self.run(Service::UpdateCustomers { update }).unwrap();
+    }
+
     fn mailings(&self) -> Vec<(Status, u32)> {
         let all = self.state().mailings.all.iter();
         all.map(|it| (it.status, it.sent)).collect()
@@ -309,4 +334,70 @@ fn mailings_are_bounded() {
     let accepted = (300..600).filter(|id| actor.mail(*id, &[]).is_ok());
     assert_eq!(accepted.count(), mailings::OPEN_MAX);
     actor.mail(600, &[NOW_MS + 1]).unwrap();
+}
+
+#[test]
+fn address_that_joins_during_a_mailing_is_not_missed() {
+    let mut actor = Actor::new();
+    let waiting =
+        |actor: &Actor| Vec::from_iter(actor.state().mailings.all[0].retries.keys().copied());
+    actor.set_contacts(0, &[(0, 10), (1, 20), (2, 80), (3, 90)], &[]);
+    actor.mail(1, &[]).unwrap();
+    actor.check_mailing(1, NOW_MS, false);
+    actor.record_one_email(1, 0, Some(50));
+
+    // 80 and 90 are corrected to a new and a known key, 10 buys again, and 60 and 70 are new buyers.
+    let contacts = [(0, 10), (1, 20), (4, 5), (5, 20), (6, 10), (7, 60), (8, 70)];
+    actor.set_contacts(1, &contacts, &[(2, 4), (3, 5)]);
+    assert_eq!(waiting(&actor), [5, 20]);
+
+    // The last window had not listed 70.
+    for (keys, left) in [(vec![5, 20, 60], vec![70]), (vec![70], vec![])] {
+        let progress = Box::new(Progress {
+            next: None,
+            retries: keys.into_iter().map(|key| (key, None)).collect(),
+            ..actor.state().mailings.all[0].progress()
+        });
+        actor.run(Service::RecordMailing { progress }).unwrap();
+        assert_eq!(waiting(&actor), left);
+    }
+    assert_eq!(actor.mailings()[0].0, Status::Sent);
+}
+
+#[test]
+fn new_date_or_cancellation_pauses_a_message_that_has_not_begun() {
+    let mut actor = Actor::new();
+    actor.mail(1, &[]).unwrap();
+    actor.check_mailing(1, 5, false);
+    for is_cancelled in [false, true] {
+        actor.check_mailing(1, 6, is_cancelled);
+        assert_eq!(actor.mailings(), [(Status::Paused, 0)]);
+        actor.run(Service::ResumeMailing { id: 1 }).unwrap();
+        actor.check_mailing(1, 6, is_cancelled);
+        assert_eq!(actor.mailings(), [(Status::Active, 0)]);
+    }
+    actor.record_one_email(1, 0, Some(7));
+    actor.check_mailing(1, 7, true);
+    assert_eq!(actor.mailings(), [(Status::Active, 1)]);
+}
+
+#[test]
+fn tag_of_an_unfinished_campaign_cannot_be_deleted() {
+    let mut actor = Actor::new();
+    let content = Box::new(Content {
+        id: 1,
+        audience: Audience::Subscribers {
+            tag: Some((1, "Opera".into())),
+        },
+        texts: Vec::new(),
+        send_at_ms: NOW_MS + 1,
+        expected: 0,
+    });
+    actor.run(Service::CreateMailing { content }).unwrap();
+    let delete = || Service::ChangeTags {
+        change: Box::new(domain::organiser::customers::tags::TagChange::Delete { id: 1 }),
+    };
+    assert_eq!(actor.run(delete()), Err(Rejection::ReferenceInUse));
+    actor.run(Service::CancelMailing { id: 1 }).unwrap();
+    assert_eq!(actor.run(delete()), Ok(()));
 }

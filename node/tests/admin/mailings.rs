@@ -108,6 +108,29 @@ fn message_and_reminder_reach_each_current_holder_once() {
         (1, 0)
     );
 
+    let mut tonight: Value = serde_json::from_str(&message).unwrap();
+    tonight["send_at"] = json!(rfc3339(now_ms() + 5_000));
+    let tonight = node.post("/v1/mailings", &tonight.to_string());
+    node.call_ok(
+        "PATCH",
+        &path,
+        &json!({ "starts_at": rfc3339(now_ms() + 259_200_000) }).to_string(),
+    );
+    wait_for(json!({ "state": "paused", "event_changed": true, "sent": 0 }));
+    until("the paused message needs attention", || {
+        node.get("/v1/attention")
+            .to_string()
+            .contains("messages_paused")
+            .then_some(())
+    });
+    node.post(
+        &format!(
+            "/v1/mailings/{}/cancel",
+            tonight["mailing_id"].as_str().unwrap()
+        ),
+        "",
+    );
+
     // A new date brings the event within the reminder's time.
     node.put(
         &format!("{path}/policy"),
@@ -120,6 +143,11 @@ fn message_and_reminder_reach_each_current_holder_once() {
     );
     wait_for(json!({ "kind": "reminder", "sent": 1 }));
     assert_eq!(count("Subject: Reminder"), 1);
+    assert!(
+        smtp.received()
+            .iter()
+            .any(|it| it.contains("Subject: Reminder") && it.contains("Order: "))
+    );
 
     node.put(&format!("{path}/policy"), "notifications = []");
     assert!(refusal(&message).contains("nobody"));

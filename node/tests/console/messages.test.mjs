@@ -38,7 +38,8 @@ test("a manager writes to tonight's buyers, turns the reminder on, and stops a s
   await inspect(page, "message-preview");
   await dialog.getByRole("button", { name: "Send now" }).dblclick();
   await row("Car park closed", "Sent").waitFor();
-  assert.equal(count("Car park closed"), 3);
+  assert.equal(count("Car park closed"), 2);
+  assert.equal(count("[TEST] Car park closed"), 1);
 
   await page.getByRole("switch").check();
   await row("Reminder", "Sent").waitFor();

@@ -4,10 +4,18 @@ use std::sync::Arc;
 
 use super::service::{SeatsResult, no_seats};
 use crate::organiser::customers::tags::TagChange;
+use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
     pub(super) fn change_tags(&mut self, change: &TagChange) -> SeatsResult {
+        if let TagChange::Delete { id } = change
+            && self
+                .organiser()
+                .is_some_and(|it| it.mailings.needs_tag(*id))
+        {
+            return Err(Rejection::ReferenceInUse);
+        }
         Arc::make_mut(&mut self.organiser_mut()?.customers).change_tags(change)?;
         no_seats()
     }

@@ -1,6 +1,6 @@
 //! `CreateMailing`: schedules a message, a campaign or a reminder. A start gets only one reminder.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::service::{SeatsResult, check_len, no_seats};
@@ -70,6 +70,9 @@ impl Sale {
             retries: BTreeMap::new(),
             failures: Vec::new(),
             problem: String::new(),
+            late: BTreeSet::new(),
+            events: Arc::default(),
+            is_outdated: false,
         }));
         let open = mailings
             .all

@@ -62,6 +62,9 @@ macro_rules! with_organiser_commands {
         209 RecordMailing "record_mailing" Leader Neither Repeated Other 4 =>
             { progress: Box<crate::organiser::mailings::Progress> }
             seasons: Ok(()), apply: $sale.record_mailing(progress);
+        232 CheckMailing "check_mailing" Leader Neither Repeated Other 4 =>
+            { id: u128, events: crate::organiser::mailings::Events }
+            seasons: Ok(()), apply: $sale.check_mailing(*id, events);
         210 ListOfferEvents "list_offer_events" Leader Neither Repeated Other 4 =>
             { map_version: u64, events: crate::organiser::offers::Events }
             seasons: Ok(()), apply: $sale.list_offer_events(*map_version, events);

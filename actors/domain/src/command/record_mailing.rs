@@ -41,6 +41,7 @@ impl Sale {
         mailing.problem.clone_from(&progress.problem);
         for &(key, retry) in &progress.retries {
             mailing.retries.remove(&key);
+            mailing.late.remove(&key);
             // The customer may have been erased meanwhile. A leader stays within the bound.
             if let Some(retry) = retry
                 && organiser.customers.id_of_key(key).is_some()
@@ -49,6 +50,7 @@ impl Sale {
                 mailing.retries.insert(key, retry);
             }
         }
+        mailing.retry_passed();
         if mailing.next.is_none() && mailing.retries.is_empty() {
             mailing.finish(Status::Sent);
             organiser.mailings.trim();

@@ -1,4 +1,4 @@
-//! `ResumeMailing`: continues a mailing that a restore or a takeover has paused.
+//! `ResumeMailing`: continues a paused mailing.
 
 use super::service::{SeatsResult, no_seats};
 use crate::organiser::mailings::Status;
@@ -9,7 +9,7 @@ impl Sale {
         if let Some(mailing) = self.organiser_mut()?.mailings.get_mut(id)
             && mailing.status == Status::Paused
         {
-            mailing.status = Status::Active;
+            (mailing.status, mailing.is_outdated) = (Status::Active, false);
         }
         no_seats()
     }

@@ -9,7 +9,21 @@ use crate::sale::Sale;
 impl Sale {
     pub(super) fn update_customers(&mut self, update: &Update) -> SeatsResult {
         let now_ms = self.now_ms;
-        for number in Arc::make_mut(&mut self.organiser_mut()?.customers).update(update, now_ms)? {
+        let organiser = self.organiser_mut()?;
+        let mut late = Vec::new();
+        for mailing in &mut organiser.mailings.all {
+            if mailing.content.send_at_ms <= now_ms && mailing.events.contains_key(&update.event) {
+                let keys = organiser.customers.joining(update, &mailing.events);
+                late.push((mailing, keys));
+            }
+        }
+        let ended = Arc::make_mut(&mut organiser.customers).update(update, now_ms)?;
+        for (mailing, keys) in late {
+            for (key, is_correction) in keys {
+                Arc::make_mut(mailing).add_late(key, is_correction);
+            }
+        }
+        for number in ended {
             self.vault.remove(number);
         }
         no_seats()

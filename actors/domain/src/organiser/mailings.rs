@@ -2,6 +2,7 @@
 //!
 //! A mailing stores no list of recipients. The organiser's leader goes through the customers' keys in ascending order,
 //! and records how far it has come. Each address has one key, so it gets one email however many orders it has.
+//! A key that joins meanwhile is *late*, and becomes a retry if the leader passes it without an attempt.
 
 mod holders;
 
@@ -23,6 +24,8 @@ pub const OPEN_MAX: usize = 100;
 pub const FINISHED_MAX: usize = 200;
 /// No further recipient is tried while this many wait for another attempt.
 pub const RETRIES_MAX: usize = 2_000;
+/// The most late keys. Half of the room is kept for corrected addresses.
+pub const LATE_MAX: usize = 10_000;
 /// Further failures are only counted.
 pub const FAILURES_MAX: usize = 100;
 pub const REMINDER_MS_MAX: u64 = 30 * 86_400_000;
@@ -34,6 +37,9 @@ pub struct Mailings {
     /// The future starts that have got their reminder, each with its event.
     pub(crate) reminded: Arc<BTreeSet<(u64, SaleId)>>,
 }
+
+/// The events of an audience, each with its start and whether it is cancelled.
+pub type Events = BTreeMap<SaleId, (Option<u64>, bool)>;
 
 /// What is sent, to whom and when.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,7 +76,7 @@ pub struct Text {
 pub enum Status {
     /// Scheduled, or being sent.
     Active,
-    /// The log may have lost its progress or its cancellation, so staff must decide.
+    /// The log may have lost its progress or its cancellation, or its event has changed, so staff must decide.
     Paused,
     Sent,
     Cancelled,
@@ -91,6 +97,11 @@ pub struct Mailing {
     pub failures: Vec<(Option<CustomerId>, String)>,
     /// Why it is delayed, or empty.
     pub problem: String,
+    pub late: BTreeSet<Key>,
+    /// As of the last `CheckMailing`.
+    pub events: Arc<Events>,
+    /// Whether it is paused because an event was moved or cancelled.
+    pub is_outdated: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -118,7 +129,7 @@ stored!(Content: id audience texts send_at_ms expected);
 stored!(Audience: 1 Holders { event series filter }, 2 Subscribers { tag });
 stored!(Text: language subject body);
 stored!(Status: 1 Active, 2 Paused, 3 Sent, 4 Cancelled);
-stored!(Mailing: content status step next sent failed retries failures problem);
+stored!(Mailing: content status step next sent failed retries failures problem late events is_outdated);
 stored!(Retry: attempts due_ms);
 stored!(Progress: id step next sent retries failures problem);
 
@@ -160,9 +171,46 @@ impl Mailing {
         }
     }
 
+    /// Notes a key that the leader may not have listed.
+    pub(crate) fn add_late(&mut self, key: Key, is_correction: bool) {
+        let max = if is_correction {
+            LATE_MAX
+        } else {
+            LATE_MAX >> 1
+        };
+        if self.retries.contains_key(&key) || self.late.contains(&key) {
+            return;
+        }
+        if self.late.len() < max {
+            self.late.insert(key);
+            self.retry_passed();
+        } else if is_correction {
+            self.failed = self.failed.saturating_add(1);
+        }
+    }
+
+    /// Makes retries of the late keys that the leader has passed.
+    pub(crate) fn retry_passed(&mut self) {
+        while self.retries.len() < RETRIES_MAX
+            && let Some(&key) = self.late.first()
+            && self.next.is_none_or(|next| key < next)
+        {
+            self.late.remove(&key);
+            self.retries.insert(
+                key,
+                Retry {
+                    attempts: 0,
+                    due_ms: 0,
+                },
+            );
+        }
+    }
+
     pub(crate) fn finish(&mut self, status: Status) {
         (self.status, self.next) = (status, None);
+        (self.events, self.is_outdated) = (Arc::default(), false);
         self.retries.clear();
+        self.late.clear();
         self.problem.clear();
     }
 }
@@ -181,6 +229,12 @@ impl Mailings {
 
     pub fn has_active(&self) -> bool {
         self.all.iter().any(|it| it.status == Status::Active)
+    }
+
+    pub(crate) fn needs_tag(&self, id: u32) -> bool {
+        self.all.iter().any(|it| {
+            it.is_open() && matches!(&it.content.audience, Audience::Subscribers { tag: Some(tag) } if tag.0 == id)
+        })
     }
 
     pub fn pause(&mut self) {
@@ -218,10 +272,10 @@ impl Organiser {
     pub(crate) fn drop_erased_recipients(&mut self) {
         let is_known = |key: &Key| self.customers.id_of_key(*key).is_some();
         for mailing in &mut self.mailings.all {
-            if !mailing.retries.keys().all(is_known) {
-                Arc::make_mut(mailing)
-                    .retries
-                    .retain(|key, _| is_known(key));
+            if !mailing.retries.keys().chain(&mailing.late).all(is_known) {
+                let mailing = Arc::make_mut(mailing);
+                mailing.retries.retain(|key, _| is_known(key));
+                mailing.late.retain(is_known);
             }
         }
     }
@@ -268,6 +322,25 @@ impl Query for ListMailings {
             .skip(self.skip as usize)
             .take(self.count as usize)
             .cloned()
+            .collect()
+    }
+}
+
+/// Returns the event of each paused mailing. A campaign has none.
+pub struct ListPaused;
+
+stored_empty!(ListPaused);
+
+impl Query for ListPaused {
+    type Output = Vec<Option<SaleId>>;
+
+    fn run(&self, organiser: &Organiser) -> Self::Output {
+        let all = organiser.mailings.all.iter();
+        all.filter(|it| it.status == Status::Paused)
+            .map(|it| match it.content.audience {
+                Audience::Holders { event, .. } => Some(event),
+                Audience::Subscribers { .. } => None,
+            })
             .collect()
     }
 }

@@ -125,6 +125,7 @@ pub(super) fn all() -> Vec<Service> {
             send_at_ms: 2,
             expected: 3,
         }) },
+        CheckMailing { id: 1, events: Default::default() },
         CancelMailing { id: 1 },
         ResumeMailing { id: 1 },
         RecordMailing { progress: Box::default() },

@@ -211,9 +211,13 @@ fn use_mailing(d: &Draw<'_>) -> Option<()> {
         failures: vec![(d.id(), "550".into())],
         ..mailing.progress()
     });
-    d.send(match d.below(3) {
+    d.send(match d.below(4) {
         0 => Service::CancelMailing { id: progress.id },
         1 => Service::ResumeMailing { id: progress.id },
+        2 => Service::CheckMailing {
+            id: progress.id,
+            events: [(d.pick(DATES)?, (None, d.one_in(2)))].into(),
+        },
         _ => Service::RecordMailing { progress },
     })
 }

@@ -106,6 +106,8 @@ pub struct Mailing {
     pub kind: String,
     /// `scheduled`, `sending`, `paused`, `sent` or `cancelled`.
     pub state: String,
+    /// Whether it is paused because an event was moved or cancelled.
+    pub event_changed: bool,
     pub audience: MailingAudience,
     pub event_name: Option<String>,
     pub texts: Vec<MailingText>,

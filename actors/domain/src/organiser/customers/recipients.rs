@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{CustomerId, Customers, Key};
+use super::{CustomerId, Customers, Key, Update};
 use crate::ids::SaleId;
+use crate::organiser::mailings::Events;
 use crate::organiser::{Organiser, Query};
 
 /// A page ends with the key at which it has examined, or found, this many contacts.
@@ -64,6 +65,31 @@ impl Query for FindContacts {
 }
 
 impl Customers {
+    /// Returns the keys to which an update will give their first contact in the events, or the order of another key.
+    /// The latter are corrections, and have `true`.
+    pub(crate) fn joining(&self, update: &Update, events: &Events) -> BTreeMap<Key, bool> {
+        let listed = BTreeMap::from_iter(update.blocks.iter().flat_map(|it| &it.contacts).copied());
+        let known = |number: u32| {
+            self.contacts_in(update.event, number..=number)
+                .next()
+                .map(|it| it.1)
+        };
+        let mut joining = BTreeMap::new();
+        for &key in listed.values() {
+            if !self.contacts_of(key).any(|it| events.contains_key(&it.0)) {
+                joining.insert(key, false);
+            }
+        }
+        for &(old, new) in update.blocks.iter().flat_map(|it| &it.replaced) {
+            if let Some(key) = listed.get(&new).copied().or_else(|| known(new))
+                && known(old).is_some_and(|it| it != key)
+            {
+                joining.insert(key, true);
+            }
+        }
+        joining
+    }
+
     pub(crate) fn id_of_key(&self, key: Key) -> Option<CustomerId> {
         Some(self.owner(key)?.0)
     }

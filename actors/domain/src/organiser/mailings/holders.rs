@@ -30,6 +30,8 @@ pub struct Holders {
     /// The destinations in the event's policy, or `None` if it uses the default email.
     pub destinations: Option<Vec<String>>,
     pub found: Vec<Holder>,
+    /// The event's start, and whether it is cancelled.
+    pub state: (Option<u64>, bool),
 }
 
 /// A contact with an email address and a matching ticket.
@@ -39,6 +41,8 @@ pub struct Holder {
     pub envelope: Option<Arc<Envelope>>,
     pub partner: PartnerId,
     pub order: OrderId,
+    /// The order's position in the event, once it is paid.
+    pub order_index: Option<u32>,
     pub email_changes: u32,
     /// The ticket's place in the order, if it was a gift.
     pub gift: Option<u16>,
@@ -47,8 +51,8 @@ pub struct Holder {
 }
 
 stored!(Filter: section ticket_type day_ms is_upcoming reminded_starts_ms);
-stored!(Holders: destinations found);
-stored!(Holder: number envelope partner order email_changes gift starts_ms);
+stored!(Holders: destinations found state);
+stored!(Holder: number envelope partner order order_index email_changes gift starts_ms);
 
 /// A ticket, paid or awaited.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -76,6 +80,7 @@ impl Sale {
                 envelope: Some(Arc::clone(&entry.envelope)),
                 partner: self.order(order).map_or(entry.partner, |it| it.partner),
                 order,
+                order_index: self.orders.get(order).map(|it| it.sold.index()),
                 email_changes: self.email_changes(order),
                 gift: match entry.origin {
                     Origin::Recipient { place, .. } => Some(place),
@@ -88,6 +93,7 @@ impl Sale {
             destinations: (policy.is_silent || !policy.destinations.is_empty())
                 .then(|| policy.destinations.clone()),
             found: numbers.iter().filter_map(holder).collect(),
+            state: (self.event_starts_ms(), self.after_sale_header().fate == EventStatus::Cancelled),
         }
     }
 

@@ -29,7 +29,11 @@ const ISSUE_PAGES = {
   post_set_aside: "/orders",
   room_shut: "/queue",
   awaited_at_cap: "/payments",
+  messages_paused: "/messages",
 };
+
+/** @type {Record<string, string>} The same for the issues of a whole organiser. */
+const ORGANISER_PAGES = { bank_bookings: "bank", campaigns_paused: "messages" };
 
 /** @param {Api["Attention"]} attention */
 function attentionPanel({ matters, matters_in_all, events_elsewhere }) {
@@ -47,8 +51,10 @@ function attentionPanel({ matters, matters_in_all, events_elsewhere }) {
   const items = matters.map(({ what, count, event_id, name, starts_at }) =>
     item(
       t(`matter.${what}`, { count }),
-      what === "bank_bookings" ? t("page.bank") : nameWithDate(name, starts_at),
-      what === "bank_bookings" ? `#/bank?event=${event_id}` : `#/events/${event_id}${ISSUE_PAGES[what] ?? ""}`,
+      ORGANISER_PAGES[what] ? t(`page.${ORGANISER_PAGES[what]}`) : nameWithDate(name, starts_at),
+      ORGANISER_PAGES[what]
+        ? `#/${ORGANISER_PAGES[what]}?event=${event_id}`
+        : `#/events/${event_id}${ISSUE_PAGES[what] ?? ""}`,
     ),
   );
   return [

@@ -57,6 +57,7 @@ function row(page, { organiser, time_zone }, mailing) {
     [
       h("div", {}, isOpen && expected > sent ? `${number(sent)} / ${number(expected)}` : number(sent)),
       retrying > 0 && mutedText(t("messages.retrying", { count: number(retrying) })),
+      mailing.event_changed && mutedText(t("messages.event_changed")),
       problem && mutedText(problem),
       failed > 0 && button(t("messages.failed", { count: number(failed) }), () => showFailures(mailing), "small"),
     ],
@@ -117,7 +118,8 @@ export async function open(page) {
   const { event, params, session, signal } = page;
   const all = event ? [] : (await get("/v1/events", signal)).events;
   const names = [...new Set(all.map(({ organiser }) => organiser))].sort();
-  const owner = event ? {} : { organiser: session.organiser || (params.organiser ?? names[0] ?? "") };
+  const linked = all.find(({ event_id }) => String(event_id) === params.event)?.organiser;
+  const owner = event ? {} : { organiser: session.organiser || (params.organiser ?? linked ?? names[0] ?? "") };
   const read = () => get(withQuery("/v1/mailings", { ...owner, event: event?.event_id, page: params.page }), signal);
   const first = await read();
   const href = `${event ? page.href : "#"}/messages`;
@@ -147,7 +149,7 @@ export async function open(page) {
     const list = content.hasChildNodes() ? await read() : first;
     const rows = list.mailings.map((mailing) => row(page, list, mailing));
     refill(content, list, () => [
-      list.mailings.some(({ state }) => state === "paused") && callout("warn", t("messages.paused")),
+      list.mailings.some((it) => it.state === "paused" && !it.event_changed) && callout("warn", t("messages.paused")),
       rows.length
         ? table(t("page.messages"), [...headings, ""], rows)
         : empty("mail", t("messages.none"), t("messages.none.hint")),

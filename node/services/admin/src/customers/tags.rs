@@ -136,8 +136,8 @@ impl Admin {
         key: IdempotencyKey,
         id: TagId,
     ) -> Answer<Applied> {
-        let change = Box::new(TagChange::Delete { id });
-        self.run_for_organiser(organiser, key, Service::ChangeTags { change })
+        let in_use = Problem::new(Reason::Conflict, "an unfinished campaign uses this tag. Stop it under Messages, or wait until it is sent");
+        self.change_tags(organiser, key, TagChange::Delete { id }, in_use)
             .await
     }
 

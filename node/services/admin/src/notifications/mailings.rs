@@ -3,6 +3,7 @@
 //! Staff's requests are checked in `draft`. The organiser's leader runs the `sender`, which reads `recipients` and has
 //! `compose` fill each `template`. An event's leader creates its `reminders`.
 
+mod attention;
 mod compose;
 mod draft;
 mod recipients;
@@ -103,7 +104,10 @@ impl Admin {
         request: MailingTest,
     ) -> Answer<MailingTestResult> {
         let deadline = Instant::now() + TEST_TIMEOUT;
-        let (organiser, content) = draft::check(self, caller, request.mailing, key.0).await?;
+        let (organiser, mut content) = draft::check(self, caller, request.mailing, key.0).await?;
+        for text in &mut content.texts {
+            text.subject.insert_str(0, "[TEST] ");
+        }
         let to = request.to.trim();
         units::email::to_ascii(to).map_err(|reason| {
             Problem::bad_request(format!(
@@ -164,10 +168,24 @@ impl Admin {
             }
             content.expected = count;
         }
+        // The sender compares them with the events as they are when the message is due.
+        let events = match content.send_at_ms {
+            0 => stored::Events::new(),
+            _ => {
+                Recipients::new(self, &organiser, &content)
+                    .event_states()
+                    .await?
+            }
+        };
         let command = Service::CreateMailing {
             content: Box::new(content),
         };
         self.run_for_organiser(&organiser, key, command).await?;
+        if !events.is_empty() {
+            let command = Service::CheckMailing { id: key.0, events };
+            self.run_for_organiser(&organiser, IdempotencyKey(0), command)
+                .await?;
+        }
         self.read_mailing(&organiser, key.0).await
     }
 
@@ -328,6 +346,7 @@ impl Admin {
             mailing_id: id_text(content.id),
             kind: kind.into(),
             state: state.into(),
+            event_changed: mailing.is_outdated,
             event_name: event
                 .filter(|it| it.organiser == organiser)
                 .map(|it| it.name),

@@ -62,6 +62,8 @@ impl Admin {
         }
         let bookings = self.open_bookings(caller).await;
         issues.extend(bookings.into_iter().map(|issue| (1, issue)));
+        let paused = self.paused_mailings(caller).await;
+        issues.extend(paused.into_iter().map(|issue| (KINDS.len(), issue)));
         issues.sort_by_key(|(urgency, _)| *urgency);
         Attention {
             matters_in_all: issues.len(),

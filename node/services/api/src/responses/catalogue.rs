@@ -85,7 +85,8 @@ pub struct Attention {
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Matter {
     /// frozen, unmatched_money, refunds_owed, unpaid_debts, post_set_aside, overdue_leases, unusual_orders,
-    /// room_shut, paused, bank_bookings, awaited_at_cap, disowned_orders or font_missing.
+    /// room_shut, paused, bank_bookings, awaited_at_cap, disowned_orders, font_missing, messages_paused or
+    /// campaigns_paused.
     pub what: &'static str,
     pub count: u64,
     pub event_id: u64,

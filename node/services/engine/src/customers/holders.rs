@@ -7,7 +7,7 @@ use actors::codec::answer::FailureReason;
 use bytes::Bytes;
 use domain::ids::SaleId;
 use domain::organiser::customers::{FindContacts, Key, KeyRange, NodeCall};
-use domain::organiser::mailings::{Filter, Holder, Holders};
+use domain::organiser::mailings::{Events, Filter, Holder, Holders};
 use domain::stored::Stored as _;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -43,6 +43,25 @@ impl Customers {
             .await
             .into_iter()
             .try_for_each(|it| it.map(drop))
+    }
+
+    /// Asks the events' leaders for their starts, and whether they are cancelled.
+    pub async fn event_states(&self, events: BTreeSet<SaleId>) -> Result<Events, Unavailable> {
+        let mut calls = Vec::new();
+        for event in &events {
+            let call = NodeCall::Holders {
+                numbers: Vec::new(),
+                filter: Filter::default(),
+                with_envelopes: false,
+            };
+            calls.push(self.call_with_retries(*event, call));
+        }
+        let (answers, mut states) = (run_all(calls).await, Events::new());
+        for (event, answer) in events.into_iter().zip(answers) {
+            let holders = Holders::from_bytes(&answer?).ok_or(Unavailable(event.0))?;
+            states.insert(event, holders.state);
+        }
+        Ok(states)
     }
 
     /// Returns the matching contacts, and the start of the next page. A page has no envelopes.

@@ -62,3 +62,6 @@ console-messages-type = Ticket type
 console-messages-upcoming = All upcoming dates
 console-messages-whole = Whole series
 console-messages-write = Write to buyers
+console-messages-event_changed = The event was moved or cancelled after this was written. Resume it only if it is still true.
+console-matter-messages_paused = Paused messages to resume or stop: { $count }
+console-matter-campaigns_paused = Paused campaigns to resume or stop: { $count }

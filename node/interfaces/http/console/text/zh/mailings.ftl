@@ -59,3 +59,6 @@ console-messages-type = 票种
 console-messages-upcoming = 所有未开始的场次
 console-messages-whole = 整个系列
 console-messages-write = 给购票人发消息
+console-messages-event_changed = 撰写此消息后，活动已改期或取消。请确认内容仍然准确后再继续发送。
+console-matter-messages_paused = 已暂停、待继续或停止的消息：{ $count }
+console-matter-campaigns_paused = 已暂停、待继续或停止的营销邮件：{ $count }

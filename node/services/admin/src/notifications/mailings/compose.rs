@@ -92,6 +92,7 @@ impl<'a> Composer<'a> {
         (notice.to, notice.name) = (person.mail.clone(), person.name.clone());
         if to.visit.is_some() {
             notice.details.link.clone_from(&person.order_url);
+            notice.details.order_number.clone_from(&to.order_number);
         }
         if let Some(text) = text {
             let date = notice.details.dates.first().map_or("", String::as_str);

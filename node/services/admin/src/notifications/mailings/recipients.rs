@@ -6,7 +6,7 @@ use std::sync::Arc;
 use cluster::map::SaleState;
 use domain::ids::SaleId;
 use domain::organiser::customers::{FindContacts, Key, KeyRange};
-use domain::organiser::mailings::{Audience, Content, Filter};
+use domain::organiser::mailings::{Audience, Content, Events, Filter};
 use futures::future::BoxFuture;
 use onsale_api::operation::Answer;
 use onsale_api::privacy::Person;
@@ -34,6 +34,8 @@ pub struct Recipient {
     pub person: Person,
     /// The event and the start of their first matching ticket.
     pub visit: Option<(SaleId, Option<u64>)>,
+    /// Empty for a gift or an unpaid order.
+    pub order_number: String,
     pub unsubscribe_url: String,
     pub route: Arc<Destination>,
 }
@@ -106,6 +108,7 @@ impl<'a> Recipients<'a> {
             key: 0,
             person,
             visit,
+            order_number: String::new(),
             unsubscribe_url,
             route: route?,
         })
@@ -141,10 +144,12 @@ impl<'a> Recipients<'a> {
             if let Audience::Holders { filter, .. } = self.audience {
                 let (found, _) = self.holders(KeyRange::Exactly { keys }, filter).await?;
                 for (key, (found, route)) in found {
+let index = found.holder.order_index.filter(|_| found.holder.gift.is_none());
                     let recipient = self.decrypt(&found).ok().map(|person| Recipient {
                         key,
                         person,
                         visit: Some((found.event, found.holder.starts_ms)),
+order_number: index.map(|it| (u64::from(it) + 1).to_string()).unwrap_or_default(),
                         unsubscribe_url: String::new(),
                         route,
                     });
@@ -158,6 +163,7 @@ impl<'a> Recipients<'a> {
                         key,
                         person: found.person,
                         visit: None,
+order_number: String::new(),
                         unsubscribe_url: found.unsubscribe_url,
                         route: self.default_route()?,
                     };
@@ -176,6 +182,22 @@ impl<'a> Recipients<'a> {
             .dispatcher()
             .default_route(self.organiser)
             .map_err(conflict)
+    }
+
+    /// Waits until the organiser has every acknowledged contact.
+    pub fn refresh(self) -> BoxFuture<'a, Result<(), Problem>> {
+        Box::pin(async move {
+            let (client, events) = (self.admin.customer_client()?, self.events());
+            client.refresh_events(self.organiser, events).await.map_err(unavailable)?;
+            Ok(())
+        })
+    }
+
+    pub fn event_states(self) -> BoxFuture<'a, Result<Events, Problem>> {
+        Box::pin(async move {
+            let (client, events) = (self.admin.customer_client()?, self.events());
+            client.event_states(events).await.map_err(unavailable)
+        })
     }
 
     /// Leaves out an event that was deleted, or given to another organiser.
@@ -203,10 +225,7 @@ impl<'a> Recipients<'a> {
         Box::pin(async move {
             let (client, events) = (self.admin.customer_client()?, self.events());
             if matches!(range, KeyRange::Page { from: 0 }) {
-                client
-                    .refresh_events(self.organiser, events.clone())
-                    .await
-                    .map_err(unavailable)?;
+                self.refresh().await?;
             }
             let read = client.holders(self.organiser, FindContacts { events, range }, filter);
             let (found, next) = read.await.map_err(unavailable)?;

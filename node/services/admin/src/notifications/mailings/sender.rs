@@ -12,7 +12,7 @@ use actors::codec::answer::Answer as Decision;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, SaleId};
 use domain::organiser::customers::Key;
-use domain::organiser::mailings::{Audience, Mailing, Progress, RETRIES_MAX, Retry, WINDOW};
+use domain::organiser::mailings::{Audience, Content, Mailing, Progress, RETRIES_MAX, Retry, WINDOW};
 use futures::FutureExt as _;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
@@ -121,7 +121,7 @@ impl Sender {
             }
             if window.has_changes() {
                 next = window.progress.next;
-                if !self.record(window.progress).await {
+                if !self.record(&window.mailing.content, window.progress).await {
                     return;
                 }
                 step = step.wrapping_add(1);
@@ -155,6 +155,15 @@ impl Sender {
     async fn start_emails(&mut self, window: &mut Window) -> Answer<()> {
         let content = Arc::clone(&window.mailing.content);
         let recipients = Recipients::new(&self.admin, &self.organiser, &content);
+        // From this record on, the organiser notes the keys that a listing may lack.
+        if window.mailing.next == Some(0) {
+            let (id, events) = (content.id, recipients.event_states().await?);
+            if events != *window.mailing.events {
+                let command = Service::CheckMailing { id, events };
+                self.admin.run_for_organiser(&self.organiser, IdempotencyKey(0), command).await?;
+                return Ok(());
+            }
+        }
         // One key stays listed, so that `boundary` has it. Listing takes time, so the next window reads the state again.
         if let Some(from) = self.unlisted.filter(|_| self.listed.len() <= WINDOW) {
             let (keys, next) = recipients.page(from).await?;
@@ -250,13 +259,16 @@ impl Sender {
     }
 
     /// Keeps trying while this node leads, even after a rejection, because giving up would repeat the window.
-    async fn record(&self, progress: Progress) -> bool {
+    async fn record(&self, content: &Content, progress: Progress) -> bool {
+        let recipients = Recipients::new(&self.admin, &self.organiser, content);
         let client = self.admin.organiser_client();
         loop {
             let command = Service::RecordMailing {
                 progress: Box::new(progress.clone()),
             };
-            if let Decision::Done { .. } = client
+            // It must not finish while a corrected address is on its way to the organiser.
+            let is_current = progress.next.is_some() || recipients.refresh().await.is_ok();
+            if is_current && let Decision::Done { .. } = client
                 .submit(SaleId(self.actor), IdempotencyKey(0), command)
                 .await
             {
@@ -301,7 +313,7 @@ impl Window {
     }
 
     fn end_retries(&mut self, key: Key) {
-        if self.mailing.retries.contains_key(&key) {
+        if self.mailing.retries.contains_key(&key) || self.mailing.late.contains(&key) {
             self.progress.retries.push((key, None));
         }
     }
