@@ -141,7 +141,8 @@ async fn render(
                 final_types.push(sale.type_name(cx, &public.ticket_type));
             }
         }
-        are_all_final = !final_types.is_empty() && final_types.len() == sale.offer.ticket_types.len();
+        are_all_final =
+            !final_types.is_empty() && final_types.len() == sale.offer.ticket_types.len();
         let categories = sale.offer.categories.iter();
         let prices: Vec<_> = categories.flat_map(|it| &it.prices).collect();
         // Mention fees unless there are certainly none. Postage for paper tickets counts as one.

@@ -93,7 +93,10 @@ impl Sale {
             destinations: (policy.is_silent || !policy.destinations.is_empty())
                 .then(|| policy.destinations.clone()),
             found: numbers.iter().filter_map(holder).collect(),
-            state: (self.event_starts_ms(), self.after_sale_header().fate == EventStatus::Cancelled),
+            state: (
+                self.event_starts_ms(),
+                self.after_sale_header().fate == EventStatus::Cancelled,
+            ),
         }
     }
 

@@ -193,7 +193,9 @@ fn pass_content(
         others.clear();
     }
     let seats = first.into_iter().chain(others).map(|seat| Seat {
-        section: style.language.dated_section(&event.translate_section(&seat.section, tag)),
+        section: style
+            .language
+            .dated_section(&event.translate_section(&seat.section, tag)),
         row: seat.row,
         number: seat.first,
     });

@@ -360,7 +360,13 @@ mod tests {
         assert!(postcard::from_bytes::<Sealed>(&released).is_err());
         let basket: Basket = postcard::from_bytes(&released).unwrap();
         assert!(basket.id == BasketId::new(7, &[9]));
-        let sealed: Sealed = (basket.clone(), vec![basket], Vec::new(), Billing::default());
+        let sealed: Sealed = (
+            basket.clone(),
+            vec![basket],
+            Vec::new(),
+            Billing::default(),
+            None,
+        );
         let bytes: Vec<u8> = postcard::to_extend(&sealed, Vec::new()).unwrap();
         assert!(bytes.starts_with(&released));
     }

@@ -136,7 +136,10 @@ impl Admin {
         key: IdempotencyKey,
         id: TagId,
     ) -> Answer<Applied> {
-        let in_use = Problem::new(Reason::Conflict, "an unfinished campaign uses this tag. Stop it under Messages, or wait until it is sent");
+        let in_use = Problem::new(
+            Reason::Conflict,
+            "an unfinished campaign uses this tag. Stop it under Messages, or wait until it is sent",
+        );
         self.change_tags(organiser, key, TagChange::Delete { id }, in_use)
             .await
     }

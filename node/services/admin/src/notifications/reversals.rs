@@ -96,7 +96,11 @@ mod tests {
             ..Reversal::default()
         };
         assert!(is_sent_to(PayloadKind::Mail, &reversal));
-        let about = notice(&reversal, "EUR", EventStatus::AsPlanned);
+        let about = notice(
+            &reversal,
+            &|minor| minor.to_string(),
+            EventStatus::AsPlanned,
+        );
         assert!(matches!(
             about,
             NoticeKind::Reversal {

@@ -144,12 +144,17 @@ impl<'a> Recipients<'a> {
             if let Audience::Holders { filter, .. } = self.audience {
                 let (found, _) = self.holders(KeyRange::Exactly { keys }, filter).await?;
                 for (key, (found, route)) in found {
-let index = found.holder.order_index.filter(|_| found.holder.gift.is_none());
+                    let index = found
+                        .holder
+                        .order_index
+                        .filter(|_| found.holder.gift.is_none());
                     let recipient = self.decrypt(&found).ok().map(|person| Recipient {
                         key,
                         person,
                         visit: Some((found.event, found.holder.starts_ms)),
-order_number: index.map(|it| (u64::from(it) + 1).to_string()).unwrap_or_default(),
+                        order_number: index
+                            .map(|it| (u64::from(it) + 1).to_string())
+                            .unwrap_or_default(),
                         unsubscribe_url: String::new(),
                         route,
                     });
@@ -163,7 +168,7 @@ order_number: index.map(|it| (u64::from(it) + 1).to_string()).unwrap_or_default(
                         key,
                         person: found.person,
                         visit: None,
-order_number: String::new(),
+                        order_number: String::new(),
                         unsubscribe_url: found.unsubscribe_url,
                         route: self.default_route()?,
                     };
@@ -188,7 +193,10 @@ order_number: String::new(),
     pub fn refresh(self) -> BoxFuture<'a, Result<(), Problem>> {
         Box::pin(async move {
             let (client, events) = (self.admin.customer_client()?, self.events());
-            client.refresh_events(self.organiser, events).await.map_err(unavailable)?;
+            client
+                .refresh_events(self.organiser, events)
+                .await
+                .map_err(unavailable)?;
             Ok(())
         })
     }

@@ -12,7 +12,9 @@ use actors::codec::answer::Answer as Decision;
 use domain::command::Service;
 use domain::ids::{IdempotencyKey, SaleId};
 use domain::organiser::customers::Key;
-use domain::organiser::mailings::{Audience, Content, Mailing, Progress, RETRIES_MAX, Retry, WINDOW};
+use domain::organiser::mailings::{
+    Audience, Content, Mailing, Progress, RETRIES_MAX, Retry, WINDOW,
+};
 use futures::FutureExt as _;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
@@ -160,7 +162,9 @@ impl Sender {
             let (id, events) = (content.id, recipients.event_states().await?);
             if events != *window.mailing.events {
                 let command = Service::CheckMailing { id, events };
-                self.admin.run_for_organiser(&self.organiser, IdempotencyKey(0), command).await?;
+                self.admin
+                    .run_for_organiser(&self.organiser, IdempotencyKey(0), command)
+                    .await?;
                 return Ok(());
             }
         }
@@ -268,9 +272,10 @@ impl Sender {
             };
             // It must not finish while a corrected address is on its way to the organiser.
             let is_current = progress.next.is_some() || recipients.refresh().await.is_ok();
-            if is_current && let Decision::Done { .. } = client
-                .submit(SaleId(self.actor), IdempotencyKey(0), command)
-                .await
+            if is_current
+                && let Decision::Done { .. } = client
+                    .submit(SaleId(self.actor), IdempotencyKey(0), command)
+                    .await
             {
                 return true;
             }

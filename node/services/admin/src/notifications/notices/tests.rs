@@ -547,13 +547,23 @@ fn held_pass_is_not_dated_by_its_second_day() {
     use domain::outcome::{SeatRun, SeatRuns};
     use domain::venue::{SectionPlan, Venue};
 
-    let sections = Vec::from([1, 1, 1].map(|capacity| SectionPlan::General { capacity, category: 0 }));
+    let sections = Vec::from([1, 1, 1].map(|capacity| SectionPlan::General {
+        capacity,
+        category: 0,
+    }));
     let mut sale = domain::Sale::new(&Venue { sections }, Default::default(), 1).unwrap();
     sale.raise_level(domain::Feature::HIGHEST_LEVEL);
     let mut policy = domain::policy::Policy::default();
-    policy.inventory.passes.push(domain::inventory::Pass { section: 2, includes: vec![0, 1] });
+    policy.inventory.passes.push(domain::inventory::Pass {
+        section: 2,
+        includes: vec![0, 1],
+    });
     for (sections, from_ms) in [(vec![0, 2], 0), (vec![1, 2], START_MS)] {
-        policy.entry.ways.push(domain::check_in::EntryRule { sections, from_ms, ..Default::default() });
+        policy.entry.ways.push(domain::check_in::EntryRule {
+            sections,
+            from_ms,
+            ..Default::default()
+        });
     }
     let policy = policy.into();
     let request = Request {
@@ -565,8 +575,15 @@ fn held_pass_is_not_dated_by_its_second_day() {
     };
     let outcome = sale.apply(NOW_MS, &request, &mut Vec::new());
     let starts = |sections: &[u16]| {
-        let runs = sections.iter().map(|&section| SeatRun { section, first: 0, count: 1 });
-        Vec::from_iter(facts::ticket_starts_of(&sale, &SeatRuns::Many(runs.collect())))
+        let runs = sections.iter().map(|&section| SeatRun {
+            section,
+            first: 0,
+            count: 1,
+        });
+        Vec::from_iter(facts::ticket_starts_of(
+            &sale,
+            &SeatRuns::Many(runs.collect()),
+        ))
     };
     assert_eq!(starts(&[1]), [(1, START_MS)], "{outcome:?}");
     assert_eq!(starts(&[0, 1]), [(0, 0), (1, START_MS)]);
@@ -589,7 +606,10 @@ fn both_ends_of_a_pass_have_one_style() {
     let mut facts = facts(Occasion::Confirmation, 1);
     Arc::make_mut(&mut facts.tickets[0].terms).last_entry_ms = START_MS + 2 * DAY_MS;
     let notice = write(&facts, &context(), &recipient("en"), Format::Text);
-    assert_eq!(notice.details.dates, ["Saturday, 1 March 2031 at 19:30 – Monday, 3 March 2031 at 19:30"]);
+    assert_eq!(
+        notice.details.dates,
+        ["Saturday, 1 March 2031 at 19:30 – Monday, 3 March 2031 at 19:30"]
+    );
 }
 
 #[test]
