@@ -14,8 +14,9 @@ test("an organiser offers German and French, and describes an event in both", as
     Promise.all([page.waitForResponse((response) => response.request().method() === "PUT"), press(page, "Save")]);
   await go(page, "#/settings/languages");
   await page.getByLabel("Default language").selectOption("de");
-  for (const name of ["English", "Spanish", "Japanese", "Chinese"])
+  for (const name of ["English", "Spanish", "Japanese", "Chinese"]) {
     await page.getByRole("checkbox", { name }).uncheck();
+  }
   await inspect(page, "settings-languages");
   await save();
   await page.getByText("Saved").first().waitFor();

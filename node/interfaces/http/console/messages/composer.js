@@ -68,7 +68,7 @@ async function subscriberFields({ params, signal }, organiser) {
 }
 
 /**
- * @param {Api["NewMailing"]} mailing
+ * @param {Api["NewMailingInput"]} mailing
  * @param {string} zone
  * @param {() => void} done
  */

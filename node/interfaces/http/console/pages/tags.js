@@ -106,7 +106,7 @@ function tagPanel(page, organiser, scopes, tag) {
   const { name, rules } = tag;
   const path = withQuery(/** @type {const} */ (`/v1/customer-tags/${tag.tag_id}`), { organiser });
   const mayManage = page.may("personal:manage");
-  /** @type {(change: Partial<Api["SaveTag"]>, key: string) => Promise<unknown>} */
+  /** @type {(change: Partial<Api["SaveTagInput"]>, key: string) => Promise<unknown>} */
   const save = (change, key) => send("PUT", path, { name, rules, ...change }, key).then(page.reload);
   const rows = rules.map((rule) => [
     scopes.find(({ event_id, series_id = null }) =>

@@ -94,7 +94,8 @@ export const addDates = (original, dates, fixed_sale_dates = false) =>
 export const describeSeries = (event, change, key) =>
   repeatUntilComplete(() => send("PATCH", `${pathOf(event)}/series/details`, change, key));
 
-/** @typedef {Exclude<Api["SeriesEditInput"]["edit"], {block: unknown} | {unblock: unknown} | {seller: unknown}>} Edit */
+/** @typedef {{block: unknown} | {unblock: unknown} | {seller: unknown} | {referral_link: unknown}} OtherEdit */
+/** @typedef {Exclude<Api["SeriesEditInput"]["edit"], OtherEdit>} Edit */
 
 /**
  * Edits an event through the route that the edit names.
