@@ -250,6 +250,7 @@ check(
         .last()
         .evaluate((link) => link.href),
     );
+    await page.locator("#season-total", { hasText: price }).waitFor();
     assert.equal(await checkIn(page, cluster, ids[1]), 1);
   },
 );

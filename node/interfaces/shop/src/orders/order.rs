@@ -243,22 +243,34 @@ async fn invitation(cx: &Context, order: &Order, event: &api::Event) -> Markup {
     }
 }
 
-/// Links to each date of a season ticket.
+/// Shows the whole price of a season ticket, and links to each date.
 async fn season_dates(cx: &Context, order: &Order) -> Markup {
     let (link, event_id) = (order.link, order.details.season_event_id);
     if event_id == 0 {
         return Markup::default();
     }
-    let request = api::GetSeasonRequest {
+    let request = |with_orders: bool| api::GetSeasonRequest {
         event_id,
         order_id: link.id(),
-        with_orders: false,
+        with_orders,
     };
-    let season = cx.call(request).await;
-    let parts = season.unwrap_or_default().parts.into_iter();
+    // The links must not depend on every date being available.
+    let season = match cx.call(request(true)).await {
+        Ok(season) => season,
+        Err(_) => cx.call(request(false)).await.unwrap_or_default(),
+    };
+    let total: Option<i64> = season
+        .parts
+        .iter()
+        .map(|part| Some(part.order.as_ref()?.price.as_ref()?.total))
+        .sum();
+    let parts = season.parts.into_iter();
     let mut events = join_all(parts.map(|part| event(cx, part.event_id))).await;
     events.sort_by_key(|event| event.starts_at_ms);
     html! {
+        @if let Some(total) = total.filter(|total| *total > 0) {
+            p.no-print id="season-total" { b { (cx.tf("orders.season_total", &[("total", &order.money(cx, total))])) } }
+        }
         @let (next, code) = (order.details.renewal_event_id, hex::encode(&order.details.renewal_code));
         @if next != 0 {
             p.no-print { a.button.primary href=(cx.url(format!("/e/{next}/renew/{code}"))) { (cx.t("kinds.renewal_link")) } }

@@ -55,6 +55,7 @@ shop-orders-season = Termine des Abos
 shop-orders-season_code = Abo: ein Code für alle Termine
 shop-orders-season_code_hint = Derselbe Code gilt für alle Termine. Wählen Sie einen Termin, um Details zu sehen oder ihn zu verschenken.
 shop-orders-season_share = Preisanteil dieses Termins
+shop-orders-season_total = Preis für alle Termine: { $total }
 shop-orders-season_hint = Jeder Termin Ihres Abos hat eigene Codes.
 shop-orders-event_cancelled = Diese Veranstaltung ist abgesagt. Die Tickets sind nicht mehr gültig. Wer sie gekauft hat, erhält automatisch eine Erstattung.
 shop-orders-disputed = Die Zahlung wurde angefochten, daher können die Tickets derzeit nicht genutzt werden.

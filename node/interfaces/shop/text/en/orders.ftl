@@ -53,6 +53,7 @@ shop-orders-season = Dates of the season
 shop-orders-season_code = Season ticket: one code for all dates
 shop-orders-season_code_hint = The same code admits you on every date. Choose a date to see its details or give it away.
 shop-orders-season_share = This date's share of the price
+shop-orders-season_total = Price for all dates: { $total }
 shop-orders-season_hint = Each date of your season ticket has its own codes.
 shop-orders-event_cancelled = This event is cancelled. Its tickets are no longer valid, and the buyer is refunded automatically.
 shop-orders-disputed = The payment is disputed, so the tickets cannot be used at the moment.

@@ -55,6 +55,7 @@ shop-orders-season = Fechas de la temporada
 shop-orders-season_code = Abono: un código para todas las fechas
 shop-orders-season_code_hint = El mismo código le da acceso en todas las fechas. Elija una para ver sus detalles o regalarla.
 shop-orders-season_share = Parte del precio que corresponde a esta fecha
+shop-orders-season_total = Precio de todas las fechas: { $total }
 shop-orders-season_hint = Cada fecha de su abono tiene sus propios códigos.
 shop-orders-event_cancelled = Este evento se ha cancelado. Las entradas ya no son válidas y el comprador recibe el reembolso automáticamente.
 shop-orders-disputed = El pago está en disputa, por lo que las entradas no se pueden usar por ahora.

@@ -55,6 +55,7 @@ shop-orders-season = Dates de la saison
 shop-orders-season_code = Abonnement : un code pour toutes les dates
 shop-orders-season_code_hint = Le même code vous donne accès à chaque date. Choisissez une date pour en voir le détail ou l’offrir.
 shop-orders-season_share = Part du prix pour cette date
+shop-orders-season_total = Prix pour toutes les dates : { $total }
 shop-orders-season_hint = Chaque date de votre abonnement a ses propres codes.
 shop-orders-event_cancelled = Cet événement est annulé. Ses billets ne sont plus valables, et l’acheteur est remboursé automatiquement.
 shop-orders-disputed = Le paiement est contesté : les billets ne sont donc pas utilisables pour le moment.

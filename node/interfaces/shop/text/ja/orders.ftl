@@ -51,6 +51,7 @@ shop-orders-season = シーズンの日程
 shop-orders-season_code = シーズンチケット：全日程共通コード
 shop-orders-season_code_hint = 全日程に同じコードでご入場いただけます。詳細の確認や譲渡は、日程を選んで行えます。
 shop-orders-season_share = この日程分の料金
+shop-orders-season_total = 全日程の合計料金：{ $total }
 shop-orders-season_hint = シーズンチケットのコードは日程ごとに異なります。
 shop-orders-event_cancelled = このイベントは中止になりました。チケットは無効となり、購入された方に自動的に返金されます。
 shop-orders-disputed = お支払いへの異議申し立てがあるため、現在チケットはご利用いただけません。

@@ -49,6 +49,7 @@ shop-orders-season = 套票场次
 shop-orders-season_code = 套票：各场次通用
 shop-orders-season_code_hint = 同一个二维码适用于所有场次。选择场次可查看详情或转赠。
 shop-orders-season_share = 本场次分摊金额
+shop-orders-season_total = 全部场次总价：{ $total }
 shop-orders-season_hint = 套票的每个场次都有各自的二维码。
 shop-orders-event_cancelled = 活动已取消，门票已失效，票款将自动退还购票人。
 shop-orders-disputed = 该笔付款存在争议，门票暂时无法使用。
