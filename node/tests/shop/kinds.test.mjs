@@ -266,6 +266,7 @@ check(14, "an invited friend completes a group", async ({ cluster, url, tab, tex
   await founder.goto(url(`/e/${id}`));
   await founder.getByText(text("kinds.group_prices")).waitFor();
   await founder.goto(url(`/e/${id}/tickets`));
+  await founder.getByText(/the whole order|整个订单/).waitFor();
   await join(founder, "founder@example.org");
   await friend.goto(await founder.getAttribute("#invitation", "href"));
   await friend.getByText(text("kinds.invited")).waitFor();

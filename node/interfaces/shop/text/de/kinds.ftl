@@ -50,7 +50,7 @@ shop-kinds-minutes =
         [one] { $n } Minute
        *[other] { $n } Minuten
     }
-shop-kinds-group_offer = Gruppenangebot: Kaufen Sie ein Ticket der Art „{ $types }“ und laden Sie Ihre Freunde ein. Die Tickets werden gültig, wenn { $buyers } Personen innerhalb von { $within } kaufen. Andernfalls erhalten alle den vollen Betrag zurück.
+shop-kinds-group_offer = Gruppenangebot: Kaufen Sie ein Ticket der Art „{ $types }“ und laden Sie Ihre Freunde ein. Die Tickets werden gültig, wenn { $buyers } Personen innerhalb von { $within } kaufen. Andernfalls erhalten alle den vollen Betrag zurück. Das gilt für die gesamte Bestellung. Kaufen Sie andere Tickets daher separat.
 shop-kinds-invited = Sie sind in eine Gruppe eingeladen. Bisher dabei: { $joined } von { $buyers }. Wählen Sie ein Ticket der Art „{ $types }“, um mitzumachen. Ist die Gruppe bis { $time } nicht vollständig, erhalten alle den vollen Betrag zurück.
 shop-kinds-group_prices = Einige Preise sind ein Gruppenangebot und setzen mehrere Käufer voraus.
 shop-kinds-group_closed = Diese Gruppe ist nicht mehr offen.

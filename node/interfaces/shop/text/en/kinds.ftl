@@ -48,7 +48,7 @@ shop-kinds-minutes =
         [one] { $n } minute
        *[other] { $n } minutes
     }
-shop-kinds-group_offer = Group offer: buy a “{ $types }” ticket and invite your friends. The tickets become valid if { $buyers } people buy within { $within }. Otherwise everyone gets a full refund.
+shop-kinds-group_offer = Group offer: buy a “{ $types }” ticket and invite your friends. The tickets become valid if { $buyers } people buy within { $within }. Otherwise everyone gets a full refund. This applies to the whole order, so buy other tickets separately.
 shop-kinds-invited = You are invited to a group: { $joined } of { $buyers } have joined. Choose a “{ $types }” ticket to join. If the group is not complete by { $time }, everyone gets a full refund.
 shop-kinds-group_prices = Some prices are a group offer, and need several buyers.
 shop-kinds-group_closed = This group is no longer open.

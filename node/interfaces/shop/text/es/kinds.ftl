@@ -54,7 +54,7 @@ shop-kinds-minutes =
         [one] { $n } minuto
        *[other] { $n } minutos
     }
-shop-kinds-group_offer = Oferta de grupo: compre una entrada «{ $types }» e invite a sus amigos. Las entradas serán válidas si compran { $buyers } personas en un plazo de { $within }. Si no, todos recibirán el reembolso íntegro.
+shop-kinds-group_offer = Oferta de grupo: compre una entrada «{ $types }» e invite a sus amigos. Las entradas serán válidas si compran { $buyers } personas en un plazo de { $within }. Si no, todos recibirán el reembolso íntegro. Esto se aplica a todo el pedido, así que compre las demás entradas por separado.
 shop-kinds-invited = Le han invitado a un grupo, que ya cuenta con { $joined } de { $buyers } personas. Elija una entrada «{ $types }» para unirse. Si el grupo no se completa antes del { $time }, todos recibirán el reembolso íntegro.
 shop-kinds-group_prices = Algunos precios son ofertas de grupo y requieren varios compradores.
 shop-kinds-group_closed = Este grupo ya no está abierto.

@@ -50,7 +50,7 @@ shop-kinds-minutes =
         [one] { $n } minute
        *[other] { $n } minutes
     }
-shop-kinds-group_offer = Offre de groupe : achetez un billet « { $types } » et invitez vos proches. Les billets deviennent valables si { $buyers } personnes achètent sous { $within }. Sinon, tout le monde est intégralement remboursé.
+shop-kinds-group_offer = Offre de groupe : achetez un billet « { $types } » et invitez vos proches. Les billets deviennent valables si { $buyers } personnes achètent sous { $within }. Sinon, tout le monde est intégralement remboursé. Cela vaut pour toute la commande. Achetez donc les autres billets séparément.
 shop-kinds-invited = On vous invite à rejoindre un groupe (participants : { $joined } sur { $buyers }). Choisissez un billet « { $types } » pour en faire partie. Si le groupe n’est pas complet d’ici le { $time }, tout le monde est intégralement remboursé.
 shop-kinds-group_prices = Certains tarifs relèvent d’une offre de groupe et nécessitent plusieurs acheteurs.
 shop-kinds-group_closed = Ce groupe n’est plus ouvert.
