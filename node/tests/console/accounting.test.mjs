@@ -141,3 +141,15 @@ test("periods end on the right day", async (t) => {
   });
   assert.deepEqual(days, ["2028-02-01 2028-02-29", "2027-10-01 2027-12-31", "2027-01-01 2027-12-31"]);
 });
+
+test("a ledger account is named with its provider or tax rate", async (t) => {
+  const page = await tab(t);
+  await go(page, "#/events");
+  const text = await page.evaluate(async () => {
+    const { reportTable } = await import("/console/table.js");
+    const columns = [{ name: "account", kind: "text" }];
+    const rows = [["provider:sandbox"], ["tax:7"]];
+    return reportTable({ about: { report: "settlement" }, columns, rows, totals: [null] }, "Accounts").textContent;
+  });
+  assert.match(text, /Held by sandbox.*VAT 7%/);
+});

@@ -4,7 +4,7 @@ import { withQuery } from "./api.js";
 import { badge } from "./components.js";
 import { h, meter } from "./dom.js";
 import { icon } from "./icons.js";
-import { decimal, duration, number, percent, productNames, t, timeElement, word } from "./text.js";
+import { decimal, duration, has, number, percent, productNames, t, timeElement, word } from "./text.js";
 
 /** @type {Record<string, string>} The tones of the badges for an order's status. */
 export const STATE_TONES = { paid: "good", "partly returned": "warn" };
@@ -62,9 +62,10 @@ function accountName(name, title) {
   const [kind, which] = name.replace(/(:agent_payments)_\d+$/, "$1").split(/[:#]/);
   if (kind === "partner" && which !== "0") return title;
   const isBuiltIn = ["organiser_funds", "former_organiser", "gift_card_cover", "agent_payments"].includes(which);
-  const label = word("account", kind === "partner" ? "counter" : isBuiltIn ? which : kind);
+  const key = `account.${kind === "partner" ? "counter" : isBuiltIn ? which : kind}`;
+  if (!has(key)) return title ?? name;
   // The title ends with the account's holder, if that is an organiser.
-  return label.replace("{which}", which) + (/ \(.+\)$/.exec(title)?.[0] ?? "");
+  return t(key, { which }) + (/ \(.+\)$/.exec(title)?.[0] ?? "");
 }
 
 /**
