@@ -7,7 +7,7 @@ import { bar, button, card, field, fill, h, input, link, mutedText, select } fro
 import { icon } from "../icons.js";
 import { soleOrganiser } from "../setup/organiser.js";
 import { table } from "../table.js";
-import { nameWithDate, t } from "../text.js";
+import { t, time } from "../text.js";
 
 /** @typedef {{label: string, sample?: number, event_id?: number, series_id?: number}} Scope What a rule can cover. */
 
@@ -25,8 +25,8 @@ function scopesOf(events) {
   return [
     { label: t("tags.any_event"), sample: events[0]?.event_id },
     ...series.values(),
-    ...events.map(({ event_id, name, starts_at_local }) => ({
-      label: nameWithDate(name, starts_at_local),
+    ...events.map(({ event_id, name, starts_at, time_zone }) => ({
+      label: starts_at ? `${name}, ${time(starts_at, time_zone ?? "UTC")}` : name,
       sample: event_id,
       event_id,
     })),
