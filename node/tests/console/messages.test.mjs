@@ -68,3 +68,14 @@ test("a manager writes to tonight's buyers, turns the reminder on, and stops a s
   await press(dialog, "Stop this message");
   await row("New season", "Cancelled").waitFor();
 });
+
+test("the list names a message's time slot", async (t) => {
+  const page = await tab(t);
+  const audience = { event_id: 999, day: "2099-02-01", section: 3 };
+  const mailings = [{ mailing_id: 1, texts: [], state: "sent", sent: 1, event_name: "Museum", audience }];
+  const slots = [{ section: 3, time: "15:00", product: "Entry" }];
+  await page.route("**/v1/mailings*", (route) => route.fulfill({ json: { organiser: "Opera", mailings } }));
+  await page.route("**/v1/events/999/slots*", (route) => route.fulfill({ json: { slots } }));
+  await go(page, "#/messages");
+  await page.getByText("15:00 · Entry").waitFor();
+});

@@ -12,16 +12,40 @@ import { nameWithDate, number, t, timeElement } from "../text.js";
 /** @type {Record<string, string>} */
 const TONES = { scheduled: "info", sending: "info", paused: "warn", sent: "good" };
 
-/** @param {Api["Mailing"]} mailing */
-function recipients({ audience, event_name }) {
+/**
+ * Shows the name of an audience's time slot once it is known, and a general label until then.
+ * @param {Api["Mailing"]["audience"]} audience
+ * @param {Map<string, Promise<string | undefined>>} slotNames What this page has already requested.
+ */
+function sectionName({ event_id, day, section }, slotNames) {
+  const label = h("span", {}, t("messages.one_section"));
+  if (!event_id || !day) return label;
+  const key = `${event_id}/${section}`;
+  if (!slotNames.has(key)) {
+    const name = get(withQuery(/** @type {const} */ (`/v1/events/${event_id}/slots`), { day }))
+      .then(({ slots }) => slots.find((slot) => slot.section === section))
+      .then((slot) => slot && `${slot.time} · ${slot.product}`)
+      .catch(() => undefined);
+    slotNames.set(key, name);
+  }
+  slotNames.get(key)?.then((name) => name && fill(label, name));
+  return label;
+}
+
+/**
+ * @param {Api["Mailing"]} mailing
+ * @param {Map<string, Promise<string | undefined>>} slotNames
+ */
+function recipients({ audience, event_name }, slotNames) {
   if (audience.subscribers) return audience.tag ?? t("messages.all_subscribers");
   const parts = [
     audience.whole_series && t("messages.whole"),
     audience.day,
     audience.ticket_type,
-    typeof audience.section === "number" && t("messages.one_section"),
+    typeof audience.section === "number" && sectionName(audience, slotNames),
   ];
-  return [link(event_name ?? "–", `#/events/${audience.event_id}/messages`), parts.map((part) => part && ` · ${part}`)];
+  const details = parts.filter(Boolean).flatMap((part) => [" · ", part]);
+  return [link(event_name ?? "–", `#/events/${audience.event_id}/messages`), details];
 }
 
 /** @param {Api["Mailing"]} mailing */
@@ -37,8 +61,9 @@ function showFailures({ failures }) {
  * @param {Page} page
  * @param {Api["MailingList"]} list
  * @param {Api["Mailing"]} mailing
+ * @param {Map<string, Promise<string | undefined>>} slotNames
  */
-function row(page, { organiser, time_zone }, mailing) {
+function row(page, { organiser, time_zone }, mailing, slotNames) {
   const { mailing_id, texts, state, sent, expected, retrying, failed, problem } = mailing;
   const isOpen = !["sent", "cancelled"].includes(state);
   const cancel = withQuery(/** @type {const} */ (`/v1/mailings/${mailing_id}/cancel`), { organiser });
@@ -51,7 +76,7 @@ function row(page, { organiser, time_zone }, mailing) {
     texts.length
       ? button(texts[0].subject, () => showMessage(t("messages.text"), texts.map(showText)), "small message-text")
       : t("messages.reminder"),
-    recipients(mailing),
+    recipients(mailing, slotNames),
     timeElement(mailing.send_at, time_zone),
     badge(t(`messages.state.${state}`), TONES[state]),
     [
@@ -145,9 +170,10 @@ export async function open(page) {
   });
   const content = h("div", { class: "stack" });
   const headings = ["emails.subject", "emails.to", "curve.at", "column.state", "messages.sent"].map((key) => t(key));
+  const slotNames = new Map();
   await repeat(signal, 2000, async () => {
     const list = content.hasChildNodes() ? await read() : first;
-    const rows = list.mailings.map((mailing) => row(page, list, mailing));
+    const rows = list.mailings.map((mailing) => row(page, list, mailing, slotNames));
     refill(content, list, () => [
       list.mailings.some((it) => it.state === "paused" && !it.event_changed) && callout("warn", t("messages.paused")),
       rows.length
