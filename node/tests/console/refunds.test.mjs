@@ -79,6 +79,8 @@ test("an exchange for another date happens once although its answer is lost", as
   const [page, friday, saturday] = [await clerk(t), await show("Norma", 30), await show("Norma", 31)];
   const dialog = page.getByRole("dialog");
   const sunday = await show("Norma", 32);
+  const { plan } = await rig.node.call("POST", "/v1/plans/convert", '[[section]]\nname = "Card"\nplaces = 10');
+  await rig.node.call("POST", "/v1/events", { name: "Year card", organiser: "Opera", test_mode: true, plan });
   await rig.node.call("POST", `/v1/events/${sunday}/cancel`, { name: "Norma" });
   await until("Sunday is listed as cancelled", async () =>
     (await rig.node.call("GET", "/v1/catalogue?q=Norma")).events.some(({ phase }) => phase === "cancelled"),
@@ -87,6 +89,7 @@ test("an exchange for another date happens once although its answer is lost", as
   await press(page, "Exchange");
   await dialog.getByText("Select 2 more seats.").waitFor();
   assert.equal(await dialog.locator(`option[value="${sunday}"]`).count(), 0);
+  assert.equal(await dialog.locator("option", { hasText: "Year card" }).count(), 0);
   await dialog.getByLabel("Performance").selectOption(String(saturday));
   await dialog.getByLabel("Promo code").waitFor();
   await press(dialog, "Best available");

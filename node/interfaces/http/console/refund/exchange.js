@@ -15,7 +15,8 @@ import { Settlement, previewProblem, reasonField, ticketChoice } from "./parts.j
 const RUNNING_MS = 4 * 3600000;
 
 /**
- * Lists the organiser's other events that are not over, closed or cancelled, those of the same name first.
+ * Lists the organiser's other events that are not over, closed or cancelled, those of the same name first. An event
+ * with a date gets only others with dates, which leaves out memberships and gift cards.
  * @param {Page} page
  */
 async function otherEvents({ event, signal }) {
@@ -38,6 +39,7 @@ async function otherEvents({ event, signal }) {
         other.event_id !== event.event_id && other.state === "opened" && !isOver(other) && !closed.has(other.event_id),
     )
     .filter((other) => other.organiser === event.organiser && other.test_mode === event.test_mode)
+    .filter((other) => other.starts_at || !event.starts_at)
     .sort(
       (a, b) =>
         Number(b.name === event.name) - Number(a.name === event.name) ||
