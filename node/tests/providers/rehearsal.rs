@@ -155,6 +155,12 @@ fn step<'a>(report: &'a Value, name: &str) -> &'a Value {
 fn rehearsal_names_each_planted_misconfiguration() {
     let venue = Venue::start();
     assert!(venue.get("/checklist")["rehearsal"]["rehearsed_at"].is_null());
+    // The shop's English pages then redirect.
+    venue.call(
+        "PUT",
+        "/v1/profile/languages?organiser=Opera",
+        json!({ "offered": ["de"] }),
+    );
     // A draft that is on sale has a preview link which redirects.
     venue.call("PUT", &venue.path("/listing"), json!({ "draft": true }));
     venue.local.api().command(venue.event, "open").unwrap();

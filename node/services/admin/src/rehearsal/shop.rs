@@ -48,8 +48,9 @@ pub(super) async fn rehearse(
         .preview_url
         .as_ref()
         .or(checklist.shop_url.as_ref())?;
-    let path = format!("/en{}", link.strip_prefix(browser.url.as_str())?);
-    steps.set("event_page", event_page(&browser, &path, event_id).await);
+    let link = link.strip_prefix(browser.url.as_str())?;
+    let language = steps.set("event_page", event_page(&browser, link, event_id).await);
+    let language = language.as_deref().unwrap_or("en");
     steps.set("forms", forms(&browser, &base).await);
     steps.set("cookies", proxy::cookies(&browser, &base).await);
     let address = proxy::client_address(&browser.url, page.source, &first);
@@ -61,9 +62,12 @@ pub(super) async fn rehearse(
     steps.set("client_address", worst.map_or(Ok(()), Err));
     steps.set(
         "private_pages",
-        private_pages(&browser, &base, event_id).await,
+        private_pages(&browser, &base, language, event_id).await,
     );
-    steps.set("live_pages", live_pages(&browser, &base, event_id).await)
+    steps.set(
+        "live_pages",
+        live_pages(&browser, &base, language, event_id).await,
+    )
 }
 
 /// Returns a browser, and the path under which the shop echoes requests.
@@ -134,58 +138,75 @@ async fn selling(browser: &Browser) -> Verdict {
     )
 }
 
-async fn event_page(browser: &Browser, path: &str, event_id: u64) -> Verdict {
-    // Shared links have no language, and the shop redirects them.
-    for (link, target) in [("/", "/en"), (path.trim_start_matches("/en"), path)] {
-        let page = browser.get(link).await?;
-        let location = page.lines("location").concat();
-        let location = location.trim_start_matches(browser.url.as_str());
-        // The front page may be the venue's own.
-        if !location.starts_with(target) && (link != "/" || page.status >= 400) {
-            return Err(page.success()?.failed("misrouted").value(200));
+/// Returns the language and the rest of the path, if a page redirects within the shop.
+fn redirect_target(browser: &Browser, page: &Page) -> Option<(String, String)> {
+    let location = page.lines("location").concat();
+    let path = location
+        .trim_start_matches(browser.url.as_str())
+        .strip_prefix('/')?;
+    let (language, rest) = path.split_at(path.find('/').unwrap_or(path.len()));
+    Some((onsale_locale::canonical_tag(language)?, rest.to_owned()))
+}
+
+/// Returns the language in which the shop has shown the page.
+async fn event_page(browser: &Browser, link: &str, event_id: u64) -> Verdict<String> {
+    // The front page may be the venue's own.
+    let front = browser.get("/").await?;
+    if front.status >= 400 {
+        front.success()?;
+    }
+    let (mut page, public) = (browser.get(link).await?, format!("/e/{event_id}"));
+    let mut language = None;
+    // Shared links have no language, so the shop adds one, and corrects it if the organiser does not offer it.
+    // The preview of a draft that is on sale, or has a waiting room, leads to the event's page.
+    for _ in 0..3 {
+        if let Some((tag, path)) = redirect_target(browser, &page)
+            && (path == link || path == public)
+        {
+            page = browser.get(&format!("/{tag}{path}")).await?;
+            language = Some(tag);
         }
     }
-    let (mut page, public) = (browser.get(path).await?, format!("/en/e/{event_id}"));
-    // The preview of a draft that is on sale, or has a waiting room, leads to the event's page.
-    if page.header("location").ends_with(&public) {
-        page = browser.get(&public).await?;
-    }
+    let Some(language) = language else {
+        return Err(page.success()?.failed("misrouted").value(200));
+    };
     require(
         page.status != 404 || !is_from_shop(&page),
         page.failed("event_unknown"),
     )?;
     let page = page.success()?;
     // Whether these exist depends on the event and the visitor, but the shop must be the one that answers.
-    for path in live_paths(event_id)
+    for path in live_paths(&language, event_id)
         .into_iter()
-        .chain(private_paths(event_id))
+        .chain(private_paths(&language, event_id))
     {
         let next = browser.get(&path).await?;
-        if !is_from_shop(&next) && !next.header("location").starts_with("/en") {
+        if !is_from_shop(&next) && redirect_target(browser, &next).is_none() {
             next.success()?;
         }
     }
-    proxy::assets(browser, &page, "/a/").await
+    proxy::assets(browser, &page, "/a/").await?;
+    Ok(language)
 }
 
 fn is_from_shop(page: &Page) -> bool {
     page.status < 500 && page.text.contains("/shop.css")
 }
 
-fn live_paths(event_id: u64) -> [String; 3] {
+fn live_paths(language: &str, event_id: u64) -> [String; 3] {
     [
-        format!("/en/e/{event_id}"),
-        format!("/en/e/{event_id}/room.json"),
+        format!("/{language}/e/{event_id}"),
+        format!("/{language}/e/{event_id}/room.json"),
         format!("/seats/{event_id}"),
     ]
 }
 
-fn private_paths(event_id: u64) -> [String; 4] {
+fn private_paths(language: &str, event_id: u64) -> [String; 4] {
     [
-        format!("/en/e/{event_id}/tickets"),
-        "/en/sign-in".into(),
-        "/en/o/0".into(),
-        "/en/t/0".into(),
+        format!("/{language}/e/{event_id}/tickets"),
+        format!("/{language}/sign-in"),
+        format!("/{language}/o/0"),
+        format!("/{language}/t/0"),
     ]
 }
 
@@ -228,12 +249,12 @@ async fn forged_address(browser: &Browser, base: &str) -> Verdict {
     require(!FORGED.contains(&client.as_str()), finding.private_if(true))
 }
 
-async fn private_pages(browser: &Browser, base: &str, event_id: u64) -> Verdict {
+async fn private_pages(browser: &Browser, base: &str, language: &str, event_id: u64) -> Verdict {
     // CDNs choose what to cache by a file's extension.
     for name in ["order", "tickets.pdf"] {
         proxy::not_cached(browser, &format!("{base}/{name}")).await?;
     }
-    for path in private_paths(event_id) {
+    for path in private_paths(language, event_id) {
         let page = browser.get(&path).await?;
         if is_from_shop(&page) {
             proxy::private_header(&page)?;
@@ -242,12 +263,12 @@ async fn private_pages(browser: &Browser, base: &str, event_id: u64) -> Verdict 
     Ok(())
 }
 
-async fn live_pages(browser: &Browser, base: &str, event_id: u64) -> Verdict {
+async fn live_pages(browser: &Browser, base: &str, language: &str, event_id: u64) -> Verdict {
     let path = format!("{base}/room.json?n=1");
     let (first, page) = echo(browser, &path).await?;
     let (other, _) = echo(browser, &format!("{base}/room.json?n=2")).await?;
     require(other.query == "n=2", page.failed("query"))?;
-    for path in live_paths(event_id) {
+    for path in live_paths(language, event_id) {
         let page = browser.get(&path).await?;
         if page.status == 200 {
             live_header(&page)?;
