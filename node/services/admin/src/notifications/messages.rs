@@ -418,8 +418,9 @@ fn link_target(sale: &Sale, entry: OutboxEntry, order: Option<OrderId>) -> LinkT
     }
 }
 
-fn format_for(destination: &DestinationConfig) -> Format {
+pub(super) fn format_for(destination: &DestinationConfig) -> Format {
     match destination.to.split(':').next() {
+        _ if destination.service == Some(post::SmsService::Aliyun) => Format::SmsTemplate,
         _ if destination.carries == PayloadKind::Sms => Format::Sms,
         Some("file" | "http" | "https") => Format::Text,
         _ => Format::Email,

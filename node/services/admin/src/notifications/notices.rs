@@ -33,6 +33,22 @@ pub enum Format {
     /// The text of an email, for a webhook or a file.
     Text,
     Sms,
+    /// The variables of an SMS template. Its service has approved it for amounts such as `94.00 EUR`.
+    SmsTemplate,
+}
+
+impl Format {
+    fn is_sms(self) -> bool {
+        matches!(self, Format::Sms | Format::SmsTemplate)
+    }
+
+    pub fn money(self, language: &Language, amount: i64, currency: &str) -> String {
+        match self {
+            Format::Email | Format::Text => language.money(amount, currency),
+            Format::Sms => language.money_for_sms(amount, currency),
+            Format::SmsTemplate => onsale_api::ledger::format_amount(amount, currency),
+        }
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -86,7 +102,7 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
         (details.calendar, details.pdf) = (writer.calendar(), writer.pdf());
     }
     writer.for_season(Notice {
-        to: if format == Format::Sms {
+        to: if format.is_sms() {
             to.phone.clone()
         } else {
             to.mail.clone()
@@ -182,7 +198,7 @@ impl Writer<'_> {
                 self.phrased("season_renewal", &[("name", season), ("time", &time)])
             }
             Occasion::WaitlistJoined => self.phrased("waiting_list_joined", &[]),
-            Occasion::WaitlistReserved { until_ms } if self.format != Format::Sms => {
+            Occasion::WaitlistReserved { until_ms } if !self.format.is_sms() => {
                 self.phrased("waiting_list_reserved", &[("time", &self.time(until_ms))])
             }
             Occasion::WaitingList { until_ms } | Occasion::WaitlistReserved { until_ms } => {
@@ -210,7 +226,7 @@ impl Writer<'_> {
         else {
             return (about, Vec::new());
         };
-        if !self.facts.is_section_cancelled || self.format == Format::Sms {
+        if !self.facts.is_section_cancelled || self.format.is_sms() {
             return (about, Vec::new());
         }
         let performance = &self.context.performance;

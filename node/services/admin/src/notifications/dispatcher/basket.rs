@@ -20,6 +20,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 use super::Dispatcher;
 use crate::notifications::links::OwnShop;
 use crate::notifications::messages::{Draft, RenderContext, Resources, SaleFacts};
+use crate::notifications::notices::Format;
 
 /// An attempt asks again for this long, because the other events commit a moment after the first.
 const RETRY_WITHIN: Duration = Duration::from_secs(2);
@@ -169,7 +170,7 @@ impl Sections {
 }
 
 /// Names a basket's other events in an email of its first, and gives a confirmation the total of all.
-pub fn describe(notice: &mut Notice, basket: &Basket, router: &ClusterRouter, is_sms: bool) {
+pub fn describe(notice: &mut Notice, basket: &Basket, router: &ClusterRouter, format: Format) {
     let language = notice.details.languages.find(&notice.language);
     // A confirmation has the tickets' own times, which for a trip or a time slot differ from the event's start.
     let is_unpaid = matches!(notice.about, NoticeKind::SlowPayment { .. });
@@ -188,10 +189,6 @@ pub fn describe(notice: &mut Notice, basket: &Basket, router: &ClusterRouter, is
     notice.details.remarks.insert(0, remark);
     if let NoticeKind::Order { total, .. } = &mut notice.about {
         let sum = basket.total();
-        *total = if is_sms {
-            language.money_for_sms(sum.amount, sum.currency())
-        } else {
-            language.money(sum.amount, sum.currency())
-        };
+        *total = format.money(language, sum.amount, sum.currency());
     }
 }

@@ -26,7 +26,7 @@ use super::queue::{Job, Outcome};
 use super::{invoices, priority};
 use crate::locks::lock;
 use crate::notifications::links::OwnShop;
-use crate::notifications::messages::{Draft, RenderContext};
+use crate::notifications::messages::{Draft, RenderContext, format_for};
 
 const LOG_TARGET: &str = "onsale::office::courier";
 
@@ -250,8 +250,7 @@ impl Destination {
             };
         drop(render_permit);
         if let (Some(notice), Some(basket)) = (&mut message.notice, &draft.basket) {
-            let is_sms = self.config.carries == PayloadKind::Sms;
-            basket::describe(notice, basket, &event.router, is_sms);
+            basket::describe(notice, basket, &event.router, format_for(&self.config));
         }
         if let (Some(notice), PayloadKind::Mail) = (&message.notice, self.config.carries) {
             sections.extend(super::opt_in::section(

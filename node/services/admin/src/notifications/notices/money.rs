@@ -3,8 +3,8 @@
 use domain::price::WHOLE_PPM;
 use post::PriceLine;
 
+use super::Writer;
 use super::facts::{Bill, Terms};
-use super::{Format, Writer};
 
 impl Writer<'_> {
     pub(super) fn bill(&self) -> Option<&Bill> {
@@ -20,10 +20,7 @@ impl Writer<'_> {
     }
 
     pub(super) fn money(&self, amount: i64, currency: &str) -> String {
-        match self.format {
-            Format::Sms => self.language.money_for_sms(amount, currency),
-            Format::Email | Format::Text => self.language.money(amount, currency),
-        }
+        self.format.money(self.language, amount, currency)
     }
 
     /// Like `ticket_price`, but with the currency's code if no font has its sign.

@@ -379,6 +379,8 @@ fn amounts_follow_the_language_and_keep_an_sms_in_gsm_7() {
     assert!(text.contains("94,00\u{a0}€"), "{text}");
     assert!(text.contains("Samstag, 1. März 2031"), "{text}");
     assert!(sms.contains("94,00 €"), "{sms}");
+    let about = notice(Format::SmsTemplate).about;
+    assert!(matches!(about, NoticeKind::Order { total, .. } if total == "94.00 EUR"));
     let mexican = context.resources.languages.find("es-MX");
     assert_eq!(mexican.money(150, "MXN"), "$1.50");
     let english = context.resources.languages.find("en");

@@ -30,7 +30,7 @@ impl Writer<'_> {
     /// Writes a time for use in a sentence.
     pub(super) fn time(&self, at_ms: u64) -> String {
         match self.format {
-            Format::Sms => self.date("date.short", at_ms),
+            Format::Sms | Format::SmsTemplate => self.date("date.short", at_ms),
             Format::Email | Format::Text => self.date("date.long", at_ms),
         }
     }
