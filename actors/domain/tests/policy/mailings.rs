@@ -96,7 +96,7 @@ fn slot_has_its_own_audience_and_reminder_until_the_event_is_cancelled() {
 
 #[test]
 fn message_reaches_the_buyers_whom_a_cancellation_refunded() {
-    let mut shop = Shop::new("returns = {}");
+    let mut shop = Shop::new("returns.refund_tiers = [{ before = '1 h', percent = 50 }]");
     let (returned, kept) = (shop.buy(1, ""), shop.buy(2, ""));
     shop.run(contact(returned));
     shop.run(contact(kept));

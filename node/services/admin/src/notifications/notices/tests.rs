@@ -215,7 +215,7 @@ fn samples() -> Vec<(&'static str, Facts, &'static str)> {
         ("resale-offered", offer, "at €40.00"),
         ("resale-withdrawn", withdrawal, "no longer for sale"),
         ("resale-bought", resale_purchase, "bought a resale ticket"),
-        ("resale-sold", resale, "profit of 5.00"),
+        ("resale-sold", resale, "profit of €5.00"),
         ("refund-provider", provider, "on its way"),
         ("refund-transfer", transfer, "by bank transfer"),
         ("refund-disputed", dispute, "on hold"),
@@ -311,7 +311,7 @@ fn slow_payment_notices_have_bank_details_only_while_money_is_expected() {
     for (name, stage, until_ms, words) in [
         ("transfer", Started, week_ms, "Please transfer €94.00"),
         ("transfer-reminder", Reminder, week_ms, "6 Feb"),
-        ("transfer-underpaid", Underpaid, week_ms, "remaining 94.00"),
+        ("transfer-underpaid", Underpaid, week_ms, "remaining €94.00"),
         ("transfer-lapsed", Lapsed, week_ms, "do not transfer"),
         ("transfer-cancelled", Cancelled, week_ms, "do not pay"),
         ("transfer-moved", Started, week_ms, "has a new date"),
