@@ -51,7 +51,7 @@ test("a manager tags buyers by rule and by hand, and filters by the tag", async 
   await dialog.locator("[name=name]").fill("<i>Bel canto");
   await press(dialog, "Save");
   await press(page, "Add a rule");
-  assert.match(await dialog.locator("select").textContent(), /Norma, [^A-Z]*Feb.{0,20}:30.{0,4}(GMT|UTC|CET)/);
+  assert.match(await dialog.locator("select").textContent(), /Norma, Sun, 1 Feb 2099, 19:30 CET/);
   await dialog.locator("select").selectOption({ index: 2 });
   await dialog.locator("[name=product]").fill("stalls");
   await inspect(page, "tag-rule");

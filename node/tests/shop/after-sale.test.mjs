@@ -429,7 +429,7 @@ check(
     await buyer.fill("[name=name]", "Ada Lovelace");
     await buyer.fill("[name=email]", "ada@example.org");
     await go(buyer, "#pay");
-    await buyer.getByText(text("refusal.LIMIT_PER_BUYER")).waitFor();
+    await buyer.getByText(text("sign_in.at_limit")).waitFor();
   },
   { languages: ["en"] },
 );
@@ -475,7 +475,7 @@ const OTHER_KINDS = {
     filter: ["day", day(3)],
     choice: /^11:00/,
     due: "0.00",
-    shown: `${day(3)} 11:00`,
+    shown: new RegExp(`Entry, ${Number(day(3).slice(8))} \\w+ \\d{4}, 11:00`),
   },
   pass: {
     event: {

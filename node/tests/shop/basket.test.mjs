@@ -161,7 +161,7 @@ check(
     await checkOut(page, { email });
     await cluster.ctl("returns", "cancel-event", ids[1], "--name", "Rained off");
     await page.click("button[value=pay]");
-    await cluster.email(email, /refunding your payment of 80\.00/);
+    await cluster.email(email, /refunding your payment of €80\.00/);
     await page.click("#part1-drop");
     await checkOut(page, { email });
     await pay(page);
