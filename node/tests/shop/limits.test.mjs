@@ -72,7 +72,7 @@ check(
       await finish();
     }
     await page.click("#pay");
-    await page.getByText(text("sign_in.refusal.DISCOUNT_USED")).waitFor();
+    await page.getByText(text("refusal.DISCOUNT_USED")).waitFor();
     await inspect(page, "discount-used");
     assert.match(await page.innerText("#pay"), /20\.00/);
     await checkOut(page, { email });
@@ -101,7 +101,7 @@ check(27, "awaited transfers lock out neither a person nor the hall", async ({ l
   await reserve(stranger, "second@example.org");
   await stranger.waitForSelector("#pending");
   await reserve(stranger, "third@example.org");
-  await stranger.getByText(text("sign_in.refusal.TRANSFER_LIMIT")).waitFor();
+  await stranger.getByText(text("refusal.TRANSFER_LIMIT")).waitFor();
   const { matters } = await cluster.call("GET", "/v1/attention");
   assert.equal(matters.find((it) => it.event_id === id && it.what === "awaited_at_cap").count, 16);
   await stranger.locator("[name=provider]:not([value=bank_transfer])").first().check();

@@ -236,7 +236,7 @@ check(
     );
     await inspect(fan, "queue-proof");
     const alias = await enter(`fan.${language}+2@example.org`, "Eve", "X1");
-    await alias.getByText(text("queue.refusal.NAMES_DIFFER")).waitFor();
+    await alias.getByText(text("refusal.NAMES_DIFFER")).waitFor();
     const tout = await enter(`tout.${language}@example.org`, "Eve", "ｅ123 4567");
     await tout.getByText(text("queue.names.queued", { name: "Eve" })).waitFor();
     assert.equal(await tout.inputValue("input[name=holder0]"), "Eve");
