@@ -201,5 +201,6 @@ test("the email of a date exchange says that the old tickets are void, and what 
     messages.map((message) => message.replaceAll("=\r\n", "")).find((text) => text.includes("Wozzeck")),
   );
   assert.match(email, /gave back are no longer valid/);
-  assert.match(email, /including any fee: €2\.00/);
+  // The body is quoted-printable.
+  assert.match(email.replaceAll("=E2=82=AC", "€"), /including any fee: €2\.00/);
 });
