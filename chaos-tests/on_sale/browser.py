@@ -2,44 +2,45 @@
 
 import html
 import re
-from urllib.parse import urlencode
+from functools import lru_cache
+from urllib.parse import quote_plus
 
-from http_client import Client, Response
+from http_client import Client, Flow, Response
 from processes import RunError
 
-COOKIE = re.compile(rb"\r\nset-cookie: ([^=]+)=([^;]*)")
-INPUT = re.compile(r"<input [^>]*>")
-ATTRIBUTE = re.compile(r' ([\w-]+)(?:="([^"]*)")?')
-HEADERS = b"host: shop\r\naccept-encoding: gzip\r\naccept-language: en\r\nsec-fetch-site: same-origin\r\n"
-FORM = b"content-type: application/x-www-form-urlencoded\r\ncontent-length: %d\r\n\r\n%b"
+COOKIE = re.compile(rb"\r\nset-cookie: ([^;]*)")
+ATTRIBUTE = re.compile(rb' ([\w-]+)(?:="([^"]*)")?')
+HEADERS = (
+    b" HTTP/1.1\r\nhost: shop\r\naccept-encoding: gzip\r\naccept-language: en\r\nsec-fetch-site: same-origin\r\n"
+    b"x-forwarded-for: 10.%d.%d.%d\r\ncookie: "
+)
+POST = b"POST %b%b%b\r\ncontent-type: application/x-www-form-urlencoded\r\ncontent-length: %d\r\n\r\n%b"
+
+# Names and values are URL-encoded.
+Form = dict[bytes, bytes]
 
 
 class Browser:
     def __init__(self, visitor: int, cookies: bytes = b"") -> None:
         self.visitor, self.cookies = visitor, cookies
+        self._headers = HEADERS % (visitor >> 16, visitor >> 8 & 255, visitor & 255)
 
     def request(self, url: bytes, form: bytes | None = None) -> bytes:
         """Returns a request as a reverse proxy forwards it. Each visitor has an address of their own."""
-        return b"%b %b HTTP/1.1\r\n%bx-forwarded-for: 10.%d.%d.%d\r\ncookie: %b\r\n%b" % (
-            b"GET" if form is None else b"POST",
-            url if url.startswith(b"/") else b"/" + url.split(b"/", 3)[3],
-            HEADERS,
-            self.visitor >> 16,
-            self.visitor >> 8 & 255,
-            self.visitor & 255,
-            self.cookies,
-            b"\r\n" if form is None else FORM % (len(form), form),
-        )
+        if url[:1] != b"/":
+            url = b"/" + url.split(b"/", 3)[3]
+        if form is None:
+            return b"".join((b"GET ", url, self._headers, self.cookies, b"\r\n\r\n"))
+        return POST % (url, self._headers, self.cookies, len(form), form)
 
     def keep_cookies(self, response: Response) -> None:
         if new := COOKIE.findall(response.head):
-            old = [cookie.partition(b"=")[::2] for cookie in self.cookies.split(b"; ") if cookie]
-            self.cookies = b"; ".join(map(b"=".join, dict(old + new).items()))
+            old = self.cookies.split(b"; ") if self.cookies else []
+            self.cookies = b"; ".join({cookie.partition(b"=")[0]: cookie for cookie in old + new}.values())
 
-    async def open(
-        self, client: Client, page: str, url: bytes, *statuses: int, form: dict[str, str] | None = None
-    ) -> Response:
-        [response] = await client.send((page, self.request(url, urlencode(form).encode() if form else None)))
+    def open(self, client: Client, page: str, url: bytes, *statuses: int, form: Form | None = None) -> Flow[Response]:
+        body = b"&".join(map(b"=".join, form.items())) if form else None
+        [response] = yield from client.send((page,), self.request(url, body))
         self.keep_cookies(expect(page, response, *statuses))
         return response
 
@@ -50,23 +51,28 @@ def expect(page: str, response: Response, *statuses: int) -> Response:
     return response
 
 
-def find(pattern: bytes, response: Response) -> bytes:
-    """Returns the pattern's first group in a page."""
-    found = re.search(pattern, response.content())
-    if not found:
-        raise RunError(f"a page lacks {pattern.decode()}: {text_of(response)}")
-    return found[1]
+def between(before: bytes, after: bytes, response: Response) -> bytes:
+    """Returns the text of a page from the last `before` to the next `after`."""
+    start = response.content.rfind(before)
+    if start < 0:
+        raise RunError(f"a page lacks {before.decode()}: {text_of(response)}")
+    start += len(before)
+    return response.content[start : response.content.index(after, start)]
 
 
 def text_of(response: Response) -> str:
-    return " ".join(re.sub("<[^>]*>", " ", response.content().decode()).split())[:1000]
+    return " ".join(re.sub("<[^>]*>", " ", response.content.decode()).split())[:1000]
 
 
-def fields(response: Response) -> dict[str, str]:
+@lru_cache
+def field(tag: bytes) -> tuple[bytes, bytes] | None:
+    attributes = dict(ATTRIBUTE.findall(b" " + tag))
+    is_unchecked = attributes.get(b"type") in (b"radio", b"checkbox") and b"checked" not in attributes
+    if is_unchecked or b"name" not in attributes:
+        return None
+    return attributes[b"name"], quote_plus(html.unescape(attributes.get(b"value", b"").decode())).encode()
+
+
+def fields(response: Response) -> Form:
     """Returns what a page's inputs submit if nobody changes them."""
-    inputs = (dict(ATTRIBUTE.findall(tag)) for tag in INPUT.findall(response.content().decode()))
-    return {
-        field["name"]: html.unescape(field.get("value", ""))
-        for field in inputs
-        if "name" in field and ("checked" in field or field.get("type") not in ("radio", "checkbox"))
-    }
+    return dict(filter(None, [field(rest[: rest.index(b">")]) for rest in response.content.split(b"<input ")[1:]]))

@@ -52,6 +52,10 @@ class Deployment:
         for child in (self.shop, self.sandbox, *(node.child for node in self.nodes if node.is_running)):
             child.check_running()
 
+    def pids(self) -> set[int]:
+        """Returns the current processes of the nodes and the shop."""
+        return {self.shop.process.pid, *(node.child.process.pid for node in self.nodes)}
+
     def usage(self) -> dict[str, Usage]:
         return {f"node {node.id}": node.usage() for node in self.nodes} | {
             "shop": usage(self.shop.process.pid),

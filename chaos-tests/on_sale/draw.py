@@ -11,7 +11,6 @@ ROUNDS = 10
 WORD = (1 << 64) - 1
 
 
-@cache
 def siphash(key: bytes, message: bytes) -> int:
     """Returns SipHash-2-4 of fewer than eight bytes."""
     constants = struct.unpack(">4Q", b"somepseudorandomlygeneratedbytes")
@@ -34,6 +33,11 @@ def siphash(key: bytes, message: bytes) -> int:
     return v[0] ^ v[1] ^ v[2] ^ v[3]
 
 
+@cache
+def round_value(key: bytes, step: int, half: int) -> int:
+    return siphash(key, struct.pack("<BI", step, half))
+
+
 def rank_at(seed: bytes, lobby_len: int, position: int) -> int:
     """Returns the arrival rank of the visitor at a position, in a room with one lane and no beacon."""
     key = sha256(b"onsale lobby lane" + seed + struct.pack("<BI", 0, lobby_len)).digest()[:16]
@@ -43,8 +47,8 @@ def rank_at(seed: bytes, lobby_len: int, position: int) -> int:
     while True:
         high, low = divmod(number, lows)
         for step in reversed(range(0, ROUNDS, 2)):
-            high ^= siphash(key, struct.pack("<BI", step + 1, low)) % highs
-            low ^= siphash(key, struct.pack("<BI", step, high)) % lows
+            high ^= round_value(key, step + 1, low) % highs
+            low ^= round_value(key, step, high) % lows
         number = high * lows + low
         if number < lobby_len:
             return number

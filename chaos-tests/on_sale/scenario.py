@@ -27,6 +27,8 @@ class Scenario:
         self.figures: dict[str, float] = {"visitors": options.visitors, "seats": options.seats}
         self.components: dict[str, dict[str, float]] = {}
         self._usage = site.usage()
+        # The monotonic time at which each phase ended.
+        self.ended_at: dict[str, float] = {}
 
     def run(self) -> dict[str, Any]:
         try:
@@ -36,59 +38,77 @@ class Scenario:
             self.site.check_running()
             raise group.exceptions[0] from None
         sink, purchases = self.site.sink, self.crowd.purchases
-        wait_until_ready(self.site.nodes)
         audit = violations(self.site.records(self.options.seats, purchases))
+        # A repetition can arrive after the last buyer's email.
+        sink.update()
         for name, used in self._usage.items():
             self.components[name]["peak_mb"] = used.peak_bytes // 1_000_000
+        pages = self.crowd.timings.summary()
         return self.figures | {
             "orders": len(purchases),
             "revenue_cents": sum(purchase.total for purchase in purchases),
-            "repeated_emails": sink.pdfs.total() - len(sink.pdfs),
             "email_mb": sink.bytes / 1e6,
-            "pages": self.crowd.timings.summary(),
+            "order_cpu_ms": 1000 * self._product_cpu_s("sale", "email") / len(purchases),
+            "orders_per_s": len(purchases) / self.figures["last_email_s"],
+            "hold_p99_ms": pages["hold"]["p99_ms"],
+            "visitor_cpu_ms": 1000 * self._product_cpu_s("lobby") / self.options.visitors,
+            "email_kb": sink.bytes / 1000 / max(1, sink.pdfs.total()),
+            "repeated_emails": sink.pdfs.total() - len(sink.pdfs),
+            "pages": pages,
             "components": self.components,
             "audit": audit,
         }
+
+    def _product_cpu_s(self, *phases: str) -> float:
+        rows = [row for name, row in self.components.items() if name.startswith(("node", "shop"))]
+        return sum(row[f"{phase}_cpu_s"] for row in rows for phase in phases)
 
     async def _phases(self) -> None:
         crowd, options = self.crowd, self.options
         async with asyncio.TaskGroup() as group:
             share = options.poll_share / POLL_CONNECTIONS
-            tasks = [group.create_task(crowd.poll(share)) for _ in range(POLL_CONNECTIONS)]
+            flows = group.create_task(crowd.flows.run())
+            for _ in range(POLL_CONNECTIONS):
+                crowd.flows.resume(crowd.poll(share))
             begun, visitors = time.monotonic(), iter(range(options.visitors))
-            tasks += [group.create_task(crowd.join(visitors)) for _ in range(JOIN_CONNECTIONS)]
+            for _ in range(JOIN_CONNECTIONS):
+                crowd.flows.resume(crowd.join(visitors))
             await self._require("places in the queue", lambda: len(crowd.places), options.visitors)
             self._end_phase("lobby", "lobby_s", begun)
 
             opened_at = await asyncio.to_thread(self.site.open_sale)
-            ranks = await asyncio.wait_for(crowd.drawn(), options.patience_s)
-            tasks += [group.create_task(crowd.buy(ranks)) for _ in range(options.buyers)]
+            crowd.flows.resume(crowd.buy_after_draw(options.buyers))
+            await self._require("tickets", lambda: crowd.tickets, 1)
+            self.figures["first_order_s"] = time.monotonic() - opened_at
             await self._require("tickets", lambda: crowd.tickets, options.seats // 3)
+            before_kill = len(crowd.served_at) - 1
             if not options.no_kill:
                 group.create_task(self._kill_leader())
+            await self._require("tickets", lambda: crowd.tickets, options.seats * 9 // 10)
+            self.figures["sold_90_percent_s"] = time.monotonic() - opened_at
+            if not options.no_kill:
+                # Later gaps come from buyers who look for the last seats.
+                gaps = (b - a for a, b in pairwise(crowd.served_at[before_kill:]))
+                self.figures["pause_after_kill_s"] = max(gaps, default=0)
             await self._require("tickets", lambda: crowd.tickets, options.seats * 99 // 100)
             self.figures["sold_99_percent_s"] = time.monotonic() - opened_at
             await self._require("tickets", lambda: crowd.tickets, options.seats)
             self._end_phase("sale", "sold_out_s", opened_at)
-            for task in tasks:
-                task.cancel()
+            flows.cancel()
 
             # The audit reports any email that does not arrive.
             await self._reaches(self.site.sink.update, len(crowd.purchases))
-            self._end_phase("email", "last_email_s", opened_at)
+            self.figures["last_email_s"] = time.monotonic() - opened_at
+        # The CPU time includes the killed node's recovery, even if the sale ends before it.
+        wait_until_ready(self.site.nodes)
+        self._end_phase("email", "recovered_s", opened_at)
 
     async def _kill_leader(self) -> None:
         leader = await asyncio.to_thread(when_ready, self.site.leader, [self.site.nodes[0].child])
-        before = len(self.crowd.served_at)
-        leader.kill()
-        await asyncio.sleep(RESTART_AFTER_S)
-        leader.start()
-        crowd, restarted = self.crowd, len(self.crowd.served_at)
-        while len(crowd.served_at) == restarted and crowd.tickets < self.options.seats:
-            await asyncio.sleep(0.05)
-        times = crowd.served_at[before - 1 :]
         self.figures["killed_node"] = leader.id
-        self.figures["pause_after_kill_s"] = max((b - a for a, b in pairwise(times)), default=0)
+        await asyncio.to_thread(leader.kill)
+        await asyncio.sleep(RESTART_AFTER_S)
+        await asyncio.to_thread(leader.start)
 
     async def _reaches(self, count: Callable[[], int], goal: int) -> bool:
         """Waits for a count to reach its goal. Returns false if it stands still for too long."""
@@ -107,7 +127,8 @@ class Scenario:
             raise RunError(f"the visitors have {count()} {what}, and got no more for {self.options.patience_s} s")
 
     def _end_phase(self, phase: str, figure: str, since: float) -> None:
-        self.figures[figure] = time.monotonic() - since
+        self.ended_at[phase] = time.monotonic()
+        self.figures[figure] = self.ended_at[phase] - since
         before, self._usage = self._usage, self.site.usage()
         for name, used in self._usage.items():
             self.components.setdefault(name, {})[f"{phase}_cpu_s"] = used.cpu_s - before[name].cpu_s
