@@ -11,7 +11,7 @@ from etcd_api import TXN, count_keys, is_leader
 from etcd_load import ORDERS, SEATS, Buyers
 from grpc_client import Connection
 from measure import WARMUP_S, Figures, Load, check_stored, reading, summarize
-from processes import LOOPBACK, Child, RunError, first_line, free_ports, started, when_ready
+from processes import LOOPBACK, Child, RunError, free_ports, started, when_ready
 
 MEMBERS = 3
 
@@ -22,9 +22,6 @@ class Etcd:
         if found is None:
             raise RunError("etcd is missing: install the package etcd-server, or leave it out with --only")
         self.program = Path(found).absolute()
-
-    def version(self, directory: Path) -> str:
-        return first_line([self.program, "--version"], directory).split()[-1]
 
     def run(self, load: Load, directory: Path) -> Figures:
         with self.cluster(directory) as members:

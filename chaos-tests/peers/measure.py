@@ -6,7 +6,7 @@ import time
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import NamedTuple, Protocol
+from typing import NamedTuple
 
 from processes import RunError
 
@@ -28,14 +28,6 @@ class Figures:
     p99_ms: float
     server_cpu_us_per_op: float
     client_cpu_us_per_op: float
-
-
-class System(Protocol):
-    """A row of the table. Each call receives an empty directory that the caller removes."""
-
-    def version(self, directory: Path) -> str: ...
-
-    def run(self, load: Load, directory: Path) -> Figures: ...
 
 
 class Operation(NamedTuple):

@@ -4,11 +4,10 @@ import hashlib
 import json
 import shutil
 from contextlib import AbstractContextManager
-from dataclasses import fields
 from pathlib import Path
 
-from measure import WARMUP_S, Figures, Load
-from processes import TIMEOUT_S, Child, RunError, first_line, started
+from measure import WARMUP_S
+from processes import TIMEOUT_S, Child, RunError, started
 from rounds import Report
 
 
@@ -32,12 +31,8 @@ def report_of(bench: Child, seconds: int) -> Report:
 
 
 class Onsale:
-    def __init__(self, program: str, mode: str = "unary") -> None:
-        self.mode = mode
+    def __init__(self, program: str) -> None:
         self.program = executable(program)
-
-    def version(self, directory: Path) -> str:
-        return first_line([self.program, "--version"], directory).removeprefix("onsale ")
 
     def sha256(self) -> str:
         return hashlib.sha256(self.program.read_bytes()).hexdigest()
@@ -49,9 +44,3 @@ class Onsale:
     def bench(self, options: str, seconds: int, directory: Path) -> Report:
         with self.start(options, seconds, directory) as bench:
             return report_of(bench, seconds)
-
-    def run(self, load: Load, directory: Path) -> Figures:
-        report = self.bench(
-            f"--workload=hot --mode={self.mode} --concurrency={load.concurrency}", load.seconds, directory
-        )
-        return Figures(**{field.name: report[field.name] for field in fields(Figures)})

@@ -13,7 +13,7 @@ from contextlib import AbstractContextManager, ExitStack
 from pathlib import Path
 
 from measure import WARMUP_S, Figures, Load, Operation, Reading, check_stored, cpu_seconds, reading, summarize
-from processes import LOOPBACK, TIMEOUT_S, Child, RunError, first_line, free_ports, started, when_ready
+from processes import LOOPBACK, TIMEOUT_S, Child, RunError, free_ports, started, when_ready
 
 HERE = Path(__file__).resolve().parent
 READING_INTERVAL_S = 0.5
@@ -45,9 +45,6 @@ class Postgres:
         self.has_standby = has_standby
         # PostgreSQL refuses to run as root.
         self.user = pwd.getpwnam("nobody") if os.geteuid() == 0 else None
-
-    def version(self, directory: Path) -> str:
-        return first_line([self.programs / "postgres", "--version"], directory).split()[2]
 
     def run(self, load: Load, directory: Path) -> Figures:
         try:

@@ -7,7 +7,7 @@ import signal
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -71,18 +71,18 @@ class Rounds:
         if setup != self.setup:
             raise RunError(f"cannot resume {self.file}: it was measured with {setup}, not {self.setup}")
 
-    def save(self, **results: object) -> None:
+    def save(self) -> None:
         if self.file:
-            self.file.write_text(json.dumps({"setup": self.setup, **results, "runs": self.runs}, indent=2) + "\n")
+            self.file.write_text(json.dumps({"setup": self.setup, "runs": self.runs}, indent=2) + "\n")
 
-    def run(self, measurements: Mapping[str, Measurement]) -> Runs:
+    def run(self, measurements: Mapping[str, Measurement], once: Collection[str] = ()) -> Runs:
         """Reverses the order in every other round, so that neighbours stay together and neither is always first."""
         warn_if_in_memory()
         self.save()
         order = list(measurements)
         for number in range(1, self.count + 1):
             for name in order:
-                if len(self.runs.setdefault(name, [])) < number:
+                if len(self.runs.setdefault(name, [])) < (1 if name in once else number):
                     print(f"round {number}/{self.count}, {name}: ", end="", file=sys.stderr, flush=True)
                     begun = time.monotonic()
                     with scratch_directory() as directory:
