@@ -50,6 +50,7 @@ mod second_factor;
 mod series;
 mod session;
 mod settlement;
+mod shop_calls;
 mod shop_health;
 mod shop_hosting;
 mod sites;

@@ -8,6 +8,7 @@ mod connect;
 mod discovery;
 mod fixture;
 mod metrics;
+mod multiplex;
 mod overload;
 mod payments;
 mod prices;

@@ -6,6 +6,8 @@
 //! between nodes one version apart, and [`log`] stays readable indefinitely.
 
 mod codec;
+#[doc(hidden)]
+pub mod multiplex;
 pub mod seat_map;
 
 /// The partner API.

@@ -149,6 +149,8 @@ messages! {
     104 ListConsentsRequest => query::<pb::ListConsentsRequest>;
     105 AttachReferralRequest => query::<pb::AttachReferralRequest>;
     106 ReportVisitsRequest => query::<pb::ReportVisitsRequest>;
+    107 JoinBatchRequest => query::<pb::JoinBatchRequest>;
+    108 MultiplexRequest => query::<pb::MultiplexRequest>;
 }
 
 /// Decodes a message, and asserts that it survives a round trip.

@@ -15,6 +15,7 @@ pub struct ApiCall {
     method: &'static str,
     path: String,
     headers: Vec<(&'static str, String)>,
+    redirects_max: u32,
     body: Vec<u8>,
 }
 
@@ -80,6 +81,7 @@ impl ApiCall {
         ApiCall {
             method,
             path: path.to_owned(),
+            redirects_max: 10,
             headers: Vec::new(),
             body: Vec::new(),
         }
@@ -87,6 +89,11 @@ impl ApiCall {
 
     pub fn header(mut self, name: &'static str, value: &str) -> ApiCall {
         self.headers.push((name, value.to_owned()));
+        self
+    }
+
+    pub fn without_redirects(mut self) -> ApiCall {
+        self.redirects_max = 0;
         self
     }
 
@@ -122,10 +129,12 @@ impl ApiCall {
             method,
             path,
             headers,
+            redirects_max,
             body,
         } = self;
         let config = Agent::config_builder()
             .timeout_global(Some(TIMEOUT))
+            .max_redirects(redirects_max)
             .http_status_as_error(false);
         let mut request = Request::builder()
             .method(method)
@@ -145,7 +154,7 @@ impl ApiCall {
 
 pub struct Reply {
     pub status: u16,
-    headers: HeaderMap,
+    pub headers: HeaderMap,
     pub body: Vec<u8>,
 }
 

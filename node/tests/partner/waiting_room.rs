@@ -101,6 +101,36 @@ async fn places(node: &TestNode, partner: usize, visitors: &[u128]) -> Vec<Place
     response.unwrap().into_inner().places
 }
 
+#[tokio::test]
+async fn batch_screens_each_join_and_returns_its_place() {
+    let (node, mut client) = open_lobby().await;
+    let mut joins = vec![JoinRequest {
+        rejoin: true,
+        ..join(EVENT, 99)
+    }];
+    joins.extend((0..100).map(|_| join(0, 1)));
+    joins.push(join(EVENT, 31));
+    let request = node.auth(JoinBatchRequest {
+        event_id: EVENT,
+        joins,
+    });
+    let results = client
+        .join_batch(request)
+        .await
+        .unwrap()
+        .into_inner()
+        .results;
+    assert_eq!(results[0].reason, "BAD_REQUEST");
+    assert_eq!(results[100].reason, "RATE_LIMITED");
+    let stored = places(&node, 0, &[1, 31, 99]).await;
+    assert_eq!(
+        [results[1].place, results[101].place],
+        [Some(stored[0]), Some(stored[1])]
+    );
+    assert_eq!(stored[1].phase(), VisitorPhase::Lobby);
+    assert_eq!(stored[2].phase(), VisitorPhase::Unknown);
+}
+
 /// Returns this process's resident memory.
 fn resident_kib() -> u64 {
     let status = std::fs::read_to_string("/proc/self/status").unwrap();

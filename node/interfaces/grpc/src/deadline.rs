@@ -14,7 +14,7 @@ use crate::status;
 /// gives up.
 const MARGIN_MAX: Duration = Duration::from_millis(20);
 
-static TIMEOUT: HeaderName = HeaderName::from_static("grpc-timeout");
+pub static TIMEOUT: HeaderName = HeaderName::from_static("grpc-timeout");
 
 /// Returns the caller's timeout, if any. A malformed value is an error, because ignoring it would cause the unbounded
 /// wait that the caller wanted to avoid.

@@ -28,6 +28,7 @@ mod listener;
 mod members;
 mod meter;
 mod metrics;
+mod multiplex;
 mod offer;
 mod order_details;
 mod order_list;

@@ -50,7 +50,9 @@ const BUCKETS: [f64; 12] = [
 
 /// Services and RPCs that many nodes never serve. A duration histogram costs 15 time series, so theirs are created only
 /// by the first call.
-const RARE_SERVICES: [&str; 11] = [
+const RARE_SERVICES: [&str; 13] = [
+    "/onsale.channel.v1.AdmissionService/JoinBatch",
+    "/onsale.channel.v1.MultiplexService/",
     "/onsale.channel.v1.AccountService/",
     "/onsale.channel.v1.BasketService/",
     "/onsale.channel.v1.SalesService/ProbeSales",
@@ -75,6 +77,7 @@ impl Method {
     pub const WATCH_ORDERS: Method = Method(partner_method::WATCH_ORDERS);
     pub(crate) const WATCH_FEED: Method = Method(partner_method::WATCH_FEED);
     pub const SESSION: Method = Method(partner_method::SESSION);
+    pub(crate) const MULTIPLEX: Method = Method(partner_method::MULTIPLEX);
     pub const WATCH_PLACE: Method = Method(partner_method::WATCH_PLACE);
     const HEALTH: Method = Method(PARTNER_METHODS.len());
     pub(crate) const OTHER: Method = Method(METHOD_COUNT - 1);
@@ -117,6 +120,7 @@ impl Method {
                 | rpc::GET_PAYMENT
                 | rpc::JOIN
                 | rpc::STATUS
+                | rpc::MULTIPLEX
         )
     }
 

@@ -36,6 +36,8 @@ const fn row(method: usize) -> Policy {
     let (right, scope, class) = match method {
         rpc::JOIN => (Right::Sell, Scope::Event, Some(Holds)),
         rpc::JOIN_MANY => (Right::Sell, Scope::Event, Some(Holds)),
+        // Each join is shed by the row of `Join`.
+        rpc::JOIN_BATCH => (Right::Sell, Scope::Event, CORE),
         rpc::STATUS => (Right::Sell, Scope::Event, Some(Polls)),
         rpc::STATUS_MANY => (Right::Sell, Scope::Event, Some(Polls)),
         rpc::WATCH_PLACE => (Right::Sell, Scope::Event, Some(Polls)),
@@ -79,8 +81,8 @@ const fn row(method: usize) -> Policy {
         rpc::GET_SEATS => (Right::Sell, Scope::Event, Some(Watching)),
         rpc::GET_INVENTORY => (Right::Sell, Scope::Event, Some(Watching)),
         rpc::WATCH_SEATS => (Right::Sell, Scope::Event, Some(Watching)),
-        // The session checks the event of each call.
-        rpc::SESSION => (Right::Sell, Scope::Listing, CORE),
+        // These streams check the event of each call.
+        rpc::SESSION | rpc::MULTIPLEX => (Right::Sell, Scope::Listing, CORE),
         rpc::GET_TICKETS => (Right::Sell, Scope::Event, CORE),
         rpc::BUY_TICKETS => (Right::Sell, Scope::Event, CORE),
         rpc::REISSUE_TICKET => (Right::Sell, Scope::Event, CORE),

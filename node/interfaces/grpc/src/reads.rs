@@ -43,13 +43,12 @@ pub async fn find_replica(
 ) -> Result<Location, Status> {
     let router = port.router();
     let is_peer = matches!(port, Port::Peers(_));
-    let event = router.event(sale);
-    // `bound` is the organiser to which the caller is restricted. The default is unrestricted.
-    let is_visible = match &event {
-        Some(event) => reader.bound.can_access(&event.organiser),
-        // A replica may know of a sale before this node's map does.
-        None => reader.bound == OrganiserScope::default() && router.replica(sale).is_some(),
-    };
+    // `bound` is the organiser to which the caller is restricted. The default is unrestricted. A replica may know of a
+    // sale before this node's map does, and is cheaper to look up.
+    let is_visible = reader.bound == OrganiserScope::default() && router.replica(sale).is_some()
+        || router
+            .event(sale)
+            .is_some_and(|event| reader.bound.can_access(&event.organiser));
     if !is_visible {
         return Err(status::failed(FailureReason::UnknownEvent, 0));
     }

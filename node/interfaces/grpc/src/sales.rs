@@ -69,7 +69,11 @@ impl Sales {
             return Ok(Vec::new());
         }
         let layout = reads::await_local(deadline, replica.layout()).await?;
-        let names = self.names.of(&layout, seats);
+        self.names_in(&layout, seats)
+    }
+
+    fn names_in(&self, layout: &bytes::Bytes, seats: &SeatRuns) -> Result<Vec<NamedSeats>, Status> {
+        let names = self.names.of_shared(layout, seats);
         names.map_err(|error| {
             status::internal(&format!("cannot read the event's seat map: {error}"))
         })
@@ -359,14 +363,23 @@ impl SalesService for Sales {
             (hold, details)
         });
         let is_caller = |partner: PartnerId| partner == reader.partner;
-        match reads::await_local(deadline, linearizable(&replica, read)).await? {
+        let layout = async {
+            if name_seats {
+                replica.layout().await.map(Some)
+            } else {
+                Ok(None)
+            }
+        };
+        // Both reads are queued together, so the actor wakes up once.
+        let read = futures::future::try_join(read, layout);
+        let (found, layout) = reads::await_local(deadline, linearizable(&replica, read)).await?;
+        match found {
             (HoldLookup::Held(hold), Some(details)) if is_caller(hold.partner) => {
-                let seats = self
-                    .seat_names(name_seats, &replica, &hold.seats, deadline)
-                    .await?;
-                let places = self
-                    .seat_names(name_seats, &replica, &details.end_seats, deadline)
-                    .await?;
+                let Some(layout) = layout else {
+                    return Ok(Response::new(details.response));
+                };
+                let seats = self.names_in(&layout, &hold.seats)?;
+                let places = self.names_in(&layout, &details.end_seats)?;
                 Ok(Response::new(details.with_labels(seats, &places)))
             }
             (HoldLookup::Ordered(order), _) if is_caller(order.partner) => {

@@ -18,6 +18,7 @@ use proto::channel::v1::admission_service_server::AdmissionServiceServer;
 use proto::channel::v1::after_sale_service_server::AfterSaleServiceServer;
 use proto::channel::v1::basket_service_server::BasketServiceServer;
 use proto::channel::v1::catalogue_service_server::CatalogueServiceServer;
+use proto::channel::v1::multiplex_service_server::MultiplexServiceServer;
 use proto::channel::v1::payments_service_server::PaymentsServiceServer;
 use proto::channel::v1::prices_service_server::PricesServiceServer;
 use proto::channel::v1::sales_service_server::{SalesService as _, SalesServiceServer};
@@ -42,6 +43,7 @@ use crate::error_details::ErrorDetailsLayer;
 use crate::guard::Guard;
 use crate::meter::Meter;
 use crate::metrics::Method;
+use crate::multiplex::Multiplex;
 use crate::payments::Payments;
 use crate::prices::Prices;
 use crate::sales::Sales;
@@ -128,23 +130,14 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
         .add_service(waiting_room.max_decoding_message_size(bytes_max))
         .add_service(sessions.max_decoding_message_size(bytes_max));
     let sales = Arc::new(Sales::new(port));
-    let mut others = services.routes().prepare();
-    let mut connect_routes = others.clone();
+    let others = services.routes();
+    let mut connect_routes = others.clone().prepare();
     let connect_sales = Arc::clone(&sales);
     let connect_routes = tower::service_fn(move |request: hyper::Request<Body>| {
         if request.uri().path().starts_with(SALES_PATH) {
             serve_with_tonic(Arc::clone(&connect_sales), request, bytes_max)
         } else {
             Box::pin(connect_routes.call(request))
-        }
-    });
-    // Holds and confirmations are the most frequent calls, so they bypass the router.
-    let routes = tower::service_fn(move |request: hyper::Request<Incoming>| {
-        let path = request.uri().path();
-        if path.starts_with(SALES_PATH) {
-            serve_sales(Arc::clone(&sales), request, bytes_max)
-        } else {
-            Box::pin(others.call(request))
         }
     });
     let layers = ServiceBuilder::new()
@@ -160,12 +153,27 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
             shedder: partners.shedder(),
         })
         .layer(ErrorDetailsLayer { bytes_max });
-    let service = layers.service(routes);
     let connect = Connect {
         services: BoxCloneSyncService::new(layers.service(connect_routes)),
         bytes_max,
         keyless_bytes_max: KEYLESS_BYTES_MAX,
     };
+    let multiplex = MultiplexServiceServer::new(Multiplex {
+        partners: partners.clone(),
+        services: connect.services.clone(),
+    })
+    .max_decoding_message_size(bytes_max + proto::multiplex::MESSAGE_BYTES);
+    let mut others = others.add_service(multiplex).prepare();
+    // Holds and confirmations are the most frequent calls, so they bypass the router.
+    let routes = tower::service_fn(move |request: hyper::Request<Incoming>| {
+        let path = request.uri().path();
+        if path.starts_with(SALES_PATH) {
+            serve_sales(Arc::clone(&sales), request, bytes_max)
+        } else {
+            Box::pin(others.call(request))
+        }
+    });
+    let service = layers.service(routes);
     let drained = async {
         listener::shutdown(&partners).await;
         tokio::time::sleep(config.drain).await;

@@ -5,7 +5,6 @@ mod passes;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use actors::SaleHandle;
 use domain::after_sale::TicketRecord;
 use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId, SeatRef};
 use domain::outcome::{SeatRun, SeatRuns};
@@ -34,6 +33,9 @@ use crate::output::RENDER_MAX;
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Sales, linearizable, parse_id};
 use crate::{CallCategory, Port, buying, references, status, unary};
+
+/// For so few signatures, waking another thread costs about as much as it would take over.
+const SIGNED_IN_PLACE_MAX: usize = 6;
 
 /// An order's tickets, copied out of the sale so that their codes can be computed on another thread.
 struct OrderTickets {
@@ -143,7 +145,8 @@ impl Tickets {
         let (cluster, partner) = (self.port.router().cluster(), reader.partner);
         let is_own_shop = onsale_engine::shops::is_own_shop(cluster, partner);
         let read = replica.read(move |sale| OrderTickets::read(sale, id, (partner, is_own_shop)));
-        let order = reads::await_local(deadline, linearizable(&replica, read)).await?;
+        let read = futures::future::try_join(read, replica.layout());
+        let (order, layout) = reads::await_local(deadline, linearizable(&replica, read)).await?;
         let order = order.map_err(|reason| status::rejected(reason, 0))?;
         let mut drafts = order.tickets;
         // `places` selects tickets by their one-based position in the order.
@@ -169,7 +172,7 @@ impl Tickets {
             let person = decryptor.decrypt(Some(envelope));
             holders.insert(*number, person.map_err(|it| status::rejected(it, 0))?.name);
         }
-        self.add_seat_names(&replica, &mut drafts, deadline).await?;
+        self.add_seat_names(&layout, &mut drafts)?;
         let key = EventKey::new(message.event_id, order.secret);
         let render = (!order.is_rotating_only).then_some(message.draw);
         let priced = order.priced;
@@ -177,7 +180,11 @@ impl Tickets {
             let holder = holders.remove(&draft.ticket.number).unwrap_or_default();
             ticket_message(draft, holder, priced.as_ref(), &key, render)
         };
-        let tickets = run_blocking(move || Ok(drafts.into_iter().map(complete).collect())).await?;
+        let tickets = if message.draw || drafts.len() > SIGNED_IN_PLACE_MAX {
+            run_blocking(move || Ok(drafts.into_iter().map(complete).collect())).await?
+        } else {
+            drafts.into_iter().map(complete).collect()
+        };
         Ok(GetTicketsResponse { tickets })
     }
 
@@ -195,13 +202,7 @@ impl Tickets {
         response
     }
 
-    async fn add_seat_names(
-        &self,
-        replica: &SaleHandle,
-        drafts: &mut [Draft],
-        deadline: Instant,
-    ) -> Result<(), Status> {
-        let layout = reads::await_local(deadline, replica.layout()).await?;
+    fn add_seat_names(&self, layout: &bytes::Bytes, drafts: &mut [Draft]) -> Result<(), Status> {
         for draft in drafts {
             for place in &draft.seats {
                 let run = SeatRun {
@@ -209,7 +210,7 @@ impl Tickets {
                     count: 1,
                     first: place.seat,
                 };
-                let names = self.names.of(&layout, &SeatRuns::One(run));
+                let names = self.names.of_shared(layout, &SeatRuns::One(run));
                 let mut names = names.map_err(|error| {
                     status::internal(&format!("cannot read the event's seat map: {error}"))
                 })?;

@@ -1,6 +1,7 @@
 //! `AdmissionService`: lets visitors join a waiting room, reports their queue positions (`Place`), and issues the
 //! passes with which admitted visitors buy.
 
+mod batch;
 mod captcha;
 mod entry;
 mod overview;
@@ -30,11 +31,12 @@ use onsale_engine::trace::CallSpan;
 use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use proto::channel::v1::admission_service_server::AdmissionService;
 use proto::channel::v1::{
-    ClaimRequest, ClaimResponse, FailureReason, GetRoomRequest, GetRoomResponse, JoinManyRequest,
-    JoinManyResponse, JoinRefused, JoinRequest, JoinResponse, JoinWaitlistRequest,
-    JoinWaitlistResponse, LeaveRequest, LeaveResponse, ListPassKeysRequest, ListPassKeysResponse,
-    PassKey, ProofRequest, ProofResponse, StatusManyRequest, StatusManyResponse, StatusRequest,
-    StatusResponse, VisitorPhase, WatchPlaceRequest, WatchPlaceResponse,
+    ClaimRequest, ClaimResponse, FailureReason, GetRoomRequest, GetRoomResponse, JoinBatchRequest,
+    JoinBatchResponse, JoinManyRequest, JoinManyResponse, JoinRefused, JoinRequest, JoinResponse,
+    JoinWaitlistRequest, JoinWaitlistResponse, LeaveRequest, LeaveResponse, ListPassKeysRequest,
+    ListPassKeysResponse, PassKey, ProofRequest, ProofResponse, StatusManyRequest,
+    StatusManyResponse, StatusRequest, StatusResponse, VisitorPhase, WatchPlaceRequest,
+    WatchPlaceResponse,
 };
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
@@ -265,6 +267,14 @@ impl AdmissionService for Admission {
             }
         }
         Ok(Response::new(response))
+    }
+
+    async fn join_batch(
+        &self,
+        request: Request<JoinBatchRequest>,
+    ) -> Result<Response<JoinBatchResponse>, Status> {
+        let results = batch::join(&self.rooms, request).await?;
+        Ok(Response::new(JoinBatchResponse { results }))
     }
 
     async fn status(

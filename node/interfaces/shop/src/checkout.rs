@@ -55,8 +55,26 @@ async fn show(cx: Context) -> Reply {
     render(&cx, &basket, &FormErrors::default()).await
 }
 
+/// Reads a basket's state. A buyer often comes back from the provider just before its webhook does, and a short wait then
+/// saves them the page that polls. That page's own requests do not wait.
+async fn read_after_return(cx: &Context, basket: &Basket) -> Result<State, Error> {
+    let has_returned = cx.has("returned") && cx.header("sec-fetch-dest") != Some("empty");
+    let is_awaited = |it: &api::Payment| it.state() == api::PaymentState::Awaiting;
+    let mut pauses_ms = [40, 120].into_iter();
+    loop {
+        let state = state::read(cx, basket).await?;
+        let is_open = matches!(&state, State::Held(held) if held.hold.open_payment.as_ref().is_some_and(is_awaited));
+        match pauses_ms.next() {
+            Some(ms) if has_returned && is_open => {
+                tokio::time::sleep(Duration::from_millis(ms)).await
+            }
+            _ => return Ok(state),
+        }
+    }
+}
+
 async fn render(cx: &Context, basket: &Basket, problems: &FormErrors) -> Reply {
-    let state = state::read(cx, basket).await;
+    let state = read_after_return(cx, basket).await;
     // Count this view in the purchase funnel's metrics, unless it follows a POST or shows an open payment.
     match &state {
         _ if cx.is_post() => {}

@@ -19,6 +19,7 @@ pub fn build(config: &Config, metrics: Arc<Metrics>) -> Result<Client, String> {
     Client::builder()
         .channels(config.nodes.clone())
         .api_key(&config.api_key)
+        .multiplexing(true)
         .timeout(RETRY_FOR)
         .attempt_timeout(ATTEMPT_TIMEOUT)
         .retry_if(|error| is_worth_retrying(&error.clone().into()))

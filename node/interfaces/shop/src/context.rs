@@ -38,6 +38,8 @@ pub struct Request {
     pub form_token: String,
     pub form_key: OnceLock<Bytes>,
     pub buyer: OnceLock<[u8; 16]>,
+    /// The waiting-room pass that this request has claimed, with its event.
+    pub pass: OnceLock<(u64, proto::channel::v1::ClaimResponse)>,
     pub new_cookies: Mutex<Vec<String>>,
 }
 

@@ -237,10 +237,12 @@ impl Order {
             order_id,
             with_actions: true,
         };
-        let details = cx.call(request).await?;
+        let tickets = tickets(cx, event_id, presented.id(), Vec::new());
+        let (details, tickets) = futures::future::join(cx.call(request), tickets).await;
+        let details = details?;
         let contact = details.contact.clone().unwrap_or_default();
         let (link, is_owner) = presented.authorise(cx, &contact, details.email_changes)?;
-        let mut tickets = tickets(cx, event_id, link.id(), Vec::new()).await?;
+        let mut tickets = tickets?;
         for gift in tickets.iter_mut().filter(|ticket| ticket.is_given) {
             (gift.code, gift.rotating) = (String::new(), None);
             gift.typed_number.clear();

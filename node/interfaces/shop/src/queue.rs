@@ -102,11 +102,7 @@ pub async fn gate(cx: &Context, event_id: u64) -> Result<Gate, Error> {
     if is_binding && !entry.is_binding {
         return entrance();
     }
-    let request = api::ClaimRequest {
-        event_id,
-        visitor: entry.visitor_key(),
-    };
-    let pass = match cx.call(request).await {
+    let pass = match claim(cx, &entry).await {
         // Binding names belong to one queue number, so they do not count for a pass with another number.
         Ok(pass) if !is_binding || pass.number == entry.number => pass,
         Err(refusal) if refusal.is_unavailable() => return Err(refusal.into()),
@@ -121,4 +117,16 @@ pub async fn gate(cx: &Context, event_id: u64) -> Result<Gate, Error> {
         holders: entry.holders(""),
         is_binding,
     })))
+}
+
+/// Asks the engine once for each request, in which both a picker and its hold need the pass.
+async fn claim(cx: &Context, entry: &Entry) -> Result<api::ClaimResponse, Refusal> {
+    let (event_id, claimed) = (entry.event_id, &cx.request().pass);
+    if let Some((_, pass)) = claimed.get().filter(|it| it.0 == event_id) {
+        return Ok(pass.clone());
+    }
+    let visitor = entry.visitor_key();
+    let pass = cx.call(api::ClaimRequest { event_id, visitor }).await?;
+    claimed.get_or_init(|| (event_id, pass.clone()));
+    Ok(pass)
 }

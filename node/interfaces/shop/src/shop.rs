@@ -11,8 +11,7 @@ use proto::Rpc;
 use proto::channel::v1 as api;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use tokio::sync::{mpsc, watch};
-use tokio_stream::wrappers::ReceiverStream;
+use tokio::sync::watch;
 
 use crate::cache::{Cache, Value};
 use crate::client::{self, decode};
@@ -187,14 +186,6 @@ impl Shop {
     /// Opens a stream of responses, without retries. After a failure, the next call goes to another node.
     pub async fn watch<R: Rpc>(&self, request: R) -> Result<Stream<R::Response>, Refusal> {
         Ok(self.0.client.stream(tokio_stream::once(request)).await?)
-    }
-
-    /// Opens a stream in both directions.
-    pub async fn stream<R: Rpc>(
-        &self,
-        requests: mpsc::Receiver<R>,
-    ) -> Result<Stream<R::Response>, Refusal> {
-        Ok(self.0.client.stream(ReceiverStream::new(requests)).await?)
     }
 
     /// Seals a value into a URL-safe token. Equal arguments give equal tokens.

@@ -19,23 +19,33 @@ pub async fn for_event(cx: &Context, event_id: u64, zone: &str) -> Markup {
     render(cx, event_id, terms.as_deref(), zone).await
 }
 
-pub async fn for_hold(cx: &Context, event_id: u64, hold_id: &[u8], zone: &str) -> Markup {
-    let request = api::GetTermsRequest {
-        event_id,
-        hold_id: Bytes::copy_from_slice(hold_id),
-        ..Default::default()
-    };
-    read(cx, request, zone).await
-}
+/// Terms that are not rendered yet. A page fetches them together with its hold or order.
+pub type Fetched = Result<api::GetTermsResponse, Refusal>;
 
-/// Returns the deadline for a full refund, if the event has moved since the hold was placed.
-pub async fn full_refund_until_ms(cx: &Context, event_id: u64, hold_id: Bytes) -> Option<u64> {
+pub async fn of_hold(cx: &Context, event_id: u64, hold_id: Bytes) -> Fetched {
     let request = api::GetTermsRequest {
         event_id,
         hold_id,
         ..Default::default()
     };
-    cx.call(request).await.ok()?.full_refund_until_ms
+    cx.call(request).await
+}
+
+pub async fn of_order(cx: &Context, event_id: u64, order_id: Bytes) -> Fetched {
+    let request = api::GetTermsRequest {
+        event_id,
+        order_id,
+        ..Default::default()
+    };
+    cx.call(request).await
+}
+
+/// Returns the deadline for a full refund, if the event has moved since the hold was placed.
+pub async fn full_refund_until_ms(cx: &Context, event_id: u64, hold_id: Bytes) -> Option<u64> {
+    of_hold(cx, event_id, hold_id)
+        .await
+        .ok()?
+        .full_refund_until_ms
 }
 
 /// Tells a buyer whose payment is awaited how the event has changed. `until_ms` is from `full_refund_until_ms`.
@@ -71,22 +81,17 @@ pub fn change_notice(cx: &Context, event: &api::Event, until_ms: Option<u64>) ->
 }
 
 pub async fn for_order(cx: &Context, event_id: u64, order_id: &[u8], zone: &str) -> Markup {
-    let request = api::GetTermsRequest {
-        event_id,
-        order_id: Bytes::copy_from_slice(order_id),
-        ..Default::default()
-    };
-    read(cx, request, zone).await
+    let terms = of_order(cx, event_id, Bytes::copy_from_slice(order_id)).await;
+    render(cx, event_id, terms.as_ref(), zone).await
 }
 
 /// Renders a season ticket's terms. It omits the event's refund tiers, which apply only to single tickets.
-pub async fn for_season_order(cx: &Context, event_id: u64, order_id: Bytes, zone: &str) -> Markup {
-    let request = api::GetTermsRequest {
-        event_id,
-        order_id,
-        ..Default::default()
-    };
-    let mut terms = cx.call(request).await;
+pub async fn for_season_order(
+    cx: &Context,
+    event_id: u64,
+    mut terms: Fetched,
+    zone: &str,
+) -> Markup {
     if let Ok(terms) = &mut terms {
         terms.tickets.clear();
     }
@@ -100,16 +105,11 @@ pub async fn for_offer(cx: &Context, event_id: u64, ticket: &str, zone: &str) ->
         offer: ticket.into(),
         ..Default::default()
     };
-    read(cx, request, zone).await
-}
-
-async fn read(cx: &Context, request: api::GetTermsRequest, zone: &str) -> Markup {
-    let event_id = request.event_id;
     let terms = cx.call(request).await;
     render(cx, event_id, terms.as_ref(), zone).await
 }
 
-async fn render(
+pub async fn render(
     cx: &Context,
     event_id: u64,
     terms: Result<&api::GetTermsResponse, &Refusal>,

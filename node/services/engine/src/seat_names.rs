@@ -4,6 +4,7 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use bytes::Bytes;
 use domain::ids::SeatRef;
 use domain::outcome::{SeatRun, SeatRuns};
 use plan::LayoutError;
@@ -21,8 +22,12 @@ const SEATS_MAX: usize = 400_000;
 /// A parsed layout with the hash of its packed bytes, and its timed products.
 type Cached = (u128, Arc<SeatMap>, Arc<[TimedProduct]>);
 
+/// A layout with its parsed form. Keeping the bytes ensures that no other layout gets their address.
+type Latest = (Bytes, Arc<SeatMap>);
+
 #[derive(Clone, Default)]
 pub struct SeatNames {
+    latest: Arc<Mutex<Option<Latest>>>,
     /// Ordered from least to most recently used.
     recent: Arc<Mutex<VecDeque<Cached>>>,
 }
@@ -30,16 +35,24 @@ pub struct SeatNames {
 impl SeatNames {
     /// Returns the names of `seats` in a packed layout.
     pub fn of(&self, layout: &[u8], seats: &SeatRuns) -> Result<Vec<NamedSeats>, LayoutError> {
+        Ok(names_of(&*self.map(layout)?, seats))
+    }
+
+    /// Like `of`, but recognises the previous call's layout by its address. Hashing a stadium costs more than a read.
+    #[doc(hidden)]
+    pub fn of_shared(
+        &self,
+        layout: &Bytes,
+        seats: &SeatRuns,
+    ) -> Result<Vec<NamedSeats>, LayoutError> {
+        let lock = || self.latest.lock().unwrap_or_else(PoisonError::into_inner);
+        let latest = lock().clone();
+        if let Some((_, map)) = latest.filter(|it| std::ptr::eq(&it.0[..], &layout[..])) {
+            return Ok(names_of(&map, seats));
+        }
         let map = self.map(layout)?;
-        let runs = seats.as_slice().iter().map(|run: &SeatRun| SeatRange {
-            section: run.section,
-            first: run.first,
-            count: run.count.into(),
-        });
-        Ok(runs
-            .flat_map(|run| seat_names(&map, run))
-            .map(to_proto)
-            .collect())
+        *lock() = Some((layout.clone(), Arc::clone(&map)));
+        Ok(names_of(&map, seats))
     }
 
     /// Returns the timed products of a result of `map`, usually without visiting its sections.
@@ -85,6 +98,17 @@ impl SeatNames {
         }
         Ok(map)
     }
+}
+
+fn names_of(map: &SeatMap, seats: &SeatRuns) -> Vec<NamedSeats> {
+    let runs = seats.as_slice().iter().map(|run: &SeatRun| SeatRange {
+        section: run.section,
+        first: run.first,
+        count: run.count.into(),
+    });
+    runs.flat_map(|run| seat_names(map, run))
+        .map(to_proto)
+        .collect()
 }
 
 fn seat_count(map: &SeatMap) -> usize {

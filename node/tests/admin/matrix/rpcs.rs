@@ -90,7 +90,7 @@ impl Row for Rpc {
             };
         }
         match label {
-            "list_events" | "search_events" | "list_pass_keys" | "session" => {
+            "list_events" | "search_events" | "list_pass_keys" | "session" | "multiplex" => {
                 rpc_sample(node, label, ())
             }
             "read_feed" | "watch_feed" | "get_statement" => rpc_sample(node, label, ()),
@@ -105,6 +105,13 @@ impl Row for Rpc {
                 for_event!(JoinWaitlistRequest, contact: Some(contact))
             }
             "join_many" => for_event!(JoinManyRequest, visitors: vec![id()]),
+            "join_batch" => {
+                let join = pb::JoinRequest {
+                    visitor: id(),
+                    ..Default::default()
+                };
+                for_event!(JoinBatchRequest, joins: vec![join])
+            }
             "status" => for_event!(StatusRequest, visitor: VISITOR),
             "status_many" => for_event!(StatusManyRequest, visitors: vec![VISITOR]),
             "watch_place" => for_event!(WatchPlaceRequest, visitor: VISITOR),

@@ -26,6 +26,7 @@ pub struct Builder {
     timeout: Duration,
     attempt_timeout: Duration,
     is_batching: bool,
+    is_multiplexing: bool,
     is_round_robin: bool,
     retry_if: fn(&Error) -> bool,
     on_attempt: Option<Observer>,
@@ -53,6 +54,7 @@ impl Client {
             timeout: Duration::from_secs(30),
             attempt_timeout: Duration::from_secs(2),
             is_batching: true,
+            is_multiplexing: false,
             is_round_robin: true,
             retry_if: |_| true,
             on_attempt: None,
@@ -113,6 +115,13 @@ impl Builder {
     /// With `false`, makes only unary calls, for example behind a proxy that buffers streams.
     pub fn batching(mut self, is_batching: bool) -> Builder {
         self.is_batching = is_batching;
+        self
+    }
+
+    /// With `true`, the frequent rpcs of [`Client::call`] share one stream to each node, and go to their event's leader.
+    /// This suits a shop with many concurrent buyers. Results, errors and retries stay the same.
+    pub fn multiplexing(mut self, is_multiplexing: bool) -> Builder {
+        self.is_multiplexing = is_multiplexing;
         self
     }
 
@@ -192,6 +201,7 @@ impl Builder {
             keys,
             attempt_timeout: self.attempt_timeout,
             is_batching: self.is_batching,
+            is_multiplexing: self.is_multiplexing,
             is_round_robin: self.is_round_robin,
             retry_if: self.retry_if,
             retries: 0.into(),

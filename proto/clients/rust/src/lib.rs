@@ -7,7 +7,7 @@
 
 // builder ─► client ─► retry ─► nodes ─► session ─► transport      one attempt goes from left to right
 //   │        sales      keys              packed
-//  dial      feed       error
+//  dial      feed       error   leaders   multiplex
 
 #![forbid(unsafe_code)]
 
@@ -17,6 +17,8 @@ mod dial;
 mod error;
 mod feed;
 mod keys;
+mod leaders;
+mod multiplex;
 mod nodes;
 mod packed;
 mod retry;

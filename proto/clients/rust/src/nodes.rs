@@ -13,6 +13,8 @@ use tokio::time::{Instant, sleep};
 
 use crate::api::ProbeSalesRequest;
 use crate::error::Failure;
+use crate::leaders::Leaders;
+use crate::multiplex::Multiplexer;
 use crate::session::Session;
 use crate::transport::{Attempt, Transport, within};
 
@@ -26,6 +28,7 @@ const DOWN: u64 = 2 << 62;
 
 pub struct Nodes {
     pub all: Vec<Node>,
+    pub leaders: Leaders,
     /// The node that gets the sticky calls.
     current: AtomicUsize,
     turn: AtomicUsize,
@@ -36,6 +39,7 @@ pub struct Nodes {
 pub struct Node {
     pub transport: Transport,
     pub session: Arc<Session>,
+    pub multiplexer: Multiplexer,
     rank: AtomicU64,
     /// Wakes the node's probing task.
     failed: Arc<Notify>,
@@ -54,12 +58,14 @@ impl Nodes {
         let node = |transport: Transport| Node {
             session: Arc::new(Session::new(transport.clone())),
             transport,
+            multiplexer: Multiplexer::default(),
             rank: HEALTHY.into(),
             failed: Arc::default(),
             synchronising: Mutex::default(),
         };
         let nodes = Arc::new(Nodes {
             all: transports.into_iter().map(node).collect(),
+            leaders: Leaders::default(),
             current: 0.into(),
             turn: 0.into(),
             failures: 0.into(),
@@ -94,6 +100,11 @@ impl Nodes {
             self.current.store(best.index, Relaxed);
         }
         best
+    }
+
+    /// Returns an event's leader, if it is known and healthy.
+    pub fn leader(&self, event_id: u64) -> Option<Choice> {
+        Some(self.choice(self.leaders.get(event_id)?)).filter(|it| it.rank == HEALTHY)
     }
 
     pub fn has_healthy(&self) -> bool {

@@ -66,6 +66,7 @@ pub struct Retrier {
     pub keys: Arc<Keys>,
     pub attempt_timeout: Duration,
     pub is_batching: bool,
+    pub is_multiplexing: bool,
     pub is_round_robin: bool,
     pub retry_if: fn(&Error) -> bool,
     pub retries: AtomicU64,
@@ -77,6 +78,8 @@ struct Call {
     method: usize,
     deadline: Instant,
     is_batched: bool,
+    /// The event, if the next attempt goes to its leader on the shared stream. Only the first one does.
+    multiplexed_for: Option<u64>,
     /// The number of keys that the client has generated for it.
     new_keys: u32,
     /// Whether any attempt so far may have taken effect.
@@ -93,6 +96,7 @@ impl Call {
             method,
             deadline,
             is_batched: false,
+            multiplexed_for: None,
             new_keys: 0,
             is_uncertain: false,
             timeouts: 0,
@@ -112,6 +116,9 @@ impl Retrier {
         let mut now = Instant::now();
         let mut call = Call::new(method, now + timeout);
         call.is_batched = self.is_batching && request.batchable().is_some();
+        if self.is_multiplexing && !call.is_batched && proto::multiplex::carries(method) {
+            call.multiplexed_for = Some(proto::multiplex::event_id(&request.encoded()));
+        }
         loop {
             let (choice, until) = self.plan(&mut call, now);
             let failure = match self.attempt(&mut call, request, choice, now, until).await {
@@ -173,7 +180,9 @@ impl Retrier {
         let rounds = (call.timeouts / self.nodes.all.len()).min(4);
         let limit = least.max(self.attempt_timeout * (1u32 << rounds));
         call.late_at = now + limit * 3 / 4;
-        let choice = self.nodes.choose(call.is_batched || !self.is_round_robin);
+        let leader = call.multiplexed_for.and_then(|id| self.nodes.leader(id));
+        let is_sticky = call.is_batched || !self.is_round_robin;
+        let choice = leader.unwrap_or_else(|| self.nodes.choose(is_sticky));
         (choice, call.deadline.min(now + limit))
     }
 
@@ -202,6 +211,12 @@ impl Retrier {
             }
         }
         let (method, message) = (call.method, request.encoded());
+        if let Some(event_id) = call.multiplexed_for.take() {
+            let (leaders, multiplexer) = (&self.nodes.leaders, &node.multiplexer);
+            let learn = |is_leader| leaders.observe(event_id, choice.index, is_leader);
+            let attempt = multiplexer.call(&node.transport, method, message, until, learn);
+            return Box::pin(attempt).await.map(Reply::Unary);
+        }
         if proto::ALL_PARTNER_METHODS[method].is_stream {
             let opening =
                 node.transport

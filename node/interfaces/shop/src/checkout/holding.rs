@@ -3,7 +3,7 @@
 //! A browser has one hold for an event. Choosing again, after going back or in another tab, changes that hold. A hold for
 //! another event joins the basket if they can be paid together.
 
-use super::basket::{Basket, BasketId};
+use super::basket::{Basket, BasketId, Ticket};
 use super::cookie;
 use super::details::Holder;
 use super::limits::{self, UnpaidHolds};
@@ -12,6 +12,7 @@ use super::state::{self, is_hold_gone};
 use crate::buyer_key;
 use crate::metrics::{Outcome, Step};
 use crate::offer;
+use crate::plan::plan;
 use crate::prelude::*;
 use crate::queue::{Gate, gate};
 
@@ -61,7 +62,11 @@ pub async fn place(cx: &Context, mut selection: Selection) -> Result<String, Err
         };
         match create(cx, selection, basket).await? {
             Placed::Elsewhere(path) => Ok(path),
-            Placed::Held(basket, note) => Ok(finish(cx, *basket).await? + note),
+            Placed::Held(basket, note) => {
+                // A new basket has tickets only if the hold's response has listed them.
+                let is_current = !basket.tickets.is_empty();
+                Ok(save(cx, *basket, is_current).await? + note)
+            }
         }
     };
     let placed = limits::limit_code_attempts(cx, codes, Box::pin(placed)).await;
@@ -342,7 +347,7 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
         };
         cx.call(request).await.map(drop)
     } else {
-        cx.call(request).await.map(drop)
+        place_hold(cx, &sale, request, &mut basket).await
     };
     drop(unpaid);
     if placed.is_ok() {
@@ -365,6 +370,57 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
         // If the hold has already ended, the basket's page explains that.
         _ => Ok(Placed::Held(Box::new(basket), note)),
     }
+}
+
+/// Places a hold. If the response says all that a new basket records, it fills that in, which saves reading the hold.
+async fn place_hold(
+    cx: &Context,
+    sale: &offer::Sale,
+    request: api::PlaceHoldRequest,
+    basket: &mut Basket,
+) -> Result<(), Refusal> {
+    let is_plain = basket.tickets.is_empty() && request.codes.is_empty() && request.trip.is_none();
+    let standing = Vec::from_iter(request.lines.iter().filter_map(|it| match &it.line {
+        Some(api::hold_line::Line::GeneralAdmission(line)) => Some(line.section),
+        _ => None,
+    }));
+    let held = cx.call(request).await?;
+    let prices = held.price.unwrap_or_default().tickets;
+    // A pass or a table has more seats than tickets.
+    if !is_plain
+        || held
+            .seats
+            .iter()
+            .map(|run| run.count as usize)
+            .sum::<usize>()
+            != prices.len()
+    {
+        return Ok(());
+    }
+    let plan = if sale.offer.has_seats {
+        plan(cx, basket.id.event_id).await.ok()
+    } else {
+        None
+    };
+    let places = held
+        .seats
+        .iter()
+        .flat_map(|run| (run.first..run.first + run.count).map(|seat| (run.section, seat)));
+    let tickets = places.zip(prices).map(|((section, seat), price)| {
+        let seat = if standing.contains(&section) {
+            None
+        } else {
+            plan.as_ref()?.seat(api::SeatRef { section, seat })?;
+            Some(seat)
+        };
+        Some(Ticket {
+            section,
+            seat,
+            ticket_type: price.ticket_type,
+        })
+    });
+    basket.tickets = tickets.collect::<Option<_>>().unwrap_or_default();
+    Ok(())
 }
 
 /// Returns whether a hold's payment has started. During a basket's payment, only its first hold says so.
@@ -478,7 +534,11 @@ async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
 }
 
 /// Updates the basket from its holds, joins it with the browser's others, and returns the checkout's path.
-pub async fn finish(cx: &Context, mut basket: Basket) -> Result<String, Error> {
+pub async fn finish(cx: &Context, basket: Basket) -> Result<String, Error> {
+    save(cx, basket, false).await
+}
+
+async fn save(cx: &Context, mut basket: Basket, is_current: bool) -> Result<String, Error> {
     super::referral::attach(cx, &basket).await;
     let parts = cookie::with(cx, &basket);
     if parts.len() > 1 {
@@ -486,10 +546,12 @@ pub async fn finish(cx: &Context, mut basket: Basket) -> Result<String, Error> {
         overview.save(cx);
         return Ok(cx.url(overview.basket_with(&basket.id).unwrap_or(basket).path(cx)));
     }
-    match basket.id.read(cx, basket.id.event_id).await {
-        Ok(hold) => basket.update_from(&hold),
-        Err(refusal) if is_hold_gone(&refusal) => {}
-        Err(refusal) => return Err(refusal.into()),
+    if !is_current {
+        match basket.id.read(cx, basket.id.event_id).await {
+            Ok(hold) => basket.update_from(&hold),
+            Err(refusal) if is_hold_gone(&refusal) => {}
+            Err(refusal) => return Err(refusal.into()),
+        }
     }
     cookie::write(cx, basket.split());
     Ok(cx.url(basket.path(cx)))

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use futures::future::join_all;
+use futures::future::{OptionFuture, join, join_all};
 
 use super::basket::{Basket, BasketId};
 use super::details::Holder;
@@ -11,7 +11,7 @@ use super::methods::BANK_TRANSFER;
 use crate::offer::{self, Sale};
 use crate::plan::{Plan, plan};
 use crate::prelude::*;
-use crate::{queue, timetable, voucher};
+use crate::{queue, terms, timetable, voucher};
 
 pub enum State {
     /// The seats are reserved.
@@ -52,6 +52,8 @@ pub struct HeldBasket {
     pub plan: Option<Arc<Plan>>,
     /// Read only for a basket with promo codes, which can unlock ticket types.
     pub price_list: Option<Arc<api::GetPriceListResponse>>,
+    /// The hold's terms, if they were fetched together with it.
+    pub terms: Option<terms::Fetched>,
     /// The holds of `Basket::others`.
     pub others: Vec<HeldBasket>,
 }
@@ -168,6 +170,7 @@ impl HeldBasket {
             sale,
             trip,
             plan,
+            terms: None,
             others: Vec::new(),
         })
     }
@@ -355,7 +358,20 @@ pub fn is_hold_gone(refusal: &Refusal) -> bool {
 
 pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
     let id = &basket.id;
-    let ending = match HeldBasket::read(cx, basket).await {
+    // The form shows the terms, and paying compares them.
+    let needs_terms = if cx.is_post() {
+        cx.value("do") == "pay"
+    } else {
+        !cx.has("returned")
+    };
+    let terms =
+        (needs_terms && !id.is_season()).then(|| terms::of_hold(cx, id.event_id, id.hold_id()));
+    let (held, terms) = join(
+        Box::pin(HeldBasket::read(cx, basket)),
+        OptionFuture::from(terms),
+    )
+    .await;
+    let ending = match held.map(|held| HeldBasket { terms, ..held }) {
         Ok(held) if id.is_season() && held.hold.open_payment.is_none() => {
             // A paid season ticket keeps its holds until every event has confirmed, so the payment's state comes first.
             return Ok(payment_state(cx, basket)

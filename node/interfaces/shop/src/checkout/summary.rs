@@ -112,8 +112,11 @@ async fn part_conditions(cx: &Context, basket: &Basket, held: &HeldBasket) -> (M
         html! { p { (cx.t("checkout.season_terms")) " " (cx.t("after.return.season_hint")) } }
     } else if held.sale.offer.sells_gift_cards {
         html! { p { (cx.t("gift_card.terms")) } }
+    } else if let Some(fetched) = &held.terms {
+        terms::render(cx, event.event_id, fetched.as_ref(), &event.time_zone).await
     } else {
-        terms::for_hold(cx, event.event_id, &basket.id.hold, &event.time_zone).await
+        let fetched = terms::of_hold(cx, event.event_id, basket.id.hold_id()).await;
+        terms::render(cx, event.event_id, fetched.as_ref(), &event.time_zone).await
     };
     let shown = fingerprint(&(&terms.0, event.starts_at_ms, &event.venue));
     (terms, shown)

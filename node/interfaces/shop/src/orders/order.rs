@@ -1,6 +1,6 @@
 //! `/o/TOKEN`: an order with its tickets, its amounts, and the actions available to its buyer.
 
-use futures::future::{join_all, join3};
+use futures::future::{join, join_all, join3};
 
 use super::{confirmation, event, invoice, no_tickets_texts, recent, ticket_card};
 use crate::order_link::{Order, OrderLink, ticket_position, ticket_title};
@@ -19,7 +19,9 @@ struct View<'a> {
 pub async fn page(cx: Context) -> Reply {
     let link = OrderLink::read(&cx, cx.param("token"))?;
     let event = event(&cx, link.event_id).await;
-    let order = match Order::open(&cx).await {
+    let fetched = terms::of_order(&cx, link.event_id, link.id());
+    let (order, fetched) = join(Box::pin(Order::open(&cx)), fetched).await;
+    let order = match order {
         Err(Error::Refused(refusal)) if refusal.is("UNKNOWN_ORDER") => {
             return unpaid(&cx, link, &event).await;
         }
@@ -33,8 +35,8 @@ pub async fn page(cx: Context) -> Reply {
                 html! { p { (cx.t("gift_card.terms")) } }
             }
             // 0 means that the order is not part of a season ticket.
-            0 => terms::for_order(&cx, link.event_id, &link.order_id, &event.time_zone).await,
-            _ => terms::for_season_order(&cx, link.event_id, link.id(), &event.time_zone).await,
+            0 => terms::render(&cx, link.event_id, fetched.as_ref(), &event.time_zone).await,
+            _ => terms::for_season_order(&cx, link.event_id, fetched, &event.time_zone).await,
         }
     };
     let profile = cx.profile(link.event_id, cx.language());

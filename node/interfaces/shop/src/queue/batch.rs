@@ -1,14 +1,12 @@
 //! Batches the joins and status reads of many waiting-room visitors into few calls. Each queue has at most one call in
 //! flight.
 //!
-//! An `api::Place` is a visitor's status and position. A *session* is a gRPC stream that carries many calls at once.
+//! An `api::Place` is a visitor's status and position.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 
-use proto::channel::v1::session_call::Call;
-use proto::channel::v1::session_result::Result as Outcome;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
 use crate::prelude::*;
@@ -17,7 +15,7 @@ const BATCH_MAX: usize = 1_000;
 const WAITING_MAX: usize = 10_000;
 /// The pause between two calls for visitors who poll.
 const POLL_PAUSE: Duration = Duration::from_millis(50);
-const SESSION_TIMEOUT: Duration = Duration::from_secs(5);
+const BATCH_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A request `Q`, and the channel for its response `A`.
 type Job<Q, A> = (Q, oneshot::Sender<Result<A, Refusal>>);
@@ -98,8 +96,8 @@ async fn read(shop: &Shop, key: Key, visitor: Bytes) -> Result<api::Place, Refus
 pub async fn join(shop: &Shop, request: &api::JoinRequest) -> Result<api::Place, Refusal> {
     let key = (request.event_id, Duration::ZERO);
     let (reply, response) = oneshot::channel();
-    let queues = shop.state::<Queues<api::JoinRequest, ()>>();
-    // Some joins cannot be batched: a session supports neither holders' names nor `rejoin`, and verifying a CAPTCHA
+    let queues = shop.state::<Queues<api::JoinRequest, api::Place>>();
+    // Some joins cannot be batched: `JoinBatch` takes neither holders' names nor `rejoin`, and verifying a CAPTCHA
     // would delay the whole batch. Dropping `reply` selects the unary call below.
     if request.rejoin || !request.holders.is_empty() || !request.captcha_token.is_empty() {
         drop(reply);
@@ -107,81 +105,41 @@ pub async fn join(shop: &Shop, request: &api::JoinRequest) -> Result<api::Place,
         let client = shop.clone();
         shop.spawn(async move {
             while let Some(jobs) = queues.take(key) {
-                _ = timeout(SESSION_TIMEOUT, join_in_session(&client, jobs)).await;
+                _ = timeout(BATCH_TIMEOUT, join_all(&client, key.0, jobs)).await;
             }
         });
     }
-    match response.await {
-        Ok(outcome) => outcome?,
-        // The join was not batched, or its batch failed. A unary call retries and fails over.
-        Err(_) => _ = shop.call(request.clone()).await?,
+    if let Ok(outcome) = response.await {
+        return outcome;
     }
+    // The join was not batched, its batch failed, or the node is of release 0.3.
+    shop.call(request.clone()).await?;
     read(shop, key, request.visitor.clone()).await
 }
 
 /// Replies to the joins that the engine decides, and drops the others.
-async fn join_in_session(shop: &Shop, jobs: Vec<Job<api::JoinRequest, ()>>) -> Option<()> {
-    let (mut calls, mut replies) = (Vec::new(), HashMap::new());
-    for (call_id, (join, reply)) in (0_u32..).zip(jobs) {
-        calls.push(api::SessionCall {
-            call_id,
-            call: Some(Call::Join(join)),
+async fn join_all(shop: &Shop, event_id: u64, jobs: Vec<Job<api::JoinRequest, api::Place>>) {
+    let (joins, replies): (Vec<_>, Vec<_>) = jobs.into_iter().unzip();
+    let response = shop.call(api::JoinBatchRequest { event_id, joins }).await;
+    for (reply, result) in replies
+        .into_iter()
+        .zip(response.unwrap_or_default().results)
+    {
+        let refusal = Refusal {
+            reason: result.reason,
+            message: result.message,
+            metadata: result.metadata,
+            ..Refusal::default()
+        };
+        _ = reply.send(match result.place {
+            Some(place) => Ok(place),
+            // Repeating these would only add to the load.
+            None if refusal.is("BUSY") || refusal.is("RATE_LIMITED") => Err(Refusal::new("BUSY")),
+            // Only the error of a unary call names the invalid fields.
+            None if refusal.is_unavailable() || refusal.is("BAD_REQUEST") => continue,
+            None => Err(refusal),
         });
-        replies.insert(call_id, reply);
     }
-    let (sender, requests) = mpsc::channel(1);
-    sender
-        .try_send(api::SessionRequest {
-            calls,
-            ..Default::default()
-        })
-        .ok()?;
-    drop(sender);
-    let mut responses = shop.stream(requests).await.ok()?;
-    while let Some(response) = responses.next().await.ok()? {
-        for result in response.results {
-            let reply = replies.remove(&result.call_id);
-            if let Some((reply, outcome)) = reply.zip(result.result.and_then(decision)) {
-                _ = reply.send(outcome);
-            }
-        }
-    }
-    Some(())
-}
-
-/// Converts a session's result to that of a unary join. Returns `None` if the join should be retried as a unary call.
-fn decision(outcome: Outcome) -> Option<Result<(), Refusal>> {
-    let (reason, metadata): (&str, HashMap<String, String>) = match outcome {
-        Outcome::Done(_) => return Some(Ok(())),
-        Outcome::Rejected(rejected) => (
-            rejected
-                .reason()
-                .as_str_name()
-                .trim_start_matches("REJECTION_REASON_"),
-            rejected.metadata,
-        ),
-        Outcome::Challenge(challenge) => {
-            let fields = [
-                ("challenge", challenge.challenge),
-                ("hardness", challenge.hardness.to_string()),
-                ("captcha", challenge.captcha),
-                ("site_key", challenge.site_key),
-                ("action", challenge.action),
-            ];
-            (
-                "CHALLENGE_REQUIRED",
-                fields.map(|(name, value)| (name.to_owned(), value)).into(),
-            )
-        }
-        Outcome::Failed(failed) if failed.reason() == api::FailureReason::Busy => {
-            ("BUSY", HashMap::new())
-        }
-        _ => return None,
-    };
-    Some(Err(Refusal {
-        metadata,
-        ..Refusal::new(reason)
-    }))
 }
 
 #[cfg(test)]
