@@ -43,6 +43,23 @@ const timeVerdict = (page, code) =>
     code,
   );
 
+/** Times a search from the last key until the next frame after its results. */
+const timeSearch = (page, query) =>
+  page.evaluate(
+    (query) =>
+      new Promise((resolve) => {
+        const [field, matches] = ["text", "matches"].map((id) => document.getElementById(id));
+        const start = performance.now();
+        new MutationObserver((_, observer) => {
+          observer.disconnect();
+          requestAnimationFrame(() => setTimeout(() => resolve([performance.now() - start, matches.textContent])));
+        }).observe(matches, { childList: true });
+        field.value = query;
+        field.dispatchEvent(new Event("input"));
+      }),
+    query,
+  );
+
 test(`a door phone with ${TICKETS} tickets`, async (t) => {
   const [id, codes] = [await stadium(rig.node), []];
   const rows = each(
@@ -102,9 +119,9 @@ test(`a door phone with ${TICKETS} tickets`, async (t) => {
     ["first search", "xampl", "Ada"],
     ["next search", "mueller77", "Zoë"],
   ]) {
-    await timed(what, () =>
-      page.fill("#text", query).then(() => page.locator("#matches li", { hasText: name }).first().waitFor()),
-    );
+    const [ms, shown] = await timeSearch(page, query);
+    console.log(`${what}: ${Math.round(ms)} ms`);
+    assert.match(shown, new RegExp(name));
   }
   await timed(`upload of ${SCANNED} scans`, () => online(page));
   assert.equal((await rig.node.call("GET", `/v1/events/${id}/gate`)).entered, SCANNED);

@@ -4,6 +4,7 @@
 //! call this module. Hashes of [`fold`] and of the keys in [`person`] are stored, so changing them needs a migration.
 
 mod display;
+mod letters;
 mod names;
 pub mod person;
 
@@ -52,11 +53,16 @@ impl Search {
 
     /// Returns whether each word occurs in one of the texts.
     pub fn matches<'a>(&self, texts: impl IntoIterator<Item = &'a str>) -> bool {
+        self.occurs_in(&mut texts.into_iter())
+    }
+
+    /// Is not generic, so that it is fully optimised whichever crate calls it.
+    fn occurs_in(&self, texts: &mut dyn Iterator<Item = &str>) -> bool {
         if self.is_empty() {
             return true;
         }
         // Spaces stay, so that a word is not found across two others.
-        let mut haystacks: Vec<String> = texts.into_iter().flat_map(variants).collect();
+        let mut haystacks: Vec<String> = texts.flat_map(variants).collect();
         for text in &mut haystacks {
             text.retain(|letter| letter.is_whitespace() || !is_separator(letter));
         }
@@ -100,6 +106,10 @@ fn fold_letters(text: &str, transliterates: bool) -> String {
     if text.is_ascii() {
         return text.to_ascii_lowercase();
     }
+    letters::fold(text, transliterates).unwrap_or_else(|| fold_in_context(text, transliterates))
+}
+
+fn fold_in_context(text: &str, transliterates: bool) -> String {
     let decomposed: String = text.chars().filter_map(plain_punctuation).nfkd().collect();
     let mut folded = String::with_capacity(text.len());
     for letter in UniCase::unicode(decomposed).to_folded_case().nfkd() {

@@ -12,6 +12,16 @@ pub fn same(a: &str, b: &str) -> bool {
 
 /// Returns whether `b` consists of the words of `a` in some order.
 fn has_same_words(a: &str, b: &str) -> bool {
+    // This rules out most names without allocating.
+    let checksum = |name: &str| {
+        name.bytes()
+            .filter(u8::is_ascii_alphanumeric)
+            .map(u64::from)
+            .sum::<u64>()
+    };
+    if checksum(a) != checksum(b) {
+        return false;
+    }
     let [a, b] = [a, b].map(|name| name.replace('\'', ""));
     let [mut words, mut others] = [&a, &b].map(|name| Vec::from_iter(split(name)));
     let whole = others.concat();

@@ -32,8 +32,8 @@ export const list = {
 export const orders = [];
 /** @type {Map<string, number>} The order that each imported barcode, and each wristband or card, last belonged to. */
 const orderByIdentifier = new Map();
-/** @type {WeakMap<Ticket, string[]>} */
-const searchable = new WeakMap();
+/** @type {Map<number, {names: string[], tickets: Ticket[]}>} The folded names of each record, and the ticket of each. */
+const searchable = new Map();
 /** False after a failed write: later changes must not be stored on top of the gap. */
 let isStored = true;
 
@@ -48,16 +48,50 @@ function indexOrder(order) {
   }
 }
 
+/** @param {Order} order */
+const recordOf = ({ number }) => number - (number % ORDERS_PER_RECORD);
+
+/**
+ * Prepares a record for searches. Folding its names as one text is several times faster than one by one.
+ * @param {number} first
+ */
+function indexNames(first) {
+  const [typed, tickets] = [/** @type {string[]} */ ([]), /** @type {Ticket[]} */ ([])];
+  for (const order of orders.slice(first, first + ORDERS_PER_RECORD)) {
+    for (const ticket of order?.tickets ?? []) {
+      for (const name of [ticket.holder, ticket.buyer]) {
+        if (!name) continue;
+        typed.push(name.replaceAll("\n", " "));
+        tickets.push(ticket);
+      }
+    }
+  }
+  const [plain, passport] = spellings(` ${typed.join(" \n ")} `).map((text) => text.split("\n"));
+  // Unlike `+`, `join` makes a string that needs no copying at the first search.
+  const names = passport ? plain.map((name, at) => [name, passport[at]].join("")) : plain;
+  searchable.set(first, { names, tickets });
+  return { names, tickets };
+}
+
+/** Prepares all records in short steps, so that a scan need not wait for them. */
+function indexInBackground(first = 0) {
+  const end = Math.min(orders.length, first + 16 * ORDERS_PER_RECORD);
+  for (; first < end; first += ORDERS_PER_RECORD) if (!searchable.has(first)) indexNames(first);
+  if (first < orders.length) setTimeout(() => indexInBackground(first));
+}
+
 export async function loadList() {
   const [head, ...records] = await read("list");
   Object.assign(list, head);
   for (const record of records) JSON.parse(record).forEach(indexOrder);
+  indexInBackground();
 }
 
 export async function clearList() {
   Object.assign(list, { cursor: "", completeMs: 0, bundle: undefined, typeNames: undefined });
   orders.length = 0;
   orderByIdentifier.clear();
+  searchable.clear();
   isStored = await write("list", (store) => store.clear());
 }
 
@@ -66,9 +100,11 @@ export async function applyUpdate({ cursor, has_more, bundle, type_names, orders
   // `bundle.orders` is the event's number of orders, so any with a higher number no longer exist.
   const removed = orders.splice(bundle.orders + 1).flatMap((order) => order ?? []);
   changed.forEach(indexOrder);
+  const records = new Set([...changed, ...removed].map(recordOf));
+  records.forEach(indexNames);
   Object.assign(list, { cursor, bundle, typeNames: type_names }, has_more ? {} : { completeMs: bundle.made_at_ms });
   isStored &&= await write("list", (store) => {
-    for (const first of new Set([...changed, ...removed].map(({ number }) => number - (number % ORDERS_PER_RECORD)))) {
+    for (const first of records) {
       store.put(JSON.stringify(orders.slice(first, first + ORDERS_PER_RECORD).filter(Boolean)), first);
     }
     store.put(list, HEAD_KEY);
@@ -98,37 +134,41 @@ export const byMedium = (id) =>
   );
 
 /**
+ * Returns a test for names that contain each term in one of its one or two spellings.
+ * @param {string[][]} terms
+ * @returns {(name: string) => boolean}
+ */
+const matcher = (terms) => (name) => {
+  for (let at = 0; at < terms.length; at++) {
+    const keys = terms[at];
+    if (!name.includes(keys[0]) && (keys.length === 1 || !name.includes(keys[1]))) return false;
+  }
+  return true;
+};
+
+/**
  * Finds tickets by parts of the holder's or the buyer's name. Whole words come first.
  * @param {string} query
- * @param {() => boolean} isWanted Whether the search should continue.
  */
-export async function byName(query, isWanted) {
+export function byName(query) {
   const parts = query
     .split(/\s+/)
     .map(spellings)
     .filter(([plain]) => plain);
-  // Names are padded with spaces below, so a padded term matches only a whole word.
+  // Names are padded with spaces, so a padded term matches only a whole word.
   const words = parts.map((keys) => keys.map((key) => ` ${key} `));
-  /**
-   * @param {string[]} names
-   * @param {string[][]} terms
-   */
-  const match = (names, terms) => names.some((name) => terms.every((keys) => keys.some((key) => name.includes(key))));
-  const [exact, partial] = /** @type {Ticket[][]} */ ([[], []]);
-  for (let number = 1; parts.length && number < orders.length && exact.length <= MATCHES_MAX && isWanted(); number++) {
-    // A scan must not wait for a search.
-    if (number % 2000 === 0) await new Promise((resolve) => setTimeout(resolve));
-    for (const ticket of orders[number]?.tickets ?? []) {
-      let names = searchable.get(ticket);
-      if (!names) {
-        searchable.set(
-          ticket,
-          (names = [ticket.holder, ticket.buyer].flatMap((name) => (name ? ` ${spellings(name).join(" ")} ` : []))),
-        );
+  const [hasParts, hasWords] = [parts, words].map(matcher);
+  const [exact, partial] = /** @type {Set<Ticket>[]} */ ([new Set(), new Set()]);
+  for (let first = 0; parts.length && first < orders.length && exact.size <= MATCHES_MAX; first += ORDERS_PER_RECORD) {
+    const { names, tickets } = searchable.get(first) ?? indexNames(first);
+    for (let at = 0; at < tickets.length; at++) {
+      if (partial.size <= MATCHES_MAX) {
+        if (!hasParts(names[at])) continue;
+        partial.add(tickets[at]);
       }
-      if (match(names, parts)) (match(names, words) ? exact : partial).push(ticket);
+      if (hasWords(names[at])) exact.add(tickets[at]);
     }
   }
-  const found = exact.concat(partial);
+  const found = [...new Set([...exact, ...partial])];
   return { tickets: found.slice(0, MATCHES_MAX), has_more: found.length > MATCHES_MAX };
 }

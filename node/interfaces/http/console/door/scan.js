@@ -101,12 +101,11 @@ export async function undo(entry) {
 /**
  * @param {string} q
  * @param {boolean} asksNode Whether to include the latest sales.
- * @param {() => boolean} isWanted
  * @returns {Promise<{tickets: Match[], has_more: boolean}>}
  */
-export const search = async (q, asksNode, isWanted) =>
+export const search = async (q, asksNode) =>
   ((asksNode || !offlineBundle()) && (await askNode((limitMs) => post(gatePath("/search"), { q }, limitMs)))) ||
-  byName(q, isWanted);
+  byName(q);
 
 /**
  * Returns the claim with which a search result is checked in.

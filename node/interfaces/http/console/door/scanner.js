@@ -21,6 +21,8 @@ import { viewfinder } from "./viewfinder.js";
 
 /** A barcode reader types faster than this, so it starts no search. */
 const TYPING_MS = 250;
+/** A search of the phone's own list is cheap, so it only waits out the keys of a barcode reader. */
+const LOCAL_TYPING_MS = 60;
 /** By then, the phone's own list has the tickets that the node found. */
 const NODE_RESULTS_MS = 40_000;
 const NAME_MAX = 100;
@@ -100,9 +102,7 @@ function matchList(onChoose, onClose) {
   async function find(query, asksNode = false, typedMs = Date.now()) {
     // A newer search replaces `current`, and this one's results are then not shown.
     const own = (current = { query, asksNode, typedMs });
-    const found = query
-      ? await search(query, asksNode, () => asksNode || own === current)
-      : { tickets: [], has_more: false };
+    const found = query ? await search(query, asksNode) : { tickets: [], has_more: false };
     const tickets = found.tickets.map(withOwnScans);
     const hint = found.has_more ? t("scanner.more") : !tickets.length && t("scanner.unmatched");
     if (own === current) {
@@ -170,8 +170,7 @@ export function scanner(onChange, signal) {
   const decide = async (claim, document) => present(claim, await checkIn(claim, document));
 
   /** @param {string} text */
-  const isListed = async (text) =>
-    offlineBundle() ? recognise(text) : (await search(text, true, () => true)).tickets.length;
+  const isListed = async (text) => (offlineBundle() ? recognise(text) : (await search(text, true)).tickets.length);
 
   /** @param {string[]} readings What was typed, or the codes that a barcode reader may have meant. */
   async function onTyped(readings) {
@@ -266,7 +265,7 @@ export function scanner(onChange, signal) {
     typing = setTimeout(
       // Text that starts with a digit is taken for a ticket number, so no name is searched for.
       () => matches.find(/^[\s#]*\d/.test(field.value) ? "" : field.value.trim().slice(0, NAME_MAX)).catch(() => {}),
-      TYPING_MS,
+      offlineBundle() ? LOCAL_TYPING_MS : TYPING_MS,
     );
   });
   // A barcode reader types wherever the focus is. Focusing the field in advance would cover the camera with a keyboard.

@@ -1,7 +1,7 @@
 //! Finds tickets at the door by any part of a buyer's or holder's name.
 //!
 //! The vault of personal data indexes only whole words, so a search has to decrypt all of the event's names. It does so
-//! a page at a time, outside the sale's actor.
+//! a page at a time, outside the sale's actor, and keeps none of them. Only the orders with a matching name are read.
 
 use std::sync::Arc;
 
@@ -12,11 +12,13 @@ use domain::ids::IdempotencyKey;
 use domain::rejection::Rejection;
 use domain::vault::{DisclosureKind, Envelope};
 use domain::{Sale, Ticket, TicketNumber};
+use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::attendance::{DoorMatch, DoorMatches};
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::requests::Redeem;
 use onsale_engine::privacy::Decryptor;
+use onsale_engine::routing::Router as _;
 use onsale_engine::seat_names::ticket_seat_name;
 use tickets::kit::Listed;
 use tickets::{EventKey, NAME_MATCHES_MAX, TicketId, Verdict};
@@ -26,8 +28,9 @@ use crate::{Admin, blocking};
 
 const MATCHES_MAX: usize = 100;
 const QUERY_BYTES_MAX: usize = 1_000;
-/// A page ends after this many orders or tickets.
-const PAGE: u32 = 1_000;
+/// The number of orders, and of envelopes, that one read of the sale examines.
+const PAGE: u32 = 2_000;
+const PAGES_AT_ONCE: usize = 4;
 
 /// A ticket with the names of its holder and buyer, either encrypted or as text.
 struct NamedTicket<T> {
@@ -58,17 +61,25 @@ fn decrypt(decryptor: &Decryptor, named: &Encrypted) -> Result<NamedTicket<Strin
     })
 }
 
-/// Returns a page of tickets that starts at order number `from`, and the start of the next page.
-fn page(sale: &Sale, from: u32) -> (Vec<Encrypted>, Option<u32>) {
-    let mut page = Vec::new();
-    for number in from..sale.orders_placed() {
-        if number - from >= PAGE || page.len() >= PAGE as usize {
-            return (page, Some(number));
+/// Returns the buyers of the orders, and the holders in the envelopes, that are numbered from `from`. Each comes with the
+/// number of its order.
+fn page(sale: &Sale, from: u32) -> Vec<(u32, Arc<Envelope>)> {
+    let mut page = Vec::with_capacity(PAGE as usize);
+    for number in from..from + PAGE {
+        if let Some(buyer) = sale.nth_order(number).and_then(|id| sale.contact(id)) {
+            page.push((number, Arc::clone(buyer)));
         }
-        let tickets = sale.nth_order(number).and_then(|id| sale.tickets(id).ok());
-        page.extend(tickets.into_iter().flatten().map(|it| with_names(sale, it)));
+        for ticket in
+            sale.tickets_indexed_under(TicketIndexKey::Holder(number), TicketNumber::default())
+        {
+            page.extend(
+                sale.vault()
+                    .envelope(Some(number))
+                    .map(|it| (ticket.order, Arc::clone(it))),
+            );
+        }
     }
-    (page, None)
+    page
 }
 
 /// How well a name matches, best first. Without ranking, many `Oliver`s could crowd out a search for `Li`.
@@ -78,34 +89,88 @@ enum Rank {
     Part,
 }
 
+type Ranking = Arc<dyn Fn(&str) -> Option<Rank> + Send + Sync>;
+
+/// Returns the rank and the order of each matching name on a page.
+async fn search_page(
+    admin: &Admin,
+    replica: &SaleHandle,
+    from: u32,
+    rank: Ranking,
+) -> Answer<Vec<(Rank, u32)>> {
+    let names = admin.read(replica, move |sale, _| page(sale, from)).await?;
+    if names.is_empty() {
+        return Ok(Vec::new());
+    }
+    let (event_id, file) = (replica.id().0, admin.router().master_file());
+    let matching = blocking(move || {
+        let (master, mut matching) = (file.open()?, Vec::new());
+        for (order, envelope) in names {
+            if let Some(rank) = rank(&master.decrypt_name(event_id, &envelope)?) {
+                matching.push((rank, order));
+            }
+        }
+        Ok::<_, Rejection>(matching)
+    });
+    Ok(matching.await?.map_err(Problem::rejected)?)
+}
+
 /// Returns the best matches. One match beyond `MATCHES_MAX` shows that the list is incomplete.
 async fn find_by_name(
     admin: &Admin,
     replica: &SaleHandle,
-    rank: impl Fn(&str) -> Option<Rank> + Clone + Send + 'static,
+    rank: impl Fn(&str) -> Option<Rank> + Send + Sync + 'static,
 ) -> Answer<Vec<NamedTicket<String>>> {
-    let (mut found, mut next) = (Vec::<(Rank, NamedTicket<String>)>::new(), Some(0));
-    while let Some(from) = next {
-        let (tickets, after) = admin.read(replica, move |sale, _| page(sale, from)).await?;
-        let (decryptor, rank) = (admin.decryptor(replica.id().0), rank.clone());
-        let matching = blocking(move || {
-            let mut matching = Vec::new();
-            for ticket in &tickets {
-                let named = decrypt(&decryptor, ticket)?;
-                let names = [named.holder.as_str(), named.buyer.as_str()];
-                let names = names.into_iter().filter(|name| !name.is_empty());
-                let best = names.filter_map(&rank).min();
-                matching.extend(best.map(|best| (best, named)));
+    let rank: Ranking = Arc::new(rank);
+    let end = admin
+        .read(replica, |sale, _| {
+            sale.orders_placed().max(sale.vault().total_stored())
+        })
+        .await?;
+    let pages = Vec::from_iter(
+        (0..end)
+            .step_by(PAGE as usize)
+            .map(|from| search_page(admin, replica, from, Arc::clone(&rank))),
+    );
+    let mut orders: Vec<(Rank, u32)> = stream::iter(pages)
+        .buffered(PAGES_AT_ONCE)
+        .try_concat()
+        .await?;
+    orders.sort();
+    orders.dedup();
+    // A matching name may belong to a ticket that was returned or given away, so each ticket is ranked again.
+    let (decryptor, mut found) = (admin.decryptor(replica.id().0), Vec::new());
+    for orders in orders.chunks(MATCHES_MAX + 1) {
+        let orders = orders.to_vec();
+        let tickets = admin.read(replica, move |sale, _| {
+            let mut all = Vec::new();
+            for (rank, number) in orders {
+                let tickets = sale.nth_order(number).and_then(|id| sale.tickets(id).ok());
+                all.extend(
+                    tickets
+                        .into_iter()
+                        .flatten()
+                        .map(|it| (rank, with_names(sale, it))),
+                );
             }
-            Ok::<_, Rejection>(matching)
+            all
         });
-        found.extend(matching.await?.map_err(Problem::rejected)?);
-        found.sort_by_key(|(rank, _)| *rank);
-        found.truncate(MATCHES_MAX + 1);
-        // Stop early once the list is full of best-ranked matches, because later pages cannot improve it.
-        next = after.filter(|_| !matches!(found.get(MATCHES_MAX), Some((Rank::WholeWords, _))));
+        for (wanted, ticket) in tickets.await? {
+            let named = decrypt(&decryptor, &ticket).map_err(Problem::rejected)?;
+            if rank(&named.holder)
+                .into_iter()
+                .chain(rank(&named.buyer))
+                .min()
+                == Some(wanted)
+            {
+                found.push(named);
+            }
+            if found.len() > MATCHES_MAX {
+                return Ok(found);
+            }
+        }
     }
-    Ok(found.into_iter().map(|(_, named)| named).collect())
+    Ok(found)
 }
 
 async fn describe(

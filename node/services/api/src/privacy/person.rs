@@ -229,6 +229,13 @@ impl Person {
         bytes
     }
 
+    /// Decodes only the name, which follows the subject.
+    #[doc(hidden)]
+    pub fn name_from_bytes(mut bytes: &[u8]) -> Option<String> {
+        String::take(&mut bytes)?;
+        String::take(&mut bytes)
+    }
+
     /// Decodes a person, ignoring any trailing padding.
     pub fn from_bytes(mut bytes: &[u8]) -> Option<Person> {
         let mut next = || String::take(&mut bytes);

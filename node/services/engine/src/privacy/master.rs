@@ -93,7 +93,9 @@ fn decrypt(
     let (nonce, event) = (Nonce::assume_unique_for_key(nonce), event_id.to_le_bytes());
     let mut bytes = bytes.to_vec();
     let opened = cipher.open_in_place(nonce, Aad::from(event), &mut bytes);
-    Some(opened.ok()?.to_vec())
+    let length = opened.ok()?.len();
+    bytes.truncate(length);
+    Some(bytes)
 }
 
 fn cipher(key: &[u8]) -> Option<LessSafeKey> {
@@ -173,11 +175,20 @@ impl MasterKeys {
     }
 
     pub fn decrypt_person(&self, event_id: u64, envelope: &Envelope) -> Result<Person, Rejection> {
+        Person::from_bytes(&self.plain_text(event_id, envelope)?).ok_or(Rejection::NotSealed)
+    }
+
+    /// Like `decrypt_person`, but decodes only the name.
+    #[doc(hidden)]
+    pub fn decrypt_name(&self, event_id: u64, envelope: &Envelope) -> Result<String, Rejection> {
+        Person::name_from_bytes(&self.plain_text(event_id, envelope)?).ok_or(Rejection::NotSealed)
+    }
+
+    fn plain_text(&self, event_id: u64, envelope: &Envelope) -> Result<Vec<u8>, Rejection> {
         let key = self.unwrap_key(event_id, envelope)?;
-        let plain =
-            cipher(&key).and_then(|it| decrypt(&it, FIXED_NONCE, event_id, &envelope.sealed));
-        let person = plain.and_then(|bytes| Person::from_bytes(&bytes));
-        person.ok_or(Rejection::NotSealed)
+        cipher(&key)
+            .and_then(|it| decrypt(&it, FIXED_NONCE, event_id, &envelope.sealed))
+            .ok_or(Rejection::NotSealed)
     }
 
     /// Returns an envelope's own key, wrapped under the current master key.
