@@ -1,19 +1,17 @@
 //! Renders ticket codes as QR codes, in SVG and PNG.
 
-use std::io::Write as _;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
-use flate2::write::ZlibEncoder;
-use flate2::{Compression, Crc};
-use qrcode::canvas::{Canvas, MaskPattern};
+use flate2::Crc;
+use libdeflater::{CompressionLvl, Compressor};
 use qrcode::render::svg;
-use qrcode::{Color, EcLevel, QrCode, bits, ec};
+use qrcode::{EcLevel, QrCode};
+
+use crate::bitmap::Bitmap;
+use crate::lock;
 
 /// The minimum width and height of an SVG, in pixels.
 const SIZE: u32 = 240;
-
-/// The light margin that scanners need around a QR code, in modules.
-pub(crate) const QUIET_ZONE: usize = 4;
 
 /// The first bytes of every PNG file.
 pub(crate) const PNG_SIGNATURE: &[u8] = b"\x89PNG\r\n\x1a\n";
@@ -27,38 +25,8 @@ pub fn svg(code: &str) -> Option<String> {
 
 /// Draws a code as a QR code in PNG, with eight pixels to a module. Returns `None` if it is too long for one.
 pub fn png(code: &str) -> Option<Vec<u8>> {
-    let (width, modules) = modules(code)?;
-    let side = width + 2 * QUIET_ZONE;
-    // At one bit per pixel, a module is one byte wide. Each row starts with its PNG filter type, 0 for none.
-    let mut blank = vec![0xff; 1 + side];
-    blank[0] = 0;
-    let margin = blank.repeat(8 * QUIET_ZONE);
-    let mut rows = margin.clone();
-    for line in modules.chunks(width) {
-        let mut row = blank.clone();
-        for (byte, module) in row[1 + QUIET_ZONE..].iter_mut().zip(line) {
-            *byte = module.select(0, 0xff);
-        }
-        rows.extend(row.repeat(8));
-    }
-    rows.extend(margin);
-    Some(grey_png(8 * side as u32, 1, &rows))
-}
-
-/// Returns the width of a code's QR symbol, and its modules row by row.
-///
-/// The mask is fixed. Scoring all eight would take most of the time of an email, and a signed code looks random under
-/// each of them.
-pub(crate) fn modules(code: &str) -> Option<(usize, Vec<Color>)> {
-    let bits = bits::encode_auto(code.as_bytes(), EcLevel::M).ok()?;
-    let version = bits.version();
-    let (data, correction) =
-        ec::construct_codewords(&bits.into_bytes(), version, EcLevel::M).ok()?;
-    let mut canvas = Canvas::new(version, EcLevel::M);
-    canvas.draw_all_functional_patterns();
-    canvas.draw_data(&data, &correction);
-    canvas.apply_mask(MaskPattern::DiagonalLines);
-    Some((version.width() as usize, canvas.into_colors()))
+    let Bitmap { side, compressed } = Bitmap::of_code(code, true)?;
+    Some(png_file((side, side), [1, 0], compressed))
 }
 
 /// Encodes a square greyscale PNG from rows that each start with their filter type.
@@ -67,7 +35,11 @@ pub(crate) fn grey_png(side: u32, bit_depth: u8, rows: &[u8]) -> Vec<u8> {
 }
 
 /// Encodes a PNG whose `format` is the bit depth and the colour type.
-pub(crate) fn encode_png((width, height): (u32, u32), format: [u8; 2], rows: &[u8]) -> Vec<u8> {
+pub(crate) fn encode_png(size: (u32, u32), format: [u8; 2], rows: &[u8]) -> Vec<u8> {
+    png_file(size, format, zlib(rows))
+}
+
+fn png_file((width, height): (u32, u32), format: [u8; 2], compressed: Vec<u8>) -> Vec<u8> {
     // The zeros select standard compression and filtering, and no interlacing.
     let header = [
         &width.to_be_bytes()[..],
@@ -79,7 +51,7 @@ pub(crate) fn encode_png((width, height): (u32, u32), format: [u8; 2], rows: &[u
     let mut png = PNG_SIGNATURE.to_vec();
     for (kind, content) in [
         (b"IHDR", header),
-        (b"IDAT", zlib(rows)),
+        (b"IDAT", compressed),
         (b"IEND", Vec::new()),
     ] {
         let chunk = [&kind[..], &content].concat();
@@ -94,17 +66,18 @@ pub(crate) fn encode_png((width, height): (u32, u32), format: [u8; 2], rows: &[u
 
 pub(crate) fn zlib(bytes: &[u8]) -> Vec<u8> {
     const IDLE_MAX: usize = 8;
-    // An encoder allocates 300 kB. These are shared, because each email is rendered on a new thread.
-    static IDLE: Mutex<Vec<ZlibEncoder<Vec<u8>>>> = Mutex::new(Vec::new());
-    let lock = || IDLE.lock().unwrap_or_else(PoisonError::into_inner);
-    let pooled = lock().pop();
-    let mut encoder = pooled.unwrap_or_else(|| ZlibEncoder::new(Vec::new(), Compression::fast()));
-    let compressed = encoder
-        .write_all(bytes)
-        .and_then(|()| encoder.reset(Vec::new()));
-    let mut idle = lock();
+    // An encoder allocates 200 kB. These are shared, because each connection to a mail server has a thread.
+    static IDLE: Mutex<Vec<Compressor>> = Mutex::new(Vec::new());
+    let pooled = lock(&IDLE).pop();
+    let level = CompressionLvl::new(1).unwrap_or_default();
+    let mut encoder = pooled.unwrap_or_else(|| Compressor::new(level));
+    let mut compressed = vec![0; encoder.zlib_compress_bound(bytes.len())];
+    let length = encoder.zlib_compress(bytes, &mut compressed);
+    compressed.truncate(length.expect("the buffer has the size of the worst case"));
+    compressed.shrink_to_fit();
+    let mut idle = lock(&IDLE);
     if idle.len() < IDLE_MAX {
         idle.push(encoder);
     }
-    compressed.expect("writing to memory cannot fail")
+    compressed
 }

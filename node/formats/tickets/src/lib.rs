@@ -4,7 +4,9 @@
 //! The event's sale decides whether a ticket is admitted. Without a network, a `Scanner` decides from an offline bundle
 //! (`kit`). `wallet` puts codes into Apple and Google passes, and `pdf` into printable tickets.
 
+mod bitmap;
 mod code_keys;
+mod derived;
 mod draw;
 mod gate_name;
 mod id;
@@ -30,12 +32,12 @@ pub use verdict::{
     Claim, DOCUMENT_DIFFERS, DOCUMENT_NEEDED, DocumentError, NAME_MATCHES_MAX, Verdict,
 };
 
-use std::sync::OnceLock;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use ed25519_dalek::SigningKey;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 
+use derived::Derived;
 use rotating::Rotating;
 use units::message;
 
@@ -50,8 +52,7 @@ pub use self::{
 pub struct EventKey {
     event_id: u64,
     secret: [u8; 32],
-    /// Cached, because deriving it takes as long as a signature.
-    signing: OnceLock<Box<SigningKey>>,
+    derived: OnceLock<Arc<Derived>>,
 }
 
 /// The content of a verified code. It is valid only while it has the ticket's current generation.
@@ -86,7 +87,7 @@ impl EventKey {
         EventKey {
             event_id,
             secret,
-            signing: OnceLock::new(),
+            derived: OnceLock::new(),
         }
     }
 
@@ -94,14 +95,13 @@ impl EventKey {
         self.event_id
     }
 
-    fn signing_key(&self) -> &SigningKey {
-        self.signing
-            .get_or_init(|| Box::new(SigningKey::from_bytes(&derive(self.secret, "signed codes"))))
+    fn derived(&self) -> &Derived {
+        self.derived.get_or_init(|| Derived::of(self.secret))
     }
 
     /// Returns the public key as scanners take it: base64 of its PEM text.
     pub fn scanner_key(&self) -> String {
-        signed::scanner_key(&self.signing_key().verifying_key().to_bytes())
+        signed::scanner_key(self.derived().public().as_bytes())
     }
 
     /// Returns a ticket's static code. `kind` is the index of its ticket type.
@@ -113,12 +113,12 @@ impl EventKey {
             subevent: self.event_id as i64,
             ..signed::Payload::default()
         };
-        signed::write(&payload, self.signing_key())
+        self.derived().sign(&payload)
     }
 
     /// Returns what a phone needs to show the ticket's rotating code.
     pub fn rotating(&self, ticket: TicketId) -> Rotating {
-        Rotating::new(ticket, derive(self.secret, "rotating"))
+        Rotating::new(ticket, self.derived().rotating)
     }
 
     /// Verifies a static or rotating code at `now_ms`.
@@ -129,8 +129,8 @@ impl EventKey {
     pub fn code_keys(&self) -> CodeKeys {
         CodeKeys {
             event_id: self.event_id,
-            public: self.signing_key().verifying_key(),
-            rotating: derive(self.secret, "rotating"),
+            public: self.derived().public(),
+            rotating: self.derived().rotating,
         }
     }
 
@@ -148,4 +148,9 @@ fn derive(secret: [u8; 32], purpose: &str) -> [u8; 32] {
     let mut mac = Hmac::<Sha256>::new(&block.into());
     mac.update(purpose.as_bytes());
     mac.finalize().into_bytes().into()
+}
+
+/// Locks a cache, which a panic in another thread leaves usable.
+fn lock<T>(cache: &Mutex<T>) -> MutexGuard<'_, T> {
+    cache.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,9 +1,9 @@
 //! PDF tickets, one on each A4 page. The caller supplies every text, already translated.
 //!
 //! ```text
-//! page, badges, invoice   the layouts, with `logo` and `stencil` for pictures
+//! page, badges, invoice   the layouts, with `logo` for the picture
 //!   text                  breaks lines
-//!     glyphs              shapes paragraphs; `fallback` handles what no font has
+//!     glyphs              shapes paragraphs, starting from `prepared` ones; `fallback` handles what no font has
 //!       fonts             chooses by `ranking` among the installed `faces`, and loads a `font`
 //!       subset            embeds the glyphs that were used, as `cff`
 //! ```
@@ -18,8 +18,8 @@ mod glyphs;
 mod invoice;
 mod logo;
 mod page;
+mod prepared;
 mod ranking;
-mod stencil;
 mod subset;
 #[cfg(test)]
 mod tests;
@@ -27,9 +27,9 @@ mod text;
 
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
-use pdf_writer::{Filter, Name, Pdf, Rect, Ref, TextStr};
+use pdf_writer::{Filter, Name, Pdf, Rect, Ref, Settings, TextStr};
 use units::color::Brand;
 
 #[doc(hidden)]
@@ -42,8 +42,11 @@ pub use self::invoice::Invoice;
 pub use self::logo::Logo;
 use self::page::Sheet;
 use self::ranking::Forms;
+use crate::bitmap::Bitmap;
 use crate::draw::zlib;
+use crate::lock;
 
+const COMPACT: Settings = Settings { pretty: false };
 const CACHED_LOGOS_MAX: usize = 32;
 
 /// The tickets of one order.
@@ -81,6 +84,7 @@ pub struct Ticket {
 pub struct Printer {
     fonts: Fonts,
     missing: MissingScripts,
+    prepared: prepared::Prepared,
     logos: Mutex<VecDeque<(Vec<u8>, Arc<Logo>)>>,
 }
 
@@ -197,7 +201,11 @@ impl Printer {
         draw: DrawPage<'_>,
     ) -> Vec<u8> {
         let attempt = |fonts: &Fonts| {
-            let mut glyphs = Glyphs::new(fonts, document.language);
+            let mut glyphs = Glyphs::clone(&self.prepared.glyphs(
+                fonts,
+                document.language,
+                page::shared_texts(document),
+            ));
             let pdf = write(document, title, &mut glyphs, logo, draw);
             (pdf, glyphs.missing)
         };
@@ -223,37 +231,56 @@ impl Printer {
     }
 }
 
-/// Locks a cache, which a panic in another thread leaves usable.
-fn lock<T>(cache: &Mutex<T>) -> MutexGuard<'_, T> {
-    cache.lock().unwrap_or_else(PoisonError::into_inner)
+/// Embeds a QR code as an image mask, which is smaller and faster to write than a path of rectangles.
+fn embed_code(code: &Bitmap, pdf: &mut Pdf, next: &mut Ref) -> Ref {
+    let (id, side) = (next.bump(), code.side as i32);
+    let mut image = pdf.image_xobject(id, &code.compressed);
+    image.filter(Filter::FlateDecode);
+    image
+        .width(side)
+        .height(side)
+        .bits_per_component(1)
+        .image_mask(true);
+    id
 }
 
 /// Draws the page with an index, or returns `None` after the last.
-type DrawPage<'a> = &'a dyn Fn(usize, &mut Glyphs<'_>) -> Option<Sheet>;
+type DrawPage<'a> = &'a dyn Fn(usize, &mut Glyphs) -> Option<Sheet>;
 
 fn write(
     document: &Document<'_>,
     title: Option<&str>,
-    glyphs: &mut Glyphs<'_>,
+    glyphs: &mut Glyphs,
     logo: Option<&Logo>,
     draw: DrawPage<'_>,
 ) -> Vec<u8> {
-    let (mut pdf, mut next) = (Pdf::new(), Ref::new(1));
+    let (mut pdf, mut next) = (
+        Pdf::with_settings_and_capacity(COMPACT, 16 << 10),
+        Ref::new(1),
+    );
     let [catalog, tree, font_list] = [(); 3].map(|()| next.bump());
     let logo = logo.map(|logo| (page::LOGO, logo.embed(&mut pdf, &mut next)));
-    let mut pages = Vec::new();
+    let (mut pages, mut ending, mut ending_id) = (Vec::new(), Vec::new(), None);
     while let Some(sheet) = draw(pages.len(), glyphs) {
-        let (id, content) = (next.bump(), next.bump());
-        pdf.stream(content, &zlib(&sheet.content))
-            .filter(Filter::FlateDecode);
+        let id = next.bump();
+        let mut stream = |bytes: &[u8]| {
+            let id = next.bump();
+            pdf.stream(id, &zlib(bytes)).filter(Filter::FlateDecode);
+            id
+        };
+        let content = stream(&sheet.content);
+        if sheet.ending != ending {
+            ending = sheet.ending;
+            ending_id = Some(stream(&ending));
+        }
         let codes = sheet.codes.iter().enumerate();
         let codes = Vec::from_iter(
-            codes.map(|(at, it)| (page::code_name(at), it.embed(&mut pdf, &mut next))),
+            codes.map(|(at, it)| (page::code_name(at), embed_code(it, &mut pdf, &mut next))),
         );
         pdf.page(id)
             .parent(tree)
             .media_box(Rect::new(0.0, 0.0, page::WIDTH, page::HEIGHT))
-            .contents(content)
+            .contents_array([content].into_iter().chain(ending_id))
             .resources()
             .pair(Name(b"Font"), font_list)
             .insert(Name(b"XObject"))

@@ -263,3 +263,14 @@ fn ninth_badge_starts_a_page_and_its_code_scans_beside_long_texts() {
     let pdf = Printer::default().print_badges("Congress", &Vec::from_iter((0..9).map(badge)));
     assert_eq!(scan(&pipe("pdftoppm -png -r 200 -f 2 -", &pdf)), code(8));
 }
+
+#[test]
+fn further_ticket_adds_little_to_the_file() {
+    let size = |count: usize| {
+        let mut document = document(None);
+        document.notes = Vec::from_iter((1..9).map(|it| format!("Rule {it}: {}", code(it))));
+        document.tickets = vec![document.tickets[0].clone(); count];
+        Printer::default().print(&document).len()
+    };
+    assert!(size(3) - size(2) < 1_900, "{}", size(3) - size(2));
+}

@@ -13,6 +13,8 @@ pub mod file;
 pub mod message;
 pub mod phone;
 #[doc(hidden)]
+pub mod qr;
+#[doc(hidden)]
 pub mod slot;
 pub mod text;
 #[doc(hidden)]

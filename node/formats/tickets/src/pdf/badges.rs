@@ -24,7 +24,7 @@ pub struct Badge {
 }
 
 /// Draws a page.
-pub fn draw(title: &str, badges: &[Badge], glyphs: &mut Glyphs<'_>) -> Sheet {
+pub fn draw(title: &str, badges: &[Badge], glyphs: &mut Glyphs) -> Sheet {
     let mut page = Page::new(glyphs);
     for (at, badge) in badges.iter().enumerate() {
         let edge = page::WIDTH / 2.0 + ((at % 2) as f32 - 1.0) * WIDTH;

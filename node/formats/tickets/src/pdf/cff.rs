@@ -11,10 +11,14 @@ pub const BOUNDS: [i32; 4] = [-2000, -1500, 4000, 3000];
 // The operators of Type 2 charstrings. Each point is relative to the previous one.
 const LINES: u8 = 5;
 const CURVES: u8 = 8;
+/// Lines, and quarter turns, that start horizontally and vertically in turn. The first operator begins horizontally.
+const UPRIGHT_LINES: [u8; 2] = [6, 7];
+const UPRIGHT_CURVES: [u8; 2] = [31, 30];
 const END: u8 = 14;
 const MOVE: u8 = 21;
-/// An operator takes at most 48 numbers.
-const POINTS_MAX: usize = 24;
+const OPERANDS_MAX: usize = 48;
+/// How far a point may move when two curves are joined, mostly along the curve. In a title, this is 0.03 mm.
+const TOLERANCE: f32 = 3.0;
 
 pub type Point = (i32, i32);
 
@@ -39,9 +43,15 @@ impl Outline {
         };
         let mut pen = (*x, *y);
         let start = round(pen);
-        let (mut program, mut previous, mut pending) = (Vec::new(), MOVE, 0);
-        for element in rest {
-            let (operator, points) = match *element {
+        // The program's last operator, its number of operands, and the operator that may continue it.
+        let (mut program, mut last, mut pending, mut continuing) = (Vec::new(), MOVE, 0, None);
+        let mut rest = rest.iter().peekable();
+        while let Some(element) = rest.next() {
+            let joined = rest.peek().and_then(|next| join(pen, element, next, scale));
+            if joined.is_some() {
+                rest.next();
+            }
+            let (operator, points) = match joined.unwrap_or(*element) {
                 PathElement::MoveTo { x, y } => (MOVE, vec![(x, y)]),
                 PathElement::LineTo { x, y } => (LINES, vec![(x, y)]),
                 PathElement::QuadTo { cx0, cy0, x, y } => {
@@ -60,25 +70,66 @@ impl Outline {
                 } => (CURVES, vec![(cx0, cy0), (cx1, cy1), (x, y)]),
                 PathElement::Close => continue,
             };
-            // Consecutive lines or curves share one operator.
-            if operator == previous && operator != MOVE && pending + points.len() <= POINTS_MAX {
-                program.pop();
-                pending += points.len();
-            } else {
-                pending = points.len();
-            }
+            let mut steps = Vec::new();
             for point in points {
-                step(&mut program, round(pen), round(point));
+                let (from, to) = (round(pen), round(point));
+                steps.extend([to.0 - from.0, to.1 - from.1]);
                 pen = point;
             }
-            program.push(operator);
-            previous = operator;
+            let ([operator, next], operands) = shorten(operator, steps);
+            if continuing == Some(operator) && pending + operands.len() <= OPERANDS_MAX {
+                program.pop();
+            } else {
+                (last, pending) = (operator, 0);
+            }
+            pending += operands.len();
+            operands.into_iter().for_each(|it| number(&mut program, it));
+            program.push(last);
+            continuing = (next != MOVE).then_some(next);
         }
         Some(Outline {
             start,
             end: round(pen),
             program,
         })
+    }
+}
+
+/// Returns the cubic curve that two quadratic ones approximate. TrueType fonts consist mostly of such pairs.
+fn join(
+    pen: (f32, f32),
+    first: &PathElement,
+    second: &PathElement,
+    scale: f32,
+) -> Option<PathElement> {
+    let points = |element: &PathElement| match *element {
+        PathElement::QuadTo { cx0, cy0, x, y } => Some(((cx0, cy0), (x, y))),
+        _ => None,
+    };
+    let ((a, middle), (b, (x, y))) = (points(first)?, points(second)?);
+    // The cubic passes halfway between the control points. The second term bounds the distance on either side of that.
+    let error = ((a.0 + b.0) / 2.0 - middle.0).hypot((a.1 + b.1) / 2.0 - middle.1)
+        + (pen.0 - x + 2.0 * (b.0 - a.0)).hypot(pen.1 - y + 2.0 * (b.1 - a.1)) / 27.0;
+    let handle = |end: f32, control: f32| end + (control - end) * 4.0 / 3.0;
+    (error * scale <= TOLERANCE).then(|| PathElement::CurveTo {
+        cx0: handle(pen.0, a.0),
+        cy0: handle(pen.1, a.1),
+        cx1: handle(x, b.0),
+        cy1: handle(y, b.1),
+        x,
+        y,
+    })
+}
+
+/// Omits the zeros that another operator implies. Returns the operator, the one that may continue it, and the operands.
+fn shorten(operator: u8, steps: Vec<i32>) -> ([u8; 2], Vec<i32>) {
+    let swapped = |[first, second]: [u8; 2]| [second, first];
+    match (operator, &steps[..]) {
+        (LINES, &[x, 0]) => (UPRIGHT_LINES, vec![x]),
+        (LINES, &[0, y]) => (swapped(UPRIGHT_LINES), vec![y]),
+        (CURVES, &[from, 0, x, y, 0, to]) => (UPRIGHT_CURVES, vec![from, x, y, to]),
+        (CURVES, &[0, from, x, y, to, 0]) => (swapped(UPRIGHT_CURVES), vec![from, x, y, to]),
+        _ => ([operator; 2], steps),
     }
 }
 
@@ -220,6 +271,62 @@ mod tests {
 
     use super::*;
 
+    fn read_back(glyph: Charstring) -> Vec<PathElement> {
+        let parsed = harfrust::Font::new(font("Test", "", &[glyph.finish()]), 0).unwrap();
+        let mut drawn: Vec<PathElement> = Vec::new();
+        let glyph = parsed.outline_glyphs().get(GlyphId::new(1)).unwrap();
+        let metrics = glyph.draw(&DrawOptions::new(), DrawMemory::Scratch, &mut drawn);
+        assert_eq!(metrics.unwrap().h_advance, Some(600.0));
+        drawn
+    }
+
+    #[test]
+    fn smooth_curves_are_joined_and_corners_stay() {
+        let quadratic = |points: [u8; 4]| {
+            let [cx0, cy0, x, y] = points.map(f32::from);
+            PathElement::QuadTo { cx0, cy0, x, y }
+        };
+        let cubic = |points: [u8; 6]| {
+            let [cx0, cy0, cx1, cy1, x, y] = points.map(f32::from);
+            PathElement::CurveTo {
+                cx0,
+                cy0,
+                cx1,
+                cy1,
+                x,
+                y,
+            }
+        };
+        let path = |curves: &[PathElement]| {
+            let stairs = [(9.0, 0.0), (9.0, 9.0), (0.0, 9.0), (0.0, 0.0)]
+                .map(|(x, y)| PathElement::LineTo { x, y });
+            [
+                &[PathElement::MoveTo { x: 5.0, y: 0.0 }][..],
+                &stairs.repeat(13),
+                curves,
+                &[PathElement::Close],
+            ]
+            .concat()
+        };
+        let given = [
+            [42, 0, 72, 30],
+            [102, 60, 102, 102],
+            [102, 132, 72, 132],
+            [72, 162, 42, 162],
+        ];
+        let expected = [
+            [56, 0, 102, 46, 102, 102],
+            [102, 122, 92, 132, 72, 132],
+            [72, 152, 62, 162, 42, 162],
+        ];
+        let mut glyph = Charstring::new(600);
+        glyph.draw(
+            &Outline::new(&path(&given.map(quadratic)), 1.0).unwrap(),
+            (0, 0),
+        );
+        assert_eq!(read_back(glyph), path(&expected.map(cubic)));
+    }
+
     #[test]
     fn parser_reads_back_combined_outlines_with_steps_of_every_size() {
         let path = |y: f32| {
@@ -236,13 +343,6 @@ mod tests {
         let (outline, mut glyph) = (Outline::new(&path(0.0), 1.0).unwrap(), Charstring::new(600));
         glyph.draw(&outline, (0, 0));
         glyph.draw(&outline, (0, 700));
-        let parsed = harfrust::Font::new(font("Test", "", &[glyph.finish()]), 0).unwrap();
-        let mut drawn: Vec<PathElement> = Vec::new();
-        let glyph = parsed.outline_glyphs().get(GlyphId::new(1)).unwrap();
-        let metrics = glyph
-            .draw(&DrawOptions::new(), DrawMemory::Scratch, &mut drawn)
-            .unwrap();
-        assert_eq!(drawn, [path(0.0), path(700.0)].concat());
-        assert_eq!(metrics.h_advance, Some(600.0));
+        assert_eq!(read_back(glyph), [path(0.0), path(700.0)].concat());
     }
 }

@@ -97,6 +97,12 @@ impl Fonts {
         }
     }
 
+    /// Changes whenever the fonts may have changed.
+    pub(super) fn version(&self) -> Option<Instant> {
+        self.refresh(LISTING_AGE_MAX);
+        lock(&self.0).listed_at
+    }
+
     pub(super) fn has(&self, character: char) -> bool {
         let purpose = Purpose {
             script: Script::from(character),

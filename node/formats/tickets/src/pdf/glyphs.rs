@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use std::rc::Rc;
 use std::sync::Arc;
 
 use harfrust::{Buffer, BufferFlags, Direction, Language, Tag};
@@ -51,8 +50,9 @@ pub struct Paragraph {
     pub level: Level,
 }
 
-pub struct Glyphs<'a> {
-    fonts: &'a Fonts,
+#[derive(Clone)]
+pub struct Glyphs {
+    fonts: Fonts,
     language: Option<Language>,
     forms: Option<Forms>,
     pub subsets: Vec<Subset>,
@@ -61,8 +61,7 @@ pub struct Glyphs<'a> {
     uses_helvetica: bool,
     selected: BTreeMap<(char, PurposeKey), Option<usize>>,
     /// The regular and the bold paragraphs so far. Most are repeated on every page.
-    paragraphs: [BTreeMap<String, Rc<Paragraph>>; 2],
-    buffer: Buffer,
+    paragraphs: [BTreeMap<String, Arc<Paragraph>>; 2],
 }
 
 /// The properties that neighbouring characters must share to be shaped together.
@@ -78,11 +77,11 @@ pub fn resource_name(font: Option<usize>) -> String {
     font.map_or_else(|| "H".to_owned(), |index| format!("F{index}"))
 }
 
-impl<'a> Glyphs<'a> {
-    pub fn new(fonts: &'a Fonts, language: &str) -> Glyphs<'a> {
+impl Glyphs {
+    pub fn new(fonts: &Fonts, language: &str) -> Glyphs {
         fonts.refresh(LISTING_AGE_MAX);
         Glyphs {
-            fonts,
+            fonts: fonts.clone(),
             language: Language::new(language),
             forms: Forms::of_language(language),
             subsets: Vec::new(),
@@ -90,14 +89,13 @@ impl<'a> Glyphs<'a> {
             uses_helvetica: false,
             selected: BTreeMap::new(),
             paragraphs: Default::default(),
-            buffer: Buffer::new(),
         }
     }
 
     /// Shapes a text without line breaks.
-    pub fn shape(&mut self, text: &str, bold: bool) -> Rc<Paragraph> {
+    pub fn shape(&mut self, text: &str, bold: bool) -> Arc<Paragraph> {
         if let Some(paragraph) = self.paragraphs[usize::from(bold)].get(text) {
-            return Rc::clone(paragraph);
+            return Arc::clone(paragraph);
         }
         let bidi = (!text.is_ascii()).then(|| ParagraphBidiInfo::new(text, None));
         let forms = self.forms.unwrap_or_else(|| Forms::of_text(text));
@@ -141,22 +139,24 @@ impl<'a> Glyphs<'a> {
                     Boundary::Word;
             }
         }
-        let mut glyphs = Vec::with_capacity(text.len());
+        let (mut glyphs, mut buffer) = (Vec::with_capacity(text.len()), Buffer::new());
         for (run, range) in runs {
             let (part, boundaries) = (&text[range.clone()], &boundaries[range.clone()]);
             match run
                 .font
-                .filter(|font| self.fill_buffer(*font, run, text, range))
+                .filter(|font| self.fill_buffer(&mut buffer, *font, run, text, range))
             {
-                Some(font) => self.read_buffer(font, run.level, part, boundaries, &mut glyphs),
+                Some(font) => {
+                    self.read_buffer(&buffer, font, run.level, part, boundaries, &mut glyphs)
+                }
                 None => self.substitute(run.level, part, boundaries, &mut glyphs),
             }
         }
         let level = bidi.map_or(Level::ltr(), |it| it.paragraph_level);
-        let paragraph = Rc::new(Paragraph { glyphs, level });
+        let paragraph = Arc::new(Paragraph { glyphs, level });
         let cache = &mut self.paragraphs[usize::from(bold)];
         if cache.len() < CACHED_PARAGRAPHS_MAX {
-            cache.insert(text.to_owned(), Rc::clone(&paragraph));
+            cache.insert(text.to_owned(), Arc::clone(&paragraph));
         }
         paragraph
     }
@@ -212,8 +212,14 @@ impl<'a> Glyphs<'a> {
     }
 
     /// Shapes a range of a paragraph into the buffer, and returns whether that worked.
-    fn fill_buffer(&mut self, font: usize, run: Run, text: &str, range: Range<usize>) -> bool {
-        let buffer = &mut self.buffer;
+    fn fill_buffer(
+        &self,
+        buffer: &mut Buffer,
+        font: usize,
+        run: Run,
+        text: &str,
+        range: Range<usize>,
+    ) -> bool {
         buffer.clear();
         buffer.push_str(&text[range.clone()]);
         // The context joins letters across a change of font.
@@ -235,6 +241,7 @@ impl<'a> Glyphs<'a> {
     /// Appends the buffer's clusters in reading order.
     fn read_buffer(
         &mut self,
+        buffer: &Buffer,
         font: usize,
         level: Level,
         text: &str,
@@ -244,12 +251,7 @@ impl<'a> Glyphs<'a> {
         let subset = &mut self.subsets[font];
         let scale = subset.font.scale;
         let scaled = |units: i32| i32::from((units as f32 * scale).round() as i16);
-        let shaped = Vec::from_iter(
-            self.buffer
-                .glyph_infos()
-                .iter()
-                .zip(self.buffer.glyph_positions()),
-        );
+        let shaped = Vec::from_iter(buffer.glyph_infos().iter().zip(buffer.glyph_positions()));
         let mut clusters = Vec::from_iter(
             shaped
                 .chunk_by(|a, b| a.0.cluster == b.0.cluster)

@@ -30,7 +30,7 @@ pub struct Invoice {
 }
 
 /// Draws a page, or returns `None` after the last.
-pub fn draw(invoice: &Invoice, index: usize, glyphs: &mut Glyphs<'_>) -> Option<Sheet> {
+pub fn draw(invoice: &Invoice, index: usize, glyphs: &mut Glyphs) -> Option<Sheet> {
     // Rows are counted through all pages. The notes are not split.
     let totals_row = HEADING_ROWS + invoice.lines.len();
     let mut notes_row = totals_row + invoice.totals.len();
@@ -89,7 +89,7 @@ pub fn draw(invoice: &Invoice, index: usize, glyphs: &mut Glyphs<'_>) -> Option<
     Some(page.finish())
 }
 
-fn heading(page: &mut Page<'_, '_>, invoice: &Invoice) {
+fn heading(page: &mut Page<'_>, invoice: &Invoice) {
     page.text(&invoice.title, bold(22.0, INK), LEFT..RIGHT, 52.0, 32.0);
     for ([role, name, address], x) in invoice
         .parties
@@ -108,7 +108,7 @@ fn heading(page: &mut Page<'_, '_>, invoice: &Invoice) {
     }
 }
 
-fn cells(page: &mut Page<'_, '_>, texts: &[String; 5], style: Style, top: f32) {
+fn cells(page: &mut Page<'_>, texts: &[String; 5], style: Style, top: f32) {
     for (at, text) in texts.iter().enumerate() {
         let (across, gap) = if at == 0 { (0.0, 0.0) } else { (1.0, 4.0) };
         let style = style.aligned(across, 0.5);

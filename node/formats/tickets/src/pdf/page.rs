@@ -2,15 +2,16 @@
 //!
 //! Every text has a maximum height, and their sum fits the page. So no text can cover the code or push it off.
 
+use std::io::Write as _;
 use std::ops::Range;
 
 use pdf_writer::types::{LineJoinStyle, TextRenderingMode};
-use pdf_writer::{Content, Name, Str};
+use pdf_writer::{Content, Name};
 
 use super::glyphs::{Glyph, Glyphs, resource_name};
 use super::logo::Logo;
-use super::stencil::Stencil;
-use super::{Document, Ticket, text};
+use super::{COMPACT, Document, Ticket, text};
+use crate::bitmap::Bitmap;
 
 pub const WIDTH: f32 = 595.0;
 pub const HEIGHT: f32 = 842.0;
@@ -64,21 +65,42 @@ impl Style {
     }
 }
 
-pub struct Page<'a, 'f> {
+pub struct Page<'a> {
+    /// The operations that follow those in `written`.
     pub content: Content,
-    glyphs: &'a mut Glyphs<'f>,
-    codes: Vec<Stencil>,
+    written: Vec<u8>,
+    glyphs: &'a mut Glyphs,
+    codes: Vec<Bitmap>,
 }
 
 /// A finished page.
 pub struct Sheet {
     pub content: Vec<u8>,
+    /// Further content that the next page probably repeats, and then shares.
+    pub ending: Vec<u8>,
     /// The QR codes, which the content refers to by `code_name`.
-    pub codes: Vec<Stencil>,
+    pub codes: Vec<Bitmap>,
 }
 
 pub fn code_name(index: usize) -> String {
     format!("Q{index}")
+}
+
+/// Returns the texts of `draw` that do not depend on the buyer, each with whether it is bold.
+pub fn shared_texts(document: &Document<'_>) -> Vec<(String, bool)> {
+    let Some(ticket) = document.tickets.first() else {
+        return Vec::new();
+    };
+    let bold = [document.organiser, &ticket.title, &ticket.when].map(|it| (it.to_owned(), true));
+    let labels = ticket
+        .details
+        .iter()
+        .filter(|it| !it.1.is_empty())
+        .map(|it| &it.0);
+    let regular = labels
+        .chain([&ticket.venue, &ticket.address])
+        .chain(&document.notes);
+    regular.map(|it| (it.clone(), false)).chain(bold).collect()
 }
 
 /// Draws a ticket's page.
@@ -87,37 +109,52 @@ pub fn draw(
     ticket: &Ticket,
     brand: units::color::Brand,
     logo: Option<&Logo>,
-    glyphs: &mut Glyphs<'_>,
+    glyphs: &mut Glyphs,
 ) -> Sheet {
     let mut page = Page::new(glyphs);
     page.header(document.organiser, logo, &ticket.caption);
     let perforation = page.event(ticket, brand.text.fractions()) + 18.0;
     let details_end = page.details(ticket, perforation + PADDING);
     let bottom = details_end.max(page.code(ticket, perforation + 12.0)) + 18.0;
+    page.flush();
+    let own = page.written.len();
     page.outline(perforation, bottom, brand.fill.fractions());
     let mut notes: Vec<_> = document.notes.iter().map(|note| note.trim()).collect();
     notes.retain(|note| !note.is_empty());
     let top = bottom + PADDING;
     let (style, height) = (regular(9.5, MUTED), HEIGHT - MARGIN - top);
     page.text(&notes.join("\n\n"), style, LEFT..RIGHT, top, height);
-    page.finish()
+    let mut sheet = page.finish();
+    if document.tickets.len() > 1 {
+        sheet.ending = sheet.content.split_off(own);
+    }
+    sheet
 }
 
 // The drawing methods that return `f32` return the bottom edge of what they drew.
-impl<'a, 'f> Page<'a, 'f> {
-    pub fn new(glyphs: &'a mut Glyphs<'f>) -> Self {
-        let mut content = Content::new();
+impl<'a> Page<'a> {
+    pub fn new(glyphs: &'a mut Glyphs) -> Self {
+        let mut content = Content::with_settings(COMPACT);
         content.set_line_join(LineJoinStyle::RoundJoin);
         Page {
             content,
+            written: Vec::with_capacity(2 << 10),
             glyphs,
             codes: Vec::new(),
         }
     }
 
-    pub fn finish(self) -> Sheet {
+    fn flush(&mut self) {
+        let content = std::mem::replace(&mut self.content, Content::with_settings(COMPACT));
+        self.written.extend(content.finish().as_slice());
+        self.written.push(b'\n');
+    }
+
+    pub fn finish(mut self) -> Sheet {
+        self.flush();
         Sheet {
-            content: self.content.finish().into_vec(),
+            content: self.written,
+            ending: Vec::new(),
             codes: self.codes,
         }
     }
@@ -189,13 +226,13 @@ impl<'a, 'f> Page<'a, 'f> {
 
     /// Draws a QR code. `side` includes its quiet zone.
     pub fn qr_code(&mut self, code: &str, left: f32, top: f32, side: f32) {
-        if let Some(stencil) = Stencil::of_code(code) {
+        if let Some(bitmap) = Bitmap::of_code(code, false).filter(|_| !code.is_empty()) {
             let name = code_name(self.codes.len());
             self.content.save_state().set_fill_gray(0.0);
             self.content
                 .transform([side, 0.0, 0.0, side, left, HEIGHT - top - side]);
             self.content.x_object(Name(name.as_bytes())).restore_state();
-            self.codes.push(stencil);
+            self.codes.push(bitmap);
         }
     }
 
@@ -283,20 +320,22 @@ impl<'a, 'f> Page<'a, 'f> {
         }
         self.content
             .set_font(Name(resource_name(font).as_bytes()), style.size);
-        {
-            let mut operation = self.content.show_positioned();
-            let (mut items, mut codes) = (operation.items(), Vec::new());
-            for (at, glyph) in run.iter().enumerate() {
-                codes.extend_from_slice(&glyph.code.to_be_bytes()[usize::from(font.is_none())..]);
-                if glyph.kerning != 0 || at + 1 == run.len() {
-                    items.show(Str(&codes));
-                    codes.clear();
-                }
-                if glyph.kerning != 0 {
-                    items.adjust(glyph.kerning as f32);
+        // The library would spell each byte of a code with four characters.
+        self.flush();
+        self.written.extend(b"[(");
+        for glyph in run {
+            for byte in &glyph.code.to_be_bytes()[usize::from(font.is_none())..] {
+                match byte {
+                    b'(' | b')' | b'\\' => self.written.extend([b'\\', *byte]),
+                    b'\r' => self.written.extend(br"\r"),
+                    _ => self.written.push(*byte),
                 }
             }
+            if glyph.kerning != 0 {
+                write!(self.written, "){}(", glyph.kerning).expect("writing to memory cannot fail");
+            }
         }
+        self.written.extend(b")]TJ\n");
         if is_outlined {
             self.content
                 .set_text_rendering_mode(TextRenderingMode::Fill);

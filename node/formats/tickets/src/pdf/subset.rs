@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use flate2::Crc;
-use pdf_writer::types::{CidFontType, FontFlags, SystemInfo, UnicodeCmap};
+use pdf_writer::types::{CidFontType, FontFlags, SystemInfo};
 use pdf_writer::{Filter, Name, Pdf, Rect, Ref, Str};
 
 use super::cff::{self, Charstring, Point};
@@ -26,6 +26,7 @@ const CHARACTERS_PER_GLYPH_MAX: usize = 64;
 /// A glyph of the original font, and its position in a cluster.
 pub type Part = (u32, Point);
 
+#[derive(Clone)]
 pub struct Subset {
     pub font: Arc<Font>,
     /// The glyphs with the codes from 1 up.
@@ -34,6 +35,7 @@ pub struct Subset {
     by_character: BTreeMap<Option<char>, Vec<usize>>,
 }
 
+#[derive(Clone)]
 pub struct Shape {
     pub text: String,
     pub parts: Vec<Part>,
@@ -72,10 +74,8 @@ impl Subset {
     }
 
     pub fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Ref {
-        let mut characters = UnicodeCmap::<u16>::new(Name(b"Custom"), IDENTITY);
         let (mut charstrings, mut checksum) = (Vec::new(), Crc::new());
-        for (code, shape) in (1..).zip(&self.shapes) {
-            characters.pair_with_multiple(code, shape.text.chars().take(CHARACTERS_PER_GLYPH_MAX));
+        for shape in &self.shapes {
             let mut charstring = Charstring::new(shape.width);
             for (glyph, position) in &shape.parts {
                 if let Some(outline) = self.font.outline(*glyph) {
@@ -124,8 +124,39 @@ impl Subset {
         pdf.stream(file, &zlib(&program))
             .filter(Filter::FlateDecode)
             .pair(Name(b"Subtype"), Name(b"CIDFontType0C"));
-        pdf.stream(to_unicode, &zlib(characters.finish().as_slice()))
+        pdf.stream(to_unicode, &zlib(&self.character_map()))
             .filter(Filter::FlateDecode);
         id
+    }
+
+    /// Returns the CMap from codes to their characters in UTF-16.
+    fn character_map(&self) -> Vec<u8> {
+        let mut map = b"/CIDInit/ProcSet findresource begin 12 dict begin begincmap\n\
+            /CIDSystemInfo<</Registry(Adobe)/Ordering(UCS)/Supplement 0>>def\n\
+            /CMapName/Adobe-Identity-UCS def/CMapType 2 def\n\
+            1 begincodespacerange\n<0000><ffff>\nendcodespacerange\n"
+            .to_vec();
+        let numbered = Vec::from_iter((1_usize..).zip(&self.shapes));
+        // The codes of a range must differ only in their last byte, and some readers take only short arrays.
+        for range in numbered.chunk_by(|a, b| a.0 / 64 == b.0 / 64) {
+            let (first, last) = (range[0].0, range[range.len() - 1].0);
+            map.extend(format!("1 beginbfrange\n<{first:04x}><{last:04x}>[").bytes());
+            for (_, shape) in range {
+                map.push(b'<');
+                for character in shape.text.chars().take(CHARACTERS_PER_GLYPH_MAX) {
+                    for unit in character.encode_utf16(&mut [0; 2]) {
+                        map.extend(
+                            [12, 8, 4, 0].map(|shift| {
+                                b"0123456789abcdef"[(usize::from(*unit) >> shift) & 15]
+                            }),
+                        );
+                    }
+                }
+                map.push(b'>');
+            }
+            map.extend(b"]\nendbfrange\n");
+        }
+        map.extend(b"endcmap CMapName currentdict/CMap defineresource pop end end");
+        map
     }
 }

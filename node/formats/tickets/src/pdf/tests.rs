@@ -191,3 +191,30 @@ fn missing_script_is_reported_until_its_font_is_completely_installed() {
     assert_eq!(printer.missing_scripts(), ["Devanagari"]);
     assert_eq!(printer.print_badges("Congress", &badge), without_font);
 }
+
+#[test]
+fn orders_share_the_shaped_texts_of_their_event_but_no_name() {
+    let (_directory, fonts) = install(&[&[("Test", 400, "abxy")]]);
+    let printer = Printer::new(fonts.clone());
+    let [first, second] = ["x", "y"].map(|name| {
+        let ticket = Ticket {
+            title: "a".into(),
+            details: vec![("b".into(), name.into())],
+            ..Ticket::default()
+        };
+        let document = Document {
+            tickets: vec![ticket],
+            ..Document::default()
+        };
+        assert_eq!(
+            printer.print(&document),
+            Printer::new(fonts.clone()).print(&document)
+        );
+        printer
+            .prepared
+            .glyphs(&fonts, "", page::shared_texts(&document))
+    });
+    assert!(Arc::ptr_eq(&first, &second));
+    let shapes = second.subsets.iter().flat_map(|it| &it.shapes);
+    assert_eq!(String::from_iter(shapes.map(|it| it.text.as_str())), "ba");
+}

@@ -80,7 +80,7 @@ pub fn clean(text: &str) -> String {
 }
 
 pub fn fit(
-    glyphs: &mut Glyphs<'_>,
+    glyphs: &mut Glyphs,
     text: &str,
     full_size: f32,
     bold: bool,

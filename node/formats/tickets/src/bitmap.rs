@@ -1,0 +1,198 @@
+//! Writes a QR code as compressed pixels, for PNG and PDF.
+//!
+//! A module is eight pixels wide, which is one byte. The picture therefore has only two different bytes, and repeats
+//! each row eight times. Saying so directly in the deflate format (RFC 1951) is much faster than letting a compressor
+//! find it out, and the result is smaller.
+
+use units::qr::Matrix;
+
+/// The light margin that scanners need around a QR code, in modules.
+const QUIET_ZONE: usize = 4;
+const SCALE: usize = 8;
+const DARK: u8 = 0;
+const LIGHT: u8 = 0xff;
+const COPY_MIN: usize = 3;
+const COPY_MAX: usize = 258;
+const ADLER_MODULUS: u64 = 65_521;
+
+/// A square picture with one bit for each pixel.
+pub struct Bitmap {
+    /// The width and height in pixels, with the quiet zone.
+    pub side: u32,
+    /// The rows, in the zlib format.
+    pub compressed: Vec<u8>,
+}
+
+impl Bitmap {
+    /// Returns `None` if the code is too long. A row of a PNG starts with its filter type, which is 0.
+    pub fn of_code(code: &str, is_png: bool) -> Option<Bitmap> {
+        let matrix = Matrix::new(code.as_bytes())?;
+        let (side, start) = (matrix.width() + 2 * QUIET_ZONE, usize::from(is_png));
+        let mut blank = vec![0; start + side];
+        blank[start..].fill(LIGHT);
+        let (mut stream, mut row) = (Stream::new(), blank.clone());
+        stream.rows(&blank, SCALE * QUIET_ZONE);
+        for modules in matrix.rows() {
+            for (byte, is_dark) in row[start + QUIET_ZONE..].iter_mut().zip(modules) {
+                *byte = if *is_dark { DARK } else { LIGHT };
+            }
+            stream.rows(&row, SCALE);
+        }
+        stream.rows(&blank, SCALE * QUIET_ZONE);
+        Some(Bitmap {
+            side: (SCALE * side) as u32,
+            compressed: stream.finish(),
+        })
+    }
+}
+
+/// One block with these Huffman codes:
+///
+/// | symbol | code |
+/// |---|---|
+/// | `LIGHT`, `DARK` | `0`, `10` |
+/// | the end, the length `COPY_MAX` | `110000`, `110001` |
+/// | the 28 other lengths | from `1100100` |
+/// | 16 distances, which reach 256 bytes | four bits |
+struct Stream {
+    bytes: Vec<u8>,
+    pending: u64,
+    pending_bits: u32,
+    /// The two sums of Adler-32. The largest picture does not overflow them.
+    sums: (u64, u64),
+}
+
+impl Stream {
+    fn new() -> Stream {
+        // The header lists the lengths of the codes with these symbols, of three bits each. 18 is a run of zeros.
+        const USED: [usize; 8] = [0, 1, 2, 4, 6, 7, 17, 18];
+        let mut stream = Stream {
+            bytes: Vec::with_capacity(1_024),
+            pending: 0,
+            pending_bits: 0,
+            sums: (1, 0),
+        };
+        stream.bytes.extend([0x78, 0x01]);
+        // The last block, its own codes, and the sizes of the three alphabets.
+        for (value, bits) in [(1, 1), (2, 2), (286 - 257, 5), (16 - 1, 5), (18 - 4, 4)] {
+            stream.number(value, bits);
+        }
+        for symbol in [16, 17, 18, 0, 8, 7, 9, 6, 10, 5, 11, 4, 12, 3, 13, 2, 14, 1] {
+            stream.number(if USED.contains(&symbol) { 3 } else { 0 }, 3);
+        }
+        for (symbol, count) in [(2, 1), (18, 2), (1, 1), (6, 1), (7, 28), (6, 1), (4, 16)] {
+            for _ in 0..count {
+                stream.code(USED.partition_point(|it| *it < symbol), 3);
+                if symbol == 18 {
+                    stream.number(127 - 11, 7);
+                }
+            }
+        }
+        stream
+    }
+
+    /// Writes a row, and copies of it.
+    fn rows(&mut self, row: &[u8], count: usize) {
+        let (mut sum, mut weighted) = (0, 0);
+        for byte in row {
+            self.number(usize::from(*byte == DARK), 1 + u32::from(*byte == DARK));
+            sum += u64::from(*byte);
+            weighted += sum;
+        }
+        for _ in 0..count {
+            self.sums.1 += self.sums.0 * row.len() as u64 + weighted;
+            self.sums.0 += sum;
+        }
+        let mut left = (count - 1) * row.len();
+        while left > 0 {
+            let length = if left > COPY_MAX {
+                COPY_MAX.min(left - COPY_MIN)
+            } else {
+                left
+            };
+            if length == COPY_MAX {
+                self.code(0b11_0001, 6);
+            } else {
+                self.ranged(length - COPY_MIN, 2, (0b110_0100, 7));
+            }
+            self.ranged(row.len() - 1, 1, (0, 4));
+            left -= length;
+        }
+    }
+
+    /// Writes a length or a distance: a symbol for its magnitude and next `precision` bits, and then its other bits.
+    fn ranged(&mut self, value: usize, precision: u32, (first_code, bits): (usize, u32)) {
+        let extra = value.max(1).ilog2().saturating_sub(precision);
+        self.code(
+            first_code + ((extra as usize) << precision) + (value >> extra),
+            bits,
+        );
+        self.number(value % (1 << extra), extra);
+    }
+
+    /// Huffman codes start with their highest bit, and numbers with their lowest.
+    fn code(&mut self, code: usize, bits: u32) {
+        self.number(code.reverse_bits() >> (usize::BITS - bits), bits);
+    }
+
+    fn number(&mut self, value: usize, bits: u32) {
+        self.pending |= (value as u64) << self.pending_bits;
+        self.pending_bits += bits;
+        if self.pending_bits >= 32 {
+            self.bytes.extend((self.pending as u32).to_le_bytes());
+            self.pending >>= 32;
+            self.pending_bits -= 32;
+        }
+    }
+
+    fn finish(mut self) -> Vec<u8> {
+        self.code(0b11_0000, 6);
+        self.bytes
+            .extend(&self.pending.to_le_bytes()[..self.pending_bits.div_ceil(8) as usize]);
+        for sum in [self.sums.1, self.sums.0] {
+            self.bytes
+                .extend(((sum % ADLER_MODULUS) as u16).to_be_bytes());
+        }
+        self.bytes
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Read as _;
+
+    use super::*;
+
+    fn inflate(compressed: &[u8]) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        flate2::read::ZlibDecoder::new(compressed)
+            .read_to_end(&mut bytes)
+            .unwrap();
+        bytes
+    }
+
+    #[test]
+    fn rows_of_every_width_are_read_back() {
+        for width in 29..=186 {
+            let row = Vec::from_iter((0..width).map(|at| [DARK, LIGHT, LIGHT][at % 3]));
+            let mut stream = Stream::new();
+            stream.rows(&row, 32);
+            stream.rows(&row, 8);
+            assert_eq!(inflate(&stream.finish()), row.repeat(40));
+        }
+    }
+
+    #[test]
+    fn picture_has_the_modules_within_a_quiet_zone() {
+        let code = "aB3/".repeat(31);
+        let bitmap = Bitmap::of_code(&code, false).unwrap();
+        assert!(bitmap.side == 8 * 57 && bitmap.compressed.len() < 900);
+        let mut expected = vec![LIGHT; 8 * 57 * 57];
+        for (y, row) in (4..).zip(Matrix::new(code.as_bytes()).unwrap().rows()) {
+            for (x, _) in (4..).zip(row).filter(|it| *it.1) {
+                (0..8).for_each(|line| expected[(8 * y + line) * 57 + x] = DARK);
+            }
+        }
+        assert_eq!(inflate(&bitmap.compressed), expected);
+    }
+}
