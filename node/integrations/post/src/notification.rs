@@ -27,6 +27,19 @@ pub trait Adapter: Send + Sync {
         self.deliver(&message)
     }
 
+    /// Like `deliver_with`, but calls `ready` as late as possible before the message could arrive. That call may block,
+    /// and its error cancels the attempt.
+    #[doc(hidden)]
+    fn deliver_when(
+        &self,
+        message: &Notification,
+        sections: &[crate::EmailSection],
+        ready: &dyn Fn() -> Result<(), DeliveryError>,
+    ) -> Result<Receipt, DeliveryError> {
+        ready()?;
+        self.deliver_with(message, sections)
+    }
+
     /// Delivers a message for which somebody is waiting. A transport with long time limits stops at the deadline.
     #[doc(hidden)]
     fn deliver_by(

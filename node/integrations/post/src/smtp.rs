@@ -7,6 +7,7 @@ mod oauth;
 mod pace;
 mod pool;
 mod reply;
+mod wire;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -63,10 +64,11 @@ impl Smtp {
         &self,
         notification: &Notification,
         sections: &[EmailSection],
+        ready: &dyn Fn() -> Result<(), DeliveryError>,
         deadline: Instant,
     ) -> Result<Receipt, DeliveryError> {
         let (to, content) = message::compose(&self.from, notification, sections)?;
-        let recipient = to.address.to_string();
+        let (recipient, content) = (&to.address, wire::frame(&content));
         let limits = Limits {
             configured: self.timeout,
             deadline,
@@ -83,15 +85,21 @@ impl Smtp {
                 .map_or_else(|| self.connector.connect(limits), Ok)
             {
                 Err(failure) => (failure, false),
-                Ok(connection) if to.needs_utf8() && !connection.supports_utf8() => {
+                Ok(connection) if to.needs_utf8() && !connection.offers("SMTPUTF8") => {
                     connection.close();
                     return Err(DeliveryError::refused(
                         "the recipient has non-ASCII characters before the @, and the server does not support SMTPUTF8",
                     ));
                 }
                 Ok(mut connection) => {
-                    let Err(failure) = connection.send(&self.from, &to, &content, limits) else {
-                        lock(&self.blame).accept(&recipient, Instant::now());
+                    let mut result = connection.announce(&self.from, &to, limits);
+                    if result.is_ok() {
+                        // Dropping the connection cancels the message.
+                        ready()?;
+                        result = connection.transfer(&content, limits);
+                    }
+                    let Err(failure) = result else {
+                        lock(&self.blame).accept(recipient, Instant::now());
                         lock(&self.pace).accept(Instant::now());
                         if connection.accepted < MESSAGES_MAX {
                             slot.put_back(connection);
@@ -111,7 +119,7 @@ impl Smtp {
                     (failure, takes_others)
                 }
             };
-            let error = lock(&self.blame).judge(&recipient, &failure, takes_others, Instant::now());
+            let error = lock(&self.blame).judge(recipient, &failure, takes_others, Instant::now());
             // Anybody can enter invalid addresses, which must not slow down the messages to others.
             if !matches!(error, DeliveryError::Later { .. }) || failure.blames_address() {
                 return Err(error);
@@ -141,7 +149,21 @@ impl Adapter for Smtp {
         notification: &Notification,
         sections: &[EmailSection],
     ) -> Result<Receipt, DeliveryError> {
-        self.send(notification, sections, Instant::now() + ATTEMPT_TIMEOUT)
+        self.deliver_when(notification, sections, &|| Ok(()))
+    }
+
+    fn deliver_when(
+        &self,
+        notification: &Notification,
+        sections: &[EmailSection],
+        ready: &dyn Fn() -> Result<(), DeliveryError>,
+    ) -> Result<Receipt, DeliveryError> {
+        self.send(
+            notification,
+            sections,
+            ready,
+            Instant::now() + ATTEMPT_TIMEOUT,
+        )
     }
 
     fn deliver_by(
@@ -149,7 +171,7 @@ impl Adapter for Smtp {
         notification: &Notification,
         deadline: Instant,
     ) -> Result<Receipt, DeliveryError> {
-        self.send(notification, &[], deadline)
+        self.send(notification, &[], &|| Ok(()), deadline)
     }
 
     fn interval(&self) -> Duration {

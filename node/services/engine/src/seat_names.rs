@@ -45,14 +45,20 @@ impl SeatNames {
         layout: &Bytes,
         seats: &SeatRuns,
     ) -> Result<Vec<NamedSeats>, LayoutError> {
+        Ok(names_of(&*self.shared_map(layout)?, seats))
+    }
+
+    /// Like `map`, with the shortcut of `of_shared`.
+    #[doc(hidden)]
+    pub fn shared_map(&self, layout: &Bytes) -> Result<Arc<SeatMap>, LayoutError> {
         let lock = || self.latest.lock().unwrap_or_else(PoisonError::into_inner);
         let latest = lock().clone();
         if let Some((_, map)) = latest.filter(|it| std::ptr::eq(&it.0[..], &layout[..])) {
-            return Ok(names_of(&map, seats));
+            return Ok(map);
         }
         let map = self.map(layout)?;
         *lock() = Some((layout.clone(), Arc::clone(&map)));
-        Ok(names_of(&map, seats))
+        Ok(map)
     }
 
     /// Returns the timed products of a result of `map`, usually without visiting its sections.

@@ -1,6 +1,9 @@
 //! The default email of a new event, and messages that an SMTP server defers or refuses.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::SeqCst;
+use std::sync::{Arc, Mutex};
 
 use mocks::smtp::Smtp;
 
@@ -139,4 +142,52 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
     api.set_policy(sale.event, "notifications = []").unwrap();
     let report = sale.ctl("notifications show EVENT");
     assert_eq!(report["destinations"], serde_json::json!([]));
+}
+
+#[test]
+fn killed_leader_repeats_at_most_one_message_for_each_connection() {
+    const ORDERS: usize = 24;
+    const CONNECTIONS: usize = 2;
+    // The server withholds its greeting until there is a backlog, and later its confirmations until the kill.
+    let stage = Arc::new(AtomicUsize::new(0));
+    let inbox = Arc::new(Mutex::new(Vec::new()));
+    let (seen, received) = (Arc::clone(&stage), Arc::clone(&inbox));
+    let server = mocks::Server::start(mocks::listen(), move |stream| {
+        let wait_for = |wanted| {
+            until("the test continues", || {
+                (seen.load(SeqCst) >= wanted).then_some(())
+            })
+        };
+        wait_for(1);
+        mocks::smtp::run_session(stream, |email| {
+            received.lock().unwrap().push(email.recipient);
+            if received.lock().unwrap().len() > ORDERS / 2 {
+                wait_for(2);
+            }
+        })
+    });
+    let settings = format!(
+        "post.inside = ['127.0.0.1']\n[[post.destinations]]\nname = 'relay'\ncarries = 'mail'\n\
+         to = 'smtp://{}'\nfrom = 'a@hall.example'\nconnections = {CONNECTIONS}",
+        server.address
+    );
+    let mut sale = TestSale::open(toml::from_str(&settings).unwrap(), "");
+    for number in 0..ORDERS {
+        buy(&sale, &format!("buyer{number}"));
+    }
+    let leader = until("a leader is elected", || {
+        sale.local.api().event(sale.event).ok()?.leader
+    });
+    let leader = sale.local.index_of(leader).unwrap();
+    stage.store(1, SeqCst);
+    until("half have arrived", || {
+        (inbox.lock().unwrap().len() > ORDERS / 2).then_some(())
+    });
+    sale.local.kill(leader);
+    stage.store(2, SeqCst);
+    let emails = until("all have arrived", || {
+        let inbox = inbox.lock().unwrap();
+        (BTreeSet::from_iter(inbox.iter()).len() == ORDERS).then_some(inbox.len())
+    });
+    assert!((1..=CONNECTIONS).contains(&(emails - ORDERS)), "{emails}");
 }

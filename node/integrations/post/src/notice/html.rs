@@ -7,11 +7,12 @@ use super::wording::{Wording, is_web_address};
 use super::{Notice, NoticeTicket, Organiser};
 use crate::text::single_line;
 
-const TABLE: &str =
-    r#"table role="presentation" width="100%" cellpadding="0" cellspacing="0" border="0""#;
-/// Outlook does not pass fonts on to nested tables, so each cell has this.
+const TABLE: &str = r#"table role="presentation" width="100%" cellpadding="0" cellspacing="0""#;
+/// Outlook does not pass fonts on to nested tables, so each cell with text has this.
 const FONT: &str = "font-family:'Segoe UI',Roboto,Helvetica,Arial,'PingFang SC','Microsoft YaHei',sans-serif;\
-    line-height:1.5;word-break:break-word;color:#1c2230;";
+    line-height:1.5;color:#1c2230;";
+/// The end of the families in `FONT`.
+const CHINESE_FONTS: &str = "'PingFang SC','Microsoft YaHei',sans-serif;";
 const MUTED: &str = "font-size:14px;color:#596173;";
 const RULE: &str = "1px solid #d9dde5";
 const LOGO_WIDTH_MAX: f64 = 220.0;
@@ -39,7 +40,11 @@ pub(super) fn page(notice: &Notice, wording: &Wording, sections: &str) -> String
     let footer_style = format!("padding:16px 20px;{MUTED}font-size:13px");
     let content =
         row(&card, &main) + &row(&footer_style, &footer(&details.organiser, brand, wording));
-    let content = content + &row(&footer_style, &unsubscribe(notice));
+    let mut content = content + &row(&footer_style, &unsubscribe(notice));
+    // East Asian scripts begin at this character.
+    if content.chars().all(|it| it < '\u{2e80}') {
+        content = content.replace(CHINESE_FONTS, "sans-serif;");
+    }
     format!(
         r#"<!DOCTYPE html>
 <html lang="{tag}" dir="{direction}">
@@ -54,7 +59,7 @@ pub(super) fn page(notice: &Notice, wording: &Wording, sections: &str) -> String
 <div style="display:none;max-height:0;overflow:hidden;mso-hide:all">{preview}</div>
 <{TABLE} bgcolor="{background}"><tr><td align="center" style="padding:16px 10px">
 <!--[if mso]><table role="presentation" width="560"><tr><td><![endif]-->
-<{TABLE} lang="{tag}" dir="{direction}" style="max-width:560px;table-layout:fixed">
+<{TABLE} lang="{tag}" dir="{direction}" style="max-width:560px;table-layout:fixed;word-break:break-word">
 {content}</table>
 <!--[if mso]></td></tr></table><![endif]-->
 </td></tr></table>
@@ -273,14 +278,36 @@ fn table(rows: &str) -> String {
     if rows.is_empty() {
         return String::new();
     }
-    format!("<{TABLE}>\n{rows}</table>\n")
+    ["<", TABLE, ">\n", rows, "</table>\n"].concat()
 }
 
 fn row(style: &str, content: &str) -> String {
     if content.is_empty() {
         return String::new();
     }
-    format!("<tr><td style=\"{FONT}font-size:16px;{style}\">\n{content}</td></tr>\n")
+    let has_text = !(content.starts_with("<table") && content.ends_with("</table>\n"));
+    let (font, size) = if has_text {
+        (
+            FONT,
+            if style.contains("font-size") {
+                ""
+            } else {
+                "font-size:16px;"
+            },
+        )
+    } else {
+        ("", "")
+    };
+    [
+        "<tr><td style=\"",
+        font,
+        size,
+        style,
+        "\">\n",
+        content,
+        "</td></tr>\n",
+    ]
+    .concat()
 }
 
 fn section(content: &str) -> String {
@@ -293,7 +320,18 @@ fn element(name: &str, style: &str, text: &str) -> String {
     if text.is_empty() {
         return String::new();
     }
-    format!("<{name} style=\"{style}\">{}</{name}>\n", escape(text))
+    [
+        "<",
+        name,
+        " style=\"",
+        style,
+        "\">",
+        &escape(text),
+        "</",
+        name,
+        ">\n",
+    ]
+    .concat()
 }
 
 fn link(address: &str, style: &str, label: &str) -> String {

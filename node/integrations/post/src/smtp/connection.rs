@@ -1,36 +1,29 @@
-//! One SMTP connection on `lettre`: TLS, login and the transfer of a message.
+//! One SMTP connection: the greeting, TLS, login and the transfer of a message.
 //!
-//! To prevent requests to internal hosts, `Guard` resolves the server's name and filters its addresses. `lettre`
-//! connects to those, and uses the name only to verify the certificate. Its blocking client cannot time out a whole
-//! exchange, so the calling thread drives the asynchronous one.
+//! To prevent requests to internal hosts, `Guard` resolves the server's name and filters its addresses. The name is
+//! then used only to verify the certificate.
 
 use std::io;
-use std::sync::LazyLock;
+use std::net::TcpStream;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use lettre::transport::smtp::Error;
-use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS, Mechanism};
-use lettre::transport::smtp::client::{
-    AsyncSmtpConnection, Certificate, CertificateStore, TlsParameters,
-};
-use lettre::transport::smtp::commands::{Auth, Data, Mail, Rcpt};
-use lettre::transport::smtp::extension::{ClientId, Extension, MailBodyParameter, MailParameter};
-use lettre::transport::smtp::response::Response;
-use rustls::RootCertStore;
-use tokio::runtime::{Builder, Runtime};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use rustls::{ClientConfig, ClientConnection, RootCertStore};
 
 use super::oauth::Tokens;
-use super::reply::{Failure, Step, TIMED_OUT};
+use super::reply::{Failure, Step};
+use super::wire::{Reply, Wire};
 use super::{Mailbox, Server};
 use crate::guard::Guard;
 use crate::{DestinationConfig, trust};
 
 const OK: &[u16] = &[250, 251, 252];
+const LOGGED_IN: u16 = 235;
+const CHALLENGE: u16 = 334;
+const SEND_MESSAGE: u16 = 354;
 const QUIT_TIMEOUT: Duration = Duration::from_millis(500);
-
-/// Has no threads of its own. It is static because a runtime must not be dropped inside another.
-static RUNTIME: LazyLock<io::Result<Runtime>> =
-    LazyLock::new(|| Builder::new_current_thread().enable_all().build());
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Security {
@@ -66,39 +59,34 @@ impl Limits {
 pub struct Connector {
     guard: Guard,
     security: Security,
-    tls: TlsParameters,
-    hello: ClientId,
+    tls: Arc<ClientConfig>,
+    hello: String,
     user: String,
     password: String,
     tokens: Option<Tokens>,
 }
 
 pub struct Connection {
-    client: AsyncSmtpConnection,
+    wire: Wire,
+    /// The lines of the reply to `EHLO`, after the server's name.
+    extensions: Vec<String>,
     /// The number of messages that the server has accepted.
     pub accepted: u32,
 }
 
 impl Connector {
     pub fn new(config: &DestinationConfig, server: Server) -> Result<Self, String> {
-        if let Err(error) = &*RUNTIME {
-            return Err(format!("to: cannot start the SMTP client: {error}"));
-        }
-        let invalid = |error: Error| format!("ca_cert: {error}");
-        let mut tls = TlsParameters::builder(server.guard.host.to_str().into_owned())
-            .certificate_store(CertificateStore::None);
-        for root in trust::ca_certs(&config.authority)? {
-            // One unreadable certificate must not make a whole trust store unusable.
-            if RootCertStore::empty().add(root.clone()).is_ok() {
-                tls = tls
-                    .add_root_certificate(Certificate::from_der(root.to_vec()).map_err(invalid)?);
-            }
-        }
+        let mut roots = RootCertStore::empty();
+        // One unreadable certificate must not make a whole trust store unusable.
+        roots.add_parsable_certificates(trust::ca_certs(&config.authority)?);
+        let tls = ClientConfig::builder_with_provider(trust::crypto_provider())
+            .with_safe_default_protocol_versions()
+            .map_err(|error| format!("to: cannot set up TLS: {error}"))?;
         Ok(Self {
             guard: server.guard,
             security: server.security,
-            tls: tls.build_rustls().map_err(invalid)?,
-            hello: ClientId::Domain(server.from.address.domain().into()),
+            tls: Arc::new(tls.with_root_certificates(roots).with_no_client_auth()),
+            hello: format!("EHLO {}\r\n", server.from.domain()),
             user: config.user.clone(),
             password: config.secret.clone(),
             tokens: Tokens::open(config, server.token_guard)?,
@@ -107,150 +95,223 @@ impl Connector {
 
     /// Opens a connection and logs in.
     pub fn connect(&self, limits: Limits) -> Result<Connection, Failure> {
-        let mut client = self.greet(limits)?;
-        if let Some(tokens) = &self.tokens {
-            require_auth(&client, &[Mechanism::Xoauth2], "XOAUTH2")?;
-            let token = tokens.get(limits.for_connecting())?;
-            let credentials = Credentials::new(self.user.clone(), token.clone());
-            let login = present_token(&mut client, credentials);
-            // A token can be revoked before it expires.
-            expect_reply(Step::Login, &[235], limits, login)
-                .inspect_err(|_| tokens.invalidate(&token))?;
-        } else if !self.user.is_empty() {
-            require_auth(&client, DEFAULT_MECHANISMS, "PLAIN or LOGIN")?;
-            let credentials = Credentials::new(self.user.clone(), self.password.clone());
-            let login = client.auth(DEFAULT_MECHANISMS, &credentials);
-            expect_reply(Step::Login, &[235], limits, login)?;
-        }
-        Ok(Connection {
-            client,
+        let wire = self
+            .open(limits)
+            .map_err(|error| Failure::new(Step::Connection, error))?;
+        let mut connection = Connection {
+            wire,
+            extensions: Vec::new(),
             accepted: 0,
-        })
+        };
+        connection.ask(Step::Connection, "", &[220], limits)?;
+        self.greet(&mut connection, Step::Connection, limits)?;
+        let can_upgrade = self.security != Security::Tls && connection.offers("STARTTLS");
+        // A login is encrypted whenever the server supports it, even on a private network.
+        if self.security == Security::StartTls || (!self.user.is_empty() && can_upgrade) {
+            if !can_upgrade {
+                return Err(Failure::new(
+                    Step::StartTls,
+                    "STARTTLS is not supported on this server",
+                ));
+            }
+            connection.ask(Step::StartTls, "STARTTLS\r\n", &[220], limits)?;
+            self.encrypt(&mut connection.wire)
+                .map_err(|error| Failure::new(Step::StartTls, error))?;
+            self.greet(&mut connection, Step::StartTls, limits)?;
+        }
+        if !self.user.is_empty() {
+            self.log_in(&mut connection, limits)?;
+        }
+        Ok(connection)
     }
 
-    fn greet(&self, limits: Limits) -> Result<AsyncSmtpConnection, Failure> {
+    fn open(&self, limits: Limits) -> io::Result<Wire> {
         let deadline = limits.for_connecting();
         let left = || deadline.saturating_duration_since(Instant::now());
-        let addresses = self
-            .guard
-            .addresses(left())
-            .map_err(|error| Failure::new(Step::Connection, error))?;
+        let addresses = self.guard.addresses(left())?;
         // An unresponsive address must leave time for the others.
-        let timeout_per_address = left() / addresses.len() as u32;
-        let tls = (self.security == Security::Tls).then(|| self.tls.clone());
-        let opening = AsyncSmtpConnection::connect_tokio1(
-            &addresses[..],
-            Some(timeout_per_address),
-            &self.hello,
-            tls,
-            None,
-        );
-        let mut client = run(Step::Connection, limits, opening)?;
-        // A login is encrypted whenever the server supports it, even on a private network.
-        if self.security == Security::StartTls || (!self.user.is_empty() && client.can_starttls()) {
-            let upgrade = client.starttls(self.tls.clone(), &self.hello);
-            run(Step::StartTls, limits, upgrade)?;
+        let timeout = (left() / addresses.len() as u32).max(Duration::from_millis(1));
+        let mut tcp = Err(io::Error::from(io::ErrorKind::AddrNotAvailable));
+        for address in &addresses {
+            tcp = tcp.or_else(|_| TcpStream::connect_timeout(address, timeout));
         }
-        Ok(client)
+        let mut wire = Wire::new(tcp?, limits.for_step(Step::Connection))?;
+        if self.security == Security::Tls {
+            self.encrypt(&mut wire)?;
+        }
+        Ok(wire)
+    }
+
+    fn encrypt(&self, wire: &mut Wire) -> io::Result<()> {
+        let tls = ClientConnection::new(Arc::clone(&self.tls), self.guard.host.clone());
+        wire.encrypt(tls.map_err(io::Error::other)?)
+    }
+
+    fn greet(
+        &self,
+        connection: &mut Connection,
+        step: Step,
+        limits: Limits,
+    ) -> Result<(), Failure> {
+        let lines = connection.ask(step, &self.hello, OK, limits)?.lines;
+        connection.extensions = lines[1..]
+            .iter()
+            .map(|it| it.trim().to_ascii_uppercase())
+            .collect();
+        Ok(())
+    }
+
+    fn log_in(&self, connection: &mut Connection, limits: Limits) -> Result<(), Failure> {
+        let (user, password) = (&self.user, &self.password);
+        let [has_oauth, has_plain, has_login] = ["XOAUTH2", "PLAIN", "LOGIN"].map(|name| {
+            let lines = connection
+                .extensions
+                .iter()
+                .filter_map(|it| it.strip_prefix("AUTH "));
+            lines.flat_map(str::split_whitespace).any(|it| it == name)
+        });
+        let mut send = |command: &str, secret: &str, codes: &[u16]| {
+            let line = format!("{command}{}\r\n", STANDARD.encode(secret));
+            connection
+                .ask(Step::Login, line, codes, limits)
+                .map(|it| it.code)
+        };
+        let result = match &self.tokens {
+            Some(tokens) if has_oauth => {
+                let token = tokens.get(limits.for_connecting())?;
+                let login = format!("user={user}\x01auth=Bearer {token}\x01\x01");
+                let result = match send("AUTH XOAUTH2 ", &login, &[LOGGED_IN, CHALLENGE]) {
+                    // Gmail rejects a token with a challenge, and gives the reason after an empty response.
+                    Ok(CHALLENGE) => send("", "", &[LOGGED_IN]),
+                    result => result,
+                };
+                // A token can be revoked before it expires.
+                result.inspect_err(|_| tokens.invalidate(&token))
+            }
+            None if has_plain => send(
+                "AUTH PLAIN ",
+                &format!("\0{user}\0{password}"),
+                &[LOGGED_IN],
+            ),
+            None if has_login => {
+                send("AUTH LOGIN", "", &[CHALLENGE])?;
+                send("", user, &[CHALLENGE])?;
+                send("", password, &[LOGGED_IN])
+            }
+            tokens => {
+                let names = tokens.as_ref().map_or("PLAIN or LOGIN", |_| "XOAUTH2");
+                let advice = "Check the port, and whether it needs a password or OAuth";
+                Err(Failure::new(
+                    Step::Login,
+                    format!("the server does not offer AUTH {names}. {advice}"),
+                ))
+            }
+        };
+        result.map(drop)
     }
 }
 
 impl Connection {
-    pub fn supports_utf8(&self) -> bool {
-        self.client
-            .server_info()
-            .supports_feature(Extension::SmtpUtfEight)
+    pub fn offers(&self, extension: &str) -> bool {
+        self.extensions
+            .iter()
+            .any(|it| it.split(' ').next() == Some(extension))
     }
 
-    /// Sends the commands one by one, because the meaning of an error depends on which one it answers.
-    pub fn send(
+    /// Sends the commands that precede a message, in one round trip if the server allows it (RFC 2920).
+    pub fn announce(
         &mut self,
         from: &Mailbox,
         to: &Mailbox,
-        content: &[u8],
         limits: Limits,
     ) -> Result<(), Failure> {
-        let mut parameters = Vec::new();
-        if to.needs_utf8() {
-            parameters.push(MailParameter::SmtpUtfEight);
-            parameters.push(MailParameter::Body(MailBodyParameter::EightBitMime));
+        let parameters = if to.needs_utf8() {
+            " SMTPUTF8 BODY=8BITMIME"
+        } else {
+            ""
+        };
+        let mut commands = [
+            format!("MAIL FROM:<{}>{parameters}\r\n", from.address),
+            recipient(to),
+            "DATA\r\n".to_owned(),
+        ];
+        let is_pipelined = self.offers("PIPELINING");
+        if is_pipelined {
+            commands = [commands.concat(), String::new(), String::new()];
         }
-        let sender = Mail::new(Some(from.address.clone()), parameters);
-        expect_reply(Step::Sender, OK, limits, self.client.command(sender))?;
-        self.add_recipient(to, limits)?;
-        expect_reply(Step::Data, &[354], limits, self.client.command(Data))?;
-        expect_reply(Step::Message, OK, limits, self.client.message(content))?;
+        let steps = [
+            (Step::Sender, OK),
+            (Step::Recipient, OK),
+            (Step::Data, &[SEND_MESSAGE][..]),
+        ];
+        for (at, ((step, codes), command)) in steps.into_iter().zip(commands).enumerate() {
+            if let Err(failure) = self.ask(step, command, codes, limits) {
+                if is_pipelined {
+                    self.skip_replies(steps.len() - at - 1, limits);
+                }
+                return Err(failure);
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads the replies to commands that followed a refused one.
+    fn skip_replies(&mut self, count: usize, limits: Limits) {
+        for _ in 0..count {
+            let reply = self.wire.exchange(&[], limits.for_connecting());
+            // A server that wants the message anyway would take further commands for its text.
+            if !reply.is_ok_and(|it| it.code != SEND_MESSAGE) {
+                return self.wire.abort();
+            }
+        }
+    }
+
+    /// Sends the announced message, which `wire::frame` has prepared.
+    pub fn transfer(&mut self, framed: &[u8], limits: Limits) -> Result<(), Failure> {
+        self.ask(Step::Message, framed, OK, limits)?;
         self.accepted += 1;
         Ok(())
     }
 
     pub fn add_recipient(&mut self, to: &Mailbox, limits: Limits) -> Result<(), Failure> {
-        let command = Rcpt::new(to.address.clone(), Vec::new());
-        expect_reply(Step::Recipient, OK, limits, self.client.command(command))
+        self.ask(Step::Recipient, recipient(to), OK, limits)
+            .map(drop)
     }
 
     pub fn close(mut self) {
         // The outcome of every message is known, so a failure here changes nothing.
-        let limits = Limits {
-            configured: QUIT_TIMEOUT,
-            deadline: Instant::now() + QUIT_TIMEOUT,
+        let _ = self
+            .wire
+            .exchange(b"QUIT\r\n", Instant::now() + QUIT_TIMEOUT);
+    }
+
+    fn ask(
+        &mut self,
+        step: Step,
+        bytes: impl AsRef<[u8]>,
+        codes: &[u16],
+        limits: Limits,
+    ) -> Result<Reply, Failure> {
+        let cause = match self.wire.exchange(bytes.as_ref(), limits.for_step(step)) {
+            Ok(reply) if codes.contains(&reply.code) => return Ok(reply),
+            Ok(reply) if reply.code >= 400 => {
+                return Err(Failure {
+                    step,
+                    code: Some(reply.code),
+                    text: reply.text(),
+                });
+            }
+            Ok(reply) => format!("unexpected reply {}", reply.code),
+            Err(error) => error.to_string(),
         };
-        let _ = run(Step::Connection, limits, self.client.quit());
+        // Later replies could not be matched with their commands.
+        self.wire.abort();
+        Err(Failure::new(step, cause))
     }
 }
 
-fn require_auth(
-    client: &AsyncSmtpConnection,
-    mechanisms: &[Mechanism],
-    names: &str,
-) -> Result<(), Failure> {
-    let mechanism = client.server_info().get_auth_mechanism(mechanisms);
-    mechanism.map(drop).ok_or_else(|| {
-        Failure::new(Step::Login, format!(
-            "the server does not offer AUTH {names}. Check the port, and whether it needs a password or OAuth"
-        ))
-    })
-}
-
-async fn present_token(
-    client: &mut AsyncSmtpConnection,
-    credentials: Credentials,
-) -> Result<Response, Error> {
-    let command = Auth::new(Mechanism::Xoauth2, credentials, None)?;
-    let reply = client.command(command).await?;
-    // Gmail rejects a token with a challenge, and gives the reason after an empty response.
-    if reply.has_code(334) {
-        return client.command("\r\n").await;
-    }
-    Ok(reply)
-}
-
-fn expect_reply(
-    step: Step,
-    codes: &[u16],
-    limits: Limits,
-    exchange: impl Future<Output = Result<Response, Error>>,
-) -> Result<(), Failure> {
-    let code = u16::from(run(step, limits, exchange)?.code());
-    if codes.contains(&code) {
-        Ok(())
-    } else {
-        Err(Failure::new(step, format!("unexpected reply {code}")))
-    }
-}
-
-fn run<T>(
-    step: Step,
-    limits: Limits,
-    exchange: impl Future<Output = Result<T, Error>>,
-) -> Result<T, Failure> {
-    let runtime = RUNTIME
-        .as_ref()
-        .map_err(|error| Failure::new(step, error))?;
-    runtime
-        .block_on(async { tokio::time::timeout_at(limits.for_step(step).into(), exchange).await })
-        .map_err(|_| Failure::new(step, TIMED_OUT))?
-        .map_err(|error| Failure::from_error(step, &error))
+fn recipient(to: &Mailbox) -> String {
+    format!("RCPT TO:<{}>\r\n", to.address)
 }
 
 #[cfg(test)]

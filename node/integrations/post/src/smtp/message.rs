@@ -12,7 +12,7 @@ use crate::{Attachment, DeliveryError, Email, Notification, text};
 #[derive(Clone)]
 pub struct Mailbox {
     name: String,
-    pub address: lettre::Address,
+    pub address: String,
 }
 
 impl Mailbox {
@@ -32,21 +32,27 @@ impl Mailbox {
             .is_some_and(|(_, domain)| !domain.contains('.'));
         let suffix = if is_local { ".example" } else { "" };
         let address = units::email::to_ascii(&format!("{}{suffix}", address.trim())).ok()?;
-        let (local, domain) = address.strip_suffix(suffix)?.rsplit_once('@')?;
+        let address = address
+            .strip_suffix(suffix)
+            .filter(|it| !it.contains(char::is_control))?;
         Some(Self {
             name: header_text(name),
-            address: lettre::Address::new_dangerous(local, domain),
+            address: address.to_owned(),
         })
     }
 
     /// Checks whether only servers with SMTPUTF8 (RFC 6531) accept the address. Its domain is always ASCII.
     pub fn needs_utf8(&self) -> bool {
-        !self.address.user().is_ascii()
+        !self.address.is_ascii()
+    }
+
+    pub fn domain(&self) -> &str {
+        self.address.rsplit('@').next().unwrap_or_default()
     }
 
     fn header(&self) -> Address<'_> {
         let name = Some(self.name.as_str()).filter(|name| !name.is_empty());
-        Address::new_address(name, self.address.to_string())
+        Address::new_address(name, self.address.as_str())
     }
 }
 
@@ -68,11 +74,7 @@ pub fn compose(
     }
     let reply_to =
         Mailbox::new(&email.from_name, &email.reply_to).filter(|mailbox| !mailbox.needs_utf8());
-    let id = format!(
-        "{}@{}",
-        text::safe_id(&notification.id),
-        from.address.domain()
-    );
+    let id = format!("{}@{}", text::safe_id(&notification.id), from.domain());
     let mut builder = MessageBuilder::new()
         .from(from.header())
         .to(to.header())

@@ -1,10 +1,7 @@
 //! The steps of an SMTP session, and what the codes of a failure say on their own. The reply's wording is never used.
 
-use std::error::Error as _;
 use std::fmt;
 use std::time::Duration;
-
-use lettre::transport::smtp::Error;
 
 use crate::DeliveryError;
 
@@ -68,15 +65,6 @@ impl Failure {
             step,
             code: None,
             text: text.to_string(),
-        }
-    }
-
-    pub(super) fn from_error(step: Step, error: &Error) -> Self {
-        let cause = error.source().map(ToString::to_string);
-        Self {
-            step,
-            code: error.status().map(u16::from),
-            text: cause.unwrap_or_else(|| error.to_string()),
         }
     }
 

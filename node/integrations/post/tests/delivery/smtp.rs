@@ -96,6 +96,104 @@ fn attempts_share_a_session_and_a_message_id() {
     }
 }
 
+/// Answers only once it has `DATA`, with the given replies, and then refuses nothing. Reports what followed `DATA`.
+fn pipelining(replies: &'static str) -> (DestinationConfig, mpsc::Receiver<String>) {
+    let (sender, rest) = mpsc::channel();
+    let port = serve(move |mut stream| {
+        play(
+            &mut stream,
+            &[
+                "220 hi",
+                "250-hi\r\n250-pipelining\r\n250 AUTH PLAIN",
+                "235 ok",
+            ],
+        )?;
+        read_until(&mut stream, "DATA\r\n")?;
+        write!(stream, "{replies}\r\n250 ok\r\n221 bye\r\n")?;
+        let mut text = String::new();
+        let _reset = stream.read_to_string(&mut text);
+        sender.send(text).map_err(io::Error::other)
+    });
+    (relay(port), rest)
+}
+
+#[test]
+fn pipelined_message_takes_two_round_trips_and_can_be_cancelled_between_them() {
+    const ACCEPTED: &str = "250 ok\r\n250 ok\r\n354 go";
+    let (config, rest) = pipelining(ACCEPTED);
+    open(config).deliver(&message()).unwrap();
+    assert!(rest.recv().unwrap().ends_with("\r\n.\r\n"));
+
+    let (config, rest) = pipelining(ACCEPTED);
+    let cancel = || Err(post::DeliveryError::Refused("cancelled".into()));
+    assert_fails(
+        open(config).deliver_when(&message(), &[], &cancel),
+        "refused",
+        "cancelled",
+    );
+    assert_eq!(rest.recv().unwrap(), "");
+}
+
+#[test]
+fn first_refusal_in_a_pipeline_decides() {
+    for (replies, kind, cause, expected) in [
+        (
+            "550 no\r\n503 no\r\n503 no",
+            "postponed",
+            "sender: 550",
+            "QUIT\r\n",
+        ),
+        (
+            "250 ok\r\n450 no\r\n554 no",
+            "deferred",
+            "recipient: 450",
+            "QUIT\r\n",
+        ),
+        (
+            "250 ok\r\n550 5.1.1 no\r\n354 go",
+            "deferred",
+            "recipient: 550",
+            "",
+        ),
+    ] {
+        let (config, rest) = pipelining(replies);
+        assert_fails(open(config).deliver(&message()), kind, cause);
+        assert_eq!(rest.recv().unwrap(), expected);
+    }
+}
+
+#[test]
+fn login_mechanism_is_used_without_plain() {
+    let start = [
+        "220 hi",
+        "250-hi\r\n250 AUTH GSSAPI LOGIN",
+        "334 VXNlcm5hbWU6",
+        "334 UGFzc3dvcmQ6",
+    ];
+    let (config, transcript) = scripted([&start[..], &SCRIPT[2..]].concat());
+    open(config).deliver(&message()).unwrap();
+    assert!(
+        transcript
+            .recv()
+            .unwrap()
+            .contains("AUTH LOGIN\r\nc2hvcA==\r\ncGFzc3dvcmQ=\r\nMAIL")
+    );
+}
+
+#[test]
+fn plain_text_after_starttls_is_not_trusted() {
+    let (config, _transcript) = scripted(vec![
+        "220 hi",
+        "250-hi\r\n250 STARTTLS",
+        "220 go\r\n250 AUTH PLAIN",
+    ]);
+    assert_fails(
+        open(config).deliver(&message()),
+        "postponed",
+        "unexpected data",
+    );
+}
+
 #[test]
 fn user_input_cannot_inject_headers_or_commands() {
     let (config, transcript) = scripted(SCRIPT.into());

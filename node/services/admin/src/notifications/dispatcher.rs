@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! Dispatcher ─► Session (one event, one destination) ─┬─ Queue        what to send next
-//!                                                     └─ Destination  renders and sends one message
+//!                                                     └─ Destination  renders and sends one message, within its Window
 //! ```
 
 mod basket;
@@ -12,10 +12,11 @@ mod invoices;
 mod mail_servers;
 mod metrics;
 mod opt_in;
-mod priority;
 mod queue;
 mod session;
 mod sign_in;
+mod threads;
+mod window;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
@@ -34,9 +35,8 @@ use onsale_engine::routing::{ClusterRouter, Router as _};
 use onsale_engine::seat_names::SeatNames;
 use post::{Adapter, DestinationConfig, PayloadKind};
 use prometheus::Registry;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 
-use self::destination::Rendering;
 pub(super) use self::destination::{Destination, storable};
 pub(crate) use self::mail_servers::STORED_SERVER;
 use self::metrics::DeliveryMetrics;
@@ -45,7 +45,7 @@ use super::messages::Resources;
 
 /// The default destination while no email server is configured. No configuration can use this name.
 pub(crate) const NO_SERVER: &str = "(no email server)";
-/// How often progress is recorded in the log. A new leader resends what was sent after the last record.
+/// The longest time between two reads of the outbox, and between two records of progress.
 const RECORD_EVERY: Duration = Duration::from_millis(250);
 
 /// The channels of an order's timeline, each with its stored bit in `OutboxEntry::delivered` and its name.
@@ -67,8 +67,9 @@ pub struct Dispatcher {
     stored_servers: mail_servers::ServerCache,
     names: SeatNames,
     resources: Arc<Resources>,
-    rendering: Rendering,
-    render_threads: usize,
+    /// Each email holds a reference until it is rendered.
+    rendering: Arc<()>,
+    niceness: i32,
     sign_ins: sign_in::SignIns,
     /// Each email session holds a receiver until it has recorded its last attempt.
     stopping: watch::Sender<bool>,
@@ -116,8 +117,6 @@ impl Dispatcher {
         defaults.retain(|it| it.carries == PayloadKind::Mail && it.partner.is_empty());
         // Prefer an organiser's own destination to a shared one, and a real email server to a webhook.
         defaults.sort_by_key(|it| (it.organiser.is_empty(), destination::is_webhook(it)));
-        let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        let render_threads = (cores / 2).max(2);
         Ok(Dispatcher {
             router: Arc::downgrade(router),
             destinations: destinations.collect(),
@@ -129,11 +128,8 @@ impl Dispatcher {
             sign_ins: Default::default(),
             stopping: watch::Sender::new(false),
             own_shop: None,
-            render_threads,
-            rendering: Rendering {
-                threads: Arc::new(Semaphore::new(render_threads)),
-                niceness: priority::IDLE,
-            },
+            rendering: Arc::default(),
+            niceness: threads::NICENESS_MAX,
             metrics,
         })
     }
@@ -145,7 +141,7 @@ impl Dispatcher {
         niceness: i32,
     ) -> anyhow::Result<Dispatcher> {
         self.metrics.register(registry)?;
-        self.rendering.niceness = niceness;
+        self.niceness = niceness;
         Ok(self)
     }
 
@@ -162,11 +158,11 @@ impl Dispatcher {
     }
 
     pub(super) fn is_rendering(&self) -> bool {
-        self.rendering.threads.available_permits() < self.render_threads
+        Arc::strong_count(&self.rendering) > 1
     }
 
     pub(super) fn niceness(&self) -> i32 {
-        self.rendering.niceness
+        self.niceness
     }
 
     pub(super) fn default_route(&self, organiser: &str) -> Result<Arc<Destination>, String> {

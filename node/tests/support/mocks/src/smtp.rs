@@ -81,7 +81,15 @@ pub fn run_session(mut stream: &TcpStream, deliver: impl Fn(Email)) -> io::Resul
             },
             Some("DATA") => {
                 stream.write_all(b"354 go on\r\n")?;
-                let message = Vec::from_iter(lines.by_ref().take_while(|line| line != "."));
+                let mut message = Vec::new();
+                loop {
+                    match lines.next() {
+                        Some(line) if line == "." => break,
+                        Some(line) => message.push(line),
+                        // A message without its final dot was cancelled.
+                        None => return Ok(()),
+                    }
+                }
                 let (recipient, text) = (recipient.clone(), message.join("\r\n"));
                 deliver(Email { recipient, text });
                 "250 ok"

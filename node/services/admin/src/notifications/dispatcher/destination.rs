@@ -2,7 +2,7 @@
 
 mod bulk;
 
-use std::sync::{Arc, LazyLock, Mutex};
+use std::sync::{Arc, LazyLock, Mutex, Weak};
 use std::time::Duration;
 
 use actors::SaleHandle;
@@ -17,13 +17,14 @@ use onsale_engine::routing::{ClusterRouter, Router as _};
 use post::{
     Adapter, DeliveryError, DestinationConfig, EmailSection, Notification, PayloadKind, SmtpFailure,
 };
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep_until};
 
 use super::basket::{self, Sections};
 use super::metrics::DeliveryMetrics;
 use super::queue::{Job, Outcome};
-use super::{invoices, priority};
+use super::window::{Claim, Slot, Window};
+use super::{invoices, threads};
 use crate::locks::lock;
 use crate::notifications::links::OwnShop;
 use crate::notifications::messages::{Draft, RenderContext, format_for};
@@ -41,18 +42,12 @@ pub struct Destination {
     pub adapter: Arc<dyn Adapter>,
     pub breaker: Breaker,
     pub sign_ins: Arc<Semaphore>,
+    pub(super) window: Window,
     metrics: DeliveryMetrics,
     connections: Arc<Semaphore>,
     next_start: Mutex<Instant>,
     bulk: bulk::Share,
     last_error: Mutex<String>,
-}
-
-/// The limits that keep rendering from competing with the sale.
-#[derive(Clone)]
-pub struct Rendering {
-    pub threads: Arc<Semaphore>,
-    pub niceness: i32,
 }
 
 pub type MakeContext = Box<dyn FnOnce() -> anyhow::Result<RenderContext> + Send>;
@@ -71,13 +66,14 @@ pub struct EventState {
     pub router: Arc<ClusterRouter>,
     pub own_shop: Option<OwnShop>,
     pub sections: Sections,
-    pub rendering: Rendering,
+    pub rendering: Weak<()>,
+    pub niceness: i32,
     /// The first sending thread that needs this builds it.
     pub context: LazyLock<anyhow::Result<RenderContext>, MakeContext>,
 }
 
-/// The outcome of an attempt, and the command that stores the receiver's reference.
-pub type AttemptResult = (Outcome, Option<Service>);
+/// The outcome of an attempt, the command that stores the receiver's reference, and a delivered message's slot.
+pub type AttemptResult = (Outcome, Option<Service>, Option<Slot>);
 
 /// Returns whether a destination is a webhook or a directory, which a program reads.
 pub fn is_webhook(config: &DestinationConfig) -> bool {
@@ -113,6 +109,7 @@ impl Destination {
         let min = if is_webhook(&config) { EVENTS_MAX } else { 1 };
         Destination {
             connections: Arc::new(Semaphore::new(config.connections().max(min))),
+            window: Window::new(config.connections(), is_webhook(&config)),
             bulk: bulk::Share::new(config.connections()),
             config,
             adapter,
@@ -124,9 +121,14 @@ impl Destination {
         }
     }
 
-    pub async fn attempt(self: Arc<Self>, event: Arc<EventState>, job: Job) -> AttemptResult {
+    pub async fn attempt(
+        self: Arc<Self>,
+        event: Arc<EventState>,
+        job: Job,
+        claim: Claim,
+    ) -> AttemptResult {
         let event_id = event.sale.id().0;
-        match Arc::clone(&self).start(event, job).await {
+        match Arc::clone(&self).start(event, job, claim).await {
             Ok(result) => result,
             Err(mut error) => {
                 self.metrics
@@ -134,25 +136,23 @@ impl Destination {
                 let cause = cause_of(&mut error);
                 self.record_error(event_id, cause.clone());
                 *cause = storable(cause, is_webhook(&self.config));
-                (Outcome::Undelivered(error), None)
+                (Outcome::Undelivered(error), None, None)
             }
         }
     }
 
-    /// Waits for a connection and the rate limit, reads the message, and sends it on a thread of its own.
+    /// Waits for a connection and the rate limit, reads the message, and sends it on another thread.
     async fn start(
         self: Arc<Self>,
         event: Arc<EventState>,
         job: Job,
+        claim: Claim,
     ) -> Result<AttemptResult, DeliveryError> {
         let connection = self.turn().await?;
         let (kind, partner, resets) = (self.config.carries, event.partner, event.resets);
-        let threads = Arc::clone(&event.rendering.threads);
         // Only emails are costly to render.
-        let render_permit = match kind {
-            PayloadKind::Mail => threads.acquire_owned().await.ok(),
-            _ => None,
-        };
+        let niceness = (kind == PayloadKind::Mail).then_some(event.niceness);
+        let rendering = niceness.and(event.rendering.upgrade());
         if kind == PayloadKind::Invoices {
             event
                 .file_invoice(job.sequence - 1)
@@ -167,7 +167,7 @@ impl Destination {
                 .map(|draft| (draft, sale.extensions().moved.last_request))
         });
         let Some((mut draft, hall_move)) = draft.await.map_err(unavailable)? else {
-            return Ok((Outcome::Obsolete, None));
+            return Ok((Outcome::Obsolete, None, None));
         };
         // Only the next attempt knows the new venue and the names of its seats.
         if hall_move != event.hall_move {
@@ -178,9 +178,6 @@ impl Destination {
         if kind == PayloadKind::Mail && !is_webhook(&self.config) {
             billed = invoices::find(&event.router, event.sale.id(), &draft).await;
         }
-        // Rendering lowers the thread's priority for good, so it gets a new thread instead of one from the pool.
-        let (sender, receiver) = oneshot::channel();
-        let thread = std::thread::Builder::new().name("notification".into());
         let send = move || {
             if let Some(billed) = billed
                 && let Ok(context) = event.context.as_ref()
@@ -191,15 +188,14 @@ impl Destination {
                         .map(|it| invoices::attach(&context.resources, it)),
                 );
             }
-            let result = self.send(&event, draft, sections, job.previous, render_permit);
-            drop(connection);
-            let _abandoned = sender.send(result);
+            let _connection = connection;
+            self.send(&event, draft, sections, job.previous, rendering, claim)
         };
-        thread.spawn(send).map_err(unavailable)?;
+        let sending = threads::spawn(niceness, send).map_err(unavailable)?;
         let panicked = |_| {
             DeliveryError::Refused("the message could not be rendered; see the node's log".into())
         };
-        receiver.await.map_err(panicked)?
+        sending.await.map_err(panicked)?
     }
 
     /// Returns the other orders that a basket's confirmation includes.
@@ -229,26 +225,16 @@ impl Destination {
         mut draft: Draft,
         mut sections: Vec<EmailSection>,
         previous: u32,
-        render_permit: Option<OwnedSemaphorePermit>,
+        rendering: Option<Arc<()>>,
+        claim: Claim,
     ) -> Result<AttemptResult, DeliveryError> {
         draft.has_stable_id |= event.follows_takeover;
-        let niceness = event.rendering.niceness;
-        if render_permit.is_some() {
-            priority::lower(niceness);
-        }
         let context = event.context.as_ref().map_err(unavailable)?;
         let result = draft.decrypt(&event.decryptor);
         result.map_err(|reason| unavailable(onsale_api::rejection::explanation(reason)))?;
         draft.renew_link(event.own_shop.as_ref(), &event.router, context.event_id);
-        let render = || draft.render(context, &self.config, previous);
-        // Render an order's email only when the CPU is idle. Other emails, such as "your turn", are cheap and urgent.
-        let mut message =
-            if render_permit.is_some() && niceness == priority::IDLE && draft.order().is_some() {
-                priority::when_idle(render).map_err(unavailable)?
-            } else {
-                render()
-            };
-        drop(render_permit);
+        let mut message = draft.render(context, &self.config, previous);
+        drop(rendering);
         if let (Some(notice), Some(basket)) = (&mut message.notice, &draft.basket) {
             basket::describe(notice, basket, &event.router, format_for(&self.config));
         }
@@ -260,9 +246,15 @@ impl Destination {
                 notice,
             ));
         }
+        let ready = || {
+            claim
+                .wait()
+                .then_some(())
+                .ok_or_else(|| unavailable("the delivery was interrupted"))
+        };
         let receipt = self
             .adapter
-            .deliver_with(&message, &sections)
+            .deliver_when(&message, &sections, &ready)
             .map_err(|mut error| {
                 let cause = cause_of(&mut error);
                 *cause = without_addresses(&draft.to.redact(cause));
@@ -282,7 +274,7 @@ impl Destination {
                 destination: self.config.name.clone(),
                 text: receipt.reference,
             });
-        Ok((Outcome::Delivered, record))
+        Ok((Outcome::Delivered, record, claim.into_slot()))
     }
 
     /// Makes one attempt at a message that is in no outbox.
@@ -297,15 +289,11 @@ impl Destination {
             .admit()
             .map_err(|_| unavailable("the circuit breaker is open"))?;
         let adapter = Arc::clone(&self.adapter);
-        // A mail server may take minutes, which must neither occupy the runtime's threads nor delay its shutdown.
-        let (sender, receiver) = oneshot::channel();
-        let thread = std::thread::Builder::new().name("notification".into());
-        let send = move || {
-            let _abandoned = sender.send(adapter.deliver(&message).map(drop));
-            drop(connection);
-        };
-        thread.spawn(send).map_err(unavailable)?;
-        let mut result = receiver.await.map_err(unavailable)?;
+        let sending = threads::spawn(None, move || {
+            let _connection = connection;
+            adapter.deliver(&message).map(drop)
+        });
+        let mut result = sending.map_err(unavailable)?.await.map_err(unavailable)?;
         // Anybody can ask for such a message, so refused recipients must not open the breaker.
         let failure = result.as_ref().err().and_then(SmtpFailure::of);
         if failure.is_none_or(|it| it.concerns_sender()) {

@@ -123,6 +123,11 @@ impl Queue {
         self.items.is_empty()
     }
 
+    /// A finished message stays until `take_progress` has reported it.
+    pub fn contains(&self, sequence: u32) -> bool {
+        self.items.contains_key(&sequence)
+    }
+
     pub fn recorded(&self) -> u32 {
         self.recorded
     }
@@ -403,7 +408,8 @@ impl Queue {
 
     /// Returns the messages that are due and the oldest of their order.
     fn ready(&self, now_ms: u64) -> impl Iterator<Item = &Item> {
-        let mut orders = HashSet::new();
+        let mut orders =
+            HashSet::with_capacity_and_hasher(BATCH_MAX, foldhash::fast::RandomState::default());
         self.items.values().filter(move |item| {
             item.is_open()
                 && item.message.order.is_none_or(|order| orders.insert(order))

@@ -1,6 +1,7 @@
 //! Delivers one event's outbox to one destination: fills the queue, starts the attempts and records their outcomes.
 
 use std::collections::HashSet;
+use std::pin::pin;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
@@ -21,6 +22,7 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::destination::{AttemptResult, Destination, EventState, MakeContext, is_webhook};
 use super::queue::{Job, Queue, Reordering};
+use super::window::Slot;
 use super::{CHANNELS, Dispatcher, RECORD_EVERY, serves};
 use crate::notifications::messages::{Draft, RenderContext, SaleFacts};
 
@@ -28,8 +30,14 @@ use crate::notifications::messages::{Draft, RenderContext, SaleFacts};
 const ENTRIES_MAX: u32 = 1_000;
 /// How long a mail server that hangs can delay the one that has replaced it.
 const ENDING_MAX: Duration = Duration::from_secs(60);
+/// How long a delivered message waits for others to share its log entry.
+const RECORD_DELAY: Duration = Duration::from_millis(30);
+
+type Finished = (Job, Option<Permit>, AttemptResult);
 
 pub struct Session<'a> {
+    /// Cancels the messages that have not been transferred. As the first field, it is dropped before any slot is freed.
+    recorder: Arc<()>,
     dispatcher: &'a Dispatcher,
     destination: &'a Arc<Destination>,
     sale: &'a SaleHandle,
@@ -38,7 +46,9 @@ pub struct Session<'a> {
     reset_count: u32,
     log_level: u32,
     queue: Queue,
-    attempts: JoinSet<(Job, Option<Permit>, AttemptResult)>,
+    attempts: JoinSet<Finished>,
+    /// The time, sequence number and slot of each delivery that awaits its record, oldest first.
+    unrecorded: Vec<(Instant, u32, Slot)>,
     receipts: Vec<Service>,
     /// When the sale was last read, and its clock at that time in Unix milliseconds.
     read_at: (Instant, u64),
@@ -83,6 +93,7 @@ impl<'a> Session<'a> {
         let connections = destination.config.connections();
         let reordering = allowed_reordering(&destination.config, level, is_legacy_event);
         let mut session = Session {
+            recorder: Arc::default(),
             dispatcher,
             destination,
             sale,
@@ -90,6 +101,7 @@ impl<'a> Session<'a> {
             log_level: level,
             queue: Queue::new(from, reordering, connections),
             attempts: JoinSet::new(),
+            unrecorded: Vec::new(),
             receipts: Vec::new(),
             read_at: (Instant::now(), 0),
             is_behind: false,
@@ -101,9 +113,17 @@ impl<'a> Session<'a> {
             if !is_ending {
                 current_at = Instant::now();
             }
-            session.send(&event, is_ending).await?;
-            session.record_progress().await?;
-            let may_end = session.attempts.is_empty() || current_at.elapsed() > ENDING_MAX;
+            let event = Some(&event).filter(|_| !is_ending);
+            let refill_at = Instant::now() + RECORD_EVERY;
+            loop {
+                session.send(event, refill_at).await?;
+                session.record_progress(event).await?;
+                if session.is_behind || Instant::now() >= refill_at {
+                    break;
+                }
+            }
+            let is_settled = session.attempts.is_empty() && session.unrecorded.is_empty();
+            let may_end = is_settled || current_at.elapsed() > ENDING_MAX;
             if session.queue.is_empty() || (is_ending && may_end) {
                 break;
             }
@@ -161,7 +181,7 @@ impl<'a> Session<'a> {
         let resources = Arc::clone(&self.dispatcher.resources);
         let cluster = router.cluster().cloned();
         let context: MakeContext = Box::new(move || {
-            let seats = names.map(&layout)?;
+            let seats = names.shared_map(&layout)?;
             let context = RenderContext::new(&resources, &map, &event, facts, seats);
             Ok(context.with_logo(cluster.as_ref()))
         });
@@ -175,37 +195,53 @@ impl<'a> Session<'a> {
             router,
             own_shop: self.dispatcher.own_shop.clone(),
             sections: super::basket::Sections::new(self.dispatcher),
-            rendering: self.dispatcher.rendering.clone(),
+            rendering: Arc::downgrade(&self.dispatcher.rendering),
+            niceness: self.dispatcher.niceness,
             context: LazyLock::new(context),
         })))
     }
 
     /// Keeps the connections busy until it is time to record. Attempts in flight continue afterwards.
-    async fn send(&mut self, event: &Arc<EventState>, is_ending: bool) -> anyhow::Result<()> {
-        let until = Instant::now() + RECORD_EVERY;
+    /// Without an event, none is started.
+    async fn send(
+        &mut self,
+        event: Option<&Arc<EventState>>,
+        mut until: Instant,
+    ) -> anyhow::Result<()> {
         loop {
-            if !is_ending {
-                self.start_attempts(event);
-            }
+            self.start_attempts(event);
             // Refill early if a connection is idle while the outbox has more entries.
-            if !is_ending && self.is_behind && self.queue.is_starved(self.now_ms()) {
+            let is_starved =
+                event.is_some() && self.is_behind && self.queue.is_starved(self.now_ms());
+            if is_starved || self.destination.window.is_short_of(self.unrecorded.len()) {
                 return Ok(());
+            }
+            if let Some((delivered_at, ..)) = self.unrecorded.first() {
+                until = until.min(*delivered_at + RECORD_DELAY);
             }
             // If no attempt is running, `join_next` returns at once. Sleep then too, or the caller's loop would spin.
             let Ok(Some(joined)) = timeout_at(until, self.attempts.join_next()).await else {
                 sleep_until(until).await;
                 return Ok(());
             };
-            let (job, permit, (outcome, receipt)) = joined?;
-            let is_healthy = self.queue.finish(job, outcome, self.now_ms());
-            if let Some((permit, is_healthy)) = permit.zip(is_healthy) {
-                permit.record_outcome(is_healthy);
-            }
-            self.receipts.extend(receipt);
+            self.finish(joined?);
         }
     }
 
-    fn start_attempts(&mut self, event: &Arc<EventState>) {
+    fn finish(&mut self, (job, permit, (outcome, receipt, slot)): Finished) {
+        let is_healthy = self.queue.finish(job, outcome, self.now_ms());
+        if let Some((permit, is_healthy)) = permit.zip(is_healthy) {
+            permit.record_outcome(is_healthy);
+        }
+        self.receipts.extend(receipt);
+        self.unrecorded
+            .extend(slot.map(|slot| (Instant::now(), job.sequence, slot)));
+    }
+
+    fn start_attempts(&mut self, event: Option<&Arc<EventState>>) {
+        let Some(event) = event else {
+            return;
+        };
         let breaker = &self.destination.breaker;
         while let Some(job) = self.queue.next(self.now_ms()) {
             let permit = breaker.admit().ok();
@@ -217,19 +253,47 @@ impl<'a> Session<'a> {
                 return self.destination.record_open_breaker();
             }
             self.queue.begin(job);
-            let attempt = Arc::clone(self.destination).attempt(Arc::clone(event), job);
+            let claim = self.destination.window.claim(&self.recorder);
+            let attempt = Arc::clone(self.destination).attempt(Arc::clone(event), job, claim);
             self.attempts
                 .spawn(async move { (job, permit, attempt.await) });
         }
     }
 
-    async fn record_progress(&mut self) -> anyhow::Result<()> {
-        for receipt in std::mem::take(&mut self.receipts) {
-            record_with_retries(self.sale, receipt.into()).await?;
+    /// Records the outcomes so far, and then frees their slots. Sending continues meanwhile.
+    async fn record_progress(&mut self, event: Option<&Arc<EventState>>) -> anyhow::Result<()> {
+        while let Some(joined) = self.attempts.try_join_next() {
+            self.finish(joined?);
         }
-        let Some(progress) = self.queue.take_progress() else {
-            return Ok(());
-        };
+        let (sale, receipts) = (self.sale, std::mem::take(&mut self.receipts));
+        let progress = self.take_progress();
+        let receipts = Vec::from_iter(
+            receipts
+                .into_iter()
+                .map(|it| record_with_retries(sale, it.into())),
+        );
+        let mut recording = pin!(async move {
+            futures::future::try_join_all(receipts).await?;
+            if let Some(record) = progress {
+                record_with_retries(sale, record.into()).await?;
+            }
+            anyhow::Ok(())
+        });
+        loop {
+            self.start_attempts(event);
+            tokio::select! {
+                biased;
+                result = &mut recording => break result?,
+                Some(joined) = self.attempts.join_next() => self.finish(joined?),
+            }
+        }
+        self.unrecorded
+            .retain(|(_, sequence, _)| self.queue.contains(*sequence));
+        Ok(())
+    }
+
+    fn take_progress(&mut self) -> Option<Service> {
+        let progress = self.queue.take_progress()?;
         let (destination, resets) = (self.destination.config.name.clone(), self.reset_count);
         // Until the cluster's upgrade enables retry lists, use the older command, which records only the position and
         // the messages that failed for good.
@@ -254,7 +318,7 @@ impl<'a> Session<'a> {
             };
             Service::RecordAttempts { attempts }
         };
-        record_with_retries(self.sale, service.into()).await
+        Some(service)
     }
 
     fn now_ms(&self) -> u64 {

@@ -10,11 +10,11 @@ use std::time::Duration;
 use onsale_api::privacy::Person;
 use onsale_auth::breaker::BreakerState;
 use post::{DeliveryError, Notification};
-use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep_until};
 
 use super::{
-    Destination, STOPPING, cause_of, is_webhook, priority, storable, unavailable, without_addresses,
+    Destination, STOPPING, cause_of, is_webhook, storable, threads, unavailable, without_addresses,
 };
 use crate::locks::lock;
 
@@ -120,7 +120,7 @@ impl Destination {
 }
 
 impl Turn {
-    /// Renders and sends an email on a thread of its own. An error has no personal data.
+    /// Renders and sends an email. An error has no personal data.
     pub async fn send(
         self,
         message: Notification,
@@ -131,16 +131,12 @@ impl Turn {
             destination,
             permits,
         } = self;
-        let (sender, receiver) = oneshot::channel();
         let adapter = Arc::clone(&destination.adapter);
-        let thread = std::thread::Builder::new().name("mailing".into());
-        let send = move || {
-            priority::lower(niceness);
-            let _abandoned = sender.send(adapter.deliver(&message).map(drop));
-            drop(permits);
-        };
-        thread.spawn(send).map_err(unavailable)?;
-        let result = receiver.await.map_err(unavailable)?;
+        let sending = threads::spawn(Some(niceness), move || {
+            let _permits = permits;
+            adapter.deliver(&message).map(drop)
+        });
+        let result = sending.map_err(unavailable)?.await.map_err(unavailable)?;
         destination.metrics.count("mailing", result.as_ref().err());
         result.map_err(|mut error| {
             let cause = cause_of(&mut error);
