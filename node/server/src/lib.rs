@@ -8,6 +8,7 @@
 //!   config              └── shutdown   signals, and leadership transfer
 //! ```
 
+mod allocator;
 pub mod commands;
 mod compat;
 pub mod config;
@@ -20,7 +21,3 @@ mod startup;
 
 #[doc(hidden)]
 pub use compat::*;
-
-/// Suits cross-thread frees: a command is allocated on one thread, stored by a second and freed by a third.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
