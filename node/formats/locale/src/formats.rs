@@ -14,6 +14,7 @@ use icu_decimal::DecimalFormatter;
 use icu_decimal::input::Decimal;
 use jiff::civil::DateTime;
 
+use crate::memo::Memo;
 use crate::tag;
 
 const LOCALES: &str = include_str!("../cldr/locales.tsv");
@@ -54,6 +55,9 @@ pub(crate) struct Formats {
     numbers: Option<DecimalFormatter>,
     date_locale: String,
     dates: [OnceLock<Option<Box<DateFormatter>>>; STYLES],
+    written_decimals: Memo<(i128, u32), String>,
+    written_money: Memo<(i64, String, u32), String>,
+    written_dates: Memo<(u8, i16, [i8; 4]), Option<String>>,
 }
 
 impl Formats {
@@ -81,6 +85,9 @@ impl Formats {
             numbers: DecimalFormatter::try_new(tag::locale(tag).into(), Default::default()).ok(),
             date_locale: date_locale.to_owned(),
             dates: Default::default(),
+            written_decimals: Memo::default(),
+            written_money: Memo::default(),
+            written_dates: Memo::default(),
         }
     }
 
@@ -89,6 +96,25 @@ impl Formats {
     }
 
     pub fn decimal(&self, minor: i128, decimals: u32) -> String {
+        self.written_decimals
+            .get((minor, decimals), || self.write_decimal(minor, decimals))
+    }
+
+    pub fn money(&self, minor: i64, currency: &str, decimals: u32) -> String {
+        let key = (minor, currency.to_owned(), decimals);
+        self.written_money
+            .get(key, || self.write_money(minor, currency, decimals))
+    }
+
+    pub fn date(&self, style: DateStyle, at: DateTime) -> Option<String> {
+        let minute = [at.month(), at.day(), at.hour(), at.minute()];
+        self.written_dates
+            .get((style as u8, at.year(), minute), || {
+                self.write_date(style, at)
+            })
+    }
+
+    fn write_decimal(&self, minor: i128, decimals: u32) -> String {
         let mut number = Decimal::from(minor);
         number
             .absolute
@@ -99,13 +125,13 @@ impl Formats {
         }
     }
 
-    pub fn money(&self, minor: i64, currency: &str, decimals: u32) -> String {
+    fn write_money(&self, minor: i64, currency: &str, decimals: u32) -> String {
         if currency.is_empty() {
             return self.decimal(minor.into(), decimals);
         }
         let symbol = self.entries.get(currency).copied().unwrap_or(currency);
         let pattern = self.entries[if minor < 0 { "negative" } else { "positive" }];
-        let mut amount = self.decimal(minor.unsigned_abs().into(), decimals);
+        let mut amount = self.write_decimal(minor.unsigned_abs().into(), decimals);
         // A sign may touch the digits, but a word may not.
         let is_word = |it: char| it.is_alphabetic() || it == '.';
         if pattern.contains("¤#") && symbol.ends_with(is_word) {
@@ -116,7 +142,7 @@ impl Formats {
         common_spaces(&pattern.replace('#', &amount).replace('¤', symbol))
     }
 
-    pub fn date(&self, style: DateStyle, at: DateTime) -> Option<String> {
+    fn write_date(&self, style: DateStyle, at: DateTime) -> Option<String> {
         let formatter = self.dates[style as usize].get_or_init(|| {
             let formatter =
                 DateFormatter::try_new(tag::locale(&self.date_locale).into(), style.fields());

@@ -16,6 +16,8 @@ use crate::translations::{File, Translations};
 
 /// The built-in English is British, whereas CLDR's `en` is American.
 const ENGLISH_DATES: &str = "en-GB";
+/// Room for the values of most texts.
+const VALUE_BYTES: usize = 24;
 
 /// A reader's language. The default is English with only the common texts. Cloning is cheap.
 #[derive(Clone)]
@@ -26,6 +28,7 @@ struct Inner {
     catalogue: &'static Catalogue,
     /// Where a text is looked for, in order.
     sources: Vec<Source>,
+    is_translated: bool,
     date_locale: String,
     date_phrases: DatePhrases,
     formats: OnceLock<Formats>,
@@ -75,10 +78,18 @@ impl Language {
         let mut own = translations.0.iter().filter(|file| file.tag == tag);
         let date_locale = own.find_map(|file| file.date_locale.as_deref());
         let usual = if tag == ENGLISH { ENGLISH_DATES } else { tag };
+        let is_own = |other: &str| tag::base(other) == tag::base(tag);
+        let is_translated = sources.iter().any(|source| match source {
+            Source::Operator(file) => {
+                is_own(&file.tag) && file.texts.contains_key(catalogue.prefix)
+            }
+            Source::BuiltIn(tag) => is_own(tag) && catalogue.tags().into_iter().any(|it| it == tag),
+        });
         Language(Arc::new(Inner {
             tag: tag.to_owned(),
             catalogue,
             sources,
+            is_translated,
             date_locale: date_locale.unwrap_or(usual).to_owned(),
             date_phrases,
             formats: OnceLock::new(),
@@ -105,14 +116,7 @@ impl Language {
 
     /// Returns whether any text of the catalogue exists in this language.
     pub fn is_translated(&self) -> bool {
-        let catalogue = self.0.catalogue;
-        let is_own = |tag: &str| tag::base(tag) == tag::base(self.tag());
-        self.0.sources.iter().any(|source| match source {
-            Source::Operator(file) => {
-                is_own(&file.tag) && file.texts.contains_key(catalogue.prefix)
-            }
-            Source::BuiltIn(tag) => is_own(tag) && catalogue.tags().into_iter().any(|it| it == tag),
-        })
+        self.0.is_translated
     }
 
     pub fn has(&self, key: &str) -> bool {
@@ -248,6 +252,7 @@ impl Language {
         let (found, mut text) = (self.message(key), String::new());
         debug_assert!(found.is_some(), "there is no text {key}");
         if let Some((texts, message)) = found {
+            text.reserve(message.plain.len() + VALUE_BYTES);
             texts.write(&message.parts, count, value_of, &mut text);
         }
         text

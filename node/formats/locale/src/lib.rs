@@ -14,6 +14,7 @@ mod catalogue;
 mod formats;
 mod language;
 mod languages;
+mod memo;
 mod message;
 pub mod names;
 mod tag;
@@ -28,5 +29,7 @@ pub use formats::DateStyle;
 pub use include_dir;
 pub use language::Language;
 pub use languages::Languages;
+#[doc(hidden)]
+pub use memo::Memo;
 pub use tag::{canonical_tag, weighted};
 pub use translations::Translations;

@@ -32,7 +32,7 @@ pub(crate) type Mistake = (usize, String);
 /// The messages of one catalogue in one language, by dotted key.
 pub(crate) struct Texts {
     pub tag: String,
-    pub messages: HashMap<String, Message>,
+    pub messages: HashMap<String, Message, foldhash::fast::RandomState>,
     plurals: Option<PluralRules>,
 }
 
@@ -239,7 +239,7 @@ impl Texts {
     pub fn new(tag: &str) -> Texts {
         Texts {
             tag: tag.to_owned(),
-            messages: HashMap::new(),
+            messages: HashMap::default(),
             plurals: PluralRules::try_new_cardinal(tag::locale(tag).into()).ok(),
         }
     }

@@ -26,7 +26,7 @@ fn files() -> impl Iterator<Item = (&'static str, &'static [u8])> {
 }
 
 pub fn url(name: &str) -> String {
-    format!("/a/{}/{name}", *VERSION)
+    ["/a/", VERSION.as_str(), "/", name].concat()
 }
 
 pub fn content(name: &str) -> Option<Bytes> {

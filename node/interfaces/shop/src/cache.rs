@@ -25,12 +25,17 @@ pub type Value = Arc<dyn Any + Send + Sync>;
 /// Produces a value and its size in bytes.
 pub type Load<'a> = BoxFuture<'a, Result<(Value, usize), Error>>;
 
+/// Encodes a key, so that different values of one type never have the same bytes.
+pub fn key(parts: &impl serde::Serialize) -> Vec<u8> {
+    postcard::to_extend(parts, Vec::with_capacity(96)).expect("keys are plain data")
+}
+
 pub struct Cache {
     entries: Mutex<Entries>,
 }
 
 struct Entries {
-    by_key: HashMap<String, Entry>,
+    by_key: HashMap<Vec<u8>, Entry>,
     bytes: usize,
     bytes_max: usize,
 }
@@ -58,19 +63,19 @@ impl Cache {
         }
     }
 
-    pub fn contains(&self, key: &str) -> bool {
+    pub fn contains(&self, key: &[u8]) -> bool {
         self.entries().by_key.contains_key(key)
     }
 
     /// Makes a value expire within `ttl`.
-    pub fn shorten(&self, key: &str, ttl: Duration) {
+    pub fn shorten(&self, key: &[u8], ttl: Duration) {
         if let Some(entry) = self.entries().by_key.get_mut(key) {
             entry.reload_at = entry.reload_at.min(Instant::now() + ttl);
         }
     }
 
     /// Returns the result of the last load, unless it has expired.
-    pub fn fresh(&self, key: &str) -> Option<Result<Value, Error>> {
+    pub fn fresh(&self, key: &[u8]) -> Option<Result<Value, Error>> {
         let now = Instant::now();
         let mut entries = self.entries();
         let entry = entries
@@ -82,7 +87,7 @@ impl Cache {
     }
 
     /// Returns the cached value, or runs `load`. If that request is cancelled, the next one in line runs its own.
-    pub async fn get(&self, key: &str, ttl: Duration, load: Load<'_>) -> Result<Value, Error> {
+    pub async fn get(&self, key: &[u8], ttl: Duration, load: Load<'_>) -> Result<Value, Error> {
         if let Some(result) = self.fresh(key) {
             return result;
         }
@@ -139,7 +144,7 @@ impl Cache {
 }
 
 impl Entries {
-    fn entry(&mut self, key: &str) -> &mut Entry {
+    fn entry(&mut self, key: &[u8]) -> &mut Entry {
         if self.bytes > self.bytes_max {
             self.evict();
         }
@@ -162,7 +167,7 @@ impl Entries {
 
     fn store(
         &mut self,
-        key: &str,
+        key: &[u8],
         ttl: Duration,
         loaded: Result<(Value, usize), Error>,
     ) -> Result<Value, Error> {
@@ -182,7 +187,7 @@ impl Entries {
 
     /// Frees a quarter of the cache, starting with the least recently used entry.
     fn evict(&mut self) {
-        let mut entries: Vec<(String, Entry)> = self.by_key.drain().collect();
+        let mut entries: Vec<(Vec<u8>, Entry)> = self.by_key.drain().collect();
         entries.sort_unstable_by_key(|(_, entry)| entry.used_at);
         for (key, entry) in entries {
             if self.bytes > self.bytes_max / 4 * 3 {
@@ -213,7 +218,7 @@ mod tests {
             sleep(Duration::from_millis(delay_ms)).await;
             Ok::<_, Error>((Arc::new(result.map_err(Refusal::new)?) as Value, 1000))
         });
-        let value = cache.get(key, TTL, load).await.ok()?;
+        let value = cache.get(key.as_bytes(), TTL, load).await.ok()?;
         value.downcast_ref().copied()
     }
 

@@ -1,18 +1,21 @@
 //! The request context that every handler receives. `form`, `format` and `error_page` add more methods to it.
 
-use std::fmt::Display;
+use std::fmt::{Display, Write as _};
 use std::ops::Deref;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use hyper::{HeaderMap, Uri};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 
 use crate::LOG_TARGET;
 use crate::error::Error;
 use crate::language::Language;
 use crate::response::{Reply, Response};
-use crate::shop::Shop;
+use crate::shop::{Shop, now_ms};
+use crate::token::RequestTokens;
 
 /// A handle to the request and its [`Shop`], which is cheap to clone.
 #[derive(Clone)]
@@ -41,6 +44,8 @@ pub struct Request {
     /// The waiting-room pass that this request has claimed, with its event.
     pub pass: OnceLock<(u64, proto::channel::v1::ClaimResponse)>,
     pub new_cookies: Mutex<Vec<String>>,
+    pub tokens: Mutex<RequestTokens>,
+    pub reader_tag: OnceLock<String>,
 }
 
 impl Deref for Context {
@@ -107,15 +112,17 @@ impl Context {
 
     /// Returns the language tag to store with the visitor's contact details, such as `de-AT`.
     pub fn reader_tag(&self) -> String {
-        self.language()
-            .reader_tag(self.header("accept-language").unwrap_or_default())
+        let accepted = || self.header("accept-language").unwrap_or_default();
+        let tag = &self.request.reader_tag;
+        tag.get_or_init(|| self.language().reader_tag(accepted()))
+            .clone()
     }
 
     /// Puts the language before a path.
     pub fn url(&self, path: impl AsRef<str>) -> String {
         match path.as_ref() {
-            "/" => format!("/{}", self.language().code()),
-            path => format!("/{}{path}", self.language().code()),
+            "/" => ["/", self.language().code()].concat(),
+            path => ["/", self.language().code(), path].concat(),
         }
     }
 
@@ -158,46 +165,62 @@ impl Context {
             .plural(key, n.try_into().unwrap_or(0), &[])
     }
 
+    /// Seals a value into a URL-safe token. Equal arguments give equal tokens.
+    pub fn seal<T: Serialize + ?Sized>(
+        &self,
+        purpose: &str,
+        value: &T,
+        expires_at_ms: u64,
+    ) -> String {
+        lock(&self.request.tokens).seal(self.keys(), purpose, value, expires_at_ms)
+    }
+
+    pub fn unseal<T: DeserializeOwned>(&self, purpose: &str, token: &str) -> Result<T, Error> {
+        lock(&self.request.tokens).open(self.keys(), purpose, token, now_ms())
+    }
+
     pub fn cookie(&self, name: &str) -> Option<&str> {
-        let prefix = format!("{}=", self.cookie_name(name));
-        let lines = self.request.headers.get_all("cookie").into_iter();
-        let mut cookies = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
-        let value =
-            cookies.find_map(|cookie| cookie.trim_ascii().strip_prefix(prefix.as_bytes()))?;
+        let lines = self.request.headers.get_all(hyper::header::COOKIE);
+        let mut cookies = lines
+            .into_iter()
+            .flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
+        let prefix = self.cookie_prefix().as_bytes();
+        let value = cookies.find_map(|cookie| {
+            let cookie = cookie.trim_ascii().strip_prefix(prefix)?;
+            cookie.strip_prefix(name.as_bytes())?.strip_prefix(b"=")
+        })?;
         std::str::from_utf8(value).ok()
     }
 
     /// Sets a cookie to a URL-safe value. Without a lifetime it lasts for the session, and a lifetime of zero deletes it.
     pub fn set_cookie(&self, name: &str, value: &str, lifetime: Option<Duration>) {
-        let mut cookie = format!(
-            "{}={value}; Path=/; HttpOnly; SameSite=Lax",
-            self.cookie_name(name)
-        );
+        let mut cookie = String::with_capacity(name.len() + value.len() + 80);
+        cookie.extend([self.cookie_prefix(), name, "=", value]);
+        cookie += "; Path=/; HttpOnly; SameSite=Lax";
         if let Some(lifetime) = lifetime {
-            cookie += &format!("; Max-Age={}", lifetime.as_secs());
+            let _ = write!(cookie, "; Max-Age={}", lifetime.as_secs());
         }
         if self.is_https() {
             cookie += "; Secure";
         }
-        self.request
-            .new_cookies
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .push(cookie);
+        lock(&self.request.new_cookies).push(cookie);
     }
 
-    /// Returns the values of the response's `Set-Cookie` headers.
-    pub fn new_cookies(&self) -> Vec<String> {
-        let cookies = self.request.new_cookies.lock();
-        cookies.unwrap_or_else(PoisonError::into_inner).clone()
+    /// Takes the values of the response's `Set-Cookie` headers.
+    pub fn take_new_cookies(&self) -> Vec<String> {
+        std::mem::take(&mut *lock(&self.request.new_cookies))
     }
 
     /// The prefix keeps other hosts of the same domain from setting the cookie.
-    fn cookie_name(&self, name: &str) -> String {
-        format!("{}{name}", if self.is_https() { "__Host-" } else { "" })
+    fn cookie_prefix(&self) -> &'static str {
+        if self.is_https() { "__Host-" } else { "" }
     }
 
     pub fn is_https(&self) -> bool {
         self.origin().starts_with("https:")
     }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -31,9 +31,11 @@ impl Request {
         if let Some((_, token)) = fields.iter().find(|(name, _)| name == KEY_FIELD) {
             self.form_token.clone_from(token);
         }
-        let posted: HashSet<&String> = fields.iter().map(|(name, _)| name).collect();
-        query.retain(|(name, _)| !posted.contains(name));
-        fields.append(&mut query);
+        if !query.is_empty() {
+            let posted: HashSet<&String> = fields.iter().map(|(name, _)| name).collect();
+            query.retain(|(name, _)| !posted.contains(name));
+            fields.append(&mut query);
+        }
         fields.retain(|(name, _)| name != KEY_FIELD);
         self.fields = fields;
     }
@@ -44,6 +46,9 @@ fn parse(encoded: &[u8]) -> Vec<(String, String)> {
     let mut fields: Vec<(String, String)> =
         serde_urlencoded::from_bytes(encoded).unwrap_or_default();
     for (_, value) in &mut fields {
+        if value.bytes().all(|byte| byte.is_ascii_graphic()) {
+            continue;
+        }
         value.retain(|character| !character.is_control() || matches!(character, '\n' | '\t'));
         *value = value.trim().replace('\t', " ");
     }

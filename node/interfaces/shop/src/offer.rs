@@ -20,7 +20,7 @@ pub struct Sale {
 }
 
 /// A buyer's membership, as far as it matters in one event.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize)]
 pub struct Viewer {
     /// Empty unless member tickets are left.
     pub class: String,
@@ -116,7 +116,7 @@ async fn fetch(
         }
         Ok::<_, Error>((sale, bytes))
     };
-    let key = format!("offer/{event_id}/{skip_archive}/{day}/{viewer:?}");
+    let key = (event_id, skip_archive, &day, &viewer);
     cx.get_or_load(key, Duration::from_secs(1), read).await
 }
 

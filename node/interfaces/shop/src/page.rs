@@ -1,13 +1,16 @@
-//! The layout of every page: its head, the organiser's header and footer, and its content security policy.
+//! Puts a page together from its head, its layout and its body, and sets its content security policy.
+
+mod layout;
 
 use maud::{DOCTYPE, Markup, html};
 use proto::channel::v1::GetProfileResponse as Profile;
 
+use self::layout::Layout;
+use crate::assets;
 use crate::context::Context;
 use crate::language::Language;
 use crate::response::{Reply, Response};
 use crate::routes::split_language;
-use crate::{assets, color, ui};
 
 /// The cookie that a browser has while it has unpaid tickets.
 pub const BASKET_COOKIE: &str = "basket";
@@ -117,48 +120,41 @@ impl Page {
 
     pub fn render(&self, profile: &Profile, body: Markup) -> Response {
         let cx = &self.cx;
-        let offered = Language::offered(profile);
+        let layout = Layout::of(cx, self.event_id, profile);
+        let (name, offered) = (layout.name.as_str(), &layout.offered);
         // A basket or an order keeps the language of its link.
         let is_entrance = cx.request().is_public || !cx.param("event").is_empty();
         if let Some(default) = offered.first()
-            && !offered.iter().any(|it| cx.language().belongs_to(*it))
             && is_entrance
+            && !offered.contains(&cx.language())
+            && !offered.iter().any(|it| cx.language().belongs_to(*it))
             && self.status == 200
             && !cx.is_post()
         {
             return Response::redirect(&self.url_in(*default));
         }
         let texts = cx.language().of_texts();
-        let name = if profile.name.is_empty() {
-            cx.t("core.shop")
-        } else {
-            profile.name.as_str()
-        };
         // The stylesheet shows this to browsers before the baseline.
         let outdated = (!self.is_embedded).then(|| cx.t("core.outdated"));
         let document = html! {
             (DOCTYPE)
             html.embedded[self.is_embedded] lang=(texts.tag()) dir=(texts.direction())
-                style=[color::variables(&profile.color)] data-outdated=[outdated] {
+                style=[layout.colors.as_deref()] data-outdated=[outdated] {
                 head {
                     meta charset="utf-8";
                     meta name="viewport" content="width=device-width, initial-scale=1";
                     title { (self.title) @if self.title != name { " · " (name) } }
                     @if self.is_embedded { base target="_top"; }
-                    link rel="stylesheet" href=(assets::url("shop.css"));
-                    link rel="icon" href=(assets::url("icon.svg"));
-                    script type="module" src=(assets::url("shop.js")) {}
-                    // The stylesheet looks for this, because Safari 16 has no media query for scripting.
-                    noscript { meta id="no-js" name="scripting" content="none"; }
+                    (layout.assets)
                     (self.head)
                 }
                 body {
-                    @if !self.is_embedded { (self.header(profile, name, &offered)) (self.basket_reminder()) }
+                    @if !self.is_embedded { (layout.header(split_language(cx.target()).1)) (self.basket_reminder()) }
                     main.narrow[self.is_narrow] id="main" {
                         @if self.step > 0 { (self.steps()) }
                         (body)
                     }
-                    @if !self.is_embedded { (self.footer(profile, name)) }
+                    @if !self.is_embedded { (layout.footer) }
                 }
             }
         };
@@ -192,45 +188,6 @@ impl Page {
         format!("/{}{}", language.code(), split_language(self.cx.target()).1)
     }
 
-    fn language_picker(&self, offered: &[Language]) -> Markup {
-        let (cx, current) = (&self.cx, self.cx.language());
-        html! {
-            details.languages {
-                summary title=(cx.t("core.language")) { (ui::icon("globe")) span { (current.locale().name()) } }
-                div {
-                    @for language in offered {
-                        @let target = if current.belongs_to(*language) { current } else { *language };
-                        a href=(self.url_in(target)) lang=(language.code()) hreflang=(language.code())
-                            aria-current=[(target == current).then_some("true")] { (language.locale().name()) }
-                    }
-                }
-            }
-        }
-    }
-
-    fn header(&self, profile: &Profile, name: &str, offered: &[Language]) -> Markup {
-        let cx = &self.cx;
-        html! {
-            header.site-header {
-                a.skip href="#main" { (cx.t("core.skip")) }
-                a.brand href=(cx.url("/")) {
-                    @if profile.logo_id.is_empty() {
-                        span.brand-mark { (ui::icon("ticket")) }
-                    } @else {
-                        img src={ "/pictures/" (self.event_id) "/" (profile.logo_id) } alt="" height="36";
-                    }
-                    b { (name) }
-                }
-                nav aria-label=(cx.t("core.menu")) {
-                    a href=(cx.url("/search")) { (ui::icon("search")) span { (cx.t("core.search")) } }
-                    a href=(cx.url("/basket")) { (ui::icon("basket")) span { (cx.t("basket.title")) } }
-                    a href=(cx.url("/orders")) { (ui::icon("user")) span { (cx.t("core.my_tickets")) } }
-                    @if offered.iter().any(|it| *it != cx.language()) { (self.language_picker(offered)) }
-                }
-            }
-        }
-    }
-
     /// Points to unpaid tickets. A public page sees no cookies, and has only the link in its header.
     fn basket_reminder(&self) -> Markup {
         let cx = &self.cx;
@@ -255,28 +212,6 @@ impl Page {
             ol.steps aria-label=(cx.t("core.steps.label")) {
                 @for (step, name) in (1_u8..).zip(names) {
                     li.reached[step <= self.step] aria-current=[(step == self.step).then_some("step")] { (name) }
-                }
-            }
-        }
-    }
-
-    fn footer(&self, profile: &Profile, name: &str) -> Markup {
-        let cx = &self.cx;
-        html! {
-            footer.site-footer {
-                p {
-                    b { (name) }
-                    @if !profile.email.is_empty() { a href={ "mailto:" (profile.email) } { (profile.email) } }
-                }
-                nav aria-label=(cx.t("core.legal.label")) {
-                    @for page in LEGAL_PAGES {
-                        a href={ (cx.url("/legal/")) (page) @if self.event_id > 0 { "?event=" (self.event_id) } } {
-                            (cx.t(&format!("core.legal.{page}")))
-                        }
-                    }
-                }
-                @if let Some(note) = cx.text("core.translation_note").filter(|note| !note.is_empty()) {
-                    small.muted id="translation-note" { (note) }
                 }
             }
         }

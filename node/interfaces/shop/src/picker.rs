@@ -8,10 +8,10 @@ mod chosen;
 mod companions;
 mod list;
 mod map;
+mod script;
 
 pub use choice::{Area, Choice, TICKETS_MAX, View};
 pub use companions::{COMPANIONS_MAX, check_companions};
-use serde_json::json;
 
 use crate::assets;
 use crate::offer::{self, Sale};
@@ -139,7 +139,7 @@ pub async fn picker(cx: &Context, picker: Picker<'_>) -> Result<Markup, Error> {
                 button.button.primary id="continue" { (picker.submit) }
             }
         }
-        (ui::json_script("application/json", "picker-data", &form.script_data()))
+        (script::data(&form))
     })
 }
 
@@ -253,31 +253,5 @@ impl Form<'_> {
 
     fn swatch(&self, category: u32) -> Markup {
         html! { span.swatch style={ "--c:" (self.color(category)) } {} }
-    }
-
-    fn script_data(&self) -> serde_json::Value {
-        let (cx, offer) = (self.cx, &self.sale.offer);
-        let categories = (0..).zip(&offer.categories).map(|(index, category)| {
-            let price = self.all_in(index).map(|price| {
-                let sections: Vec<_> = price
-                    .sections
-                    .iter()
-                    .map(|it| (it.section, it.total))
-                    .collect();
-                json!({"total": price.total, "sections": sections})
-            });
-            let (name, color) = (self.name(&category.name), self.color(index));
-            json!({"name": name, "color": color, "closed": !self.sells(index), "price": price})
-        });
-        json!({
-            "categories": categories.collect::<Vec<_>>(),
-            "money": cx.script_money(&offer.currency, offer.decimals),
-            "max": self.tickets_max(),
-            "texts": {
-                "from": cx.t("seats.from"),
-                "max": cx.tn("seats.max", self.tickets_max()),
-                "single": cx.t("seats.single"),
-            },
-        })
     }
 }

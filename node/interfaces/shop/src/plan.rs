@@ -27,7 +27,7 @@ pub async fn plan(cx: &Context, event_id: u64) -> Result<Arc<Plan>, Error> {
     let sale = crate::offer::load(cx, event_id).await;
     let offer = sale.map(|it| (it.offer.plan_version, it.offer.table_sections.clone()));
     let (version, tables) = offer.unwrap_or_default();
-    let key = format!("plan/{event_id}/{version}/{tables:?}");
+    let key = (event_id, version, tables.clone());
     let load = async {
         let (plan, size_bytes) = fetch(cx, event_id, tables).await?;
         if plan.map.version < version {

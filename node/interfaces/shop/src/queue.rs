@@ -67,7 +67,7 @@ pub async fn room(cx: &Context, event_id: u64) -> Result<Option<Arc<api::Room>>,
         let size = prost::Message::encoded_len(&room);
         Ok::<_, Error>((room, size))
     };
-    cx.get_or_load(format!("room {event_id}"), Duration::from_secs(1), read)
+    cx.get_or_load(event_id, Duration::from_secs(1), read)
         .await
         .map(Some)
 }

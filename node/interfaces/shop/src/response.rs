@@ -1,5 +1,6 @@
 //! A handler's response, and its conversion to HTTP with security headers, gzip and ETags.
 
+use std::cell::RefCell;
 use std::io::Write as _;
 
 use bytes::Bytes;
@@ -8,6 +9,7 @@ use flate2::write::GzEncoder;
 use http_body_util::Full;
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::{HeaderMap, StatusCode};
+use libdeflater::{CompressionLvl, Compressor};
 use onsale_locale::weighted;
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -17,17 +19,27 @@ use crate::error::Error;
 const FILE_POLICY: &str = "default-src 'self'; frame-ancestors 'none'";
 const SHORT_LIVED: &str = "public, max-age=1";
 const GZIP_BYTES_MIN: usize = 512;
+/// Room for the headers of a page.
+const HEADERS: usize = 12;
 
 pub type Reply = Result<Response, Error>;
 pub type HttpResponse = hyper::Response<Full<Bytes>>;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct Response {
     status: StatusCode,
     headers: HeaderMap,
     body: Bytes,
-    /// The compressed body, if the handler already has it.
-    gzip: Option<Bytes>,
+}
+
+impl Default for Response {
+    fn default() -> Response {
+        Response {
+            status: StatusCode::OK,
+            headers: HeaderMap::with_capacity(HEADERS),
+            body: Bytes::new(),
+        }
+    }
 }
 
 impl Response {
@@ -52,10 +64,18 @@ impl Response {
         &self.body
     }
 
-    /// Replaces the body by one whose gzip encoding is known.
-    pub fn with_body(mut self, plain: String, gzip: Vec<u8>) -> Response {
-        (self.body, self.gzip) = (plain.into(), Some(gzip.into()));
+    pub fn with_body(mut self, body: Vec<u8>) -> Response {
+        self.body = body.into();
         self
+    }
+
+    /// Replaces the body by one that is already compressed.
+    pub fn with_gzip(mut self, body: Vec<u8>) -> Response {
+        self.headers.insert(
+            header::CONTENT_ENCODING,
+            const { HeaderValue::from_static("gzip") },
+        );
+        self.with_body(body)
     }
 
     pub fn status(mut self, status: u16) -> Response {
@@ -96,69 +116,87 @@ impl Response {
     pub fn finish_private(mut self, request: &HeaderMap, cookies: &[String]) -> HttpResponse {
         // A response without its own caching rule is personal, so keep it out of search engines.
         if !self.headers.contains_key(header::CACHE_CONTROL) {
-            self.headers
-                .insert("x-robots-tag", HeaderValue::from_static("noindex"));
+            self.headers.insert(
+                const { HeaderName::from_static("x-robots-tag") },
+                const { HeaderValue::from_static("noindex") },
+            );
         }
-        self.add_defaults("no-store");
+        self.add_defaults(const { HeaderValue::from_static("no-store") });
         for cookie in cookies {
             self.headers
                 .append(header::SET_COOKIE, header_value(cookie));
         }
-        let compressed = accepts_gzip(request).then(|| self.compressed(Compression::new(4)));
-        compressed.flatten().unwrap_or(self).into_http()
+        if self.is_compressible()
+            && accepts_gzip(request)
+            && let Some(body) = gzip_quickly(&self.body)
+        {
+            self = self.with_gzip(body);
+        }
+        self.into_http()
     }
 
     /// Finishes a response that is the same for everybody.
     pub fn into_public(mut self, ttl_s: u64) -> PublicResponse {
         // A CDN may lengthen any lifetime, and no script can correct a redirect that a browser has kept.
         if self.status == StatusCode::SEE_OTHER {
-            self.add_defaults("no-store");
+            self.add_defaults(header_value("no-store"));
         }
-        self.add_defaults(&format!("public, max-age={ttl_s}, stale-if-error=3600"));
+        self.add_defaults(header_value(&format!(
+            "public, max-age={ttl_s}, stale-if-error=3600"
+        )));
         let etag = format!("\"{:016x}\"", xxh3_64(&self.body));
         let mut plain = self.header("etag", &format!("W/{etag}"));
         // The buffer in which the body was built may be much larger.
         plain.body = Bytes::copy_from_slice(&plain.body);
         PublicResponse {
-            compressed: plain.compressed(Compression::default()),
+            compressed: plain.compressed(),
             plain,
             etag,
         }
     }
 
-    fn add_defaults(&mut self, cache_control: &str) {
-        let fixed = HeaderValue::from_static;
-        for (name, value) in [
-            (header::CACHE_CONTROL, header_value(cache_control)),
-            (header::CONTENT_SECURITY_POLICY, fixed(FILE_POLICY)),
-            (header::REFERRER_POLICY, fixed("same-origin")),
-            (header::VARY, fixed("accept-encoding")),
-            (header::X_CONTENT_TYPE_OPTIONS, fixed("nosniff")),
-        ] {
-            self.headers.entry(name).or_insert(value);
+    fn add_defaults(&mut self, cache_control: HeaderValue) {
+        static FIXED: [(HeaderName, HeaderValue); 4] = [
+            (
+                header::CONTENT_SECURITY_POLICY,
+                HeaderValue::from_static(FILE_POLICY),
+            ),
+            (
+                header::REFERRER_POLICY,
+                HeaderValue::from_static("same-origin"),
+            ),
+            (header::VARY, HeaderValue::from_static("accept-encoding")),
+            (
+                header::X_CONTENT_TYPE_OPTIONS,
+                HeaderValue::from_static("nosniff"),
+            ),
+        ];
+        self.headers
+            .entry(header::CACHE_CONTROL)
+            .or_insert(cache_control);
+        for (name, value) in &FIXED {
+            self.headers.entry(name).or_insert_with(|| value.clone());
         }
     }
 
-    fn compressed(&self, level: Compression) -> Option<Response> {
-        let kind = self.headers.get(header::CONTENT_TYPE)?.to_str().ok()?;
-        let is_compressed = ["png", "jpeg", "webp", "pdf", "pkpass"]
-            .iter()
-            .any(|format| kind.ends_with(format));
-        if is_compressed || self.body.len() < GZIP_BYTES_MIN {
+    fn is_compressible(&self) -> bool {
+        const COMPRESSED: [&[u8]; 5] = [b"png", b"jpeg", b"webp", b"pdf", b"pkpass"];
+        let is_plain =
+            |kind: &HeaderValue| !COMPRESSED.iter().any(|it| kind.as_bytes().ends_with(it));
+        self.body.len() >= GZIP_BYTES_MIN
+            && !self.headers.contains_key(header::CONTENT_ENCODING)
+            && self.headers.get(header::CONTENT_TYPE).is_some_and(is_plain)
+    }
+
+    fn compressed(&self) -> Option<Response> {
+        if !self.is_compressible() {
             return None;
         }
-        let body = self.gzip.clone().or_else(|| {
-            let mut encoder = GzEncoder::new(Vec::new(), level);
-            encoder.write_all(&self.body).ok()?;
-            Some(encoder.finish().ok()?.into_boxed_slice().into())
-        })?;
-        Some(
-            Response {
-                body,
-                ..self.clone()
-            }
-            .header("content-encoding", "gzip"),
-        )
+        let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+        encoder.write_all(&self.body).ok()?;
+        let mut body = encoder.finish().ok()?;
+        body.shrink_to_fit();
+        Some(self.clone().with_gzip(body))
     }
 
     fn into_http(self) -> HttpResponse {
@@ -205,7 +243,21 @@ impl PublicResponse {
     }
 }
 
-fn accepts_gzip(request: &HeaderMap) -> bool {
+/// Compresses a body that is sent once. The result does not depend on earlier bodies.
+fn gzip_quickly(body: &[u8]) -> Option<Vec<u8>> {
+    thread_local! {
+        // `CompressionLvl::fastest` does not compress at all.
+        static COMPRESSOR: RefCell<Compressor> =
+            RefCell::new(Compressor::new(CompressionLvl::new(1).unwrap_or_default()));
+    }
+    // A body that does not shrink by a quarter is sent as it is.
+    let mut gzip = vec![0; body.len() / 4 * 3];
+    let length = COMPRESSOR.with_borrow_mut(|it| it.gzip_compress(body, &mut gzip));
+    gzip.truncate(length.ok()?);
+    Some(gzip)
+}
+
+pub fn accepts_gzip(request: &HeaderMap) -> bool {
     let accepted = request
         .get(header::ACCEPT_ENCODING)
         .and_then(|codings| codings.to_str().ok());
@@ -214,6 +266,12 @@ fn accepts_gzip(request: &HeaderMap) -> bool {
 }
 
 fn header_value(text: &str) -> HeaderValue {
+    if text.is_ascii()
+        && !text.contains('\t')
+        && let Ok(value) = HeaderValue::from_str(text)
+    {
+        return value;
+    }
     let mut value = String::with_capacity(text.len());
     for byte in text.bytes() {
         match byte {
@@ -222,4 +280,25 @@ fn header_value(text: &str) -> HeaderValue {
         }
     }
     HeaderValue::try_from(value).expect("printable ASCII is valid in a header")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn compressed_page_does_not_depend_on_earlier_ones() {
+        let page = "<p>排队 Ada</p>".repeat(100);
+        let first = gzip_quickly(page.as_bytes()).unwrap();
+        assert_eq!(gzip_quickly(&crate::token::random::<999>()), None);
+        assert_eq!(gzip_quickly(page.as_bytes()).unwrap(), first);
+        let decoder = flate2::read::GzDecoder::new(&first[..]);
+        assert_eq!(std::io::read_to_string(decoder).unwrap(), page);
+    }
+
+    #[test]
+    fn header_values_are_printable_ascii() {
+        let values = ["/a b", "\t", "a\r\n", "é", "\x7f"].map(header_value);
+        assert_eq!(values, ["/a b", "%09", "a%0D%0A", "%C3%A9", "%7F"]);
+    }
 }

@@ -1,6 +1,8 @@
 //! The route table. A pattern is served under each language prefix, such as `/en`, unless it begins with `^`. `{name}`
 //! matches one segment.
 
+use std::collections::BTreeMap;
+
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 
@@ -10,7 +12,11 @@ use crate::metrics::RouteSeries;
 use crate::response::Reply;
 
 #[derive(Default)]
-pub struct Routes(Vec<Route>);
+pub struct Routes {
+    all: Vec<Route>,
+    /// Positions in `all`, by the number of segments and whether they take a POST. Fewer parameters come first.
+    by_shape: BTreeMap<(usize, bool), Vec<usize>>,
+}
 
 pub struct Route {
     /// Logged instead of the path, because a path may contain a token.
@@ -59,18 +65,26 @@ impl Routes {
     where
         F: Future<Output = Reply> + Send + 'static,
     {
-        self.0.push(Route {
+        self.insert(Route {
             pattern,
             kind,
-            index: self.0.len(),
+            index: self.all.len(),
             handler: Box::new(move |cx| handler(cx).boxed()),
             segments: segments(pattern.trim_start_matches('^')),
         });
     }
 
+    fn insert(&mut self, route: Route) {
+        let shape = (route.segments.len(), route.kind == Kind::Post);
+        let similar = self.by_shape.entry(shape).or_default();
+        similar.push(route.index);
+        self.all.push(route);
+        similar.sort_by_key(|index| self.all[*index].pattern.matches('{').count());
+    }
+
     /// Returns new metric series for all routes.
     pub fn series(&self) -> Vec<RouteSeries> {
-        let series = self.0.iter().map(|route| {
+        let series = self.all.iter().map(|route| {
             let method = if route.kind == Kind::Post {
                 "POST"
             } else {
@@ -85,14 +99,12 @@ impl Routes {
     pub fn find(&self, path: &str, is_post: bool) -> Option<&Route> {
         let (language, path) = split_language(path);
         let actual = segments(path);
-        let matching = self.0.iter().filter(|route| {
-            let mut pairs = route.segments.iter().zip(&actual);
-            route.segments.len() == actual.len()
-                && (route.kind == Kind::Post) == is_post
+        let similar = self.by_shape.get(&(actual.len(), is_post))?;
+        similar.iter().map(|index| &self.all[*index]).find(|route| {
+            let mut pairs = route.segments.iter().zip(&actual).rev();
+            pairs.all(|(expected, actual)| expected == actual || expected.starts_with('{'))
                 && route.pattern.starts_with('^') == language.is_none()
-                && pairs.all(|(expected, actual)| expected.starts_with('{') || expected == actual)
-        });
-        matching.min_by_key(|route| route.pattern.matches('{').count())
+        })
     }
 }
 

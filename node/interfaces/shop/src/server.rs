@@ -7,10 +7,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::FutureExt as _;
+use futures::future::BoxFuture;
 use http_body_util::BodyExt as _;
-use hyper::Method;
 use hyper::body::Incoming;
 use hyper::http::request::Parts;
+use hyper::{HeaderMap, Method};
 use tokio::sync::Semaphore;
 
 use crate::cache::{Cache, Value};
@@ -110,7 +111,7 @@ impl Server {
         self,
         request: hyper::Request<Incoming>,
         peer: IpAddr,
-    ) -> futures::future::BoxFuture<'static, HttpResponse> {
+    ) -> BoxFuture<'static, HttpResponse> {
         Box::pin(async move { self.respond(request, peer).await })
     }
 
@@ -183,24 +184,29 @@ impl Server {
             Ok(Bytes::new())
         };
         let bytes = body.as_deref().unwrap_or_default();
-        let cx = self.context(&head, route, bytes, Some(peer));
+        let visitor = (peer, std::mem::take(&mut head.headers));
+        let cx = self.context(&head, route, bytes, Some(visitor));
+        let headers = &cx.request().headers;
+        // The rare cases are boxed, so that the future of every request stays small.
         let reply = match (route, body) {
-            (_, Err(status)) => Ok(error_page::unreadable(&cx, status).await),
-            (None, _) => nearest_page(&cx, self.0.routes).await,
+            (_, Err(status)) => Ok(error_page::unreadable(&cx, status).boxed().await),
+            (None, _) => nearest_page(&cx, self.0.routes).boxed().await,
             (Some(route), _) => match route.kind {
-                Kind::Public { ttl_s } => match self.serve_public(&cx, &head, route, ttl_s).await {
-                    Ok(value) => return cached(&value).page.to_http(&head.headers),
-                    Err(error) => Err(error),
-                },
+                Kind::Public { ttl_s } => {
+                    match self.serve_public(&cx, &head, route, ttl_s).boxed().await {
+                        Ok(value) => return cached(&value).page.to_http(headers),
+                        Err(error) => Err(error),
+                    }
+                }
                 Kind::Private => serve_private(&cx, route).await,
                 Kind::Post => self.serve_post(&cx, route).await,
             },
         };
         let response = match reply {
             Ok(response) => response,
-            Err(error) => error_page::show(&cx, error).await,
+            Err(error) => error_page::show(&cx, error).boxed().await,
         };
-        response.finish_private(&head.headers, &cx.new_cookies())
+        response.finish_private(headers, &cx.take_new_cookies())
     }
 
     fn warn_of_unknown_proxy(&self, head: &Parts, peer: IpAddr) {
@@ -215,35 +221,32 @@ impl Server {
         }
     }
 
-    /// Without a peer, the context is that of a public page, and knows nothing about the visitor.
+    /// Without a visitor's address and headers, the context is that of a public page.
     fn context(
         &self,
         head: &Parts,
         route: Option<&Route>,
         body: &[u8],
-        peer: Option<IpAddr>,
+        visitor: Option<(IpAddr, HeaderMap)>,
     ) -> Context {
         let mut request = Request {
             uri: head.uri.clone(),
             is_post: head.method == Method::POST,
-            is_public: peer.is_none(),
-            peer,
+            is_public: visitor.is_none(),
             params: route
                 .map(|route| route.params(head.uri.path()))
                 .unwrap_or_default(),
             ..Request::default()
         };
-        if let Some(peer) = peer {
-            request.headers = head.headers.clone();
+        if let Some((peer, headers)) = visitor {
             let proxies = &self.shop().config().trusted_proxies;
-            request.client = address::key(address::client(peer, &head.headers, proxies));
+            request.client = address::key(address::client(peer, &headers, proxies));
+            (request.peer, request.headers) = (Some(peer), headers);
         }
-        let accepted = request
-            .headers
-            .get("accept-language")
-            .and_then(|header| header.to_str().ok());
         let (language, _) = split_language(head.uri.path());
         request.language = language.unwrap_or_else(|| {
+            let accepted = request.headers.get("accept-language");
+            let accepted = accepted.and_then(|header| header.to_str().ok());
             Language::preferred(accepted.unwrap_or_default(), &Default::default())
         });
         request.read_fields(body);
@@ -284,12 +287,32 @@ impl Server {
         let permit = self.0.posts.clone().try_acquire_owned();
         let permit = permit.map_err(|_| Refusal::new("BUSY"))?;
         let handler = run(route, cx.clone());
-        // Run the handler in its own task, so that a dropped connection cannot cancel it halfway.
-        let task = tokio::spawn(async move {
+        let handler = async move {
             let _permit = permit;
             handler.await
-        });
-        task.await.map_err(|_| Refusal::new("SHUTTING_DOWN"))?
+        };
+        Uninterrupted(Some(handler.boxed())).finish().await
+    }
+}
+
+/// A handler that continues in a task of its own if its connection is dropped.
+struct Uninterrupted(Option<BoxFuture<'static, Reply>>);
+
+impl Uninterrupted {
+    async fn finish(mut self) -> Reply {
+        let reply = self.0.as_mut().expect("a handler finishes once").await;
+        drop(self.0.take());
+        reply
+    }
+}
+
+impl Drop for Uninterrupted {
+    fn drop(&mut self) {
+        if let Some(handler) = self.0.take()
+            && let Ok(runtime) = tokio::runtime::Handle::try_current()
+        {
+            runtime.spawn(handler);
+        }
     }
 }
 
@@ -412,10 +435,11 @@ fn is_read(head: &Parts) -> bool {
     head.method == Method::GET || head.method == Method::HEAD
 }
 
-fn target(head: &Parts) -> &str {
+fn target(head: &Parts) -> &[u8] {
     head.uri
         .path_and_query()
         .map_or("/", |target| target.as_str())
+        .as_bytes()
 }
 
 fn cached(value: &Value) -> &CachedPage {

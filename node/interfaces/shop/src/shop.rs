@@ -6,14 +6,14 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
+use futures::future::{BoxFuture, Either, Ready, ready};
 use onsale_client::{Client, Stream};
 use proto::Rpc;
 use proto::channel::v1 as api;
 use serde::Serialize;
-use serde::de::DeserializeOwned;
 use tokio::sync::watch;
 
-use crate::cache::{Cache, Value};
+use crate::cache::{self, Cache, Value};
 use crate::client::{self, decode};
 use crate::config::Config;
 use crate::error::{Error, Refusal};
@@ -24,6 +24,9 @@ use crate::token::{Keys, random};
 use crate::visits::{REPORT_INTERVAL, Visits};
 
 const CACHE_BYTES: usize = 48 << 20;
+
+/// A cache hit, or the wait for a load.
+type Lookup<'a, T> = Either<Ready<T>, BoxFuture<'a, T>>;
 
 /// A handle to the instance, which is cheap to clone.
 #[derive(Clone)]
@@ -98,7 +101,7 @@ impl Shop {
         ttl_s: u64,
     ) -> Result<Arc<R::Response>, Refusal> {
         let request = request.encode_to_vec();
-        let key = format!("{ttl_s} {}", hex::encode(&request));
+        let key = (ttl_s, request.clone());
         let load = async {
             let response = self.0.client.call_encoded(R::METHOD, request.into()).await;
             let response = response.map_err(Refusal::from)?;
@@ -115,19 +118,25 @@ impl Shop {
     }
 
     /// Caches any value. `load` returns it with its size in bytes. Each type has its own keys.
-    pub async fn get_or_load<T: Any + Send + Sync>(
-        &self,
-        key: String,
+    ///
+    /// This is not an `async fn`, because every handler's future would then have room for `load`, which rarely runs.
+    pub fn get_or_load<'a, T: Any + Send + Sync>(
+        &'a self,
+        key: impl Serialize,
         ttl: Duration,
-        load: impl Future<Output = Result<(T, usize), Error>> + Send,
-    ) -> Result<Arc<T>, Error> {
-        let key = key + " " + type_name::<T>();
-        let load = Box::pin(async move {
+        load: impl Future<Output = Result<(T, usize), Error>> + Send + 'a,
+    ) -> Lookup<'a, Result<Arc<T>, Error>> {
+        let key = cache::key(&(type_name::<T>(), key));
+        let typed = |value: Value| value.downcast::<T>().expect("the key names the type");
+        if let Some(result) = self.0.cache.fresh(&key) {
+            return Either::Left(ready(result.map(typed)));
+        }
+        let load: cache::Load<'a> = Box::pin(async move {
             let (value, bytes) = load.await?;
             Ok::<_, Error>((Arc::new(value) as Value, bytes))
         });
-        let value = self.0.cache.get(&key, ttl, load).await?;
-        Ok(value.downcast().expect("the key names the type"))
+        let loaded = async move { self.0.cache.get(&key, ttl, load).await.map(typed) };
+        Either::Right(Box::pin(loaded))
     }
 
     /// Returns an event. It uses `GetOffer`, which an overloaded engine sheds much later than `GetEvent`.
@@ -143,7 +152,7 @@ impl Shop {
             let bytes = 2 * prost::Message::encoded_len(&event);
             Ok((event, bytes))
         };
-        self.get_or_load(event_id.to_string(), Duration::from_secs(2), load)
+        self.get_or_load(event_id, Duration::from_secs(2), load)
             .await
     }
 
@@ -188,21 +197,8 @@ impl Shop {
         Ok(self.0.client.stream(tokio_stream::once(request)).await?)
     }
 
-    /// Seals a value into a URL-safe token. Equal arguments give equal tokens.
-    pub fn seal<T: Serialize + ?Sized>(
-        &self,
-        purpose: &str,
-        value: &T,
-        expires_at_ms: u64,
-    ) -> String {
-        let value: Vec<u8> =
-            postcard::to_extend(value, Vec::new()).expect("tokens hold plain data");
-        self.0.keys.seal(purpose, &value, expires_at_ms)
-    }
-
-    pub fn unseal<T: DeserializeOwned>(&self, purpose: &str, token: &str) -> Result<T, Error> {
-        let value = self.0.keys.open(purpose, token, now_ms())?;
-        postcard::from_bytes(&value).map_err(|_| Error::BadLink)
+    pub fn keys(&self) -> &Keys {
+        &self.0.keys
     }
 
     /// Hashes with the first secret, so the result changes when the secrets are rotated.

@@ -5,8 +5,9 @@
 
 use std::io::Write as _;
 
+use flate2::Compression;
 use flate2::write::DeflateEncoder;
-use flate2::{Compression, Crc};
+use libdeflater::Crc;
 
 const FILLER: u8 = 0xff;
 const GZIP_HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];
@@ -63,32 +64,44 @@ impl Template {
         }
     }
 
-    /// Returns the text and its gzip encoding, or `None` if a value does not have the length of its gap.
-    pub fn fill(&self, values: &[String]) -> Option<(String, Vec<u8>)> {
-        let mut plain = String::with_capacity(self.plain_bytes);
-        let mut gzip = Vec::with_capacity(self.plain_bytes);
+    /// Returns the text, or `None` if a value does not have the length of its gap.
+    pub fn plain(&self, values: &[String]) -> Option<Vec<u8>> {
+        let mut plain = Vec::with_capacity(self.plain_bytes);
+        for part in &self.parts {
+            plain.extend_from_slice(part.plain.as_bytes());
+            plain.extend_from_slice(part.value(values)?);
+        }
+        Some(plain)
+    }
+
+    /// Returns the gzip encoding of `plain`.
+    pub fn gzip(&self, values: &[String]) -> Option<Vec<u8>> {
+        let (mut gzip, mut crc) = (Vec::with_capacity(self.plain_bytes / 3 * 2), Crc::new());
         gzip.extend(GZIP_HEADER);
         for part in &self.parts {
-            let (value, length) = match part.gap {
-                Some((index, length)) => (values.get(index)?.as_str(), length),
-                None => ("", 0),
-            };
-            if value.len() != usize::from(length) {
-                return None;
-            }
-            plain.push_str(&part.plain);
-            plain.push_str(value);
+            let value = part.value(values)?;
+            let length = value.len() as u16;
+            crc.update(part.plain.as_bytes());
+            crc.update(value);
             gzip.extend_from_slice(&part.deflated);
             gzip.extend(length.to_le_bytes());
             gzip.extend((!length).to_le_bytes());
-            gzip.extend_from_slice(value.as_bytes());
+            gzip.extend_from_slice(value);
         }
-        let mut crc = Crc::new();
-        crc.update(plain.as_bytes());
         gzip.extend(EMPTY_LAST_BLOCK);
         gzip.extend(crc.sum().to_le_bytes());
-        gzip.extend(crc.amount().to_le_bytes());
-        Some((plain, gzip))
+        gzip.extend((self.plain_bytes as u32).to_le_bytes());
+        Some(gzip)
+    }
+}
+
+impl Part {
+    fn value<'a>(&self, values: &'a [String]) -> Option<&'a [u8]> {
+        let Some((index, length)) = self.gap else {
+            return Some(&[]);
+        };
+        let value = values.get(index)?.as_bytes();
+        (value.len() == usize::from(length)).then_some(value)
     }
 }
 
@@ -106,7 +119,9 @@ mod tests {
         ] {
             let template = Template::new(&text, &[("NAME", 6), ("RANK", 1)]).unwrap();
             for [name, rank] in [["王芳", "7"], ["Ada B.", "9"]] {
-                let (plain, gzip) = template.fill(&[name.into(), rank.into()]).unwrap();
+                let values = [name, rank].map(String::from);
+                let plain = String::from_utf8(template.plain(&values).unwrap()).unwrap();
+                let gzip = template.gzip(&values).unwrap();
                 assert_eq!(plain, text.replace("NAME", name).replace("RANK", rank));
                 let decoder = flate2::read::GzDecoder::new(&gzip[..]);
                 assert_eq!(std::io::read_to_string(decoder).unwrap(), plain);
@@ -117,7 +132,7 @@ mod tests {
     #[test]
     fn value_must_fit_its_gap() {
         let template = Template::new("(NAME)", &[("NAME", 3)]).unwrap();
-        assert!(template.fill(&["Bo".into()]).is_none());
-        assert!(template.fill(&[]).is_none());
+        assert!(template.gzip(&["Bo".into()]).is_none());
+        assert!(template.plain(&[]).is_none());
     }
 }

@@ -8,11 +8,15 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::hmac;
 use ring::rand::{SecureRandom as _, SystemRandom};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use subtle::ConstantTimeEq as _;
 
 use crate::error::Error;
 
 /// The format's version. It comes last, because email programs drop a trailing `-` or `_` from a link.
 const VERSION: &str = "1";
+const KNOWN_TOKENS_MAX: usize = 8;
 
 pub struct Keys {
     hashing: hmac::Key,
@@ -52,26 +56,12 @@ impl Keys {
     }
 
     pub fn seal(&self, purpose: &str, value: &[u8], expires_at_ms: u64) -> String {
-        let mut content = [&expires_at_ms.to_be_bytes()[..], value].concat();
-        let hash = self.hash("token nonce", &[purpose.as_bytes(), &content]);
-        let nonce: [u8; NONCE_LEN] = std::array::from_fn(|at| hash[at]);
-        self.ciphers[0]
-            .seal_in_place_append_tag(
-                Nonce::assume_unique_for_key(nonce),
-                Aad::from(purpose),
-                &mut content,
-            )
-            .expect("a token is far below the cipher's size limit");
-        URL_SAFE_NO_PAD.encode([&nonce[..], &content[..]].concat()) + VERSION
+        self.encrypt(purpose, &[&expires_at_ms.to_be_bytes()[..], value].concat())
     }
 
     pub fn open(&self, purpose: &str, token: &str, now_ms: u64) -> Result<Vec<u8>, Error> {
-        let content = self.decrypt(purpose, token).ok_or(Error::BadLink)?;
-        let (expiry, value) = content.split_first_chunk::<8>().ok_or(Error::BadLink)?;
-        if u64::from_be_bytes(*expiry) <= now_ms {
-            return Err(Error::ExpiredLink);
-        }
-        Ok(value.to_vec())
+        let (content, _) = self.decrypt(purpose, token).ok_or(Error::BadLink)?;
+        Ok(unexpired(&content, now_ms)?.to_vec())
     }
 
     /// Returns whether a text has the form of a token, under whichever secret.
@@ -82,19 +72,111 @@ impl Keys {
         bytes.is_some_and(|bytes| bytes.len() > NONCE_LEN + AES_256_GCM.tag_len())
     }
 
-    fn decrypt(&self, purpose: &str, token: &str) -> Option<Vec<u8>> {
+    fn encrypt(&self, purpose: &str, content: &[u8]) -> String {
+        let hash = self.hash("token nonce", &[purpose.as_bytes(), content]);
+        let nonce: [u8; NONCE_LEN] = std::array::from_fn(|at| hash[at]);
+        let mut bytes = Vec::with_capacity(NONCE_LEN + content.len() + AES_256_GCM.tag_len());
+        bytes.extend_from_slice(&nonce);
+        bytes.extend_from_slice(content);
+        let tag = self.ciphers[0]
+            .seal_in_place_separate_tag(
+                Nonce::assume_unique_for_key(nonce),
+                Aad::from(purpose),
+                &mut bytes[NONCE_LEN..],
+            )
+            .expect("a token is far below the cipher's size limit");
+        bytes.extend_from_slice(tag.as_ref());
+        URL_SAFE_NO_PAD.encode(bytes) + VERSION
+    }
+
+    /// Returns a token's content, and the index of the secret that sealed it.
+    fn decrypt(&self, purpose: &str, token: &str) -> Option<(Vec<u8>, usize)> {
         let bytes = URL_SAFE_NO_PAD.decode(token.strip_suffix(VERSION)?).ok()?;
         let (nonce, sealed) = bytes.split_first_chunk::<NONCE_LEN>()?;
-        self.ciphers.iter().find_map(|cipher| {
-            let mut sealed = sealed.to_vec();
-            let opened = cipher.open_in_place(
-                Nonce::assume_unique_for_key(*nonce),
-                Aad::from(purpose),
-                &mut sealed,
-            );
-            Some(opened.ok()?.to_vec())
+        self.ciphers.iter().enumerate().find_map(|(index, cipher)| {
+            let (mut content, nonce) = (sealed.to_vec(), Nonce::assume_unique_for_key(*nonce));
+            let opened = cipher.open_in_place(nonce, Aad::from(purpose), &mut content);
+            let length = opened.ok()?.len();
+            content.truncate(length);
+            Some((content, index))
         })
     }
+}
+
+/// The tokens that one request has opened or sealed. Most pages seal again what their link and cookies brought.
+#[derive(Default)]
+pub struct RequestTokens(Vec<KnownToken>);
+
+struct KnownToken {
+    purpose: String,
+    content: Vec<u8>,
+    token: String,
+}
+
+impl RequestTokens {
+    pub fn seal<T: Serialize + ?Sized>(
+        &mut self,
+        keys: &Keys,
+        purpose: &str,
+        value: &T,
+        expires_at_ms: u64,
+    ) -> String {
+        let mut content: Vec<u8> = Vec::with_capacity(128);
+        content.extend(expires_at_ms.to_be_bytes());
+        let content = postcard::to_extend(value, content).expect("tokens hold plain data");
+        let is_same = |it: &&KnownToken| it.purpose == purpose && it.content == content;
+        if let Some(known) = self.0.iter().find(is_same) {
+            return known.token.clone();
+        }
+        let token = keys.encrypt(purpose, &content);
+        self.remember(purpose, content, &token);
+        token
+    }
+
+    pub fn open<T: DeserializeOwned>(
+        &mut self,
+        keys: &Keys,
+        purpose: &str,
+        token: &str,
+        now_ms: u64,
+    ) -> Result<T, Error> {
+        let read = |content: &[u8]| -> Result<T, Error> {
+            postcard::from_bytes(unexpired(content, now_ms)?).map_err(|_| Error::BadLink)
+        };
+        // The visitor may not know a token that this request has sealed, so the comparison takes constant time.
+        let is_same = |it: &&KnownToken| {
+            it.purpose == purpose && bool::from(it.token.as_bytes().ct_eq(token.as_bytes()))
+        };
+        if let Some(known) = self.0.iter().find(is_same) {
+            return read(&known.content);
+        }
+        let (content, secret) = keys.decrypt(purpose, token).ok_or(Error::BadLink)?;
+        let value = read(&content);
+        // The token of an earlier secret must not be issued again.
+        if secret == 0 {
+            self.remember(purpose, content, token);
+        }
+        value
+    }
+
+    fn remember(&mut self, purpose: &str, content: Vec<u8>, token: &str) {
+        if self.0.len() < KNOWN_TOKENS_MAX {
+            self.0.push(KnownToken {
+                purpose: purpose.to_owned(),
+                content,
+                token: token.to_owned(),
+            });
+        }
+    }
+}
+
+/// Returns the value that follows the expiry.
+fn unexpired(content: &[u8], now_ms: u64) -> Result<&[u8], Error> {
+    let (expiry, value) = content.split_first_chunk::<8>().ok_or(Error::BadLink)?;
+    if u64::from_be_bytes(*expiry) <= now_ms {
+        return Err(Error::ExpiredLink);
+    }
+    Ok(value)
 }
 
 /// Returns bytes that nobody can guess.
@@ -132,6 +214,21 @@ mod tests {
             keys(&[2]).open("order", &token, 0),
             Err(Error::BadLink)
         ));
+    }
+
+    #[test]
+    fn request_reuses_only_tokens_that_it_would_seal_itself() {
+        let (current, mut tokens) = (keys(&[2, 1]), RequestTokens::default());
+        let [old, new] = [1, 2].map(|secret| keys(&[secret]).seal("order", &[7], 100));
+        for token in [&old, &new, &new] {
+            assert_eq!(tokens.open::<u8>(&current, "order", token, 99).unwrap(), 7);
+            assert_eq!(tokens.seal(&current, "order", &7_u8, 100), new);
+        }
+        assert_eq!(tokens.0.len(), 1);
+        assert!(tokens.open::<u8>(&current, "order", &new, 100).is_err());
+        assert!(tokens.open::<u8>(&current, "ticket", &new, 0).is_err());
+        assert_ne!(tokens.seal(&current, "order", &7_u8, 101), new);
+        assert_ne!(tokens.seal(&current, "ticket", &7_u8, 100), new);
     }
 
     #[test]

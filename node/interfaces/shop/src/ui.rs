@@ -3,7 +3,10 @@
 mod field;
 mod icons;
 
+use std::sync::LazyLock;
+
 use maud::{Markup, PreEscaped, Render, html};
+use onsale_locale::Memo;
 use proto::channel::v1 as api;
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -11,6 +14,7 @@ pub use self::field::{Field, checkbox, choice, select, stepper};
 pub use self::icons::icon;
 use crate::context::Context;
 use crate::format::zoned;
+use crate::language::Language;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tone {
@@ -60,8 +64,9 @@ pub fn empty_state(symbol: &str, title: &str, body: Markup) -> Markup {
 }
 
 /// Embeds JSON in a `script` element. `<` is escaped, so that no string can close the element.
-pub fn json_script(kind: &str, id: &str, value: &serde_json::Value) -> Markup {
-    let json = value.to_string().replace('<', "\\u003c");
+pub fn json_script(kind: &str, id: &str, value: &impl serde::Serialize) -> Markup {
+    let json = serde_json::to_string(value).expect("scripts get plain data");
+    let json = json.replace('<', "\\u003c");
     html! { script type=(kind) id=(id) { (PreEscaped(json)) } }
 }
 
@@ -110,12 +115,16 @@ pub fn event_header(cx: &Context, event: &api::Event) -> Markup {
 
 /// Renders a picker's number of tickets, and their total if `is_quoted`. `static/total.js` fills it in.
 pub fn running_total(cx: &Context, tickets_max: u32, is_quoted: bool) -> Markup {
-    let mut counts = vec![cx.t("seats.none").to_owned()];
-    counts.extend((1..=tickets_max.min(40)).map(|n| cx.tn("seats.tickets", n)));
+    static COUNTS: LazyLock<Memo<(Language, u32), String>> = LazyLock::new(Memo::default);
+    let counts = COUNTS.get((cx.language(), tickets_max), || {
+        let mut counts = vec![cx.t("seats.none").to_owned()];
+        counts.extend((1..=tickets_max.min(40)).map(|n| cx.tn("seats.tickets", n)));
+        counts.join("|")
+    });
     // An addition changes the price of the whole basket, which the checkout shows.
     let is_quoted = is_quoted && cx.value("basket").is_empty();
     html! {
-        div.grow.total id="total" role="status" data-counts=(counts.join("|")) data-quoted[is_quoted] {
+        div.grow.total id="total" role="status" data-counts=(counts) data-quoted[is_quoted] {
             small.muted {} " " span.price {} input type="hidden" name="quoted";
         }
         script type="module" src=(crate::assets::url("total.js")) {}
@@ -128,7 +137,7 @@ mod tests {
 
     #[test]
     fn text_never_becomes_markup() {
-        let script = json_script("application/json", "data", &"</script><!--".into());
+        let script = json_script("application/json", "data", &"</script><!--");
         assert_eq!(script.0.matches('<').count(), 2);
         let expected =
             "<div class=\"prose\"><p dir=\"auto\">&lt;b&gt;\na</p><p dir=\"auto\">b</p></div>";

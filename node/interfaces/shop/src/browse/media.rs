@@ -1,7 +1,7 @@
 //! An event's pictures and videos. Only uploads are displayed: anything hosted elsewhere is a link, so that a visit
 //! sends no request to a third party.
 
-use crate::cache::{Cache, Value};
+use crate::cache::{self, Cache, Value};
 use crate::offer::picture_path;
 use crate::prelude::*;
 
@@ -34,7 +34,7 @@ pub async fn picture(cx: Context) -> Reply {
     }
     // Event 0 stands for the shop's own profile.
     let event_id: u64 = cx.param("event").parse().map_err(|_| Error::NotFound)?;
-    let key = format!("{event_id}/{upload_id}");
+    let key = cache::key(&(event_id, &upload_id));
     let load = async {
         let request = api::GetUploadRequest {
             event_id,

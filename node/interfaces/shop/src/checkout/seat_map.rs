@@ -86,14 +86,18 @@ fn marks(frame: Frame, points: &[[f64; 2]], dot: i32) -> Markup {
 }
 
 fn close_up(section: &api::Section, own: &[[f64; 2]], pitch: f64) -> Markup {
-    let distance = |it: &[f64; 2]| {
-        let all = own.iter().map(|own| (own[0] - it[0]).hypot(own[1] - it[1]));
+    let squared_distance = |[x, y]: [f64; 2]| {
+        let all = own
+            .iter()
+            .map(|own| (own[0] - x).powi(2) + (own[1] - y).powi(2));
         all.fold(f64::MAX, f64::min)
     };
     let points = outline::seats(section).map(|it| [it.x, it.y]);
-    let mut near = Vec::from_iter(points.filter(|it| distance(it) < 6.0 * pitch));
-    near.sort_by(|a, b| distance(a).total_cmp(&distance(b)));
+    let points = points.map(|it| (squared_distance(it), it));
+    let mut near = Vec::from_iter(points.filter(|it| it.0 < (6.0 * pitch).powi(2)));
+    near.sort_by(|a, b| a.0.total_cmp(&b.0));
     near.truncate(own.len() + NEIGHBOURS_MAX);
+    let near = Vec::from_iter(near.into_iter().map(|it| it.1));
     let frame = Frame::around(&near, pitch);
     html! {
         svg viewBox=(frame.view_box()) aria-hidden="true" {

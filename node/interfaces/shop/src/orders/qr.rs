@@ -1,44 +1,27 @@
 //! Draws ticket codes as QR codes, each as one SVG path. `static/qr.js` and `static/totp.js` do the same in the browser.
 
-use std::fmt::Write as _;
+use std::io::Write as _;
 
-use qrcode::bits::{self, Bits};
-use qrcode::canvas::{Canvas, MaskPattern};
-use qrcode::{Color, EcLevel, Version, ec};
 use ring::hmac;
+use units::qr::Matrix;
 
 use crate::prelude::*;
 
 const QUIET_ZONE: usize = 4;
-/// The capacity of version 3 at error correction level M. Level L holds every rotating code.
-const MEDIUM_BYTES_MAX: usize = 42;
+/// The capacity of version 13, which is the largest that banking apps must read.
+const TEXT_BYTES_MAX: usize = 331;
 
 pub fn static_code(code: &str, label: &str) -> Option<Markup> {
-    let bits = bits::encode_auto(code.as_bytes(), EcLevel::M).ok()?;
-    draw(bits, EcLevel::M, label)
+    draw(&Matrix::new(code.as_bytes())?, label)
 }
 
-/// Encodes UTF-8 as plain bytes. The automatic mode could take some of them for Kanji.
 pub fn text_code(text: &str, label: &str) -> Option<Markup> {
-    (1..=13).find_map(|version| {
-        let mut bits = Bits::new(Version::Normal(version));
-        bits.push_byte_data(text.as_bytes()).ok()?;
-        bits.push_terminator(EcLevel::M).ok()?;
-        draw(bits, EcLevel::M, label)
-    })
+    static_code(text, label).filter(|_| text.len() <= TEXT_BYTES_MAX)
 }
 
 pub fn rotating_code(rotating: &api::RotatingCode, now_ms: u64, label: &str) -> Option<Markup> {
     let code = code_at(rotating, now_ms)?;
-    let level = if code.len() <= MEDIUM_BYTES_MAX {
-        EcLevel::M
-    } else {
-        EcLevel::L
-    };
-    let mut bits = Bits::new(Version::Normal(3));
-    bits.push_byte_data(code.as_bytes()).ok()?;
-    bits.push_terminator(level).ok()?;
-    draw(bits, level, label)
+    draw(&Matrix::of_version_3(code.as_bytes())?, label)
 }
 
 /// Fills a code's pattern with the one-time password of RFC 6238, and the start of its period.
@@ -59,24 +42,35 @@ fn code_at(rotating: &api::RotatingCode, now_ms: u64) -> Option<String> {
     Some(code.replace("{totp_timestamp_seconds}", &seconds))
 }
 
-/// The mask is fixed, because scoring all eight would take most of a page's time.
-fn draw(bits: Bits, level: EcLevel, label: &str) -> Option<Markup> {
-    let version = bits.version();
-    let (data, correction) = ec::construct_codewords(&bits.into_bytes(), version, level).ok()?;
-    let mut canvas = Canvas::new(version, level);
-    canvas.draw_all_functional_patterns();
-    canvas.draw_data(&data, &correction);
-    canvas.apply_mask(MaskPattern::DiagonalLines);
-    let (width, mut path) = (version.width() as usize, String::new());
-    for (y, row) in canvas.into_colors().chunks(width).enumerate() {
-        write!(path, "M{QUIET_ZONE} {}.5", QUIET_ZONE + y).ok()?;
-        for run in row.chunk_by(|a, b| a == b) {
-            match run[0] {
-                Color::Dark => write!(path, "h{}", run.len()).ok()?,
-                Color::Light => write!(path, "m{} 0", run.len()).ok()?,
-            }
-        }
+/// Appends a line for each dark run of a row, and a move for each light one. `ends` has room for a whole row.
+fn trace(row: &[bool], ends: &mut [usize], path: &mut Vec<u8>) {
+    // The modules are random, so a branch on each would be mispredicted half of the time.
+    let mut last = 0;
+    for (x, pair) in row.windows(2).enumerate() {
+        ends[last] = x + 1;
+        last += usize::from(pair[0] != pair[1]);
     }
+    ends[last] = row.len();
+    let mut start = 0;
+    for &end in &ends[..=last] {
+        match (row[start], end - start) {
+            (true, length @ ..10) => path.extend([b'h', b'0' + length as u8]),
+            (false, length @ ..10) => path.extend([b'm', b'0' + length as u8, b' ', b'0']),
+            (true, length) => path.extend(format!("h{length}").bytes()),
+            (false, length) => path.extend(format!("m{length} 0").bytes()),
+        }
+        start = end;
+    }
+}
+
+fn draw(matrix: &Matrix, label: &str) -> Option<Markup> {
+    let width = matrix.width();
+    let (mut path, mut ends) = (Vec::<u8>::with_capacity(2 * width * width), vec![0; width]);
+    for (y, row) in matrix.rows().enumerate() {
+        write!(path, "M{QUIET_ZONE} {}.5", QUIET_ZONE + y).ok()?;
+        trace(row, &mut ends, &mut path);
+    }
+    let path = PreEscaped(String::from_utf8(path).ok()?);
     let side = width + 2 * QUIET_ZONE;
     Some(html! {
         svg viewBox={ "0 0 " (side) " " (side) } role="img" aria-label=(label) shape-rendering="crispEdges" {
@@ -89,6 +83,18 @@ fn draw(bits: Bits, level: EcLevel, label: &str) -> Option<Markup> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn row_is_traced_as_runs() {
+        for (row, expected) in [
+            ("#.#.", "h1m1 0h1m1 0"),
+            ("..........###########..#", "m10 0h11m2 0h1"),
+        ] {
+            let (row, mut path) = (Vec::from_iter(row.chars().map(|it| it == '#')), Vec::new());
+            trace(&row, &mut vec![0; row.len()], &mut path);
+            assert_eq!(path, expected.as_bytes());
+        }
+    }
 
     #[test]
     fn rotating_code_follows_rfc_6238() {

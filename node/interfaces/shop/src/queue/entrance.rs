@@ -80,7 +80,7 @@ pub async fn submit(cx: Context) -> Reply {
                 return cx.redirect(entry.path(&cx) + query);
             }
             Err(Error::Refused(refusal)) if refusal.is("CHALLENGE_REQUIRED") => {
-                return challenge::page(&cx, &entry, &refusal).await;
+                return Box::pin(challenge::page(&cx, &entry, &refusal)).await;
             }
             // An attendee's identity document is already in the queue or, in the next arm, on a ticket.
             Err(Error::Refused(refusal)) if refusal.is("DOCUMENT_QUEUED") => {
@@ -95,7 +95,8 @@ pub async fn submit(cx: Context) -> Reply {
             Err(error) => error,
         },
     };
-    show(&cx, &overview, true, Some(cx.form_error_message(error)?)).await
+    let message = cx.form_error_message(error)?;
+    Box::pin(show(&cx, &overview, true, Some(message))).await
 }
 
 /// Builds the entry of a signed-in visitor. All spellings of one mailbox count as the same visitor.

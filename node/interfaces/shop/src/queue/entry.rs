@@ -66,7 +66,7 @@ impl Entry {
     }
 
     pub fn path(&self, cx: &Context) -> String {
-        format!("/q/{}", self.token(cx))
+        ["/q/", &self.token(cx)].concat()
     }
 
     /// Returns a path that makes the page ask the engine for the visitor's status instead of estimating it.

@@ -57,7 +57,7 @@ pub async fn take_place(cx: &Context, entry: &mut Entry, email: &str) -> Result<
     if email.is_empty() {
         return Ok(());
     }
-    match add_contact(cx, entry, email).await {
+    match Box::pin(add_contact(cx, entry, email)).await {
         Err(Error::Refused(refusal)) if refusal.is("NAMES_DIFFER") => Err(refusal.into()),
         // The join succeeds even if the address was not saved. The waiting page asks for it again.
         _ => Ok(()),

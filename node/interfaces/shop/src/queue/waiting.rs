@@ -115,7 +115,7 @@ impl QueuedVisitor {
 
 pub async fn page(cx: Context) -> Reply {
     let mut visit = match QueuedVisitor::load(&cx).await {
-        Err(error) if error.is_unavailable() => return outage_page(&cx).await,
+        Err(error) if error.is_unavailable() => return Box::pin(outage_page(&cx)).await,
         visit => visit?,
     };
     visit.entry.has_left = visit.phase() == VisitorPhase::Left;

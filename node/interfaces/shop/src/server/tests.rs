@@ -10,6 +10,7 @@ static SAMPLES: LazyLock<Routes> = LazyLock::new(|| {
     let mut routes = Routes::default();
     routes.public("/", 600, form);
     routes.get("/form", form);
+    routes.get("/page/{token}", page);
     routes.get("/stuck", |_| std::future::pending::<Reply>());
     routes.post("/form/send", submit);
     routes
@@ -18,6 +19,14 @@ static SAMPLES: LazyLock<Routes> = LazyLock::new(|| {
 async fn form(cx: Context) -> Reply {
     let body = html! { (cx.form_key()) (hex::encode(cx.buyer()).repeat(20)) (cx.cookie("secret").unwrap_or_default()) };
     Ok(Response::new("text/html", body.0))
+}
+
+async fn page(cx: Context) -> Reply {
+    let profile = proto::channel::v1::GetProfileResponse {
+        name: cx.header("x-name").unwrap_or_default().to_owned(),
+        ..Default::default()
+    };
+    Ok(crate::page::Page::new(&cx, "Title").render(&profile, html! {}))
 }
 
 async fn submit(cx: Context) -> Reply {
@@ -107,8 +116,10 @@ async fn public_page_is_shared_and_has_no_visitor_data() {
     let validator = format!("if-none-match: W/\"{}\"", word_after(&first, "etag: W/\""));
     let tracked = "GET /en?fbclid=1&utm_source=a";
     assert_eq!(status_of(&shop.send(tracked, &validator, "").await), "304");
-    let compressed = shop.send("GET /en", "accept-encoding: br, gzip", "").await;
-    assert_eq!(word_after(&compressed, "content-encoding: "), "gzip");
+    for line in ["GET /en", "GET /en/page/own"] {
+        let compressed = shop.send(line, "accept-encoding: br, gzip", "").await;
+        assert_eq!(word_after(&compressed, "content-encoding: "), "gzip");
+    }
     let private = shop
         .send("GET /en/form", "cookie: a=é; __Host-secret=mine", "")
         .await;
@@ -259,4 +270,28 @@ async fn idle_connections_leave_room_for_newcomers() {
         assert_eq!(head.contains("connection: close"), number > 3, "{head}");
         open.push(stream);
     }
+}
+
+#[tokio::test]
+async fn form_handler_outlives_its_connection() {
+    let (sender, finished) = tokio::sync::oneshot::channel();
+    let handler = async move {
+        tokio::time::sleep(Duration::from_millis(1)).await;
+        sender.send(()).unwrap();
+        Ok(Response::default())
+    };
+    let request = Uninterrupted(Some(handler.boxed())).finish();
+    assert!(request.now_or_never().is_none());
+    finished.await.unwrap();
+}
+
+#[tokio::test]
+async fn shared_layout_keeps_nothing_of_an_earlier_request() {
+    let shop = Fixture::start().await;
+    shop.send("GET /en/page/secret", "x-name: A<>B", "").await;
+    let page = shop.send("GET /en/page/own?a&b", "x-name: A<>B", "").await;
+    assert!(page.contains(r#"href="/de/page/own?a&amp;b""#), "{page}");
+    assert!(page.contains("<b>A&lt;&gt;B</b>") && !page.contains("secret"));
+    let renamed = shop.send("GET /en/page/own", "x-name: Opera", "").await;
+    assert_eq!(renamed.matches("<b>Opera</b>").count(), 2);
 }

@@ -1,6 +1,6 @@
 //! Line icons on a grid of 24 units. They are inline, so they cost no request and work offline.
 
-use maud::{Markup, html};
+use maud::{Markup, PreEscaped};
 
 /// Renders an icon as decoration. An unknown name gives the information sign.
 pub fn icon(name: &str) -> Markup {
@@ -44,5 +44,6 @@ pub fn icon(name: &str) -> Markup {
         }
         _ => "M12 3a9 9 0 1 0 .01 0M12 11v5.5m0-9v.1",
     };
-    html! { svg.icon viewBox="0 0 24 24" aria-hidden="true" { path d=(path) {} } }
+    let start = r#"<svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><path d=""#;
+    PreEscaped([start, path, r#""></path></svg>"#].concat())
 }

@@ -8,10 +8,11 @@ use prost::Message as _;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::{QueuedVisitor, position_panel, show};
-use crate::cache::{Cache, Value};
+use crate::cache::{self, Cache, Value};
 use crate::context::Request;
 use crate::prelude::*;
 use crate::queue::entry::Entry;
+use crate::response::accepts_gzip;
 use crate::template::Template;
 
 const CACHE_BYTES: usize = 4 << 20;
@@ -50,7 +51,7 @@ pub(super) async fn page(cx: &Context, visit: &QueuedVisitor) -> Option<Response
     let language = cx.language().code();
     let room = xxh3_64(&visit.overview.room.encode_to_vec());
     // A template's gaps have fixed sizes, so the lengths of the values are part of the key.
-    let key = format!("{event_id} {lane} {party} {has_contact} {language} {room} {lengths:?}");
+    let key = cache::key(&(event_id, lane, party, has_contact, language, room, &lengths));
     let templates = cx.state::<Templates>();
     let cached = match templates.0.fresh(&key) {
         Some(cached) => cached,
@@ -69,13 +70,17 @@ pub(super) async fn page(cx: &Context, visit: &QueuedVisitor) -> Option<Response
                 form_key: OnceLock::new(),
             };
             let rendering = Box::pin(render(cx, dummy, lengths));
-            templates.0.get(&key, TTL, rendering).await
+            Box::pin(templates.0.get(&key, TTL, rendering)).await
         }
     };
     let cached = cached.ok()?;
     let (response, template) = cached.downcast_ref::<(Response, Option<Template>)>()?;
-    let (plain, gzip) = template.as_ref()?.fill(&values)?;
-    Some(response.clone().with_body(plain, gzip))
+    let (response, template) = (response.clone(), template.as_ref()?);
+    Some(if accepts_gzip(&cx.request().headers) {
+        response.with_gzip(template.gzip(&values)?)
+    } else {
+        response.with_body(template.plain(&values)?)
+    })
 }
 
 /// Returns the values that differ between the pages of one template, exactly as they appear in the HTML.
