@@ -30,6 +30,7 @@ pub mod released;
 pub mod scenario;
 pub mod shell;
 pub mod shop;
+mod steady;
 pub mod summary;
 pub mod verdict;
 

@@ -106,6 +106,13 @@ fn a_power_cut_of_all_nodes_loses_nothing_acknowledged() {
     run_scenario("power_cut_all");
 }
 
+#[test]
+#[ignore = "privileged: needs root and network namespaces, and keeps all cores busy"]
+fn busy_machine_and_slow_link_cause_no_election() {
+    run_scenario("steady_slow_link");
+    run_scenario("steady_busy");
+}
+
 /// Each version must read what the other writes.
 #[test]
 #[ignore = "upgrade: needs the programs of the releases"]

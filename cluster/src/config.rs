@@ -102,6 +102,11 @@ impl Config {
         Duration::from_millis(self.election_max_ms)
     }
 
+    /// Returns how long a peer may send nothing. A busy machine can stall a process for a good part of a second.
+    pub(crate) fn silence_timeout(&self) -> Duration {
+        self.election_min().max(Duration::from_secs(1))
+    }
+
     pub(crate) fn sync_timeout(&self) -> Duration {
         Duration::from_millis(self.sync_max_ms.max(self.election_max_ms))
     }

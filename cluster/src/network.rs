@@ -15,9 +15,11 @@ pub(crate) mod heartbeat_acks;
 pub(crate) mod incoming;
 pub(crate) mod introduction;
 pub(crate) mod lane;
+pub(crate) mod liveness;
 mod pace;
 pub(crate) mod peers;
 pub(crate) mod pipeline;
+pub(crate) mod rivals;
 pub(crate) mod secret;
 pub(crate) mod send_snapshot;
 pub(crate) mod server;
@@ -48,12 +50,14 @@ use connection::LaneError;
 use heartbeat_acks::HeartbeatAcks;
 use pace::{Acknowledged, Paced, SpareFollower};
 use peers::{PeerLink, Peers};
+use rivals::Rivals;
 
 type Snapshot = openraft::Snapshot<crate::types::CommittedLeaderId, NodeId, Peer, SnapshotFile>;
 
 /// Creates the clients for one group's remote replicas.
 pub(crate) struct Network<R> {
     group: GroupId,
+    rivals: Arc<Rivals>,
     spare: SpareFollower,
     acks: Arc<HeartbeatAcks>,
     peers: Arc<Peers>,
@@ -67,12 +71,14 @@ impl<R> Network<R> {
         peers: Arc<Peers>,
         metrics: GroupMetrics,
         acks: Arc<HeartbeatAcks>,
+        rivals: Arc<Rivals>,
         is_always_busy: bool,
     ) -> Self {
         Network {
             group,
             spare: SpareFollower::new(is_always_busy),
             acks,
+            rivals,
             peers,
             metrics,
             runtime: PhantomData,
@@ -90,6 +96,7 @@ impl<R> Network<R> {
             kind,
             spare: self.spare.clone(),
             acks: self.acks.clone(),
+            rivals: self.rivals.clone(),
             link: self.peers.link(id, &peer.address),
             peers: self.peers.clone(),
             metrics: self.metrics.clone(),
@@ -120,6 +127,7 @@ enum Kind {
 /// A client for one remote replica of one group.
 pub(crate) struct Client<R> {
     group: GroupId,
+    rivals: Arc<Rivals>,
     target: NodeId,
     kind: Kind,
     spare: SpareFollower,
@@ -259,8 +267,19 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
         request: VoteRequest<Types<R>>,
         _option: RPCOption,
     ) -> Result<VoteResponse<Types<R>>, RPCError<Types<R>>> {
+        if self.rivals.current().is_some() {
+            return Ok(VoteResponse {
+                // Openraft would adopt a higher vote, such as the one in the request.
+                vote: Vote::new(0, self.target),
+                vote_granted: false,
+                last_log_id: None,
+            });
+        }
         self.metrics.count_pre_vote();
-        self.request_vote(request, Request::PreVote).await
+        let own = request.vote.leader_id.voted_for;
+        let mut response = self.request_vote(request, Request::PreVote).await?;
+        response.vote_granted &= self.rivals.current().is_none_or(|rival| rival < own);
+        Ok(response)
     }
 
     async fn full_snapshot(

@@ -26,6 +26,7 @@ mod reconcile;
 mod redundancy;
 mod replace;
 mod scrub;
+mod silence;
 mod standby;
 mod start;
 mod takeover;

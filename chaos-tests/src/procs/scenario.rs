@@ -7,7 +7,7 @@ use super::facility::{Facilities, Requirement};
 use super::fault::Kind;
 use super::harness::{Harness, RunResult};
 use super::summary::{Outcome, Report};
-use super::{BoxError, error_chain, failover, mix, patching};
+use super::{BoxError, error_chain, failover, mix, patching, steady};
 
 pub struct Scenario {
     pub name: &'static str,
@@ -120,6 +120,8 @@ scenarios! {
     "failover_paused", 5, "the leader is stopped again and again", [(PauseLeader, 0)];
     "failover_isolated", 5, "the leader is isolated again and again", [(LeaderIsolated, 0)];
     "failover_hung", 5, "the leader's disk hangs again and again", [(DiskHung, 0)];
+    "steady_busy", 3, "all cores are busy and nodes stall, without an election", [(PauseLeaderShort, 400)];
+    "steady_slow_link", 3, "the leader's packets are 30 to 40 ms late, without an election", [(Delay, 15000)];
     "mix", 5, "faults drawn from a seed, several at a time", [];
 }
 
@@ -157,9 +159,12 @@ impl Scenario {
         report: &mut Report,
     ) -> Result<RunResult, BoxError> {
         let plan = self.plan(options);
-        // These three kinds of scenario schedule their own faults. A failover scenario lists just the one to repeat.
+        // These kinds of scenario schedule their own faults. A failover scenario lists just the one to repeat.
         if self.name.starts_with("failover") {
             return failover::run(self.faults[0].0, plan, options, facilities, report);
+        }
+        if self.name.starts_with("steady") {
+            return steady::run(self.faults[0], plan, options, facilities);
         }
         if self.name == "mix" {
             return mix::run(plan, options, facilities);

@@ -9,6 +9,7 @@ use tonic::codegen::http;
 use tonic::transport::{Channel, Endpoint};
 use tower::service_fn;
 
+use super::liveness::{Liveness, OnSilence, WatchedNet};
 use crate::components::Net;
 
 /// A frame carries at most one batch of entries, which the log reader keeps far below this size.
@@ -42,6 +43,16 @@ pub(crate) struct Dialer {
 impl Dialer {
     pub(crate) fn new(net: Arc<dyn Net>, timeout: Duration) -> Self {
         Dialer { net, timeout }
+    }
+
+    /// Returns a dialer for one peer, whose connections record when it was heard.
+    pub(crate) fn watched(&self, liveness: Arc<Liveness>, on_silence: OnSilence) -> Dialer {
+        let net = WatchedNet {
+            net: self.net.clone(),
+            liveness,
+            on_silence,
+        };
+        Dialer::new(Arc::new(net), self.timeout)
     }
 
     /// Connects immediately.

@@ -6,11 +6,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 use tokio::time::Instant;
 
 use super::connection::{Connection, LaneError};
-use super::dialer::Address;
+use super::dialer::{Address, Dialer};
 use super::introduction::IdentityInterceptor;
 use super::peers::DialContext;
 
 pub(crate) struct Lane {
+    dialer: Dialer,
     address: Address,
     introduction: IdentityInterceptor,
     dialing: Arc<DialContext>,
@@ -27,11 +28,13 @@ struct Attempts {
 
 impl Lane {
     pub(crate) fn new(
+        dialer: Dialer,
         address: Address,
         introduction: IdentityInterceptor,
         dialing: Arc<DialContext>,
     ) -> Self {
         Lane {
+            dialer,
             address,
             introduction,
             dialing,
@@ -53,7 +56,7 @@ impl Lane {
         }
         let dialing = &self.dialing;
         let result = Connection::open(
-            &dialing.dialer,
+            &self.dialer,
             self.introduction.clone(),
             &self.address.get(),
             dialing.timeout,
@@ -119,7 +122,6 @@ mod tests {
     use super::*;
     use crate::components::{Incoming, Io, Net};
     use crate::data_dir::{DataDir, Identity};
-    use crate::network::dialer::Dialer;
     use crate::network::peers::Peers;
     use crate::network::secret::PeerSecret;
 
@@ -155,9 +157,9 @@ mod tests {
             run_id: 1,
         };
         let introduction = IdentityInterceptor::new(PeerSecret::new("secret").unwrap(), &dir);
-        let peers = Peers::new(dialer, introduction.clone(), limit, 1);
+        let peers = Peers::new(dialer.clone(), introduction.clone(), limit, 1);
         let address = Address::new("nowhere:1");
-        let lane = Lane::new(address, introduction, peers.dialing.clone());
+        let lane = Lane::new(dialer, address, introduction, peers.dialing.clone());
         let started = Instant::now();
         for _ in 0..40 {
             assert!(lane.connection_or_delay().await.is_err());

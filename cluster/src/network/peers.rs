@@ -16,6 +16,7 @@ use tonic::{Code, Response};
 use super::dialer::{Address, Dialer, MESSAGE_BYTES_MAX};
 use super::introduction::IdentityInterceptor;
 use super::lane::Lane;
+use super::liveness::{Liveness, OnSilence};
 use crate::data_dir::{DataDir, Identity};
 use crate::types::NodeId;
 
@@ -79,6 +80,7 @@ pub(crate) struct Peers {
     pub(crate) dialing: Arc<DialContext>,
     links: Mutex<BTreeMap<Identity, Arc<PeerLink>>>,
     inbound: Mutex<Vec<Weak<NodeId>>>,
+    liveness: Mutex<BTreeMap<NodeId, Arc<Liveness>>>,
 }
 
 impl Peers {
@@ -97,7 +99,13 @@ impl Peers {
             }),
             links: Mutex::default(),
             inbound: Mutex::default(),
+            liveness: Mutex::default(),
         }
+    }
+
+    pub(crate) fn liveness(&self, node: NodeId) -> Arc<Liveness> {
+        let mut all = self.liveness.lock().unwrap_or_else(PoisonError::into_inner);
+        all.entry(node).or_default().clone()
     }
 
     /// Records a lane that a peer has opened to this node, until the result is dropped.
@@ -152,13 +160,24 @@ impl Peers {
             is_needed
         });
         let dialing = &self.dialing;
-        let channel = dialing.dialer.lazy(address.clone());
+        let liveness = self.liveness(id.node);
+        // The silence of a former address or data directory says nothing about this one.
+        liveness.mark_heard();
+        let dialer = |on_silence| dialing.dialer.watched(liveness.clone(), on_silence);
+        let channel = dialer(OnSilence::Fail).lazy(address.clone());
         let introduction = match id.incarnation {
             // The membership predates incarnation IDs.
             0 => dialing.introduction.clone(),
             _ => dialing.introduction.to(id),
         };
-        let lane = || Lane::new(address.clone(), introduction.clone(), dialing.clone());
+        let lane = || {
+            Lane::new(
+                dialer(OnSilence::Wait),
+                address.clone(),
+                introduction.clone(),
+                dialing.clone(),
+            )
+        };
         let link = Arc::new(PeerLink {
             address: address.clone(),
             log: lane(),

@@ -250,10 +250,14 @@ struct LaneServer {
 impl LaneServer {
     async fn run(mut self, mut frames: Streaming<pb::LaneRequest>) {
         let _inbound = self.from.map(|from| self.peers.track_inbound(from.node));
+        let liveness = self.from.map(|from| self.peers.liveness(from.node));
         while let Ok(Some(frame)) = frames.message().await {
             // A peer's identity is checked when its lane opens, but it may have been expelled since.
             if self.from.is_some_and(|from| self.fence.is_expelled(from)) {
                 return;
+            }
+            if let Some(liveness) = &liveness {
+                liveness.mark_heard();
             }
             let id = FrameId {
                 group: frame.group_id,

@@ -359,7 +359,7 @@ impl Node {
     }
 
     /// Retains only the root group's members. A joining node is not polled until its incarnation ID is known.
-    fn members_among(&self, mut nodes: Vec<NodeId>) -> Vec<NodeId> {
+    pub(super) fn members_among(&self, mut nodes: Vec<NodeId>) -> Vec<NodeId> {
         if let Some(root) = self.replicas.get(ROOT_GROUP) {
             nodes.retain(|node| root.member_incarnation(*node).is_some());
         }

@@ -339,6 +339,7 @@ impl Node {
         self.track_task(self.components.spawn(self.clone().members_loop()));
         self.track_task(self.components.spawn(self.clone().controller_loop()));
         self.track_task(self.components.spawn(self.clone().gossip_loop()));
+        self.track_task(self.components.spawn(self.clone().silence_loop()));
         self.track_task(self.components.spawn(self.clone().expulsion_loop()));
         self.track_task(self.components.spawn(self.clone().level_loop()));
         self.track_task(self.components.spawn(self.clone().maintenance_loop()));

@@ -1,8 +1,8 @@
-//! Holds an election at once when the leader's process has ended, instead of waiting for the election timeout.
+//! Holds an election as soon as the leader is gone, instead of waiting for its lease and then the election timeout.
 //!
-//! The evidence is that the leader's host refuses connections. A slow or cut link only times out, so it starts nothing
-//! here. A mistaken follower is harmless: it needs the pre-votes of a majority, and no read relies on the leader's
-//! lease (the time after a heartbeat during which followers refuse to vote).
+//! The evidence is that the leader's host refuses connections, or is silent (`node::silence`). A mistaken follower is
+//! harmless: it needs the pre-votes of a majority, and no read relies on the leader's lease (the time after a heartbeat
+//! during which followers refuse to vote).
 //!
 //! Openraft cannot renew a lease that was ended, so after a false suspicion `RestoredLease` takes its place.
 
@@ -78,8 +78,8 @@ impl<R: AsyncRuntime> Failover<R> {
         }
     }
 
-    /// Waits until the leader refuses connections, and then stands for election. Returns when the leader is back, or
-    /// `None` if this replica follows no leader or has stopped.
+    /// Waits until the leader is gone, and then stands for election. Returns when the leader is back, or `None` if
+    /// this replica follows no leader or has stopped.
     async fn watch(&self, view: RaftServerMetrics<Types<R>>) -> Option<()> {
         let is_follower = view.state == ServerState::Follower;
         let leader = view
@@ -94,9 +94,13 @@ impl<R: AsyncRuntime> Failover<R> {
             incarnation: peer.life,
         };
         let link = self.peers.link(id, &peer.address);
-        self.until_refused(leader, &link).await;
+        let liveness = self.peers.liveness(leader);
+        let is_silent = tokio::select! {
+            biased;
+            () = liveness.until_silent() => true,
+            () = self.until_refused(leader, &link) => false,
+        };
         self.lease.0.store(false, Ordering::Release);
-        tracing::info!(group = self.group, leader, "the leader refuses connections");
 
         // Simulate a leadership transfer to a node other than this one. That makes openraft end the leader's lease,
         // during which this replica would neither vote nor stand.
@@ -104,9 +108,29 @@ impl<R: AsyncRuntime> Failover<R> {
         let result = self.raft.handle_transfer_leader(end_lease).await;
         result.ok()?.ok()?;
 
-        // Followers take turns, so that they do not split the vote. The order varies by group, to spread the leaders.
+        let standing = self.stand(position, followers.len());
+        if is_silent {
+            tokio::select! {
+                biased;
+                () = liveness.until_heard() => {}
+                _ = standing => liveness.until_heard().await,
+            }
+        } else {
+            tracing::info!(group = self.group, leader, "the leader refuses connections");
+            standing.await?;
+            let dialer = &self.peers.dialing.dialer;
+            while dialer.is_refused(&link.address.get()).await {
+                sleep(self.heartbeat).await;
+            }
+        }
+        self.lease.0.store(true, Ordering::Release);
+        Some(())
+    }
+
+    /// Followers take turns, so that they do not split the vote. The order varies by group, to spread the leaders.
+    async fn stand(&self, position: usize, followers: usize) -> Option<()> {
         let turn = self.heartbeat / 2;
-        let turns = u32::try_from(followers.len()).ok()?;
+        let turns = u32::try_from(followers).ok()?;
         let own_turn = (u32::try_from(position).ok()? + self.group) % turns;
         sleep(turn / 4 + turn * own_turn).await;
         for _ in 0..ATTEMPTS {
@@ -115,16 +139,6 @@ impl<R: AsyncRuntime> Failover<R> {
             }
             sleep(turn * turns).await;
         }
-        while self
-            .peers
-            .dialing
-            .dialer
-            .is_refused(&link.address.get())
-            .await
-        {
-            sleep(self.heartbeat).await;
-        }
-        self.lease.0.store(true, Ordering::Release);
         Some(())
     }
 

@@ -41,6 +41,7 @@ use crate::machine::Machine;
 use crate::metrics::ClusterMetrics;
 use crate::network::heartbeat_acks::HeartbeatAcks;
 use crate::network::peers::Peers;
+use crate::network::rivals::Rivals;
 use crate::network::{Network, last_id};
 use crate::snapshot::{SnapshotFile, SnapshotStore};
 use crate::types::{GroupId, LogId, NodeId, Peer, SnapshotMeta, Types, Vote};
@@ -115,6 +116,7 @@ pub(crate) async fn start<R: AsyncRuntime>(
         .components
         .spawn(async move { while collector.collect(&mut pending).await.is_some() {} });
     let acks = Arc::new(HeartbeatAcks::default());
+    let rivals = Arc::new(Rivals::new(config.heartbeat()));
     let raft = Raft::<R>::new(
         node,
         Arc::new(settings),
@@ -123,6 +125,7 @@ pub(crate) async fn start<R: AsyncRuntime>(
             context.peers.clone(),
             metrics.clone(),
             acks.clone(),
+            rivals.clone(),
             config.is_always_busy,
         ),
         context.log.group::<R>(group),
@@ -191,6 +194,7 @@ pub(crate) async fn start<R: AsyncRuntime>(
         digests,
         candidacy,
         lease,
+        rivals,
         ready,
         freshness,
         barrier_task,
@@ -212,6 +216,7 @@ struct RaftReplica<R: AsyncRuntime> {
     digests: Arc<Digests>,
     candidacy: Arc<Candidacy>,
     lease: Arc<RestoredLease>,
+    rivals: Arc<Rivals>,
     ready: Arc<AtomicBool>,
     freshness: Arc<Freshness>,
     barrier_task: JoinHandle<()>,
@@ -353,7 +358,7 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         if !self.candidacy.may_vote() {
             return Err(NO_VOTE.into());
         }
-        let candidate_last = ballot.last_log_id;
+        let (candidate, candidate_last) = (ballot.vote.leader_id.voted_for, ballot.last_log_id);
         let response = self.raft.pre_vote(to_vote_request::<R>(ballot)).await;
         let response = response
             .map(from_vote_response)
@@ -363,6 +368,9 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
                 granted: false,
                 ..response
             });
+        }
+        if response.granted {
+            self.rivals.record_grant(candidate);
         }
         // A follower that the leader updates less often (see `network/pace.rs`) may time out first, but cannot win with
         // its shorter log. So this replica starts an election without waiting for its own timeout. Openraft ignores

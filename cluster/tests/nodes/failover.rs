@@ -4,14 +4,16 @@
 
 use std::time::{Duration, Instant};
 
+use cluster::disk::memory::Faults;
+
 use crate::nodes::harness::{Harness, address};
 
 /// Returns a cluster whose followers' election timeout outlasts the test, and the leader of group 1.
 fn with_long_timeouts() -> (Harness, u64) {
-    with_heartbeat::<1_000>()
+    with_timers::<1_000, 100_000>()
 }
 
-fn with_heartbeat<const MS: u64>() -> (Harness, u64) {
+fn with_timers<const HEARTBEAT_MS: u64, const ELECTION_MIN_MS: u64>() -> (Harness, u64) {
     let mut test = Harness::new(3, |config| {
         config.sale_groups = 1;
         config.heartbeat_ms = 250;
@@ -20,8 +22,8 @@ fn with_heartbeat<const MS: u64>() -> (Harness, u64) {
     });
     test.commit(1, 1);
     test.configure = |config| {
-        config.heartbeat_ms = MS;
-        config.election_min_ms = 100_000;
+        config.heartbeat_ms = HEARTBEAT_MS;
+        config.election_min_ms = ELECTION_MIN_MS;
         config.election_max_ms = 120_000;
     };
     let leader = test.leader(1);
@@ -64,7 +66,7 @@ fn a_live_leader_may_refuse_connections_for_six_heartbeats() {
 
 #[test]
 fn false_suspicion_ends_neither_the_lease_nor_the_watch() {
-    let (mut test, leader) = with_heartbeat::<100>();
+    let (mut test, leader) = with_timers::<100, 100_000>();
     // Without its lease, the first follower would vote for the second.
     for follower in (1..=3).filter(|id| *id != leader) {
         test.net.reject_from(&address(follower), &address(leader));
@@ -75,4 +77,50 @@ fn false_suspicion_ends_neither_the_lease_nor_the_watch() {
     }
     test.kill(leader);
     test.commit(1, 2);
+}
+
+#[test]
+fn silent_leader_is_replaced_in_one_term_before_its_lease_ends() {
+    let (test, leader) = with_timers::<250, 1_000>();
+    let follower = test.node(leader % 3 + 1).cluster.group(1).unwrap();
+    let before = follower.leadership();
+    test.net.isolate(&address(leader));
+    for group in [0, 1] {
+        test.wait_until("another node leads", |test| {
+            (1..=3).any(|id| id != leader && test.leads(id, group))
+        });
+    }
+    test.wait_until("the follower knows", |_| follower.leadership() != before);
+    assert_eq!(follower.leadership().term, before.term + 1);
+}
+
+#[test]
+fn suspended_machine_and_slow_disks_cause_no_election() {
+    let test = Harness::new(3, |config| {
+        config.sale_groups = 1;
+        config.election_min_ms = 1_500;
+        config.election_max_ms = 4_000;
+        config.sync_max_ms = 60_000;
+    });
+    test.commit(1, 1);
+    let pre_votes = || [1, 2, 3].map(|id| test.metric(id, "onsale_raft_pre_votes_total", None));
+    let (before, leader) = (pre_votes(), test.leader(1));
+    for id in 1..=3 {
+        // The followers wake first, and have heard nothing for longer than the limit.
+        test.freeze(
+            id,
+            Duration::from_millis(if id == leader { 2_300 } else { 2_000 }),
+        );
+    }
+    test.commit(1, 2);
+    for node in test.nodes.values() {
+        node.log_disk.set_faults(Faults {
+            sync_ms: Some(600..601),
+            ..Faults::default()
+        });
+    }
+    for number in 3..6 {
+        test.commit(1, number);
+    }
+    assert_eq!(pre_votes(), before);
 }

@@ -262,6 +262,12 @@ impl Harness {
         self.wait_until("the log is purged", |_| ids.iter().all(is_purged));
     }
 
+    /// Blocks a node's only thread, without waiting for it.
+    pub fn freeze(&self, id: NodeId, duration: Duration) {
+        let runtime = self.nodes[&id].runtime.as_ref().expect("it has a runtime");
+        runtime.spawn(async move { std::thread::sleep(duration) });
+    }
+
     /// Runs a future on a node's runtime, and panics after `TIMEOUT`.
     pub fn run_on<T>(&self, id: NodeId, future: impl Future<Output = T>) -> T {
         let runtime = self.nodes[&id].runtime.as_ref().expect("it has a runtime");

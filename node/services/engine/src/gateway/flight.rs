@@ -32,7 +32,8 @@ use crate::answers::{BUSY, CallOutcome, NO_LEADER, PackedAnswer, iter_packed};
 use crate::trace::{AttemptSpan, CallSpan};
 
 const BACKOFF_MIN: Duration = Duration::from_millis(20);
-const BACKOFF_MAX: Duration = Duration::from_millis(250);
+/// A call learns of a new leader at most this late.
+const BACKOFF_MAX: Duration = Duration::from_millis(100);
 
 pub struct InFlightBatch {
     gateway: Gateway,

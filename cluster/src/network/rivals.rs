@@ -1,0 +1,37 @@
+//! Keeps two followers that stand at the same moment from splitting the vote, which would cost an election timeout.
+//!
+//! A replica that has just granted a pre-vote asks for none. If two requests cross, the higher node ID goes on.
+
+use std::sync::{Mutex, PoisonError};
+
+use tokio::time::{Duration, Instant};
+
+use crate::types::NodeId;
+
+pub(crate) struct Rivals {
+    /// How long a rival has to ask for the real vote.
+    head_start: Duration,
+    granted: Mutex<Option<(NodeId, Instant)>>,
+}
+
+impl Rivals {
+    pub(crate) fn new(heartbeat: Duration) -> Rivals {
+        // This is shorter than a turn in `replica::failover`, so a rival that fails costs nobody their turn.
+        Rivals {
+            head_start: heartbeat / 3,
+            granted: Mutex::default(),
+        }
+    }
+
+    pub(crate) fn record_grant(&self, candidate: NodeId) {
+        *self.granted.lock().unwrap_or_else(PoisonError::into_inner) =
+            Some((candidate, Instant::now()));
+    }
+
+    /// Returns the candidate that has just got this replica's pre-vote.
+    pub(super) fn current(&self) -> Option<NodeId> {
+        let granted = *self.granted.lock().unwrap_or_else(PoisonError::into_inner);
+        let (candidate, at) = granted?;
+        (at.elapsed() < self.head_start).then_some(candidate)
+    }
+}

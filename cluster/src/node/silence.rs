@@ -1,0 +1,164 @@
+//! Detects a peer that has frozen or dropped off the network. Only availability depends on this, never safety.
+//!
+//! A quiet peer gets probes, which it answers without Raft or its disk. It is *silent* once nothing at all has come
+//! from it for `Config::silence_timeout`. Followers then replace it (`replica::failover`), and calls to it fail
+//! (`network::liveness`).
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt as _, StreamExt as _};
+use proto::cluster::v1::GetClockRequest;
+use proto::cluster::v1::peer_service_client::PeerServiceClient;
+use tokio::time::{Duration, Instant, sleep_until, timeout};
+
+use super::Node;
+use crate::network::liveness::OnSilence;
+use crate::types::NodeId;
+
+const CHECKS_PER_TIMEOUT: u32 = 8;
+/// By default, this is longer than the pause between heartbeats.
+const CHECKS_PER_PROBE: u32 = 3;
+
+/// Measures for how long a peer has been quiet while this process was able to hear it.
+struct Quiet {
+    heard_at: Instant,
+    duration: Duration,
+    /// The value of `duration` at the last probe.
+    probed_after: Duration,
+}
+
+impl Quiet {
+    fn new(heard_at: Instant) -> Quiet {
+        Quiet {
+            heard_at,
+            duration: Duration::ZERO,
+            probed_after: Duration::ZERO,
+        }
+    }
+
+    /// Adds the time since the last check, and returns whether a probe is due.
+    fn check(
+        &mut self,
+        heard_at: Instant,
+        (last, now): (Instant, Instant),
+        interval: Duration,
+    ) -> bool {
+        if heard_at != self.heard_at {
+            *self = Quiet::new(heard_at);
+        }
+        // A late check means that this process was starved or suspended, and perhaps the whole machine with it.
+        if now - last <= interval * 2 {
+            self.duration += now.saturating_duration_since(last.max(heard_at));
+        }
+        let is_due = self.duration >= self.probed_after + interval * CHECKS_PER_PROBE;
+        if is_due {
+            self.probed_after = self.duration;
+        }
+        is_due
+    }
+}
+
+impl Node {
+    pub(super) async fn silence_loop(self: Arc<Self>) {
+        let limit = self.config.silence_timeout();
+        let interval = limit / CHECKS_PER_TIMEOUT;
+        let mut peers = BTreeMap::<NodeId, Quiet>::new();
+        // Their timeouts bound their number.
+        let mut calls = FuturesUnordered::<BoxFuture<'_, ()>>::new();
+        let (mut last, mut pause) = (Instant::now(), interval);
+        loop {
+            tokio::select! {
+                biased;
+                Some(()) = calls.next() => continue,
+                () = sleep_until(last + pause) => {}
+            }
+            let (now, others) = (Instant::now(), self.members_among(self.other_nodes()));
+            for node in peers.keys().filter(|node| !others.contains(node)) {
+                // Without probes, nothing would end its silence.
+                self.peers.liveness(*node).mark_heard();
+            }
+            peers.retain(|node, _| others.contains(node));
+            pause = if others.is_empty() { limit } else { interval };
+            let mut needs_leaders = false;
+            for &node in &others {
+                let liveness = self.peers.liveness(node);
+                let heard_at = liveness.heard_at();
+                let quiet = peers.entry(node).or_insert_with(|| Quiet::new(heard_at));
+                if quiet.check(heard_at, (last, now), interval) {
+                    calls.push(
+                        timeout(limit, self.probe_quiet_peer(node).boxed())
+                            .map(drop)
+                            .boxed(),
+                    );
+                }
+                if quiet.duration < limit {
+                    pause = pause.min(limit - quiet.duration);
+                    continue;
+                }
+                if liveness.mark_silent(heard_at) {
+                    tracing::info!(node, "a peer has stopped responding");
+                }
+                needs_leaders |= quiet.duration < limit * 2 && self.leads_remote_group(node);
+            }
+            // Only gossip names the new leader of a group without a local replica, and its next round is too late.
+            if needs_leaders {
+                pause = pause.min(interval / 2);
+                for node in others {
+                    calls.push(self.poll_peer(node, None).boxed().map(drop).boxed());
+                }
+            }
+            last = now;
+        }
+    }
+
+    /// Makes the peer send something. Even an error is a sign of life, which the connection records.
+    async fn probe_quiet_peer(&self, node: NodeId) {
+        let Some(link) = self.link(node) else { return };
+        let liveness = self.peers.liveness(node);
+        let mut client = if liveness.is_silent() {
+            let dialer = self.peers.dialing.dialer.watched(liveness, OnSilence::Wait);
+            PeerServiceClient::with_interceptor(
+                dialer.lazy(link.address.clone()),
+                link.introduction.clone(),
+            )
+        } else {
+            link.client()
+        };
+        client.get_clock(GetClockRequest {}).await.ok();
+    }
+
+    fn leads_remote_group(&self, node: NodeId) -> bool {
+        let map = self.shared_map.map();
+        let mut groups = map.groups.keys().copied();
+        groups.any(|group| {
+            self.replicas.get(group).is_none() && self.gossip.leader(group) == Some(node)
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_time_in_which_this_process_ran_counts() {
+        let started = Instant::now();
+        let at = |ms| started + Duration::from_millis(ms);
+        let (mut quiet, mut last) = (Quiet::new(started), 0);
+        for (now, heard, quiet_ms, is_probed) in [
+            (100, 40, 60, false),
+            (200, 40, 160, false),
+            (5_000, 40, 160, false),
+            (5_150, 40, 310, true),
+            (5_250, 40, 410, false),
+            (5_350, 5_340, 10, false),
+        ] {
+            let is_due = quiet.check(at(heard), (at(last), at(now)), Duration::from_millis(100));
+            assert_eq!((quiet.duration.as_millis(), is_due), (quiet_ms, is_probed));
+            last = now;
+        }
+    }
+}
