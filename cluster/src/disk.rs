@@ -45,6 +45,12 @@ pub trait File: Send + Sync {
         None
     }
 
+    /// Returns the offset from which the file has only reserved space, if the file system reports that.
+    #[doc(hidden)]
+    fn data_end(&self) -> Option<u64> {
+        None
+    }
+
     /// Hints that the synced bytes before `end` are unlikely to be read, and can leave the page cache.
     fn uncache(&self, _end: u64) {}
 }

@@ -199,6 +199,21 @@ impl File for OsFile {
         Appender::open(&self.0, offset)
     }
 
+    fn data_end(&self) -> Option<u64> {
+        use rustix::fs::{SeekFrom, seek};
+
+        let mut end = 0;
+        loop {
+            match seek(&self.0, SeekFrom::Data(end)) {
+                Ok(start) => {
+                    let hole = seek(&self.0, SeekFrom::Hole(start));
+                    end = hole.ok().filter(|hole| *hole > end)?;
+                }
+                Err(error) => return (error == rustix::io::Errno::NXIO).then_some(end),
+            }
+        }
+    }
+
     /// Asks the kernel to drop the bytes before `end` from its page cache. An `end` of 0 means the whole file.
     fn uncache(&self, end: u64) {
         // A refused hint costs only memory.

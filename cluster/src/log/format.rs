@@ -272,5 +272,7 @@ pub fn u64_at(bytes: &[u8], at: usize) -> u64 {
 }
 
 pub fn is_zero(bytes: &[u8]) -> bool {
-    bytes.iter().all(|byte| *byte == 0)
+    bytes
+        .chunks(SECTOR)
+        .all(|it| it == &[0_u8; SECTOR][..it.len()])
 }

@@ -10,7 +10,7 @@
 
 use std::collections::BTreeMap;
 
-use super::format::COUNT_MAX;
+use super::format::{COUNT_MAX, SECTOR, is_zero};
 use super::mark::{self, Mark, MarkFile};
 use super::replay::Replay;
 use super::scan::{Scanned, Scanner, Tail};
@@ -18,7 +18,7 @@ use super::segment::{self, Segment};
 use super::state::{GroupState, SegmentUse};
 use super::{OpenError, corrupt};
 use crate::bugs::{Bug, planted};
-use crate::disk::Disk;
+use crate::disk::{Disk, File};
 use crate::types::GroupId;
 
 pub struct Recovered {
@@ -205,8 +205,8 @@ async fn read_segments(
         }
         let file = disk.open(&segment::name(number)).await?;
         let len = file.len().await?;
-        let bytes = file.read_at(0, len as usize).await?;
-        let mut scan = Scanner::new(number, &bytes)?;
+        let bytes = read_written(&*file, len, file.data_end()).await?;
+        let mut scan = Scanner::new(number, &bytes, len)?;
         let segment = Segment { number, file, len };
         // Each batch's checksum chains from its predecessor's. If earlier segments were removed, the first remaining
         // batch supplies the start of that chain.
@@ -283,9 +283,51 @@ async fn read_segments(
     Ok(log)
 }
 
+/// Reads a segment up to one sector after its data. No written sector is empty, so a file system that reports the end
+/// too early cannot hide a batch.
+async fn read_written(
+    file: &dyn File,
+    len: u64,
+    data_end: Option<u64>,
+) -> std::io::Result<Vec<u8>> {
+    let end = data_end.unwrap_or(len).next_multiple_of(SECTOR as u64) as usize;
+    if end + SECTOR < len as usize {
+        let bytes = file.read_at(0, end + SECTOR).await?;
+        if bytes.len() == end + SECTOR && is_zero(&bytes[end..]) {
+            return Ok(bytes);
+        }
+    }
+    file.read_at(0, len as usize).await
+}
+
 fn add_unmarked(ranges: &mut Vec<Unmarked>, number: u64, from: u64, to: u64) {
     match ranges.last_mut() {
         Some(last) if last.number == number => last.to = to,
         _ => ranges.push(Unmarked { number, from, to }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::disk::folder::DirectoryDisk;
+
+    #[tokio::test]
+    async fn reserved_space_is_skipped_and_data_never_is() {
+        let dir = tempfile::tempdir().unwrap();
+        let disk = DirectoryDisk::open(dir.path()).unwrap();
+        let (file, len) = (disk.create("segment").await.unwrap(), 1 << 20);
+        file.preallocate(len).await.unwrap();
+        file.write_at(0, &[1; 8_192]).await.unwrap();
+        file.write_at(len / 2, &[1; 512]).await.unwrap();
+        assert!(file.data_end().is_none_or(|end| end >= len / 2 + 512));
+        for (end, expected) in [
+            (Some(len / 2 + 512), len / 2 + 1_024),
+            (Some(4_096), len),
+            (None, len),
+        ] {
+            let bytes = read_written(&*file, len, end).await.unwrap();
+            assert_eq!(bytes.len() as u64, expected);
+        }
     }
 }

@@ -15,7 +15,9 @@ use super::{OpenError, corrupt};
 
 pub struct Scanner<'a> {
     number: u64,
+    /// The whole file, or a part that ends with an empty sector and has only zeros after it.
     bytes: &'a [u8],
+    file_len: u64,
     offset: usize,
     batches: u64,
 }
@@ -48,14 +50,15 @@ enum Sector {
 }
 
 impl<'a> Scanner<'a> {
-    pub fn new(number: u64, bytes: &'a [u8]) -> Result<Self, OpenError> {
-        if bytes.len() < SECTOR || bytes[..SECTOR] != segment_header(number, bytes.len() as u64) {
+    pub fn new(number: u64, bytes: &'a [u8], file_len: u64) -> Result<Self, OpenError> {
+        if bytes.len() < SECTOR || bytes[..SECTOR] != segment_header(number, file_len) {
             let reason = "the file is truncated or its header is damaged";
             return Err(corrupt(number, 0, reason));
         }
         Ok(Scanner {
             number,
             bytes,
+            file_len,
             offset: SECTOR,
             batches: 0,
         })
@@ -101,7 +104,7 @@ impl<'a> Scanner<'a> {
             return Err(self.corrupt("the batch is out of order"));
         }
         let sectors = header.sectors();
-        if self.offset + sectors * SECTOR > self.bytes.len() {
+        if (self.offset + sectors * SECTOR) as u64 > self.file_len {
             return Err(self.corrupt("a batch extends past the end of the file"));
         }
         for at in 1..sectors {
