@@ -243,6 +243,30 @@ async fn dead_and_hung_nodes_are_left_and_get_no_more_calls() {
 }
 
 #[tokio::test]
+async fn silent_node_is_left_before_the_timeout_only_if_another_responds() {
+    let node = TestNode::open(4, 5).await;
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let hung = listener.local_addr().unwrap().to_string();
+    let hold = || Hold::best(EVENT, 1).key(node.key());
+    for is_batching in [true, false] {
+        // An attempt that times out leaves no time for another.
+        let builder = builder(&node).addresses([&hung]).timeout(PATIENT);
+        let client = builder.batching(is_batching).build().unwrap();
+        sell(&client, hold()).await;
+        assert_eq!(client.stats().retries, 1);
+    }
+    let builder = Client::builder()
+        .addresses([&hung, &hung])
+        .attempt_timeout(PATIENT);
+    let client = builder
+        .timeout(Duration::from_millis(1_500))
+        .build()
+        .unwrap();
+    client.hold(hold()).await.unwrap_err();
+    assert_eq!(client.stats().retries, 0);
+}
+
+#[tokio::test]
 async fn unreachable_cluster_is_not_an_unknown_outcome() {
     let node = TestNode::open(1, 5).await;
     for is_batching in [true, false] {

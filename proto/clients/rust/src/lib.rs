@@ -24,6 +24,7 @@ mod packed;
 mod retry;
 mod sales;
 mod session;
+mod silence;
 mod transport;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -16,6 +16,7 @@ use crate::error::Failure;
 use crate::leaders::Leaders;
 use crate::multiplex::Multiplexer;
 use crate::session::Session;
+use crate::silence::Watchdog;
 use crate::transport::{Attempt, Transport, within};
 
 const PROBE_INTERVAL: Duration = Duration::from_millis(500);
@@ -40,6 +41,7 @@ pub struct Node {
     pub transport: Transport,
     pub session: Arc<Session>,
     pub multiplexer: Multiplexer,
+    pub watchdog: Watchdog,
     rank: AtomicU64,
     /// Wakes the node's probing task.
     failed: Arc<Notify>,
@@ -55,7 +57,8 @@ pub struct Choice {
 
 impl Nodes {
     pub fn start(transports: Vec<Transport>, attempt_timeout: Duration) -> Arc<Nodes> {
-        let node = |transport: Transport| Node {
+        let node = |(index, transport): (usize, Transport)| Node {
+            watchdog: Watchdog::start(&transports, index),
             session: Arc::new(Session::new(transport.clone())),
             transport,
             multiplexer: Multiplexer::default(),
@@ -64,7 +67,7 @@ impl Nodes {
             synchronising: Mutex::default(),
         };
         let nodes = Arc::new(Nodes {
-            all: transports.into_iter().map(node).collect(),
+            all: transports.iter().cloned().enumerate().map(node).collect(),
             leaders: Leaders::default(),
             current: 0.into(),
             turn: 0.into(),
@@ -114,6 +117,9 @@ impl Nodes {
     /// Updates a node's health with the result of an attempt, and returns whether the node was at fault.
     pub fn observe(&self, choice: Choice, failure: Option<&Failure>) -> bool {
         let node = &self.all[choice.index];
+        if !failure.is_some_and(Failure::is_node_down) {
+            node.watchdog.mark_heard();
+        }
         let rank = match failure {
             Some(failure) if failure.is_node_down() => DOWN,
             Some(failure) if failure.is_node_cut_off() => CUT_OFF,

@@ -84,6 +84,8 @@ struct Call {
     new_keys: u32,
     /// Whether any attempt so far may have taken effect.
     is_uncertain: bool,
+    /// A call leaves a silent node only once, because a long response on a slow link can hold up the ping.
+    has_met_silence: bool,
     timeouts: usize,
     /// From this time, a failure of the current attempt counts as a timeout. A node gives up before its caller.
     late_at: Instant,
@@ -99,6 +101,7 @@ impl Call {
             multiplexed_for: None,
             new_keys: 0,
             is_uncertain: false,
+            has_met_silence: false,
             timeouts: 0,
             late_at: deadline,
             backoff: BACKOFF_MIN,
@@ -121,7 +124,18 @@ impl Retrier {
         }
         loop {
             let (choice, until) = self.plan(&mut call, now);
-            let failure = match self.attempt(&mut call, request, choice, now, until).await {
+            let watchdog = &self.nodes.all[choice.index].watchdog;
+            let result = tokio::select! {
+                biased;
+                result = self.attempt(&mut call, request, choice, now, until) => result,
+                () = watchdog.until_silent(), if !call.has_met_silence => {
+                    call.has_met_silence = true;
+                    // A request without its key was still waiting for the cluster's time.
+                    let is_unsent = request.key().is_some_and(|key| key.is_empty());
+                    Err(if is_unsent { Failure::timeout().unsent() } else { Failure::timeout() })
+                }
+            };
+            let failure = match result {
                 Ok(reply) => {
                     self.nodes.observe(choice, None);
                     return Ok(reply);
@@ -148,14 +162,21 @@ impl Retrier {
         let mut call = Call::new(rpc::CONFIRM_HOLD, Instant::now() + timeout);
         loop {
             let (choice, until) = self.plan(&mut call, Instant::now());
-            let attempt = timeout_at(until, send(choice.index));
-            let status = match attempt.await {
-                Ok(Ok(response)) => {
+            let watchdog = &self.nodes.all[choice.index].watchdog;
+            let status = match tokio::select! {
+                biased;
+                result = timeout_at(until, send(choice.index)) => result.ok(),
+                () = watchdog.until_silent(), if !call.has_met_silence => {
+                    call.has_met_silence = true;
+                    None
+                }
+            } {
+                Some(Ok(response)) => {
                     self.nodes.observe(choice, None);
                     return Ok(response);
                 }
-                Ok(Err(status)) => status,
-                Err(_) => Status::deadline_exceeded(Failure::timeout().message),
+                Some(Err(status)) => status,
+                None => Status::deadline_exceeded(Failure::timeout().message),
             };
             let failure = Failure::from_status(status.clone());
             let delay = self
