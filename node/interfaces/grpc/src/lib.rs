@@ -24,6 +24,7 @@ mod guard;
 mod inventory;
 mod invoices;
 mod json;
+mod lazy;
 mod listener;
 mod members;
 mod meter;

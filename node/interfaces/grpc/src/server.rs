@@ -41,6 +41,7 @@ use crate::catalogue::Catalogue;
 use crate::connect::Connect;
 use crate::error_details::ErrorDetailsLayer;
 use crate::guard::Guard;
+use crate::lazy::Lazy;
 use crate::meter::Meter;
 use crate::metrics::Method;
 use crate::multiplex::Multiplex;
@@ -93,11 +94,15 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
     set_health(&health, ServingStatus::NotServing).await;
     let mut services = RoutesBuilder::default();
     services.add_service(health_service.max_decoding_message_size(KEYLESS_BYTES_MAX));
-    let reflection = descriptors().build_v1()?;
-    services.add_service(reflection.max_decoding_message_size(KEYLESS_BYTES_MAX));
+    services.add_service(Lazy::new(|| {
+        let reflection = descriptors().build_v1()?;
+        Ok(reflection.max_decoding_message_size(KEYLESS_BYTES_MAX))
+    }));
     // Older clients, including Python's, support only v1alpha.
-    let reflection = descriptors().build_v1alpha()?;
-    services.add_service(reflection.max_decoding_message_size(KEYLESS_BYTES_MAX));
+    services.add_service(Lazy::new(|| {
+        let reflection = descriptors().build_v1alpha()?;
+        Ok(reflection.max_decoding_message_size(KEYLESS_BYTES_MAX))
+    }));
     let port = Port::Partners(partners.clone());
     let admission = Admission::new(Rooms::new(port.clone(), partners.waits.clone()));
     let bytes_max = config.message_bytes_max;
