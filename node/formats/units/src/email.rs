@@ -16,7 +16,11 @@ pub fn to_ascii(input: &str) -> Result<String, &'static str> {
         return Err(TOO_LONG);
     }
     // This also reads the wide forms that Chinese and Japanese keyboards type.
-    let input: String = input.trim().nfkc().collect();
+    let input: String = if input.is_ascii() {
+        input.trim().to_owned()
+    } else {
+        input.trim().nfkc().collect()
+    };
     let (local, domain) = input.split_once('@').ok_or("it has no @")?;
     if domain.contains('@') {
         return Err("it has more than one @");
@@ -88,7 +92,12 @@ pub fn spellings(input: &str) -> std::collections::BTreeSet<String> {
 /// Returns a domain name in lower-case ASCII, or `None` if it is not one.
 #[doc(hidden)]
 pub fn ascii_domain(input: &str) -> Option<String> {
-    let domain = idna::domain_to_ascii(input).ok()?;
+    // IDNA only changes the case of an ASCII name without Punycode.
+    let domain = if input.is_ascii() && !input.contains("--") {
+        input.to_ascii_lowercase()
+    } else {
+        idna::domain_to_ascii(input).ok()?
+    };
     let is_label = |label: &str| {
         (1..=63).contains(&label.len())
             && label.trim_matches('-') == label
