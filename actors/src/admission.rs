@@ -27,7 +27,7 @@ use crate::codec::record;
 use crate::leader_task::LeaderTask;
 use crate::metrics::SaleMetrics;
 use crate::payment_worker::ProvidersSlot;
-use crate::sale::{RoomSample, SaleHandle};
+use crate::sale::{RoomSample, RoomView, SaleHandle};
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{AdmissionRates as Flow, HaltSwitch as Halt};
@@ -307,10 +307,12 @@ impl State {
         let mut ceilings = plan.ceilings;
         let provider_limit = self.payments.per_minute(&self.sale, &room).await;
         ceilings.per_minute = ceilings.per_minute.into_iter().chain(provider_limit).min();
+        let unwanted = self.unwanted_tickets(&room, plan.pass_tickets).await;
         let pace = self
             .pace
             .get_or_insert_with(|| AdmissionPacer::new(ceilings).resume(recent_rate));
         pace.set_ceilings(ceilings);
+        pace.set_unwanted_tickets(unwanted.unwrap_or(0));
         self.throttle.set(plan.ceilings.per_minute, &self.clock);
         // In these counters, `released` is the total admitted, and `at_the_desk` is how many admitted visitors have yet
         // to use their pass to hold seats.
@@ -357,6 +359,16 @@ impl State {
         if allowed > 0 {
             self.release(census.released + allowed).await;
         }
+    }
+
+    /// This reads every pass, so it is skipped while there are plenty of tickets, or none.
+    async fn unwanted_tickets(&self, room: &RoomView, pass_tickets: u16) -> Option<u64> {
+        let promised = room.census.at_the_desk * u64::from(pass_tickets);
+        if room.census.waiting == 0 || !(1..2 * promised).contains(&u64::from(room.free)) {
+            return None;
+        }
+        let read = |sale: &domain::Sale, now_ms| Some(sale.room()?.unwanted_tickets(now_ms));
+        self.sale.read_as_leader(read).await.ok()??
     }
 
     async fn release(&self, up_to: u64) {

@@ -197,7 +197,7 @@ impl Owner {
         self.term?;
         let room = self.room_view()?;
         let (sale, state) = self.room()?;
-        let (plan, recent_rate) = (state.plan().clone(), state.recent_rate(sale.now_ms()));
+        let (plan, recent_rate) = (state.plan().clone(), state.resume_rate(sale.now_ms()));
         let recently_admitted = state.recently_admitted(sale.now_ms());
         Some(RoomSample {
             room,

@@ -30,6 +30,10 @@ const BUSY_TARGET: u64 = 965;
 /// Below this utilisation, the capacity estimate is too noisy to use.
 const BUSY_MIN: u64 = 5;
 
+/// The first estimates of capacity rest on few holds, beside other work such as the draw or a failover's backlog. For
+/// this long, later samples correct them at once, and the rate follows.
+const WARM_UP_MS: u64 = 2_000;
+
 /// The initial and minimum rates, in thousandths of a visitor per second.
 const RATE_INITIAL: u64 = 50_000;
 const RATE_MIN: u64 = 1_000;
@@ -116,6 +120,12 @@ pub struct AdmissionPacer {
     ceilings: AdmissionLimits,
     rate: u64,
     capacity: u64,
+    /// The time and the pass uses on which `capacity` rests.
+    measured_ms: u64,
+    measured_uses: u64,
+    /// The rate before the first estimate of capacity, to which it may return during the warm-up.
+    unmeasured_rate: u64,
+    unwanted_tickets: u64,
     effective_rate: u64,
     /// Admissions that have accrued but not been used, in thousandths of a visitor.
     credit: u64,
@@ -136,6 +146,10 @@ impl AdmissionPacer {
             ceilings,
             rate: RATE_INITIAL,
             capacity: 0,
+            measured_ms: 0,
+            measured_uses: 0,
+            unmeasured_rate: 0,
+            unwanted_tickets: 0,
             effective_rate: 0,
             credit: 0,
             show_ups: ShowUpEstimator::default(),
@@ -154,6 +168,12 @@ impl AdmissionPacer {
 
     pub fn set_ceilings(&mut self, ceilings: AdmissionLimits) {
         self.ceilings = ceilings;
+    }
+
+    /// Passes on `WaitingRoom::unwanted_tickets`.
+    #[doc(hidden)]
+    pub fn set_unwanted_tickets(&mut self, tickets: u64) {
+        self.unwanted_tickets = tickets;
     }
 
     /// Returns the current rate limit, in thousandths of a visitor per second.
@@ -247,20 +267,27 @@ impl AdmissionPacer {
         // For example, 100 passes per second at 25% utilisation suggest a capacity of 400.
         let rate = ratio(used.saturating_mul(WHOLE), 1000, elapsed_ms);
         let capacity = ratio(rate, WHOLE, sample.busy);
-        self.capacity = match self.capacity {
-            0 => capacity,
-            previous => {
-                // Samples are noisy, so use a moving average in which one second has a weight of a tenth.
-                let share = elapsed_ms.min(1000);
-                let old = previous.saturating_mul(10_000_u64.saturating_sub(share));
-                let sum = old.saturating_add(capacity.saturating_mul(share));
-                ratio(sum, 1, 10_000)
-            }
+        if self.measured_uses == 0 {
+            self.unmeasured_rate = self.rate;
+        }
+        self.measured_uses = self.measured_uses.saturating_add(used);
+        let share = if self.measured_ms < WARM_UP_MS {
+            ratio(used, 10_000, self.measured_uses)
+        } else {
+            self.unmeasured_rate = 0;
+            // Samples are noisy, so use a moving average in which one second has a weight of a tenth.
+            elapsed_ms.min(1000)
         };
+        self.measured_ms = self.measured_ms.saturating_add(elapsed_ms);
+        let old = self
+            .capacity
+            .saturating_mul(10_000_u64.saturating_sub(share));
+        let sum = old.saturating_add(capacity.saturating_mul(share));
+        self.capacity = ratio(sum, 1, 10_000);
     }
 
     fn adjust_rate(&mut self, sample: &LoadSample<'_>, elapsed_ms: u64) {
-        let grown = scaled(self.rate, GROWTH, elapsed_ms);
+        let grown = scaled(self.rate, GROWTH, elapsed_ms).max(self.unmeasured_rate);
         let fallen = scaled(self.rate, FALL, elapsed_ms);
         // A capacity of 400 per second targets 386. If half of the visitors use their pass, admit 772.
         let target = match self.capacity {
@@ -271,6 +298,7 @@ impl AdmissionPacer {
             ratio(u64::from(per_minute), WHOLE, 60)
         });
         self.rate = if sample.hold_p99_ms > self.ceilings.hold_ms {
+            self.unmeasured_rate = 0;
             fallen
         } else {
             grown.min(target)
@@ -291,7 +319,7 @@ impl AdmissionPacer {
         let ticket_budget = sample.free.saturating_add(EXCESS_TICKETS);
         if !self.show_ups.covers_choosing_time() {
             // The no-show rate is not known yet, so assume that everyone who is still choosing will buy.
-            let passes = ticket_budget.div_ceil(self.tickets_per_chooser(sample));
+            let passes = self.choosers_for(ticket_budget, sample);
             return by_operator.min(passes.saturating_sub(self.still_choosing(sample)));
         }
         // A budget of 200 tickets at 2 per purchase allows 100 purchases. Ignoring the excess, if admitted visitors are
@@ -308,16 +336,18 @@ impl AdmissionPacer {
         by_operator.min(ratio(more, ONE, self.turnout()))
     }
 
-    /// Returns the tickets to reserve for each visitor who is choosing: a full pass, until the mean purchase is known
-    /// and the first visitors have had their time to choose.
-    fn tickets_per_chooser(&self, sample: &LoadSample<'_>) -> u64 {
+    /// Returns how many visitors may choose from some tickets. Each counts with a full pass, less what their party does
+    /// not want, until the mean purchase is known and the first visitors have had their time to choose.
+    fn choosers_for(&self, tickets: u64, sample: &LoadSample<'_>) -> u64 {
         let since_ms = sample
             .at_ms
             .saturating_sub(self.first_release_ms.unwrap_or(sample.at_ms));
         if sample.uses >= USES_TYPICAL && since_ms >= sample.choosing_ms() {
-            sample.tickets.div_ceil(sample.uses).max(1)
+            tickets.div_ceil(sample.tickets.div_ceil(sample.uses).max(1))
         } else {
-            sample.pass_tickets.max(1).into()
+            tickets
+                .saturating_add(self.unwanted_tickets)
+                .div_ceil(sample.pass_tickets.max(1).into())
         }
     }
 

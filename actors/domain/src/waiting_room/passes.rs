@@ -8,6 +8,10 @@ use crate::waiting_room::{Refusal, Token, VisitorPhase, WaitingRoom};
 
 /// The averaging window of `recent_rate`.
 const RECENT_MS: u64 = 30_000;
+/// The shortest window of `resume_rate`, so that one large admission does not count as a rate.
+const RESUME_MIN_MS: u64 = 2_000;
+/// The number of used passes that show whether visitors keep to their party size.
+const PARTIES_MIN: u64 = 100;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Pass {
@@ -25,7 +29,7 @@ impl WaitingRoom {
         }
     }
 
-    /// Returns the recent admission rate, in thousandths of a visitor per second, at which a new leader can resume.
+    /// Returns the recent admission rate, in thousandths of a visitor per second.
     pub fn recent_rate(&self, now_ms: u64) -> u64 {
         let life_ms = u64::from(self.plan.pass_life_ms);
         // Only expiry times are stored. A pass issued after `now - RECENT_MS` expires after that time plus its
@@ -39,12 +43,60 @@ impl WaitingRoom {
             .unwrap_or(0)
     }
 
+    /// Returns the rate at which a new leader resumes: `recent_rate`, without the time before the first active pass.
+    #[doc(hidden)]
+    pub fn resume_rate(&self, now_ms: u64) -> u64 {
+        let ends_ms = now_ms.saturating_add(self.plan.pass_life_ms.into());
+        let first = self.expiries.front();
+        let age_ms = first.map_or(RECENT_MS, |(first_ms, _)| ends_ms.saturating_sub(*first_ms));
+        self.recent_rate(now_ms)
+            .saturating_mul(RECENT_MS)
+            .checked_div(age_ms.clamp(RESUME_MIN_MS, RECENT_MS))
+            .unwrap_or(0)
+    }
+
+    /// Estimates the tickets that choosing visitors will leave on their passes, because their parties are smaller.
+    ///
+    /// They are expected to exceed their party size as much as earlier visitors did. The estimate is 0 until most passes
+    /// have been used, because the first buyers may all be bots.
+    #[doc(hidden)]
+    pub fn unwanted_tickets(&self, now_ms: u64) -> u64 {
+        let unused = self.visitor_counts.at_the_desk;
+        if (self.passes.len() as u64).saturating_sub(unused) < unused.max(PARTIES_MIN) {
+            return 0;
+        }
+        let (limit, since) = (self.plan.pass_tickets, self.choosing_expiry_ms(now_ms));
+        // All three count tickets beyond the party size.
+        let (mut allowed, mut left, mut undecided) = (0_u64, 0_u64, 0_u64);
+        for (number, pass) in &self.passes {
+            let party = self
+                .visitors
+                .get(*number)
+                .map_or(limit, |it| it.party.into());
+            let extra = u64::from(limit.saturating_sub(party));
+            if pass.spent > 0 {
+                allowed = allowed.saturating_add(extra);
+                left = left.saturating_add(limit.saturating_sub(pass.spent.max(party)).into());
+            } else if pass.ends_ms > since {
+                undecided = undecided.saturating_add(extra);
+            }
+        }
+        undecided
+            .saturating_mul(left)
+            .checked_div(allowed)
+            .unwrap_or(0)
+    }
+
     /// Counts the visitors who were admitted so recently that they may still be choosing seats.
     pub fn recently_admitted(&self, now_ms: u64) -> u64 {
+        self.count_expiring_after(self.choosing_expiry_ms(now_ms))
+    }
+
+    /// Returns the expiry of a pass whose time to choose ends now.
+    fn choosing_expiry_ms(&self, now_ms: u64) -> u64 {
         let life_ms = self.plan.pass_life_ms;
         let ends_ms = now_ms.saturating_add(life_ms.into());
-        let since = ends_ms.saturating_sub(super::pace::choosing_ms(life_ms));
-        self.count_expiring_after(since)
+        ends_ms.saturating_sub(super::pace::choosing_ms(life_ms))
     }
 
     /// Counts the passes that expire after a time, and so were issued less than one pass lifetime before it.

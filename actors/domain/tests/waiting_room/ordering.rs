@@ -539,7 +539,38 @@ fn restore_refuses_an_inconsistent_state() {
     );
 }
 
-/// A new leader resumes admission at this rate, which is in visitors per 1,000 seconds.
+#[test]
+fn new_leader_resumes_at_the_full_rate_soon_after_the_opening() {
+    let mut room = full_lobby(1_200);
+    room.run_timers(OPEN_MS);
+    assert_eq!(room.resume_rate(OPEN_MS), 0);
+    for second in 0..3 {
+        admit_up_to(&mut room, 400 * (second + 1), OPEN_MS + 1_000 * second);
+    }
+    assert_eq!(room.resume_rate(OPEN_MS + 3_000), 400_000);
+    assert_eq!(room.resume_rate(OPEN_MS + 60_000), 0);
+}
+
+/// Each of 300 visitors asks for one ticket, and has a pass for four.
+#[test]
+fn party_sizes_count_once_most_visitors_have_kept_to_them() {
+    for (buyers, tickets, unwanted) in [(149, 1, 0), (200, 1, 300), (200, 3, 100), (200, 4, 0)] {
+        let mut room = full_lobby(300);
+        room.run_timers(OPEN_MS);
+        admit_up_to(&mut room, 300, OPEN_MS);
+        for visitor in 0..buyers {
+            spend(&mut room, visitor, tickets).unwrap();
+        }
+        assert_eq!(room.unwanted_tickets(OPEN_MS), unwanted);
+        assert_eq!(
+            room.unwanted_tickets(OPEN_MS + 120_000),
+            0,
+            "nobody is choosing"
+        );
+    }
+}
+
+/// The rate is in visitors per 1,000 seconds.
 #[test]
 fn the_recent_rate_is_that_of_the_last_half_minute() {
     let mut room = full_lobby(400);

@@ -322,6 +322,23 @@ fn new_leader_reserves_seats_for_admitted_visitors() {
         9_053,
         "earlier visitors have timed out"
     );
+    sample.at_ms += SAMPLE_MS;
+    pacer.set_unwanted_tickets(400);
+    assert_eq!(pacer.sample(&sample), 9_153, "the others want two each");
+}
+
+#[test]
+fn one_early_hold_in_a_busy_sample_does_not_slow_the_sale() {
+    let mut pacer = AdmissionPacer::new(AdmissionLimits::default()).resume(500_000);
+    for (number, holds) in (0..).zip([0, 1, 100]) {
+        pacer.sample(&LoadSample {
+            at_ms: number * SAMPLE_MS,
+            used: &vec![0; holds],
+            busy: 100,
+            ..LoadSample::default()
+        });
+    }
+    assert_eq!(pacer.rate(), 500_000);
 }
 
 /// Every visitor buys two tickets after a minute, so the controller never sees anyone use all their time to choose.
