@@ -12,6 +12,7 @@ mod collect;
 mod feed_marks;
 mod fence;
 mod future_keys;
+mod group_commit;
 mod handle;
 mod in_flight;
 mod journal;

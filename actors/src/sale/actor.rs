@@ -148,6 +148,7 @@ pub(crate) async fn spawn(
         admission_rates: AdmissionRates::default(),
         references: super::references::Fingerprints::of(&state).into(),
         traced: Arc::default(),
+        readers: Default::default(),
     });
     let now_ms = state.now_ms();
     let owner = Owner {
@@ -171,6 +172,7 @@ pub(crate) async fn spawn(
         next_proposal: 1,
         waiting: Default::default(),
         in_flight: InFlights::default(),
+        group_commit: Default::default(),
         slow_commits: Some(0),
         stalled: None,
         refusals: Default::default(),

@@ -1,5 +1,5 @@
 //! Collects waiting calls into batches and proposes them to the sale's Raft group. A batch is limited in commands and
-//! bytes, a few may be in flight at once, and there is no linger timer.
+//! bytes, and a few may be in flight at once. Only `group_commit` makes one wait for a timer.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -70,6 +70,7 @@ impl Owner {
                 continue;
             }
             self.context.metrics.observe_batch(batch.commands);
+            self.record_batch(batch.callers.len());
             self.propose(batch);
         }
     }
@@ -78,6 +79,13 @@ impl Owner {
     /// must be, because replicas pay much the same for a small batch as for a large one.
     fn may_propose(&self) -> bool {
         let config = &self.context.config;
+        if self.group_commit.is_collecting() {
+            // A short queue must not overflow because of the wait.
+            let enough = self.partial_commands_min().min(config.queue_commands / 4);
+            if self.shared.queued.load(Ordering::Relaxed) < enough {
+                return false;
+            }
+        }
         match self.in_flight.len() {
             0 => !self.waiting.is_empty(),
             in_flight if in_flight >= config.in_flight => false,
@@ -375,10 +383,18 @@ impl Owner {
             return in_flight.fail(FailureReason::NoLeader);
         };
         let (proposal, shared) = (in_flight.proposal, Arc::clone(&self.shared));
+        // Only reads that arrived before the proposal may rely on it.
+        let readers = shared.readers.take();
         let reply = Box::new(move |result: ProposalOutcome| {
             let failure = match result {
                 // The callers are answered when the entry is applied.
-                ProposalOutcome::Committed { .. } => return,
+                ProposalOutcome::Committed { index } => {
+                    for reader in readers {
+                        // The reader may have stopped waiting.
+                        reader.send(index).ok();
+                    }
+                    return;
+                }
                 ProposalOutcome::NotLeader { .. } => Some(FailureReason::NoLeader),
                 ProposalOutcome::DiskFull => Some(FailureReason::DiskFull),
                 ProposalOutcome::TooLarge { .. } => Some(FailureReason::BadRequest),

@@ -52,6 +52,7 @@ pub(crate) struct Shared {
     pub references: std::sync::Mutex<super::references::Fingerprints>,
     /// The number of proposals in flight with traced calls. While there are any, deliveries record their commit time.
     pub traced: Arc<AtomicUsize>,
+    pub readers: super::group_commit::Readers,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -148,6 +149,11 @@ impl SaleHandle {
 
     /// Waits until leadership is confirmed and all previously committed entries have been delivered.
     pub async fn read_barrier(&self) -> Result<u64, ReadFailure> {
+        if let Some(proof) = self.shared.readers.join()
+            && let Ok(index) = proof.await
+        {
+            return Ok(index);
+        }
         Ok(self.shared.group.read_barrier().await?)
     }
 

@@ -17,6 +17,7 @@ use xxhash_rust::xxh3::Xxh3;
 use super::archive::ArchivedSale;
 use super::change_log::ChangeLog;
 use super::feed_marks::FeedMarks;
+use super::group_commit::GroupCommit;
 use super::handle::Shared;
 use super::in_flight::{InFlight, InFlights};
 use super::journal::{Frozen, Journal, StateImage};
@@ -97,6 +98,7 @@ pub(crate) struct Owner {
     /// Calls that are not yet proposed.
     pub(super) waiting: VecDeque<Waiting>,
     pub(super) in_flight: InFlights,
+    pub(super) group_commit: GroupCommit,
     /// Counts this term's slow commits, to detect distant replicas. One fast commit sets it to `None`.
     pub(super) slow_commits: Option<u8>,
     /// A batch and its encoded entry that must be proposed again, because the group's queue was full.
@@ -183,7 +185,7 @@ impl Owner {
     /// Runs after a round of messages: proposes waiting calls and schedules the next tick.
     pub fn finish_round(&mut self) {
         self.publish_changes();
-        self.propose_batches();
+        self.propose_when_due();
         self.start_refusal_barrier();
         self.schedule_tick();
         let sale_if_leader = self.term.and(self.live().ok());
@@ -200,6 +202,7 @@ impl Owner {
             self.fail_queued(calls, FailureReason::SaleFrozen);
         } else {
             calls.record_stage(Stage::Taken);
+            self.group_commit.record_arrival();
             if let State::Live { sale, .. } = &self.state
                 && self.may_normalize()
                 && let Some(records) =
@@ -252,6 +255,7 @@ impl Owner {
 
     /// Fails all calls that have not been proposed.
     pub(super) fn fail_waiting(&mut self, reason: FailureReason) {
+        self.reset_group_commit();
         // Pop them one at a time, so that the rest can still be answered if one answer panics.
         while let Some(Waiting { calls, .. }) = self.waiting.pop_front() {
             self.fail_queued(calls, reason);

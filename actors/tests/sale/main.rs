@@ -7,6 +7,7 @@ mod audit_log;
 mod batching;
 mod digests;
 mod freezing;
+mod group_commit;
 mod idle;
 mod keys;
 mod leadership;

@@ -34,7 +34,7 @@ async fn one_round_of_eight_is_timed() {
 const VISITORS: u128 = 100;
 
 /// Returns a sale whose waiting room has visitors and has just opened.
-async fn open_room(node: &TestNode) -> SaleHandle {
+pub async fn open_room(node: &TestNode) -> SaleHandle {
     let sale = node.announce_sale(1, 100, &SaleRules::default()).await;
     let plan = Plan {
         lobby_at_ms: NOW_MS - 1_000,
