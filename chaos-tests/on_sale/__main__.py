@@ -49,6 +49,7 @@ def arguments() -> argparse.Namespace:
     add("--smtp-ms", type=float, default=30, help="delay of each SMTP round trip")
     add("--set", action="append", default=[], metavar="KEY=VALUE", help="a node setting, such as node.threads=1")
     add("--no-kill", action="store_true", help="do not kill the leader")
+    add("--freeze", action="store_true", help="suspend the leader for a while instead of killing it")
     add("--patience-s", type=float, default=150, help="fail after this long without progress")
     add("--json", type=Path, metavar="FILE", help="also write the results to this file")
     options = parser.parse_args()

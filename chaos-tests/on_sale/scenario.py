@@ -1,6 +1,7 @@
 """The course of the on-sale: the lobby, the sale with one killed leader, and the remaining emails."""
 
 import asyncio
+import signal
 import sys
 import time
 from argparse import Namespace
@@ -106,6 +107,11 @@ class Scenario:
     async def _kill_leader(self) -> None:
         leader = await asyncio.to_thread(when_ready, self.site.leader, [self.site.nodes[0].child])
         self.figures["killed_node"] = leader.id
+        if self.options.freeze:
+            leader.child.process.send_signal(signal.SIGSTOP)
+            await asyncio.sleep(RESTART_AFTER_S)
+            leader.child.process.send_signal(signal.SIGCONT)
+            return
         await asyncio.to_thread(leader.kill)
         await asyncio.sleep(RESTART_AFTER_S)
         await asyncio.to_thread(leader.start)
