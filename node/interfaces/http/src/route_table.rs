@@ -20,6 +20,17 @@ pub use self::docs::{RouteBuilder, RouteDocs};
 /// A type-erased handler, so that actix's generic code is compiled once instead of once per handler.
 type AnyHandler = Rc<dyn Fn(Call) -> LocalBoxFuture<'static, Response>>;
 
+#[cfg(not(test))]
+fn erase(handler: impl Handler<(Call,), Output = Response>) -> AnyHandler {
+    Rc::new(move |call| Box::pin(handler.call((call,))))
+}
+
+/// Unit tests only read the table. With the handlers, their harness would compile most of the node a second time.
+#[cfg(test)]
+fn erase(_: impl Handler<(Call,), Output = Response>) -> AnyHandler {
+    Rc::new(|_| unreachable!("a handler needs a node: test it in node/tests"))
+}
+
 fn route(method: Method, handler: AnyHandler) -> Route {
     web::method(method).to(move |call: Call| {
         let response = handler(call.clone());
@@ -49,8 +60,7 @@ macro_rules! methods {
         where
             H: Handler<(Call,), Output = Response>,
         {
-            let handler: AnyHandler = Rc::new(move |call| Box::pin(handler.call((call,))));
-            let route = route(Method::$method, handler);
+            let route = route(Method::$method, erase(handler));
             self.draft(Method::$method, path, Some(policy), route)
         }
     )+ };
