@@ -86,10 +86,9 @@ pub fn snapshot_chunk(chunk: &[u8]) -> Result<Vec<u8>, Unreadable> {
 /// Decodes a snapshot file, and returns its state and the re-encoded file.
 pub fn snapshot_file(group: GroupId, file: &[u8]) -> Result<(Vec<u8>, Vec<u8>), Unreadable> {
     let unreadable = Unreadable::Snapshot;
-    let (meta, state) =
+    let (head, state) =
         format::decode(group, file).map_err(|damage| unreadable(damage.to_string()))?;
-    let level = format::level(group, file).map_err(|damage| unreadable(damage.to_string()))?;
-    let encoded = format::encode(group, &meta, &state, level)
+    let encoded = format::encode(group, &head.meta, &state, head.level)
         .map_err(|error| unreadable(error.to_string()))?;
     Ok((state, encoded))
 }

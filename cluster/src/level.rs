@@ -52,6 +52,8 @@ pub const REFERENCE_SALT: Level = 4;
 pub const PARTNER_WEBHOOKS: Level = 4;
 #[doc(hidden)]
 pub const AUDITED_VALUES: Level = 4;
+/// A backup stores a large snapshot as several objects.
+pub const SNAPSHOT_PARTS: Level = 4;
 
 /// Returns the first release that supports `level`, which must not exceed [`HIGHEST`].
 pub const fn first_release(level: Level) -> &'static str {

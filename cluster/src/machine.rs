@@ -1,8 +1,13 @@
 //! The state machine trait, through which a Raft group drives the application.
 
+use std::io;
+use std::sync::{Arc, LazyLock};
+
 use async_trait::async_trait;
 use bytes::Bytes;
+use futures::TryStreamExt as _;
 use futures::future::BoxFuture;
+use futures::stream::BoxStream;
 use proto::cluster::v1::Inventory;
 
 use crate::types::{GroupId, Term};
@@ -33,6 +38,30 @@ pub enum MachineError {
 /// Serialises a captured state. This can take long, so it must not run on a thread that serves requests.
 pub type Encode = Box<dyn FnOnce() -> Bytes + Send>;
 
+/// A captured state. It serialises the piece with a given number, or returns `None` after the last one. The pieces
+/// form the snapshot, and can be read again after a failed write. It blocks like [`Encode`].
+#[doc(hidden)]
+pub type Captured = Arc<dyn Fn(usize) -> Option<Result<Bytes, MachineError>> + Send + Sync>;
+
+/// A file or a serialised state, split at arbitrary positions.
+#[doc(hidden)]
+pub type ByteStream = BoxStream<'static, io::Result<Bytes>>;
+
+pub(crate) fn in_one_piece(encode: impl FnOnce() -> Bytes + Send + 'static) -> Captured {
+    let state = LazyLock::new(encode);
+    Arc::new(move |number| (number == 0).then(|| Ok(Bytes::clone(&state))))
+}
+
+/// Reads a stream into one buffer.
+#[doc(hidden)]
+pub async fn read_to_end(mut stream: ByteStream) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    while let Some(chunk) = stream.try_next().await? {
+        bytes.extend_from_slice(&chunk);
+    }
+    Ok(bytes)
+}
+
 /// The application's side of a replica. `actors` implements it for sale groups, and `map` for the root group.
 ///
 /// The state may be split among actors, each with its own queue. A *barrier* is a message in all those queues, after
@@ -50,6 +79,23 @@ pub trait Machine: Send + Sync + 'static {
 
     /// Replaces the state, and returns once all actors have done so. Pending requests get an unknown outcome.
     async fn restore(&self, snapshot: Bytes) -> Result<(), MachineError>;
+
+    /// Like `snapshot`, for a state that need not fit in memory. Replicas call this one.
+    #[doc(hidden)]
+    async fn capture(
+        &self,
+    ) -> Result<BoxFuture<'static, Result<Captured, MachineError>>, MachineError> {
+        let pending = self.snapshot().await?;
+        Ok(Box::pin(async move { pending.await.map(in_one_piece) }))
+    }
+
+    /// Like `restore`, for a state that need not fit in memory. Nothing may change before the stream has ended, because
+    /// its checksum is verified last. An error is the stream's, or wraps a [`MachineError`].
+    #[doc(hidden)]
+    async fn restore_from(&self, state: ByteStream) -> io::Result<()> {
+        let state = read_to_end(state).await?;
+        self.restore(state.into()).await.map_err(io::Error::other)
+    }
 
     /// Queues a digest barrier. The returned future resolves to a hash of the whole state. Replicas that received the
     /// same entries must return the same hash, and a minority that differs is stopped.
@@ -79,9 +125,5 @@ pub trait Machine: Send + Sync + 'static {
 
 /// Creates a group's state machine when its replica starts on this node.
 pub trait Machines: Send + Sync + 'static {
-    fn machine(
-        &self,
-        group: GroupId,
-        handle: std::sync::Arc<dyn crate::group::Group>,
-    ) -> std::sync::Arc<dyn Machine>;
+    fn machine(&self, group: GroupId, handle: Arc<dyn crate::group::Group>) -> Arc<dyn Machine>;
 }

@@ -14,7 +14,7 @@ use crate::components::Components;
 use crate::data_dir::Inspection;
 use crate::level::SharedLevel;
 use crate::log::{self, Log, LogMetrics};
-use crate::machine::Machine;
+use crate::machine::{Machine, in_one_piece};
 use crate::map::machine::{RootMachine, SharedMap};
 use crate::map::{Map, NodeEntry, Placement, RootAuditLog};
 use crate::network::fence::Fence;
@@ -23,6 +23,9 @@ use crate::types::{
     CommittedLeaderId, GroupId, LogId, Membership, Peer, ROOT_GROUP, SnapshotMeta,
     StoredMembership, Vote,
 };
+
+#[doc(hidden)]
+pub use crate::snapshot::format::unpack as stream_snapshot;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{StandaloneRoot as LoneRoot, write_data_dir as make_folder};
@@ -79,8 +82,11 @@ pub(crate) fn first_index(root_index: u64) -> u64 {
 
 /// Checks a snapshot file. Returns the index of its last entry and the state in it.
 pub fn unpack_snapshot(group: GroupId, file: &[u8]) -> io::Result<(u64, Bytes)> {
-    let (meta, state) = format::decode(group, file).map_err(io::Error::other)?;
-    Ok((meta.last_log_id.map_or(0, |last| last.index), state.into()))
+    let (head, state) = format::decode(group, file).map_err(io::Error::other)?;
+    Ok((
+        head.meta.last_log_id.map_or(0, |last| last.index),
+        state.into(),
+    ))
 }
 
 /// The root group's state machine on its own, without Raft, for replaying a backup.
@@ -186,7 +192,7 @@ pub async fn write_data_dir(
         }
         states.insert(ROOT_GROUP, audit_log.encode_after(map.encode()));
         for (group, state) in states {
-            snapshots.save(group, &meta, state).await?;
+            snapshots.save(group, &meta, in_one_piece(|| state)).await?;
             let mut log = log.group::<openraft::TokioRuntime>(group);
             log.purge(last).await?;
             // Saving the vote waits for a sync, which also makes the purge durable.

@@ -2,6 +2,7 @@
 //! when read, and only each group's newest is kept. The replica decides when to take a snapshot, and the state machine
 //! provides its content.
 
+mod chunks;
 pub(crate) mod format;
 mod receiving;
 mod store;

@@ -19,6 +19,8 @@ const CHUNKS_AHEAD: usize = 4;
 const CHUNK_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long the peer may take to sync the file and restore its state machine.
 const INSTALL_TIMEOUT: Duration = Duration::from_secs(120);
+/// A large file gets enough extra time to be restored at this rate.
+const INSTALL_BYTES_PER_S_MIN: u64 = 1 << 20;
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SendError {
@@ -70,7 +72,8 @@ pub(crate) async fn send(
         response = &mut installing => response?,
         result = sending => {
             result?;
-            match tokio::time::timeout(INSTALL_TIMEOUT, installing).await {
+            let extra = Duration::from_secs(file.length() / INSTALL_BYTES_PER_S_MIN);
+            match tokio::time::timeout(INSTALL_TIMEOUT + extra, installing).await {
                 Ok(response) => response?,
                 Err(_) => return Err(SendError::Stalled),
             }

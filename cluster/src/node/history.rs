@@ -10,7 +10,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::{Cluster, Node};
-use crate::machine::Committed;
+use crate::machine::{ByteStream, Committed};
 use crate::types::{EntryPayload, GroupId, NodeId, Payload, ROOT_GROUP, Term};
 
 /// The result of reading a group's log from an index.
@@ -81,6 +81,17 @@ impl Cluster {
         let length = usize::try_from(file.length()).map_err(io::Error::other)?;
         let bytes = file.read(0, length).await?;
         Ok(meta.last_log_id.map(|last| (last.index, bytes)))
+    }
+
+    /// Like `snapshot_file`, but reads the file on demand, in parts of at most `bytes_max`.
+    #[doc(hidden)]
+    pub async fn snapshot_parts(
+        &self,
+        group: GroupId,
+        bytes_max: usize,
+    ) -> io::Result<Option<(u64, ByteStream)>> {
+        let newest = self.inner.snapshots.newest(group).await?;
+        Ok(newest.and_then(|(meta, file)| Some((meta.last_log_id?.index, file.stream(bytes_max)))))
     }
 
     /// Returns the term of the last forced takeover that has started, or 0. Each takeover forks the logs' history. A

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::{Stream, StreamExt};
 use openraft::storage::{EntryResponder, RaftStateMachine};
@@ -17,7 +16,7 @@ use tokio::time::{Duration, Instant};
 use super::digests::Digests;
 use crate::bugs::{Bug, planted};
 use crate::components::WallClock;
-use crate::machine::{Committed, Encode, Machine, MachineError};
+use crate::machine::{Captured, Committed, Machine, MachineError};
 use crate::metrics::GroupMetrics;
 use crate::snapshot::{SnapshotFile, SnapshotStore};
 use crate::types::{
@@ -71,6 +70,14 @@ impl Progress {
     fn fail(&self, error: MachineError) -> io::Error {
         self.machine_failed.store(true, Ordering::Release);
         io::Error::other(error)
+    }
+
+    /// Records a failure of the state machine that is wrapped in an I/O error.
+    fn classify(&self, error: io::Error) -> io::Error {
+        match error.downcast::<MachineError>() {
+            Ok(error) => self.fail(error),
+            Err(error) => error,
+        }
     }
 
     /// Returns whether the replica has stopped, which drops all watchers.
@@ -200,9 +207,9 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for Adapter {
     ) -> io::Result<()> {
         let started = Instant::now();
         let file = self.store.adopt(self.group, meta, file).await?;
-        let state = self.store.load(self.group, &file).await?;
-        let restored = self.machine.restore(state).await;
-        restored.map_err(|error| self.progress.fail(error))?;
+        let state = file.state(self.group, meta)?;
+        let restored = self.machine.restore_from(state).await;
+        restored.map_err(|error| self.progress.classify(error))?;
         self.digests.clear();
         self.membership = meta.last_membership.clone();
         if let Some(last) = meta.last_log_id {
@@ -238,10 +245,10 @@ impl Adapter {
             let machine = self.machine.clone();
             return Ok(Box::pin(async move {
                 tokio::time::sleep(Duration::from_millis(20)).await;
-                machine.snapshot().await?.await
+                machine.capture().await?.await
             }));
         }
-        self.machine.snapshot().await
+        self.machine.capture().await
     }
 
     /// Asks the machine for its state immediately. The request is a barrier in the machine's queues, so the snapshot
@@ -262,7 +269,7 @@ impl Adapter {
 }
 
 /// A requested snapshot. It resolves to a function that encodes the captured state.
-type PendingState = Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError>;
+type PendingState = Result<BoxFuture<'static, Result<Captured, MachineError>>, MachineError>;
 
 /// Waits for the machine's barriers and writes the file; entries are applied meanwhile.
 pub(crate) struct Builder {
@@ -285,8 +292,7 @@ impl<R: AsyncRuntime> RaftSnapshotBuilder<Types<R>> for Builder {
             .take()
             .ok_or_else(|| io::Error::other("internal error: a snapshot builder was used twice"))?;
         let fail = |error| self.progress.fail(error);
-        let encode = state.map_err(fail)?.await.map_err(fail)?;
-        let state = self.store.run(|_| async { Ok(encode()) }).await?;
+        let state = state.map_err(fail)?.await.map_err(fail)?;
         let file = self.save(state).await?;
         self.progress.set_newest(self.meta.clone(), file.clone());
         self.progress
@@ -303,11 +309,11 @@ impl Builder {
     /// Writes the file, and retries until that succeeds, because openraft treats a builder's error as fatal. Nothing is
     /// at risk meanwhile, since the log still has the entries. Each attempt writes a new file, so a failed sync is
     /// never retried.
-    async fn save(&self, state: Bytes) -> io::Result<SnapshotFile> {
+    async fn save(&self, state: Captured) -> io::Result<SnapshotFile> {
         loop {
             let saved = self.store.save(self.group, &self.meta, state.clone());
-            match saved.await {
-                Err(error) if !self.progress.is_stopped() => {
+            match saved.await.map_err(|error| self.progress.classify(error)) {
+                Err(error) if !self.progress.is_stopped() && !self.progress.machine_failed() => {
                     tracing::warn!(group = self.group, %error, "cannot write a snapshot: retrying");
                     tokio::time::sleep(SAVE_RETRY).await;
                 }

@@ -18,13 +18,17 @@
 //! names the log level and the release that supports it. It keeps its position in all later versions, so an old release
 //! can always say which release is needed.
 
-use std::io::Read as _;
+use std::io::{self, Write as _};
 
+use bytes::{Buf as _, Bytes};
+use futures::TryStreamExt as _;
 use prost::Message;
 use proto::cluster::v1 as pb;
-use xxhash_rust::xxh3::xxh3_64;
+use xxhash_rust::xxh3::Xxh3;
+use zstd::stream::raw::{self, InBuffer, Operation as _, OutBuffer};
 
 use crate::level::{self, Level, UnsupportedLevel};
+use crate::machine::ByteStream;
 use crate::types::{GroupId, SnapshotMeta};
 use crate::wire;
 
@@ -35,8 +39,10 @@ const VERSION: u16 = 2;
 const HEADER_BYTES: usize = 46;
 /// The zstd level. It is fast, and halving the size is enough.
 const COMPRESSION: i32 = 1;
-/// A compression ratio that states rarely exceed.
-const RATIO_MAX: usize = 16;
+/// Limits what a damaged length can make a reader buffer.
+const META_BYTES_MAX: usize = 16 << 20;
+/// The unit in which files and states are read and written.
+pub(super) const CHUNK_BYTES: usize = 256 << 10;
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum DecodeError {
@@ -51,6 +57,8 @@ pub(crate) enum DecodeError {
     Later(#[from] UnsupportedLevel),
     #[error("it belongs to group {0}")]
     OtherGroup(GroupId),
+    #[error("it contains the state at entry {0}, which does not match its name")]
+    OtherIndex(u64),
     #[error("the header's checksum does not match")]
     Header,
     #[error("the state's checksum does not match")]
@@ -59,79 +67,259 @@ pub(crate) enum DecodeError {
     Meta,
 }
 
+impl From<DecodeError> for io::Error {
+    fn from(damage: DecodeError) -> io::Error {
+        io::Error::new(io::ErrorKind::InvalidData, damage)
+    }
+}
+
+/// Compresses a state chunk by chunk. The file's *head*, its header and metadata, is known only at the end.
+pub(super) struct Encoder {
+    head: Vec<u8>,
+    zstd: zstd::stream::write::Encoder<'static, Vec<u8>>,
+    hash: Box<Xxh3>,
+    compressed_len: u64,
+    state_len: u64,
+}
+
+impl Encoder {
+    pub(super) fn new(group: GroupId, meta: &SnapshotMeta, level: Level) -> io::Result<Encoder> {
+        let meta = pb::SnapshotHeader {
+            last_log_id: meta.last_log_id.as_ref().map(wire::encode_log_id),
+            membership: Some(wire::encode_membership(
+                meta.last_membership.log_id().as_ref(),
+                meta.last_membership.membership(),
+            )),
+            log_level: level::to_proto(level),
+            ..Default::default()
+        }
+        .encode_to_vec();
+        let mut head = MAGIC.to_vec();
+        head.extend_from_slice(&version_at(level).to_le_bytes());
+        head.extend_from_slice(&group.to_le_bytes());
+        head.extend_from_slice(&(meta.len() as u32).to_le_bytes());
+        head.resize(HEADER_BYTES, 0);
+        head.extend_from_slice(&meta);
+        Ok(Encoder {
+            head,
+            zstd: zstd::stream::write::Encoder::new(Vec::new(), COMPRESSION)?,
+            hash: Box::default(),
+            compressed_len: 0,
+            state_len: 0,
+        })
+    }
+
+    /// Returns the offset in the file of the next compressed bytes.
+    pub(super) fn offset(&self) -> u64 {
+        self.head.len() as u64 + self.compressed_len
+    }
+
+    /// Adds a part of the state. Returns the compressed bytes once they fill a chunk.
+    pub(super) fn push(&mut self, state: &[u8]) -> io::Result<Option<Vec<u8>>> {
+        self.state_len += state.len() as u64;
+        self.zstd.write_all(state)?;
+        Ok((self.zstd.get_ref().len() >= CHUNK_BYTES).then(|| self.take()))
+    }
+
+    /// Returns the head, and the last compressed bytes.
+    pub(super) fn finish(mut self) -> io::Result<(Vec<u8>, Vec<u8>)> {
+        self.zstd.do_finish()?;
+        let tail = self.take();
+        let mut head = self.head;
+        head[18..26].copy_from_slice(&self.compressed_len.to_le_bytes());
+        head[26..34].copy_from_slice(&self.state_len.to_le_bytes());
+        head[34..42].copy_from_slice(&self.hash.digest().to_le_bytes());
+        let checksum = header_checksum(&head[..42], &head[HEADER_BYTES..]);
+        head[42..HEADER_BYTES].copy_from_slice(&checksum.to_le_bytes());
+        Ok((head, tail))
+    }
+
+    fn take(&mut self) -> Vec<u8> {
+        let compressed = std::mem::take(self.zstd.get_mut());
+        self.hash.update(&compressed);
+        self.compressed_len += compressed.len() as u64;
+        compressed
+    }
+}
+
+/// A file's header and metadata.
+#[derive(Debug, PartialEq)]
+pub(crate) struct Head {
+    pub(crate) meta: SnapshotMeta,
+    /// The log level at which the file was written.
+    pub(crate) level: Level,
+    len: usize,
+    compressed_len: u64,
+    state_len: u64,
+    hash: u64,
+}
+
+/// Verifies a file chunk by chunk, without decompressing it.
+#[derive(Default)]
+pub(super) struct Verifier {
+    group: GroupId,
+    /// The first bytes, until they contain the head.
+    start: Vec<u8>,
+    head: Option<Head>,
+    /// The number of compressed bytes that are still to come.
+    remaining: u64,
+    hash: Box<Xxh3>,
+}
+
+impl Verifier {
+    pub(super) fn new(group: GroupId) -> Verifier {
+        Verifier {
+            group,
+            ..Verifier::default()
+        }
+    }
+
+    /// Takes the file's next bytes, and returns those that belong to the compressed state.
+    pub(super) fn push(&mut self, mut chunk: Bytes) -> Result<Bytes, DecodeError> {
+        if self.head.is_none() {
+            if !self.start.is_empty() {
+                self.start.extend_from_slice(&chunk);
+                chunk = std::mem::take(&mut self.start).into();
+            }
+            let head = match parse(self.group, &chunk) {
+                Err(DecodeError::Short) => {
+                    self.start = chunk.into();
+                    return Ok(Bytes::new());
+                }
+                head => head?,
+            };
+            chunk.advance(head.len);
+            self.remaining = head.compressed_len;
+            self.head = Some(head);
+        }
+        chunk.truncate(usize::try_from(self.remaining).unwrap_or(usize::MAX));
+        self.remaining -= chunk.len() as u64;
+        self.hash.update(&chunk);
+        Ok(chunk)
+    }
+
+    fn is_complete(&self) -> bool {
+        self.head.is_some() && self.remaining == 0
+    }
+
+    pub(super) fn finish(self) -> Result<Head, DecodeError> {
+        let head = self.head.filter(|_| self.remaining == 0);
+        let head = head.ok_or(DecodeError::Short)?;
+        if head.hash != self.hash.digest() {
+            return Err(DecodeError::State);
+        }
+        Ok(head)
+    }
+}
+
+/// Verifies and decompresses a file chunk by chunk.
+struct Decoder {
+    verifier: Verifier,
+    zstd: raw::Decoder<'static>,
+    input: Bytes,
+    /// Whether zstd may have more output without more input.
+    has_output: bool,
+    state_len: u64,
+}
+
+impl Decoder {
+    fn new(group: GroupId) -> io::Result<Decoder> {
+        Ok(Decoder {
+            verifier: Verifier::new(group),
+            zstd: raw::Decoder::new()?,
+            input: Bytes::new(),
+            has_output: false,
+            state_len: 0,
+        })
+    }
+
+    /// Takes the file's next bytes, after `pull` has returned `None`.
+    fn push(&mut self, chunk: Bytes) -> Result<(), DecodeError> {
+        self.input = self.verifier.push(chunk)?;
+        Ok(())
+    }
+
+    /// Returns the next chunk of the state, which may be empty, or `None` if it needs more of the file.
+    fn pull(&mut self) -> Result<Option<Bytes>, DecodeError> {
+        if self.input.is_empty() && !self.has_output {
+            return Ok(None);
+        }
+        let mut state = Vec::<u8>::with_capacity(CHUNK_BYTES);
+        let mut input = InBuffer::around(&self.input);
+        let result = self
+            .zstd
+            .run(&mut input, &mut OutBuffer::around(&mut state));
+        let read = input.pos();
+        self.input.advance(read);
+        self.has_output = state.len() == state.capacity();
+        self.state_len += state.len() as u64;
+        let declared = self.verifier.head.as_ref().map_or(0, |it| it.state_len);
+        if result.is_err() || self.state_len > declared {
+            return Err(DecodeError::State);
+        }
+        Ok(Some(state.into()))
+    }
+
+    fn finish(self) -> Result<Head, DecodeError> {
+        let head = self.verifier.finish()?;
+        if head.state_len != self.state_len {
+            return Err(DecodeError::State);
+        }
+        Ok(head)
+    }
+}
+
+/// Returns the state in a file, whose last entry must be `index`. Damage ends it with an error of the kind
+/// `InvalidData`, at the latest after the last chunk. `file` is not read beyond the length that its header declares.
+#[doc(hidden)]
+pub fn unpack(group: GroupId, index: u64, file: ByteStream) -> io::Result<ByteStream> {
+    let next = move |(mut decoder, mut file): (Decoder, ByteStream)| async move {
+        loop {
+            if let Some(state) = decoder.pull()? {
+                return Ok(Some((state, (decoder, file))));
+            }
+            if decoder.verifier.is_complete() {
+                break;
+            }
+            let chunk = file.try_next().await?;
+            decoder.push(chunk.ok_or(DecodeError::Short)?)?;
+        }
+        let actual = decoder.finish()?.meta.last_log_id.map_or(0, |it| it.index);
+        if actual != index {
+            return Err(io::Error::from(DecodeError::OtherIndex(actual)));
+        }
+        Ok(None)
+    };
+    Ok(Box::pin(futures::stream::try_unfold(
+        (Decoder::new(group)?, file),
+        next,
+    )))
+}
+
+/// Builds a file in memory.
 pub(crate) fn encode(
     group: GroupId,
     meta: &SnapshotMeta,
     state: &[u8],
     level: Level,
-) -> std::io::Result<Vec<u8>> {
-    let version = version_at(level);
-    let compressed = zstd::bulk::compress(state, COMPRESSION)?;
-    let meta = pb::SnapshotHeader {
-        last_log_id: meta.last_log_id.as_ref().map(wire::encode_log_id),
-        membership: Some(wire::encode_membership(
-            meta.last_membership.log_id().as_ref(),
-            meta.last_membership.membership(),
-        )),
-        log_level: level::to_proto(level),
-        ..Default::default()
+) -> io::Result<Vec<u8>> {
+    let mut encoder = Encoder::new(group, meta, level)?;
+    let compressed = encoder.push(state)?.unwrap_or_default();
+    let (head, tail) = encoder.finish()?;
+    Ok([head, compressed, tail].concat())
+}
+
+/// Verifies a file in memory, and returns its head and its decompressed state.
+pub(crate) fn decode(group: GroupId, file: &[u8]) -> io::Result<(Head, Vec<u8>)> {
+    let (mut decoder, mut state) = (Decoder::new(group)?, Vec::new());
+    decoder.push(Bytes::copy_from_slice(file))?;
+    while let Some(chunk) = decoder.pull()? {
+        state.extend_from_slice(&chunk);
     }
-    .encode_to_vec();
-    let mut file = Vec::with_capacity(HEADER_BYTES + meta.len() + compressed.len());
-    file.extend_from_slice(MAGIC);
-    file.extend_from_slice(&version.to_le_bytes());
-    file.extend_from_slice(&group.to_le_bytes());
-    file.extend_from_slice(&(meta.len() as u32).to_le_bytes());
-    file.extend_from_slice(&(compressed.len() as u64).to_le_bytes());
-    file.extend_from_slice(&(state.len() as u64).to_le_bytes());
-    file.extend_from_slice(&xxh3_64(&compressed).to_le_bytes());
-    let checksum = header_checksum(&file, &meta);
-    file.extend_from_slice(&checksum.to_le_bytes());
-    file.extend_from_slice(&meta);
-    file.extend_from_slice(&compressed);
-    Ok(file)
+    Ok((decoder.finish()?, state))
 }
 
-/// Verifies a file, and returns its metadata and decompressed state.
-pub(crate) fn decode(group: GroupId, file: &[u8]) -> Result<(SnapshotMeta, Vec<u8>), DecodeError> {
-    let Parsed {
-        meta,
-        level: _,
-        state_len,
-        compressed,
-    } = parse(group, file)?;
-    // The declared lengths are untrusted, so bound the allocation by the actual input.
-    let mut state = Vec::with_capacity(state_len.min(compressed.len().saturating_mul(RATIO_MAX)));
-    zstd::stream::read::Decoder::with_buffer(compressed)
-        .and_then(|decoder| {
-            let limit = (state_len as u64).saturating_add(1);
-            decoder.take(limit).read_to_end(&mut state)
-        })
-        .map_err(|_| DecodeError::State)?;
-    if state.len() != state_len {
-        return Err(DecodeError::State);
-    }
-    Ok((meta, state))
-}
-
-/// Verifies a file without decompressing it.
-pub(crate) fn check(group: GroupId, file: &[u8]) -> Result<SnapshotMeta, DecodeError> {
-    parse(group, file).map(|parsed| parsed.meta)
-}
-
-/// Returns the log level at which a file was written.
-pub(crate) fn level(group: GroupId, file: &[u8]) -> Result<Level, DecodeError> {
-    parse(group, file).map(|parsed| parsed.level)
-}
-
-struct Parsed<'a> {
-    meta: SnapshotMeta,
-    level: Level,
-    state_len: usize,
-    compressed: &'a [u8],
-}
-
-fn parse(group: GroupId, file: &[u8]) -> Result<Parsed<'_>, DecodeError> {
+fn parse(group: GroupId, file: &[u8]) -> Result<Head, DecodeError> {
     let header = file.get(..HEADER_BYTES).ok_or(DecodeError::Short)?;
     if &header[..8] != MAGIC {
         return Err(DecodeError::NotASnapshot);
@@ -141,17 +329,11 @@ fn parse(group: GroupId, file: &[u8]) -> Result<Parsed<'_>, DecodeError> {
         return Err(DecodeError::UnknownVersion(version));
     }
     let meta_len = u32::from_le_bytes(field(header, 14)) as usize;
-    let compressed_len =
-        usize::try_from(u64::from_le_bytes(field(header, 18))).map_err(|_| DecodeError::Short)?;
-    let state_len =
-        usize::try_from(u64::from_le_bytes(field(header, 26))).map_err(|_| DecodeError::Short)?;
-    let meta_end = HEADER_BYTES
-        .checked_add(meta_len)
-        .ok_or(DecodeError::Short)?;
-    let end = meta_end
-        .checked_add(compressed_len)
-        .ok_or(DecodeError::Short)?;
-    let meta = file.get(HEADER_BYTES..meta_end).ok_or(DecodeError::Short)?;
+    if meta_len > META_BYTES_MAX {
+        return Err(DecodeError::Header);
+    }
+    let len = HEADER_BYTES + meta_len;
+    let meta = file.get(HEADER_BYTES..len).ok_or(DecodeError::Short)?;
     if u32::from_le_bytes(field(header, 42)) != header_checksum(&header[..42], meta) {
         return Err(DecodeError::Header);
     }
@@ -167,20 +349,18 @@ fn parse(group: GroupId, file: &[u8]) -> Result<Parsed<'_>, DecodeError> {
     if version != version_at(level) {
         return Err(DecodeError::Meta);
     }
-    let compressed = file.get(meta_end..end).ok_or(DecodeError::Short)?;
-    if u64::from_le_bytes(field(header, 34)) != xxh3_64(compressed) {
-        return Err(DecodeError::State);
-    }
     let membership = meta.membership.ok_or(DecodeError::Meta)?;
     let meta = SnapshotMeta {
         last_log_id: meta.last_log_id.map(wire::decode_log_id),
         last_membership: wire::decode_membership(membership).map_err(|_| DecodeError::Meta)?,
     };
-    Ok(Parsed {
+    Ok(Head {
         meta,
         level,
-        state_len,
-        compressed,
+        len,
+        compressed_len: u64::from_le_bytes(field(header, 18)),
+        state_len: u64::from_le_bytes(field(header, 26)),
+        hash: u64::from_le_bytes(field(header, 34)),
     })
 }
 

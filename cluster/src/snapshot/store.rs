@@ -9,14 +9,15 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
 use tokio::sync::{mpsc, oneshot};
 
-use super::IncomingSnapshot;
-use super::format::{self, DecodeError};
-use crate::bugs::{Bug, planted};
+use super::format::{self, CHUNK_BYTES, DecodeError, Encoder};
+use super::{IncomingSnapshot, chunks};
 use crate::components::{Components, WorkerSpawner};
 use crate::disk::{Disk, File};
 use crate::level::{self, Level, SharedLevel};
+use crate::machine::{ByteStream, Captured};
 use crate::restore::MetadataFile;
 use crate::types::{GroupId, SnapshotMeta};
 
@@ -80,6 +81,27 @@ impl SnapshotFile {
         self.checksum
     }
 
+    /// Reads the file in chunks of at most `bytes_max`.
+    pub(crate) fn stream(self, bytes_max: usize) -> ByteStream {
+        let offsets = stream::iter((0..self.length).step_by(bytes_max));
+        Box::pin(offsets.then(move |offset| {
+            let (file, len) = (self.clone(), (self.length - offset).min(bytes_max as u64));
+            async move { file.read(offset, len as usize).await.map(Bytes::from) }
+        }))
+    }
+
+    /// Reads and verifies the state in the file.
+    pub(crate) fn state(&self, group: GroupId, meta: &SnapshotMeta) -> io::Result<ByteStream> {
+        let (name, index) = (self.name.clone(), meta.last_log_id.map_or(0, |it| it.index));
+        let state = format::unpack(group, index, self.clone().stream(CHUNK_BYTES))?;
+        Ok(Box::pin(state.map_err(move |error| {
+            if error.kind() != io::ErrorKind::InvalidData {
+                return error;
+            }
+            io::Error::new(error.kind(), format!("snapshot {name} is damaged: {error}"))
+        })))
+    }
+
     pub(crate) async fn read(&self, offset: u64, len: usize) -> io::Result<Vec<u8>> {
         let file = self.file.clone();
         self.store
@@ -126,7 +148,7 @@ impl SnapshotStore {
         &self,
         group: GroupId,
         meta: &SnapshotMeta,
-        state: Bytes,
+        state: Captured,
     ) -> io::Result<SnapshotFile> {
         // The state was captured earlier, so it contains nothing of a higher level.
         let level = self.level.get();
@@ -134,21 +156,22 @@ impl SnapshotStore {
         let (meta, target) = (meta.clone(), name.clone());
         let (file, length, checksum) = self
             .run(move |disk| async move {
-                let bytes = format::encode(group, &meta, &state, level)?;
+                let encoder = Encoder::new(group, &meta, level)?;
                 let temporary = format!("{target}{TEMP_SUFFIX}");
                 let file = recreate(&disk, &temporary).await?;
-                if let Err(error) = write_synced(file.as_ref(), &bytes).await {
+                let written = chunks::write(file.as_ref(), encoder, state).await;
+                if written.is_err() {
                     // On a full disk, a partial file would take the space that a retry needs.
                     disk.remove(&temporary).await.ok();
-                    return Err(error);
                 }
+                let (length, checksum) = written?;
                 if has_newer(&disk, group, &meta).await? {
                     disk.remove(&temporary).await?;
                 } else {
                     publish(&disk, &temporary, &target).await?;
                     remove_others(&disk, group, &target).await?;
                 }
-                Ok((file, bytes.len() as u64, crc32fast::hash(&bytes)))
+                Ok((file, length, checksum))
             })
             .await?;
         Ok(self.file(file, name, length, checksum, None))
@@ -166,12 +189,10 @@ impl SnapshotStore {
             let mut damaged = None;
             while let Some(name) = names.pop() {
                 let file = disk.open(&name).await?;
-                let bytes = read_all(file.as_ref()).await?;
-                match format::check(group, &bytes) {
-                    Ok(meta) => {
-                        let checksum = crc32fast::hash(&bytes);
-                        let file = store.file(file, name, bytes.len() as u64, checksum, None);
-                        return Ok(Some((meta, file)));
+                match chunks::verify(group, file.as_ref()).await? {
+                    Ok((head, length, checksum)) => {
+                        let file = store.file(file, name, length, checksum, None);
+                        return Ok(Some((head.meta, file)));
                     }
                     // A later version wrote this file. Do not fall back to an older one, because the entries after it
                     // may be gone.
@@ -200,23 +221,8 @@ impl SnapshotStore {
                 return Ok(None);
             };
             let file = disk.open(&name).await?;
-            let bytes = read_all(file.as_ref()).await?;
-            Ok(format::level(group, &bytes).ok())
-        })
-        .await
-    }
-
-    /// Verifies a snapshot, and returns its state.
-    pub(crate) async fn load(&self, group: GroupId, from: &SnapshotFile) -> io::Result<Bytes> {
-        let file = from.file.clone();
-        let name = from.name.clone();
-        self.run(move |_| async move {
-            let bytes = read_all(file.as_ref()).await?;
-            let (_, state) = format::decode(group, &bytes).map_err(|damage| {
-                let text = format!("snapshot {name} is damaged: {damage}");
-                io::Error::new(io::ErrorKind::InvalidData, text)
-            })?;
-            Ok(Bytes::from(state))
+            let verified = chunks::verify(group, file.as_ref()).await?;
+            Ok(verified.ok().map(|(head, ..)| head.level))
         })
         .await
     }
@@ -468,15 +474,6 @@ pub(super) async fn recreate(disk: &Arc<dyn Disk>, name: &str) -> io::Result<Arc
     }
 }
 
-async fn write_synced(file: &dyn File, bytes: &[u8]) -> io::Result<()> {
-    file.write_at(0, bytes).await?;
-    // Mutation tests can enable a deliberate bug that skips the sync.
-    if planted(Bug::SnapshotUnsynced) {
-        return Ok(());
-    }
-    file.sync().await
-}
-
 async fn remove_if_exists(disk: &Arc<dyn Disk>, name: &str) -> io::Result<()> {
     match disk.remove(name).await {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -496,8 +493,8 @@ async fn has_newer(disk: &Arc<dyn Disk>, group: GroupId, meta: &SnapshotMeta) ->
     for name in list_snapshots(disk, group).await? {
         // A file of the same state also sorts after the bare stem, because of its suffix, so exclude it.
         if name > stem && !name.starts_with(&stem) {
-            let bytes = read_all(disk.open(&name).await?.as_ref()).await?;
-            if format::check(group, &bytes).is_ok() {
+            let file = disk.open(&name).await?;
+            if chunks::verify(group, file.as_ref()).await?.is_ok() {
                 return Ok(true);
             }
         }
