@@ -9,6 +9,7 @@ use std::sync::Arc;
 use super::{Organiser, Query};
 use crate::ids::{OrderId, SaleId};
 use crate::invoicing::Document;
+use crate::stored::Stored;
 use crate::vault::{Envelope, Vault};
 
 /// Documents are kept for this many years after the end of their year of issue.
@@ -33,9 +34,33 @@ pub struct Invoices {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Entry {
-    document: Arc<Document>,
+    document: Packed,
     refers_to: String,
     customer: Option<u32>,
+}
+
+/// A document in its stored form, which needs one allocation instead of dozens. It is kept for years and rarely read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Packed(Arc<[u8]>);
+
+impl Packed {
+    fn new(document: &Document) -> Packed {
+        Packed(document.to_bytes().into())
+    }
+
+    fn unpack(&self) -> Option<Document> {
+        Document::from_bytes(&self.0)
+    }
+}
+
+impl Stored for Packed {
+    fn put(&self, out: &mut Vec<u8>) {
+        out.extend_from_slice(&self.0);
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        Document::take(bytes).as_ref().map(Packed::new)
+    }
 }
 
 /// A document with its encrypted customer.
@@ -109,10 +134,9 @@ impl Invoices {
         }
         let invoice = self
             .of_order(document.event, document.order)
-            .rfind(|it| !it.document.is_credit_note);
-        let refers_to = invoice
-            .map(|it| it.document.number.clone())
-            .unwrap_or_default();
+            .filter_map(|it| it.document.unpack())
+            .rfind(|it| !it.is_credit_note);
+        let refers_to = invoice.map(|it| it.number).unwrap_or_default();
         let day = Arc::make_mut(self.days.entry(document.day).or_default());
         let orders = Arc::make_mut(self.orders.entry(document.event).or_default());
         orders
@@ -120,7 +144,7 @@ impl Invoices {
             .or_default()
             .push((document.day, day.len() as u32));
         day.push(Entry {
-            document,
+            document: Packed::new(&document),
             refers_to,
             customer,
         });
@@ -132,6 +156,7 @@ impl Invoices {
         let Entry {
             document, customer, ..
         } = Arc::make_mut(first.get_mut()).pop()?;
+        let document = document.unpack()?;
         let position = (document.day, first.get().len() as u32);
         if first.get().is_empty() {
             first.remove();
@@ -150,12 +175,12 @@ impl Invoices {
 }
 
 impl Entry {
-    fn record(&self, vault: &Vault) -> Record {
-        Record {
-            document: Arc::clone(&self.document),
+    fn record(&self, vault: &Vault) -> Option<Record> {
+        Some(Record {
+            document: Arc::new(self.document.unpack()?),
             refers_to: self.refers_to.clone(),
             customer: vault.envelope(self.customer).cloned(),
-        }
+        })
     }
 }
 
@@ -188,7 +213,7 @@ impl Query for GetInvoices {
         let records = |order: &OrderId| {
             invoices
                 .of_order(self.event, *order)
-                .map(|it| it.record(vault))
+                .filter_map(|it| it.record(vault))
                 .collect()
         };
         (
@@ -233,7 +258,7 @@ impl Query for ListInvoices {
             }
         });
         let page = ordered.by_ref().take(self.limit.min(PAGE_MAX) as usize);
-        let records = page.map(|(_, entry)| entry.record(vault)).collect();
+        let records = page.filter_map(|(_, entry)| entry.record(vault)).collect();
         (records, ordered.next().map(|(position, _)| position))
     }
 }
