@@ -251,7 +251,7 @@ fn newest_sales(
 
 /// Replaces the state in a sale's snapshot.
 fn store_state(stored: &mut log::SaleSnapshot, state: &ActorState, level: cluster::level::Level) {
-    let encoded = snapshot::encode(state, level);
+    let encoded = crate::scratch::share_unchanged(snapshot::encode(state, level), stored);
     let log::SaleSnapshot {
         contents,
         chapters,

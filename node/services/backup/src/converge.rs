@@ -62,8 +62,7 @@ pub fn settle_sales(
     let mut notes = imports.settle(&mut events)?;
     notes.extend(exchanges.settle(&mut events)?);
     notes.extend(exchanges.list_lost(&mut events, from_ms)?);
-    let changed = events.into_changed();
-    events::store(groups, &changed)?;
+    events.into_changed().store(groups)?;
     notes.extend(seasons::settle(groups)?);
     notes.extend(resolve_groups(groups, complete_ms, crate::now_ms())?);
     Ok(notes)
@@ -79,8 +78,7 @@ pub fn resolve_groups(
     keep_newest_copies(groups);
     let mut events = Events::new(groups);
     let notes = resolver::run(&mut events, complete_ms.saturating_sub(RECAP_MS), now_ms)?;
-    let changed = events.into_changed();
-    events::store(groups, &changed)?;
+    events.into_changed().store(groups)?;
     Ok(notes)
 }
 
@@ -132,8 +130,7 @@ pub fn settle_restore_point(restore: &mut RestoreState) -> anyhow::Result<Vec<St
         }
     }
     events.repeat_erasures(&mut later)?;
-    let changed = events.into_changed();
-    events::store(&mut restore.groups, &changed)?;
+    events.into_changed().store(&mut restore.groups)?;
     Ok(notes)
 }
 

@@ -2,7 +2,7 @@
 //! its orders, and verifies the rest of the backup. A successful drill records its time in the store, where the nodes
 //! read it.
 //!
-//! It is a separate process, to be run on a schedule, because it loads all events into memory, which a selling node
+//! It is a separate process, to be run on a schedule, because it needs as much memory as a node, which a selling node
 //! must not risk. Its cluster has no partners, payment providers or notification destinations, and knows no other node.
 
 use std::path::Path;
@@ -19,8 +19,9 @@ use prometheus::Registry;
 use proto::log::v1::BackupDrill;
 
 use crate::encrypted::EncryptedSamples;
-use crate::playback::{block_on, idle_sales};
+use crate::playback::{archiving_sales, block_on};
 use crate::restore::{Options, Restored, restore_in_detail};
+use crate::scratch::Scratch;
 use crate::verify::verify;
 use crate::{Backup, layout, now_ms, print};
 
@@ -44,7 +45,8 @@ pub fn drill_with(
     test_key: impl FnOnce(&EncryptedSamples) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     let (start, at_ms) = (Instant::now(), now_ms());
-    let backup = open()?;
+    let mut backup = open()?;
+    backup.scratch = Scratch(Some(scratch.to_owned()));
     let temporary = tempfile::Builder::new()
         .prefix("onsale-drill-")
         .tempdir_in(scratch);
@@ -112,7 +114,7 @@ async fn start_and_check(dir: &Path, restored: &Restored) -> anyhow::Result<()> 
         ..Default::default()
     };
     let (components, registry) = (crate::open_directory(dir).await?, Registry::new());
-    let sales = idle_sales().await?;
+    let sales = archiving_sales(&Scratch(Some(dir.to_owned()))).await?;
     let machines = Arc::new(SaleMachines(Arc::clone(&sales)));
     let cluster =
         Cluster::start(config, components, machines, Default::default(), &registry).await?;

@@ -18,6 +18,8 @@ pub struct History {
     pub(crate) chunks: Vec<(Chunk, u64)>,
     /// Sorted.
     pub(crate) bases: Vec<BaseSnapshot>,
+    /// The further parts of snapshots, including those of interrupted uploads.
+    pub(crate) parts: Vec<(BaseSnapshot, usize)>,
     /// The marks that are stored as separate objects.
     pub(crate) marks: Vec<Mark>,
     /// The group's marks from the nodes' heads.
@@ -82,7 +84,7 @@ impl History {
                 Some(Object::Chunk(chunk)) => history.chunks.push((chunk, *bytes)),
                 Some(Object::Base(base)) => history.bases.push(base),
                 Some(Object::Mark(mark)) => history.marks.push(mark),
-                None => {}
+                None => history.parts.extend(BaseSnapshot::parse_part(name)),
             }
         }
         history.chunks.sort_unstable();

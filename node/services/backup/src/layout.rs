@@ -12,6 +12,7 @@
 //! diverged                        why nothing more is written here: the cluster went back to older data
 //! group-G/log-FIRST-LAST-AS_OF    a BackupChunk; a merged one contains others for a while
 //! group-G/snapshot-INDEX-AT       a node's snapshot file, which existed at that time
+//! group-G/part-INDEX-AT.N         the rest of a large snapshot file, from log level 4 on
 //! group-G/mark-INDEX-AS_OF        empty: the time up to which the log before a hole is complete
 //! ```
 //!
@@ -52,6 +53,25 @@ pub struct Chunk {
 pub struct BaseSnapshot {
     pub index: u64,
     pub at_ms: u64,
+}
+
+impl BaseSnapshot {
+    /// Returns the name in the store of a part of the file.
+    pub(crate) fn part_name(self, group: GroupId, number: usize) -> String {
+        let BaseSnapshot { index, at_ms } = self;
+        match number {
+            0 => Object::Base(self).name(group),
+            _ => format!("{}/part-{index:020}-{at_ms}.{number}", group_dir(group)),
+        }
+    }
+
+    /// Parses the name, in a group's directory, of any part but the first.
+    pub(crate) fn parse_part(file_name: &str) -> Option<(BaseSnapshot, usize)> {
+        let (index, rest) = file_name.strip_prefix("part-")?.split_once('-')?;
+        let (at_ms, number) = rest.split_once('.')?;
+        let (index, at_ms) = (index.parse().ok()?, at_ms.parse().ok()?);
+        Some((BaseSnapshot { index, at_ms }, number.parse().ok()?))
+    }
 }
 
 /// A time, and an index that covers everything acknowledged before it.

@@ -16,12 +16,14 @@
 //!                       └─ target          the new data directory
 //! in_place                a restore on the nodes of the backed-up cluster
 //! reader ───── history, entries, read_ahead   a group's restore points and its log
+//! base, scratch           a snapshot in parts; the files that keep a replay's states out of memory
 //! uploads                 the pictures, which are objects beside the logs
 //! layout, store           the names and bytes of the objects; a directory or a bucket
 //! ```
 //!
 //! Everything here blocks. In a node it runs on threads of its own, and no sale waits for it.
 
+mod base;
 mod carry_over;
 mod claim;
 mod compaction;
@@ -52,6 +54,7 @@ pub mod restore;
 pub mod restore_point;
 mod retention;
 mod rewind;
+mod scratch;
 #[doc(hidden)]
 pub mod service;
 mod shipping;

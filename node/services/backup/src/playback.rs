@@ -20,12 +20,14 @@ use prometheus::Registry;
 use prost::Message as _;
 use proto::log::v1 as log;
 
-use crate::{Backup, Entries, Item, ReplayStart};
+use crate::scratch::Scratch;
+use crate::{Backup, Entries, Item, ReplayStart, base};
 
 pub struct Playback {
     group: GroupId,
     machine: Arc<dyn Machine>,
     sales: Option<Arc<Sales>>,
+    scratch: Scratch,
     /// Holds the cluster map, if this is the root group.
     pub root: StandaloneRoot,
     items: std::iter::Peekable<Entries>,
@@ -38,9 +40,23 @@ pub struct Playback {
 
 /// Starts sale actors whose clock is never set, so that they decide nothing by themselves.
 pub async fn idle_sales() -> anyhow::Result<Arc<Sales>> {
-    let clock = DisciplinedClock::new(0);
+    start_sales(0, actors::Config::default()).await
+}
+
+/// Like `idle_sales`, and archives the events that are over once they exceed the memory budget.
+pub(crate) async fn archiving_sales(scratch: &Scratch) -> anyhow::Result<Arc<Sales>> {
+    let config = actors::Config {
+        rest_after_ms: u64::MAX,
+        ..actors::Config::default()
+    };
+    let sales = start_sales(crate::now_ms(), config).await?;
+    sales.set_archive(scratch.archive()?);
+    Ok(sales)
+}
+
+async fn start_sales(now_ms: u64, config: actors::Config) -> anyhow::Result<Arc<Sales>> {
+    let clock = DisciplinedClock::new(now_ms);
     let metrics = SaleMetrics::new(&Registry::new())?;
-    let config = actors::Config::default();
     let starting = Sales::start(config, Arc::new(clock), metrics, Faults::default(), 0);
     Ok(starting.await?)
 }
@@ -65,7 +81,7 @@ impl Playback {
         let sales = if group == ROOT_GROUP {
             None
         } else {
-            Some(idle_sales().await?)
+            Some(archiving_sales(&backup.scratch).await?)
         };
         let machine = match &sales {
             None => root.machine(),
@@ -74,15 +90,21 @@ impl Playback {
             }
         };
         let mut index = 0;
-        if let Some(snapshot) = backup.snapshot(group, start)? {
+        if let Some(snapshot) = start.base {
             index = snapshot.index;
-            let restored = machine.restore(snapshot.state).await;
+            let state = base::stream(&backup.store, group, snapshot)?;
+            let restored = machine.restore_from(state).await;
+            if restored.is_err() {
+                // The machine can meet damage before the checksum does. Only reported damage is skipped.
+                base::verify(&backup.store, group, snapshot)?;
+            }
             restored.with_context(|| format!("group {group} at entry {index}"))?;
         }
         Ok(Playback {
             group,
             machine,
             sales,
+            scratch: backup.scratch.clone(),
             root,
             items: backup.items(group, start.first()..start.end)?.peekable(),
             index,
@@ -141,7 +163,7 @@ impl Playback {
         let sales = self.sales.as_ref().map(|sales| sales.actors());
         for sale in sales.unwrap_or_default() {
             if event.is_none_or(|event| event == sale.id().0)
-                && let Ok(value) = sale.read(read.clone()).await
+                && let Ok(value) = sale.peek(read.clone()).await
             {
                 values.push((sale.id().0, value));
             }
@@ -151,8 +173,11 @@ impl Playback {
 
     /// Returns the state of a sale group.
     pub async fn sales(&self) -> anyhow::Result<log::GroupSnapshot> {
-        let encode = self.machine.snapshot().await?.await?;
-        Ok(log::GroupSnapshot::decode(encode())?)
+        let state = self.machine.capture().await?.await?;
+        let pieces = (0..usize::MAX)
+            .map_while(&*state)
+            .map(|piece| piece.map_err(anyhow::Error::from));
+        Ok(log::GroupSnapshot::decode(self.scratch.concat(pieces)?)?)
     }
 }
 

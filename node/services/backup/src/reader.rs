@@ -10,7 +10,7 @@ use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
 use cluster::machine::Committed;
 use cluster::map::Map;
-use cluster::restore::{StandaloneRoot, unpack_snapshot};
+use cluster::restore::StandaloneRoot;
 use cluster::types::{GroupId, ROOT_GROUP};
 use futures::FutureExt as _;
 use prost::Message as _;
@@ -20,6 +20,7 @@ use proto::log::v1::{BackupHead, BackupMark, MapEntry};
 use crate::entries::Item;
 use crate::history::{History, ReplayStart, Span};
 use crate::layout::{self, BaseSnapshot, Damage, Object};
+use crate::scratch::Scratch;
 use crate::{BackupConfig, Entries, Store};
 
 /// A backup as it was when it was opened.
@@ -29,6 +30,7 @@ pub struct Backup {
     pub(crate) groups: BTreeMap<GroupId, History>,
     /// The errors of the skipped heads. Losing a head only hides the most recent restore points.
     pub(crate) damaged_heads: Vec<String>,
+    pub(crate) scratch: Scratch,
 }
 
 /// A group's state, as `Machine::restore` takes it.
@@ -72,6 +74,7 @@ impl Backup {
             store,
             groups,
             damaged_heads,
+            scratch: Scratch::default(),
         })
     }
 
@@ -197,7 +200,13 @@ impl Backup {
         group: GroupId,
         start: &ReplayStart,
     ) -> anyhow::Result<Option<Snapshot>> {
-        let read = |base| read_base(&self.store, group, base);
+        let read = |base: BaseSnapshot| {
+            let state = crate::base::read(&self.store, group, base)?;
+            anyhow::Ok(Snapshot {
+                index: base.index,
+                state,
+            })
+        };
         start.base.map(read).transpose()
     }
 
@@ -224,24 +233,6 @@ fn creates_group(entry: &Committed) -> bool {
     let entry = MapEntry::decode(entry.payload.clone()).unwrap_or_default();
     let mut changes = entry.changes.iter();
     changes.any(|change| matches!(change.change, Some(Change::PutGroup(_))))
-}
-
-pub(crate) fn read_base(
-    store: &Store,
-    group: GroupId,
-    base: BaseSnapshot,
-) -> anyhow::Result<Snapshot> {
-    let name = Object::Base(base).name(group);
-    let unpacked = unpack_snapshot(group, &store.read(&name)?);
-    let (index, state) = unpacked.map_err(|error| Damage::new(&name, error))?;
-    ensure!(
-        index == base.index,
-        Damage::new(
-            &name,
-            format_args!("it contains the state at entry {index}, which does not match its name")
-        )
-    );
-    Ok(Snapshot { index, state })
 }
 
 /// Returns the marks of all intact heads, and the errors of the others.

@@ -11,12 +11,12 @@ use cluster::map::{ExpelledDir, Fencing, Map, NodeEntry, NodeState};
 use cluster::restore::Contents;
 use onsale_api::gap::Gap;
 use onsale_api::requests::Acknowledged;
-use prost::Message as _;
 
 use crate::carry_over::{CarriedOver, prepare};
 use crate::cut::RestoreState;
 use crate::encrypted::EncryptedSamples;
 use crate::gap::{self, GAP_FILE};
+use crate::scratch::Scratch;
 use crate::target::Target;
 use crate::{Backup, claim, converge, format_time, later_orders, now_ms, organisers, premature};
 
@@ -90,6 +90,7 @@ pub(crate) async fn restore_into(
 ) -> anyhow::Result<Outcome> {
     let dir = target.dir.clone();
     let mut backup = backup.clone();
+    backup.scratch = Scratch(Some(dir.clone()));
     // Replay the backup. Whenever an object turns out to be damaged, retry without it.
     let (mut state, complete_ms) = loop {
         match replay(&backup, options.at_ms).await {
@@ -184,14 +185,15 @@ pub(crate) async fn restore_into(
 
     // Write the directory. Its logs begin after the highest index in the backup.
     let ends = backup.groups.values().map(|history| history.end());
+    drop(state.later_groups);
     let states = state.groups.into_iter();
     let contents = Contents {
         node: node.clone(),
         map: state.map,
         trail: state.audit,
         states: states
-            .map(|(group, snapshot)| (group, snapshot.encode_to_vec().into()))
-            .collect(),
+            .map(|(group, snapshot)| Ok((group, backup.scratch.encode(snapshot)?)))
+            .collect::<anyhow::Result<_>>()?,
         index: cluster::restore::first_index_after(ends.max().unwrap_or(0)),
     };
     let others = rejoining.as_deref().unwrap_or_default();

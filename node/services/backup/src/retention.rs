@@ -5,7 +5,6 @@
 
 use crate::Backup;
 use crate::layout::Object;
-use crate::reader::read_base;
 
 /// Deletes the objects that only restore points before `keep_from_ms` need, and returns their number. The newest
 /// restore point is always kept.
@@ -40,18 +39,20 @@ pub fn enforce(backup: &Backup, keep_from_ms: u64) -> anyhow::Result<usize> {
             Object::Mark(_) => false,
         };
         let damaged = history.damaged.iter().map(|(it, _)| *it).filter(is_old);
+        let parts = history.parts.iter().filter(|(base, _)| *base < cutoff);
         // Oldest first, so that an interruption leaves no start that leads into a hole.
         let old: Vec<String> = (bases.copied().map(Object::Base))
             .chain(chunks.map(Object::Chunk))
             .chain(marks.copied().map(Object::Mark))
             .chain(damaged)
             .map(|object| object.name(*group))
+            .chain(parts.map(|(base, number)| base.part_name(*group, *number)))
             .collect();
         if old.is_empty() {
             continue;
         }
         // All later restore points will depend on this snapshot alone, so it is verified first.
-        if let Err(damage) = read_base(&backup.store, *group, cutoff) {
+        if let Err(damage) = crate::base::verify(&backup.store, *group, cutoff) {
             failure = Some(damage);
             continue;
         }

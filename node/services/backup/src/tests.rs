@@ -209,6 +209,64 @@ async fn retention_keeps_recent_restore_points_and_always_the_newest() {
     assert_eq!(oldest.unwrap().index, 35);
 }
 
+#[tokio::test]
+async fn snapshot_in_parts_is_written_atomically_verified_and_deleted() {
+    let fixture = Fixture::new();
+    let store = &fixture.store;
+    fixture.put_chunk(0, 40, 500, "a");
+    let base = BaseSnapshot {
+        index: 15,
+        at_ms: 190,
+    };
+    let name = fixture.put_snapshot(base.index, base.at_ms).await;
+    let (file, state) = (
+        store.read(&name).unwrap(),
+        base::read(store, 0, base).unwrap(),
+    );
+    store.delete(&name).unwrap();
+    let upload = |refused: &str| {
+        let parts = file.chunks(20).map(|it| Ok(Bytes::copy_from_slice(it)));
+        base::write(store, 0, base, parts, |name, part| {
+            anyhow::ensure!(name != refused, "the store is unavailable");
+            store.put(name, part)
+        })
+    };
+    let count_objects = || store.list(&layout::group_dir(0)).unwrap().len();
+    let part = base.part_name(0, 3);
+    assert_fails(upload(&part), "unavailable");
+    assert_eq!(count_objects(), 1);
+    assert_eq!(upload("").unwrap(), file.len() as u64);
+    assert_eq!(base::read(store, 0, base).unwrap(), state);
+    assert_eq!(retention::enforce(&fixture.backup(), u64::MAX).unwrap(), 0);
+
+    let is_skipped = || {
+        fixture
+            .backup()
+            .exclude(&base::verify(store, 0, base).unwrap_err())
+    };
+    fixture.flip_bit(&part, 0);
+    assert!(is_skipped());
+    store.delete(&part).unwrap();
+    assert!(is_skipped());
+
+    fixture.put_snapshot(35, 390).await;
+    retention::enforce(&fixture.backup(), u64::MAX).unwrap();
+    assert_eq!(count_objects(), 2, "the chunk and the newer snapshot");
+}
+
+#[test]
+fn scratch_files_return_their_contents_and_have_no_name() {
+    let dir = tempfile::tempdir().unwrap();
+    for scratch in [None, Some(dir.path().to_owned())].map(scratch::Scratch) {
+        let archive = scratch.archive().unwrap();
+        let stored = ["one", "three"].map(|it| archive.put(it.into()).unwrap());
+        let pieces = stored.iter().map(|it| Ok(it.read()?.into()));
+        assert_eq!(scratch.concat(pieces).unwrap(), "onethree");
+        assert_eq!(scratch.encode(Default::default()).unwrap(), "");
+        assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 0);
+    }
+}
+
 #[test]
 fn claim_survives_node_replacement_and_refuses_another_cluster() {
     let fixture = Fixture::new();

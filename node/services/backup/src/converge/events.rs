@@ -3,10 +3,10 @@
 //! An *envelope* is a numbered record of encrypted personal data in a sale's *vault*. `total_stored()` is the count of numbers
 //! used so far, and `sealed` is the ciphertext.
 
-use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use actors::codec::snapshot;
+use cluster::level::{self, Level};
 use cluster::types::GroupId;
 use domain::Sale;
 use domain::command::{Command, Request, Service};
@@ -16,11 +16,17 @@ use proto::log::v1::{GroupSnapshot, SaleSnapshot};
 
 use crate::carry_over::apply;
 use crate::cut::unpack;
+use crate::scratch::share_unchanged;
+
+/// The number of events that stay unpacked, which exceeds the dates of a season. Tests pack them again all the time.
+const UNPACKED_MAX: usize = if cfg!(test) { 2 } else { 128 };
 
 pub type Groups = BTreeMap<GroupId, GroupSnapshot>;
 
 pub struct Events<'a> {
-    stored: BTreeMap<SaleId, &'a SaleSnapshot>,
+    stored: BTreeMap<SaleId, (&'a SaleSnapshot, &'a GroupSnapshot)>,
+    /// The changed events that were packed again to save memory.
+    packed: BTreeMap<SaleId, SaleSnapshot>,
     unpacked: BTreeMap<SaleId, Sale>,
     /// The changed events, each with the number of envelopes that its vault had before the change.
     changed: BTreeMap<SaleId, u32>,
@@ -29,13 +35,18 @@ pub struct Events<'a> {
 impl<'a> Events<'a> {
     /// Takes the newest copy of an event that is being moved.
     pub fn new(groups: &'a Groups) -> Events<'a> {
-        let mut copies = Vec::from_iter(groups.values().flat_map(|state| &state.sales));
-        copies.sort_by_key(|copy| copy.applied_index);
+        let mut copies = Vec::from_iter(
+            groups
+                .values()
+                .flat_map(|state| state.sales.iter().map(move |it| (it, state))),
+        );
+        copies.sort_by_key(|(copy, _)| copy.applied_index);
         Events {
             stored: copies
                 .into_iter()
-                .map(|it| (SaleId(it.sale_id), it))
+                .map(|it| (SaleId(it.0.sale_id), it))
                 .collect(),
+            packed: BTreeMap::new(),
             unpacked: BTreeMap::new(),
             changed: BTreeMap::new(),
         }
@@ -44,6 +55,7 @@ impl<'a> Events<'a> {
     pub fn from_unpacked(unpacked: BTreeMap<SaleId, Sale>) -> Events<'a> {
         Events {
             stored: BTreeMap::new(),
+            packed: BTreeMap::new(),
             unpacked,
             changed: BTreeMap::new(),
         }
@@ -57,7 +69,8 @@ impl<'a> Events<'a> {
     pub fn find(&self, matches: impl Fn(&Sale) -> bool) -> anyhow::Result<BTreeSet<SaleId>> {
         let unpacked = self.unpacked.iter().filter(|(_, it)| matches(it));
         let mut actors = BTreeSet::from_iter(unpacked.map(|(id, _)| *id));
-        for (id, stored) in &self.stored {
+        for (id, (stored, _)) in &self.stored {
+            let stored = self.packed.get(id).unwrap_or(*stored);
             if !self.unpacked.contains_key(id) && matches(&unpack(stored)?) {
                 actors.insert(*id);
             }
@@ -67,24 +80,51 @@ impl<'a> Events<'a> {
 
     /// Unpacks every event as it is stored, one at a time.
     pub fn for_each(&self, mut visit: impl FnMut(SaleId, &Sale)) -> anyhow::Result<()> {
-        for (event, stored) in &self.stored {
+        for (event, (stored, _)) in &self.stored {
             visit(*event, &unpack(stored)?);
         }
         Ok(())
     }
 
     pub fn get(&mut self, event: SaleId) -> anyhow::Result<Option<&Sale>> {
-        if let (Entry::Vacant(slot), Some(stored)) =
-            (self.unpacked.entry(event), self.stored.get(&event))
+        if !self.unpacked.contains_key(&event)
+            && let Some(&(stored, _)) = self.stored.get(&event)
         {
-            slot.insert(unpack(stored)?);
+            self.make_room()?;
+            let sale = unpack(self.packed.remove(&event).as_ref().unwrap_or(stored))?;
+            self.unpacked.insert(event, sale);
         }
         Ok(self.unpacked.get(&event))
     }
 
+    /// Packs all events once there are too many. Organisers stay, because most messages reach one.
+    fn make_room(&mut self) -> anyhow::Result<()> {
+        let events = Vec::from_iter(
+            self.unpacked
+                .keys()
+                .copied()
+                .filter(|id| !id.is_organiser()),
+        );
+        if events.len() < UNPACKED_MAX {
+            return Ok(());
+        }
+        for event in events {
+            if let Some(&(stored, group)) = self.stored.get(&event)
+                && let Some(sale) = self.unpacked.remove(&event)
+                && self.changed.contains_key(&event)
+            {
+                let level = level::from_proto(group.log_level.as_ref())?;
+                self.packed.insert(event, pack(&sale, level, stored));
+            }
+        }
+        Ok(())
+    }
+
     pub fn takes_commands(&self, event: SaleId) -> bool {
         let stored = self.stored.get(&event);
-        stored.map_or(self.unpacked.contains_key(&event), |it| it.frozen.is_none())
+        stored.map_or(self.unpacked.contains_key(&event), |(it, _)| {
+            it.frozen.is_none()
+        })
     }
 
     /// Starts to change an event, unless it is missing or frozen.
@@ -120,8 +160,11 @@ impl<'a> Events<'a> {
             let later_sale = later.get(event)?.into_iter();
             let remaining = later_sale.flat_map(|sale| envelopes(sale, first));
             let remaining: BTreeSet<Vec<u8>> = remaining.map(|(_, bytes)| bytes).collect();
-            let erased =
-                envelopes(&self.unpacked[&event], first).filter(|it| !remaining.contains(&it.1));
+            let erased = self
+                .get(event)?
+                .into_iter()
+                .flat_map(|sale| envelopes(sale, first))
+                .filter(|it| !remaining.contains(&it.1));
             let erased: Vec<u32> = erased.map(|(number, _)| number).collect();
             for numbers in erased.chunks(ENVELOPES_PER_COMMAND_MAX).map(Vec::from) {
                 self.apply_command(event, 0, Service::EraseEnvelopes { numbers })?;
@@ -130,11 +173,34 @@ impl<'a> Events<'a> {
         Ok(())
     }
 
-    pub fn into_changed(mut self) -> BTreeMap<SaleId, Sale> {
+    pub fn into_changed(mut self) -> Changed {
         self.unpacked
             .retain(|event, _| self.changed.contains_key(event));
-        self.unpacked
+        Changed {
+            packed: self.packed,
+            unpacked: self.unpacked,
+        }
     }
+}
+
+pub struct Changed {
+    packed: BTreeMap<SaleId, SaleSnapshot>,
+    unpacked: BTreeMap<SaleId, Sale>,
+}
+
+impl Changed {
+    pub fn store(self, groups: &mut Groups) -> anyhow::Result<()> {
+        for stored in groups.values_mut().flat_map(|state| &mut state.sales) {
+            if let Some(packed) = self.packed.get(&SaleId(stored.sale_id)).cloned() {
+                (stored.contents, stored.chapters) = (packed.contents, packed.chapters);
+            }
+        }
+        store(groups, &self.unpacked)
+    }
+}
+
+fn pack(sale: &Sale, level: Level, before: &SaleSnapshot) -> SaleSnapshot {
+    share_unchanged(snapshot::encode(&sale.actor_state(), level), before)
 }
 
 pub fn advance_clock(sale: &mut Sale, at_ms: u64) {
@@ -159,10 +225,10 @@ fn envelopes(sale: &Sale, first: u32) -> impl Iterator<Item = (u32, Vec<u8>)> {
 /// Replaces the stored states of these events.
 pub fn store(groups: &mut Groups, changed: &BTreeMap<SaleId, Sale>) -> anyhow::Result<()> {
     for state in groups.values_mut() {
-        let level = cluster::level::from_proto(state.log_level.as_ref())?;
+        let level = level::from_proto(state.log_level.as_ref())?;
         for stored in &mut state.sales {
             if let Some(sale) = changed.get(&SaleId(stored.sale_id)) {
-                let encoded = snapshot::encode(&sale.actor_state(), level);
+                let encoded = pack(sale, level, stored);
                 (stored.contents, stored.chapters) = (encoded.contents, encoded.chapters);
             }
         }

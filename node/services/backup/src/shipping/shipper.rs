@@ -16,6 +16,7 @@ use cluster::GroupStatus;
 use cluster::machine::Committed;
 use cluster::node::LogPiece;
 use cluster::types::{GroupId, ROOT_GROUP};
+use futures::StreamExt as _;
 use proto::log::v1::{BackupChunk, BackupDigest, BackupEntry, BackupMark};
 
 use super::{Shared, lock};
@@ -23,7 +24,7 @@ use crate::claim::Claim;
 use crate::layout::{self, BaseSnapshot, Chunk, Damage, Mark, Object};
 use crate::read_ahead::read_chunk;
 use crate::reader::read_heads;
-use crate::{History, format_time};
+use crate::{History, base, format_time};
 
 const LOG_TARGET: &str = "onsale::backup::shipper";
 
@@ -370,15 +371,26 @@ fn put_base(
     min_index: u64,
 ) -> anyhow::Result<BaseSnapshot> {
     let _only_one_in_memory = lock(&shared.uploading);
-    let read = shared.cluster.snapshot_file(group);
+    // Nodes of earlier releases verify snapshots too, and read only one object.
+    let has_parts = shared.cluster.map().log_level() >= cluster::level::SNAPSHOT_PARTS;
+    let part_bytes = if has_parts {
+        base::PART_BYTES
+    } else {
+        usize::MAX
+    };
+    let read = shared.cluster.snapshot_parts(group, part_bytes);
     let newest = shared.runtime.block_on(read)?;
     let newest = newest.filter(|(index, _)| *index >= min_index);
-    let (index, file) =
+    let (index, mut file) =
         newest.with_context(|| format!("no snapshot includes entry {min_index} yet"))?;
-    let (at_ms, length) = (shared.now_ms(), file.len() as u64);
-    let base = BaseSnapshot { index, at_ms };
-    let name = Object::Base(base).name(group);
-    shared.put(claim, &name, file.into())?;
+    let base = BaseSnapshot {
+        index,
+        at_ms: shared.now_ms(),
+    };
+    let parts = std::iter::from_fn(|| shared.runtime.block_on(file.next()));
+    let length = base::write(&shared.store, group, base, parts, |name, part| {
+        shared.put(claim, name, part)
+    })?;
     shared.metrics.written.inc_by(length);
     Ok(base)
 }

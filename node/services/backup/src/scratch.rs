@@ -1,0 +1,132 @@
+//! Keeps the serialised states of events in files while a backup is replayed, because they need not fit in memory.
+//!
+//! The files have no name, so nothing else opens them, and they vanish with the process.
+
+use std::fs::File;
+use std::io::{self, Write as _};
+use std::os::unix::fs::FileExt as _;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use actors::archive::{Archive, ArchivedBytes, CachedSummary};
+use anyhow::Context as _;
+use bytes::Bytes;
+use domain::Sale;
+use prost::Message as _;
+use proto::log::v1::{GroupSnapshot, SaleSnapshot};
+
+/// The directory for the files. Without one, the serialised states stay in memory.
+#[derive(Clone, Default)]
+pub struct Scratch(pub Option<PathBuf>);
+
+/// An archive that only appends.
+#[derive(Debug)]
+struct ScratchArchive {
+    file: Option<Arc<File>>,
+    end: AtomicU64,
+}
+
+enum Archived {
+    Memory(Vec<u8>),
+    File {
+        file: Arc<File>,
+        offset: u64,
+        len: usize,
+    },
+}
+
+impl Scratch {
+    /// Returns an archive for the finished events of a replay.
+    pub fn archive(&self) -> anyhow::Result<Arc<dyn Archive>> {
+        let (file, end) = (self.file()?.map(Arc::new), AtomicU64::new(0));
+        Ok(Arc::new(ScratchArchive { file, end }))
+    }
+
+    /// Concatenates pieces. The result is mapped from a file, so the kernel can drop its pages at any time.
+    pub fn concat(
+        &self,
+        pieces: impl Iterator<Item = anyhow::Result<Bytes>>,
+    ) -> anyhow::Result<Bytes> {
+        let Some(mut file) = self.file()? else {
+            return Ok(pieces
+                .collect::<anyhow::Result<Vec<Bytes>>>()?
+                .concat()
+                .into());
+        };
+        for piece in pieces {
+            file.write_all(&piece?)
+                .context("cannot write a scratch file")?;
+        }
+        // SAFETY: the file has no name, and its only descriptor is closed here, so nothing can change it.
+        let mapped = unsafe { memmap2::Mmap::map(&file) };
+        Ok(Bytes::from_owner(
+            mapped.context("cannot map a scratch file")?,
+        ))
+    }
+
+    /// Serialises a group one event at a time.
+    pub fn encode(&self, mut group: GroupSnapshot) -> anyhow::Result<Bytes> {
+        let sales = std::mem::take(&mut group.sales).into_iter();
+        let messages = sales.map(|sale| GroupSnapshot {
+            sales: vec![sale],
+            ..GroupSnapshot::default()
+        });
+        self.concat(
+            messages
+                .chain([group])
+                .map(|it| Ok(it.encode_to_vec().into())),
+        )
+    }
+
+    fn file(&self) -> anyhow::Result<Option<File>> {
+        let create = |dir: &PathBuf| {
+            tempfile::tempfile_in(dir)
+                .with_context(|| format!("cannot create a scratch file in {}", dir.display()))
+        };
+        self.0.as_ref().map(create).transpose()
+    }
+}
+
+/// Makes the unchanged chapters of an event's new state share their bytes with the old one, which is in a file.
+pub fn share_unchanged(mut new: SaleSnapshot, old: &SaleSnapshot) -> SaleSnapshot {
+    for chapter in &mut new.chapters {
+        if let Some(same) = old.chapters.iter().find(|it| **it == *chapter) {
+            chapter.body = same.body.clone();
+        }
+    }
+    new
+}
+
+impl Archive for ScratchArchive {
+    fn put(&self, bytes: Vec<u8>) -> io::Result<Box<dyn ArchivedBytes>> {
+        let Some(file) = self.file.clone() else {
+            return Ok(Box::new(Archived::Memory(bytes)));
+        };
+        let len = bytes.len();
+        let offset = self.end.fetch_add(len as u64, Ordering::Relaxed);
+        file.write_all_at(&bytes, offset)?;
+        Ok(Box::new(Archived::File { file, offset, len }))
+    }
+
+    /// A replay runs no periodic scans, so it needs no summary.
+    fn note(&self, _: &Sale, _: u64) -> CachedSummary {
+        CachedSummary {
+            content: Box::new(()),
+            until_ms: u64::MAX,
+        }
+    }
+}
+
+impl ArchivedBytes for Archived {
+    fn read(&self) -> io::Result<Vec<u8>> {
+        match self {
+            Archived::Memory(bytes) => Ok(bytes.clone()),
+            Archived::File { file, offset, len } => {
+                let mut bytes = vec![0; *len];
+                file.read_exact_at(&mut bytes, *offset)?;
+                Ok(bytes)
+            }
+        }
+    }
+}
