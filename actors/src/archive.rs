@@ -3,9 +3,11 @@
 
 use std::any::Any;
 use std::io;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
+use cluster::changed_ids::ChangedIds;
 use domain::Sale;
+use domain::ids::SaleId;
 
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::CachedSummary as Note;
@@ -16,6 +18,12 @@ pub trait Archive: std::fmt::Debug + Send + Sync {
 
     /// Summarises a sale for periodic scans, so that they need not load it. See `SaleHandle::read_or_note`.
     fn note(&self, sale: &Sale, now_ms: u64) -> CachedSummary;
+
+    /// Like `note`, with the sale's ID and its encoded seating plan.
+    #[doc(hidden)]
+    fn summarise(&self, _id: SaleId, sale: &Sale, _layout: &[u8], now_ms: u64) -> CachedSummary {
+        self.note(sale, now_ms)
+    }
 }
 
 pub trait ArchivedBytes: Send + Sync {
@@ -32,3 +40,13 @@ pub struct CachedSummary {
 
 /// Set once, before the node's groups start.
 pub(crate) type ArchiveSlot = Arc<OnceLock<Arc<dyn Archive>>>;
+
+/// The sales that have been archived or loaded, or have come to this node or left it.
+#[derive(Clone, Default)]
+pub(crate) struct Archivings(Arc<Mutex<ChangedIds>>);
+
+impl Archivings {
+    pub fn lock(&self) -> MutexGuard<'_, ChangedIds> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

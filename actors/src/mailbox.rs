@@ -199,6 +199,13 @@ impl<M, N> Mailbox<M, N> {
         }
     }
 
+    /// Frees the queues' unused capacity.
+    pub(crate) fn shrink(&self) {
+        let mut queues = self.lock();
+        queues.messages.shrink_to_fit();
+        queues.notes.shrink_to_fit();
+    }
+
     /// Returns the number of queued messages.
     pub fn waiting(&self) -> usize {
         self.lock().messages.len()

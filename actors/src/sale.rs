@@ -24,6 +24,7 @@ mod probe;
 mod reads;
 mod references;
 mod refuse;
+mod residence;
 mod responder;
 pub(crate) mod sellers;
 mod stats;
@@ -45,6 +46,7 @@ pub(crate) use journal::{Frozen, JournalEntry, StateImage};
 pub use load_meter::LoadSample;
 pub(crate) use message::{Creation, Delivery, DeliveryBody, SalePart};
 pub(crate) use owner::SaleContext;
+pub(crate) use residence::InMemory;
 pub use stats::StatsReading;
 pub(crate) use tail::{TailChunk, TailStart};
 pub use view::{

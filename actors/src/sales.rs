@@ -1,6 +1,7 @@
 //! All sales on a node: their registry, their groups' state machines, their supervisor and the timer that ticks them.
 
 mod arrival;
+pub(crate) mod budget;
 mod deleted;
 pub(crate) mod level;
 mod machine;
@@ -64,6 +65,7 @@ pub struct Sales {
     /// to that level.
     cluster_level: level::GroupLevel,
     groups: std::sync::Mutex<Vec<Weak<GroupSales>>>,
+    weights: tokio::sync::Mutex<budget::Weights>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -120,6 +122,8 @@ impl Sales {
             sellers: Default::default(),
             events: Default::default(),
             archive: Default::default(),
+            in_memory: Default::default(),
+            archivings: Default::default(),
             background: Default::default(),
             proposer,
         };
@@ -132,6 +136,7 @@ impl Sales {
             next_creation: Default::default(),
             cluster_level: Default::default(),
             groups: Default::default(),
+            weights: Default::default(),
         });
         tokio::spawn(tick(Arc::downgrade(&sales), sales.peak_load()));
         Ok(sales)
@@ -171,6 +176,13 @@ impl Sales {
             .unwrap_or_default()
     }
 
+    /// The sales and organisers of this node that are not archived, in order. Only these can have pending work.
+    #[doc(hidden)]
+    pub fn in_memory(&self) -> Vec<SaleHandle> {
+        let ids = self.context.in_memory.ids();
+        ids.into_iter().filter_map(|id| self.actor(id)).collect()
+    }
+
     /// Returns the replicas that have calls or entries waiting, a deadline, or a leader task. This includes *fenced*
     /// ones, whose writes are stopped for a move to another group.
     pub fn active(&self) -> Vec<SaleHandle> {
@@ -179,6 +191,12 @@ impl Sales {
             .active
             .for_each(|sale| active.push(sale.clone()));
         active
+    }
+
+    /// Returns the sales that were archived, loaded, added or removed, as `ChangedIds::read` does.
+    #[doc(hidden)]
+    pub fn archive_changes(&self, position: &mut u64) -> Option<Vec<u64>> {
+        self.context.archivings.lock().read(position)
     }
 
     /// Sets the payment providers. As with the other setters, only the first call has an effect.
@@ -225,14 +243,8 @@ impl Sales {
     /// Like `archive_all_finished`, for these sales only.
     pub async fn archive_finished(&self, ids: &[SaleId], starts_at_ms: impl Fn(SaleId) -> u64) {
         for id in ids {
-            let Some(sale) = self.get(*id) else { continue };
-            if let Some(candidate) = sale.archive_candidate(starts_at_ms(sale.id())).await
-                && let Some(Some(archived)) = self
-                    .background()
-                    .run_blocking("rest", move || candidate.store())
-                    .await
-            {
-                sale.offload(archived).await;
+            if let Some(sale) = self.get(*id) {
+                sale.archive(starts_at_ms(*id), false).await;
             }
         }
     }
@@ -461,6 +473,7 @@ impl Sales {
 
     fn register(&self, handle: SaleHandle, move_number: u32) {
         if let Ok(mut registry) = self.registry.write() {
+            self.context.archivings.lock().record(handle.id().0);
             registry.add(handle, move_number);
         }
     }
@@ -468,6 +481,7 @@ impl Sales {
     /// Removes a copy from the registry without stopping its actor.
     fn unregister(&self, handle: &SaleHandle) {
         if let Ok(mut registry) = self.registry.write() {
+            self.context.archivings.lock().record(handle.id().0);
             registry.remove(handle);
         }
     }

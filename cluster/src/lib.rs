@@ -19,6 +19,8 @@ pub mod author;
 pub mod bugs;
 #[cfg(not(feature = "bugs"))]
 mod bugs;
+#[doc(hidden)]
+pub mod changed_ids;
 pub mod components;
 mod config;
 mod data_dir;

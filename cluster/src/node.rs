@@ -150,6 +150,13 @@ impl Cluster {
         self.inner.shared_map.audit_log().clone()
     }
 
+    /// Returns the map, and the sales whose entries have changed, as `ChangedIds::read` does.
+    #[doc(hidden)]
+    pub fn map_with_changes(&self, position: &mut u64) -> (Arc<Map>, Option<Vec<u64>>) {
+        let changed = self.inner.shared_map.changed_sales();
+        (self.map(), changed.read(position))
+    }
+
     /// Subscribes to the map's version.
     pub fn map_version(&self) -> watch::Receiver<u64> {
         self.inner.shared_map.version()

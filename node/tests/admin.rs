@@ -4,6 +4,7 @@ mod account;
 mod accounting;
 mod after_sale;
 mod aliases;
+mod archived;
 mod audit;
 mod backup;
 mod bank_book;

@@ -48,8 +48,9 @@ pub(crate) enum Origin {
 
 struct SaleActor;
 
-/// Holds the worker until `Begin` moves it into its own task.
-type ActorState = Option<Worker>;
+/// Holds the worker until `Begin` moves it into its own task. Without the box, every future that it passes through
+/// would reserve room for it, in each of thousands of actors.
+type ActorState = Option<Box<Worker>>;
 
 struct Worker {
     owner: Owner,
@@ -120,7 +121,6 @@ pub(crate) async fn spawn(
         }
     };
     let revision = state.revision();
-    context.metrics.observe_archived(state.is_archived().into());
     if state.is_frozen() {
         context.metrics.observe_frozen();
     }
@@ -147,6 +147,7 @@ pub(crate) async fn spawn(
         leader_tasks: LeaderTasks::default(),
         admission_rates: AdmissionRates::default(),
         references: super::references::Fingerprints::of(&state).into(),
+        residence: Default::default(),
         traced: Arc::default(),
         readers: Default::default(),
     });
@@ -184,11 +185,12 @@ pub(crate) async fn spawn(
         sellers: Default::default(),
         changes: Vec::new(),
     };
-    let worker = Worker {
+    owner.publish_residence(Some(&owner.state));
+    let worker = Box::new(Worker {
         owner,
         inbox: Inbox::default(),
         rounds: 0,
-    };
+    });
     // The actor is unnamed, because ractor's registry is global and simulated nodes share a process.
     let (actor, _joined) = Actor::spawn_linked(None, SaleActor, Some(worker), supervisor).await?;
     shared.mailbox.connect(actor);
@@ -240,13 +242,17 @@ impl Actor for SaleActor {
     }
 }
 
-async fn run(mut worker: Worker) {
+async fn run(mut worker: Box<Worker>) {
     let shared = Arc::clone(&worker.owner.shared);
     while shared.mailbox.wait().await {
         worker.owner.prefetch();
         shared.mailbox.take(&mut worker.inbox);
         while run_round(&mut worker) {
             tokio::task::yield_now().await;
+        }
+        if worker.owner.state.is_archived() {
+            worker.inbox = Inbox::default();
+            shared.mailbox.shrink();
         }
         if let Some(commands) = worker.owner.commands_awaited() {
             shared.mailbox.set_wake_threshold(commands);
@@ -276,10 +282,9 @@ impl Drop for Worker {
                 "cannot notify all callers of a failed actor"
             );
         }
-        let metrics = &owner.context.metrics;
-        metrics.observe_archived(-i64::from(owner.state.is_archived()));
+        owner.publish_residence(None);
         if owner.state.is_frozen() {
-            metrics.observe_unfrozen();
+            owner.context.metrics.observe_unfrozen();
         }
     }
 }

@@ -3,11 +3,11 @@
 
 use std::io;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
 use cluster::level::Level;
-use domain::ids::PartnerId;
+use domain::ids::{PartnerId, SaleId};
 use domain::rejection::Phase;
 use domain::sale::partner_money::PartnerSummary;
 use domain::{OrderCursor, Sale, SaleImage};
@@ -23,6 +23,7 @@ use super::view::{Remarks, SaleStats, Summary};
 use crate::archive::{ArchivedBytes, CachedSummary};
 use crate::codec::answer::FailureReason;
 use crate::codec::snapshot::{encode, read};
+use crate::sales::budget;
 
 const LOG_TARGET: &str = "actors::sale::rest";
 
@@ -37,7 +38,6 @@ const RETRY_MS: u32 = 1_000;
 pub(crate) struct ArchivedSale {
     /// A `SaleSnapshot` with its layout and its state.
     stored: Box<dyn ArchivedBytes>,
-    pub len: usize,
     pub has_vault: bool,
     pub(super) summary: Summary,
     pub(super) stats: SaleStats,
@@ -61,7 +61,7 @@ struct Resident {
 }
 
 /// A copy of a finished sale, to be written to the archive outside its actor.
-pub(crate) struct ArchiveCandidate {
+struct ArchiveCandidate {
     resident: Resident,
     image: SaleImage,
     layout: Bytes,
@@ -69,36 +69,47 @@ pub(crate) struct ArchiveCandidate {
     context: SaleContext,
 }
 
+/// Returns whether the sale has had no command for the configured time.
+fn has_waited(sale: &Sale, context: &SaleContext) -> bool {
+    context.clock.now_ms().saturating_sub(sale.now_ms()) >= context.config.rest_after_ms
+}
+
+/// Returns whether the sale is over, or closed and idle for long enough, and has no pending deadlines or leader tasks.
+/// `starts_at_ms` is the event's start in the cluster map, or 0 if unknown.
+fn is_finished(sale: &Sale, starts_at_ms: u64, context: &SaleContext) -> bool {
+    let (now_ms, has_waited) = (context.clock.now_ms(), has_waited(sale, context));
+    // A sale that is ahead of the clock stays in memory, where the checks of the clock find it.
+    if sale.organiser().is_some() || (!has_waited && sale.now_ms() > now_ms) {
+        return false;
+    }
+    let scheduled_ms = sale
+        .after_sale_header()
+        .schedule
+        .and_then(|it| it.starts_at_ms);
+    let starts_at_ms = starts_at_ms.max(scheduled_ms.unwrap_or(0));
+    // The event has a known end (not 0) that is long enough ago, and its sales window is not still open.
+    let is_over = (1..now_ms.saturating_sub(OVER_AFTER_MS))
+        .contains(&sale.retention_starts_ms(starts_at_ms))
+        && sale.sale_closes_ms() <= Some(now_ms);
+    // No work or money may be outstanding. The last condition checks that the counts, which stay in memory, cannot
+    // change with time alone.
+    (is_over || (sale.phase() == Phase::Closed && has_waited))
+        && sale.next_deadline_ms().is_none()
+        && (is_over || sale.event_reminder_ms().is_none())
+        && !sale.has_debts()
+        && sale.next_series_update().is_none()
+        && sale.after_sale_header().rebookings.is_empty()
+        && sale.check_no_import().is_ok()
+        && !sale.vault().has_checkouts()
+        && !sale.protocol().needs_attention()
+        && !(sale.has_payments_due() || sale.has_background_work() || crate::relay::is_needed(sale))
+        && sale.after_sale_counts(now_ms) == sale.after_sale_counts(u64::MAX)
+}
+
 impl Resident {
-    /// Returns `None` unless the sale is finished: closed or over, idle for long enough, and without pending deadlines
-    /// or leader tasks. `starts_at_ms` is the event's start in the cluster map, or 0 if unknown.
-    fn if_finished(sale: &Sale, starts_at_ms: u64, context: &SaleContext) -> Option<Resident> {
+    fn new(id: SaleId, sale: &Sale, layout: &[u8], context: &SaleContext) -> Option<Resident> {
         let (archive, now_ms) = (context.archive.get()?, context.clock.now_ms());
-        if sale.organiser().is_some()
-            || now_ms.saturating_sub(sale.now_ms()) < context.config.rest_after_ms
-        {
-            return None;
-        }
-        // The event has a known end (not 0) that is long enough ago, and its sales window is not still open.
-        let is_over = (1..now_ms.saturating_sub(OVER_AFTER_MS))
-            .contains(&sale.retention_starts_ms(starts_at_ms))
-            && sale.sale_closes_ms() <= Some(now_ms);
-        // No work or money may be outstanding. The last condition checks that the counts, which stay in memory, cannot
-        // change with time alone.
-        let is_finished = (sale.phase() == Phase::Closed || is_over)
-            && sale.next_deadline_ms().is_none()
-            && (is_over || sale.event_reminder_ms().is_none())
-            && !sale.has_debts()
-            && sale.next_series_update().is_none()
-            && sale.after_sale_header().rebookings.is_empty()
-            && sale.check_no_import().is_ok()
-            && !sale.vault().has_checkouts()
-            && !sale.protocol().needs_attention()
-            && !(sale.has_payments_due()
-                || sale.has_background_work()
-                || crate::relay::is_needed(sale))
-            && sale.after_sale_counts(now_ms) == sale.after_sale_counts(u64::MAX);
-        is_finished.then(|| Resident {
+        Some(Resident {
             has_vault: sale.image().has_vault(),
             summary: Summary::new(sale, now_ms),
             stats: SaleStats::new(sale, 0, now_ms),
@@ -106,7 +117,7 @@ impl Resident {
             remarks: Remarks::new(sale),
             audit_period_ms: sale.audit_log().period_ms(),
             partners: sale.partner_summary(),
-            cached: archive.note(sale, now_ms),
+            cached: archive.summarise(id, sale, layout, now_ms),
         })
     }
 
@@ -117,14 +128,12 @@ impl Resident {
         context: &SaleContext,
     ) -> Option<Arc<ArchivedSale>> {
         let bytes = snapshot.encode_to_vec();
-        let len = bytes.len();
         let stored = context.archive.get()?.put(bytes);
         let stored = stored.inspect_err(
             |error| tracing::warn!(target: LOG_TARGET, %error, "cannot archive a finished sale; it stays in memory"),
         );
         Some(Arc::new(ArchivedSale {
             stored: stored.ok()?,
-            len,
             has_vault: self.has_vault,
             summary: self.summary,
             stats: self.stats,
@@ -149,13 +158,25 @@ impl ArchiveCandidate {
 }
 
 impl ArchivedSale {
-    /// Archives a sale that was just read from a group's snapshot, if it is finished. Blocks.
+    /// Archives a sale that was just read from a group's snapshot, if it is finished. One with a recent command stays
+    /// in memory if its weight fits in the `allowance`. Blocks.
     pub fn from_restored(
         sale: &Sale,
         snapshot: &log::SaleSnapshot,
+        allowance: &mut usize,
         context: &SaleContext,
     ) -> Option<Arc<ArchivedSale>> {
-        Resident::if_finished(sale, 0, context)?.store(snapshot, context)
+        if context.archive.get().is_none() || !is_finished(sale, 0, context) {
+            return None;
+        }
+        if !has_waited(sale, context)
+            && let Some(rest) = allowance.checked_sub(budget::weight(sale))
+        {
+            *allowance = rest;
+            return None;
+        }
+        Resident::new(SaleId(snapshot.sale_id), sale, &snapshot.layout, context)?
+            .store(snapshot, context)
     }
 
     /// Returns the sale and its layout. Blocks.
@@ -172,14 +193,18 @@ impl ArchivedSale {
     }
 
     /// Reads the cached summary. Returns `None` if it has expired, is not an `N`, or does not give `read` its answer.
-    fn read_cached<N: 'static, T>(
+    pub(super) fn read_cached<N: 'static, T>(
         &self,
         now_ms: u64,
         read: impl FnOnce(&N) -> Option<T>,
     ) -> Option<T> {
-        let cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
+        let cached = self.cached();
         let content = cached.content.downcast_ref::<N>();
         content.filter(|_| now_ms < cached.until_ms).and_then(read)
+    }
+
+    fn cached(&self) -> MutexGuard<'_, CachedSummary> {
+        self.cached.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the sale's part of a snapshot, without its id and index. Blocks.
@@ -189,15 +214,30 @@ impl ArchivedSale {
 }
 
 impl SaleHandle {
-    /// Returns a copy of the sale if it is finished and has not been used since the last call.
-    pub(crate) async fn archive_candidate(&self, starts_at_ms: u64) -> Option<ArchiveCandidate> {
-        self.inspect(move |owner| owner.archive_candidate(starts_at_ms))
-            .await
-            .ok()?
+    /// Returns the sale's weight in the budget for finished sales, or 0 unless it is finished and in memory.
+    pub(crate) async fn finished_weight(&self, starts_at_ms: u64) -> usize {
+        let weight = self.inspect(move |owner| {
+            let sale = owner.live().ok()?;
+            is_finished(sale, starts_at_ms, &owner.context).then(|| budget::weight(sale))
+        });
+        weight.await.ok().flatten().unwrap_or(0)
+    }
+
+    /// Archives the sale if it is finished and has not been used since the last call. Unless `is_urgent`, it must also
+    /// have had no command for the configured time.
+    pub(crate) async fn archive(&self, starts_at_ms: u64, is_urgent: bool) {
+        let candidate = self.inspect(move |owner| owner.archive_candidate(starts_at_ms, is_urgent));
+        let Ok(Some(candidate)) = candidate.await else {
+            return;
+        };
+        let background = Arc::clone(&candidate.context.background);
+        if let Some(Some(archived)) = background.run_blocking("rest", || candidate.store()).await {
+            self.offload(archived).await;
+        }
     }
 
     /// Frees the sale's state, unless it has been used since `archive_candidate`.
-    pub(crate) async fn offload(&self, archived: Arc<ArchivedSale>) {
+    async fn offload(&self, archived: Arc<ArchivedSale>) {
         // If the actor has stopped, its memory is already free.
         let _stopped = self.inspect(move |owner| owner.offload(archived)).await;
     }
@@ -209,6 +249,11 @@ impl SaleHandle {
         read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
         read_cached: impl FnOnce(&N) -> Option<T> + Send + 'static,
     ) -> Result<T, ReadFailure> {
+        let mut read_cached = Some(read_cached);
+        if let Some(Some(value)) = self.archived_summary(|summary: &N| read_cached.take()?(summary))
+        {
+            return Ok(value);
+        }
         // The inner `Err` is not a failure: it hands an archived sale back, to be read outside the actor.
         let inspect = move |owner: &mut Owner| {
             let now_ms = owner.now_ms();
@@ -221,35 +266,40 @@ impl SaleHandle {
             Ok(value) => return Ok(value),
             Err(archived) => archived,
         };
-        if let Some(value) = archived.read_cached(now_ms, read_cached) {
+        if let Some(value) = read_cached.and_then(|read| archived.read_cached(now_ms, read)) {
             return Ok(value);
         }
         let background = Arc::clone(&context.background);
+        let id = self.id();
         let load = move || {
-            let (sale, _layout) = archived.load(&context)?;
-            let cached = context.archive.get()?.note(&sale, now_ms);
-            *archived
-                .cached
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner) = cached;
+            let (sale, layout) = archived.load(&context)?;
+            if archived.cached().until_ms <= now_ms {
+                let cached = context.archive.get()?.summarise(id, &sale, &layout, now_ms);
+                *archived.cached() = cached;
+            }
             Some(read(&sale, now_ms))
         };
         let value = background.run_blocking_serially("load", load).await;
         value.flatten().ok_or(ReadFailure::Stopped)
     }
 
+    /// Returns whether the sale is archived, and has no unmatched money.
+    #[doc(hidden)]
+    pub fn is_archived_and_settled(&self) -> bool {
+        self.settled_archive()
+            .is_some_and(|it| it.stats.payments.unmatched == 0)
+    }
+
     /// Returns the period that the sale's audit log covers, if the sale is archived.
     #[doc(hidden)]
     pub async fn archived_audit_period_ms(&self) -> Option<(u64, u64)> {
-        let period = self.inspect(|owner| owner.archived().map(|it| it.audit_period_ms));
-        period.await.ok()?
+        Some(self.settled_archive()?.audit_period_ms)
     }
 
     /// Returns `None` unless the sale is archived.
     #[doc(hidden)]
     pub async fn archived_partners(&self) -> Option<Arc<PartnerSummary>> {
-        let partners = self.inspect(|owner| owner.archived().map(|it| Arc::clone(&it.partners)));
-        partners.await.ok()?
+        Some(Arc::clone(&self.settled_archive()?.partners))
     }
 
     /// Calls `read` with cursors that enclose what happened at the group's log indices `after + 1..=through`, unless
@@ -321,14 +371,22 @@ impl SaleHandle {
 }
 
 impl Owner {
-    fn archive_candidate(&mut self, starts_at_ms: u64) -> Option<ArchiveCandidate> {
+    fn archive_candidate(
+        &mut self,
+        starts_at_ms: u64,
+        is_urgent: bool,
+    ) -> Option<ArchiveCandidate> {
         // Each scan clears `was_used`, so a sale qualifies only after a whole interval between scans without use.
         if std::mem::take(&mut self.was_used) || !self.is_idle() {
             return None;
         }
         let sale = self.live().ok()?;
+        let is_due = is_urgent || has_waited(sale, &self.context);
+        if !is_due || !is_finished(sale, starts_at_ms, &self.context) {
+            return None;
+        }
         Some(ArchiveCandidate {
-            resident: Resident::if_finished(sale, starts_at_ms, &self.context)?,
+            resident: Resident::new(self.id, sale, &self.creation.layout, &self.context)?,
             image: sale.image(),
             layout: self.creation.layout.clone(),
             level: self.level.get(),
@@ -353,7 +411,7 @@ impl Owner {
             layout: Bytes::new(),
         });
         self.change_log.restart(self.revision());
-        (self.scratch, self.waiting, self.meter) = Default::default();
+        (self.scratch, self.waiting, self.meter, self.in_flight) = Default::default();
     }
 
     /// Loads an archived sale for a message. The archive then drops its copy, so that erased data cannot survive there.

@@ -50,6 +50,7 @@ pub(crate) struct Shared {
     pub leader_tasks: LeaderTasks,
     pub admission_rates: AdmissionRates,
     pub references: std::sync::Mutex<super::references::Fingerprints>,
+    pub residence: std::sync::Mutex<super::residence::Residence>,
     /// The number of proposals in flight with traced calls. While there are any, deliveries record their commit time.
     pub traced: Arc<AtomicUsize>,
     pub readers: super::group_commit::Readers,
@@ -189,6 +190,7 @@ impl SaleHandle {
 
     /// Stops or resumes the sale's activity, for a move to another group.
     pub(crate) async fn fence(&self, is_fenced: bool) -> Result<(), ReadFailure> {
+        self.shared.residence().is_fenced = is_fenced;
         self.send(Message::Fence(is_fenced)).await
     }
 

@@ -63,6 +63,8 @@ pub(crate) struct SaleContext {
     pub sellers: super::sellers::SellerSourceSlot,
     pub events: crate::relay::SaleClientSlot,
     pub archive: crate::archive::ArchiveSlot,
+    pub in_memory: super::InMemory,
+    pub archivings: crate::archive::Archivings,
     pub background: Arc<crate::background::Background>,
     /// Identifies this node and incarnation in the entries that it proposes.
     pub proposer: u64,
@@ -455,8 +457,7 @@ impl Owner {
     pub(super) fn set_state(&mut self, state: State) {
         let was_frozen = self.state.is_frozen();
         self.size = state.size().unwrap_or(self.size);
-        let delta = i64::from(state.is_archived()) - i64::from(self.state.is_archived());
-        self.context.metrics.observe_archived(delta);
+        self.publish_residence(Some(&state));
         *self.shared.fingerprints() = super::references::Fingerprints::of(&state);
         self.shared
             .is_frozen

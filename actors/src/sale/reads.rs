@@ -120,6 +120,15 @@ impl SaleHandle {
         self.inspect(|owner| owner.remarks()).await
     }
 
+    /// Returns the revision after the entries delivered so far. It does not wake an archived sale.
+    #[doc(hidden)]
+    pub async fn revision(&self) -> Result<Revision, ReadFailure> {
+        match self.settled_archive() {
+            Some(archived) => Ok(archived.summary.revision),
+            None => self.inspect(|owner| owner.revision()).await,
+        }
+    }
+
     pub async fn summary(&self) -> Result<Summary, ReadFailure> {
         self.inspect(|owner| owner.summary()).await
     }

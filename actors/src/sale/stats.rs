@@ -52,12 +52,19 @@ impl Owner {
                 sale.phase_at(later_ms) != stats.phase
                     || sale.after_sale_counts(later_ms) != stats.office
             });
+        let until_ms = if self.state.is_archived() {
+            u64::MAX
+        } else if changes_with_time {
+            0
+        } else {
+            until_ms
+        };
         Some(StatsReading {
             stats,
             replica: Arc::downgrade(&self.shared),
             term: self.term?,
             applied: self.shared.applied.load(Ordering::Relaxed),
-            until_ms: if changes_with_time { 0 } else { until_ms },
+            until_ms,
         })
     }
 }

@@ -5,7 +5,8 @@ pub(super) mod copies;
 mod forecast;
 mod recency;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -14,15 +15,15 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use cluster::group::Group;
 use cluster::level::{self, Level};
-use cluster::machine::{Committed, Encode, Machine, MachineError};
+use cluster::machine::{ByteStream, Captured, Committed, Encode, Machine, MachineError};
 use cluster::map::sale_index;
 use cluster::types::{GroupId, Term};
 use domain::Sale;
 use domain::audit_log::AuditLog;
 use domain::command::CommandKind;
 use domain::ids::SaleId;
-use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
+use futures::{FutureExt as _, TryStreamExt as _};
 use prost::Message as _;
 use proto::cluster::v1::Inventory;
 use proto::log::v1 as log;
@@ -34,14 +35,19 @@ use self::forecast::Forecast;
 use self::recency::Recency;
 use super::deleted::DeletedSales;
 use super::level::GroupLevel;
-use super::snapshot::{encode_group, part_from_proto};
+use super::snapshot::{GroupReader, bad_snapshot, capture_group};
 use super::{AuditScope, CreateFailure, Sales};
 use crate::codec::entry::CommandsPart;
 use crate::codec::record::{Records, kind_number};
 use crate::codec::{rules, venue};
 use crate::sale::{
-    Creation, Delivery, DeliveryBody, Origin, ReadFailure, SaleHandle, SpawnArgs, StateImage, spawn,
+    Creation, Delivery, DeliveryBody, Origin, ReadFailure, SaleHandle, SpawnArgs, spawn,
 };
+
+/// An entry of this age is being replayed, and no caller waits for it.
+const REPLAY_AGE_MS: u64 = 30_000;
+/// The bytes that are replayed between two rounds of archiving.
+const REPLAY_ROUND_BYTES: u64 = 4 << 20;
 
 /// The sales of one replica of a group. Its registry is modified only in log order.
 pub struct GroupSales {
@@ -57,6 +63,7 @@ pub struct GroupSales {
     erased_index: AtomicU64,
     /// Whether this group has ever taken part in a move.
     has_moves: AtomicBool,
+    delivered_bytes: AtomicU64,
     registry: Mutex<Registry>,
 }
 
@@ -106,6 +113,7 @@ impl GroupSales {
             raising: Arc::default(),
             erased_index: AtomicU64::new(0),
             has_moves: AtomicBool::new(false),
+            delivered_bytes: AtomicU64::new(0),
             registry: Mutex::default(),
         }
     }
@@ -378,6 +386,78 @@ impl GroupSales {
         Ok(())
     }
 
+    /// Replaces the state with a snapshot that has been read to its end.
+    async fn install(&self, reader: GroupReader<'_>) -> Result<(), MachineError> {
+        let (parts, rest) = reader.finish()?;
+        let log::GroupSnapshot {
+            sales: _,
+            log_level,
+            retired: deleted,
+            erased_index,
+            moved,
+            arrivals,
+        } = rest;
+        let level = level::from_proto(log_level.as_ref()).map_err(bad_snapshot)?;
+        let deleted = DeletedSales::read(&deleted)
+            .ok_or_else(|| bad_snapshot("the audit logs of deleted sales are not valid"))?;
+        // Everything has been validated, so a bad snapshot cannot leave a partly restored state.
+        let mut registry = self.registry.lock().await;
+        registry.deleted = deleted;
+        self.level.raise(level);
+        self.erased_index.store(erased_index, Ordering::Release);
+        registry.digests.clear();
+        registry.recency.clear();
+        let restored = BTreeSet::from_iter(parts.iter().map(|part| part.sale));
+        let is_gone = |id: &SaleId| !restored.contains(id);
+        let removed: Vec<SaleId> = registry.sales.keys().copied().filter(is_gone).collect();
+        for id in removed {
+            self.remove(&mut registry, id);
+        }
+        registry.copies = Copies::from_proto(&moved, arrivals, &self.sales);
+        let has_moves = !registry.copies.is_empty();
+        self.has_moves.store(has_moves, Ordering::Release);
+        for part in parts {
+            match registry.sales.get(&part.sale).cloned() {
+                Some(handle) => {
+                    let restored = handle.restore(part).await;
+                    restored.map_err(|_| MachineError::Stopped)?;
+                    self.publish_fence(&registry, &handle).await?;
+                }
+                None => {
+                    let args = SpawnArgs {
+                        id: part.sale,
+                        creation: part.creation,
+                        applied_index: part.applied_index,
+                        level: self.level.clone(),
+                        origin: Origin::Restored(part.body, part.feed_marks),
+                    };
+                    self.spawn_sale(&mut registry, args).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Lets archiving keep up while old entries are replayed, which can finish sales much faster than a timer notices.
+    async fn pace_replay(&self, payload: &Bytes) {
+        let len = payload.len() as u64;
+        if self.delivered_bytes.fetch_add(len, Ordering::Relaxed) % REPLAY_ROUND_BYTES + len
+            < REPLAY_ROUND_BYTES
+        {
+            return;
+        }
+        let clock = &self.sales.context.clock;
+        let parts = log::Entry::decode(payload.clone())
+            .unwrap_or_default()
+            .parts;
+        let age_ms = parts
+            .first()
+            .map_or(0, |it| clock.now_ms().saturating_sub(it.at_ms));
+        if !self.is_leader() && (age_ms > REPLAY_AGE_MS || !clock.is_set()) {
+            Box::pin(self.sales.archive_excess(|_| 0)).await;
+        }
+    }
+
     fn remove(&self, registry: &mut Registry, id: SaleId) {
         registry.recency.clear();
         registry.digests.remove(&id);
@@ -450,6 +530,7 @@ impl Machine for GroupSales {
             index,
             payload,
         } = entry;
+        self.pace_replay(&payload).await;
         if let Some(parts) = CommandsPart::parse_entry(&payload) {
             return self.deliver_commands(index, &payload, parts).await;
         }
@@ -469,11 +550,23 @@ impl Machine for GroupSales {
     async fn snapshot(
         &self,
     ) -> Result<BoxFuture<'static, Result<Encode, MachineError>>, MachineError> {
+        let pending = self.capture().await?;
+        Ok(Box::pin(async move {
+            // Encode now, while an unreadable archive file can still be reported as an error.
+            let state = pending.await?;
+            let pieces: Result<Vec<Bytes>, MachineError> =
+                (0..usize::MAX).map_while(&*state).collect();
+            pieces.map(|pieces| Box::new(move || Bytes::from(pieces.concat())) as Encode)
+        }))
+    }
+
+    async fn capture(
+        &self,
+    ) -> Result<BoxFuture<'static, Result<Captured, MachineError>>, MachineError> {
         let registry = self.registry.lock().await;
         let (level, erased_index) = (self.level.get(), self.erased());
         let deleted = registry.deleted.clone();
         let (moved, arrivals) = registry.copies.to_proto();
-        let sales = Arc::clone(&self.sales);
         // Ask every actor for its state while the registry is locked, so that all capture the same log position.
         let mut parts = Vec::with_capacity(registry.sales.len());
         for sale in registry.sales.values() {
@@ -485,91 +578,30 @@ impl Machine for GroupSales {
             for part in parts {
                 images.push(part.await.map_err(|_| MachineError::Stopped)?);
             }
-            let has_archived = images
-                .iter()
-                .any(|part| matches!(part.body, StateImage::Archived(_)));
-            let encode = move || {
-                let rest = log::GroupSnapshot {
-                    sales: Vec::new(),
-                    log_level: level::to_proto(level),
-                    retired: deleted.write(),
-                    erased_index,
-                    moved,
-                    arrivals,
-                };
-                encode_group(&images, level, &rest)
+            let rest = move || log::GroupSnapshot {
+                sales: Vec::new(),
+                log_level: level::to_proto(level),
+                retired: deleted.write(),
+                erased_index,
+                moved: moved.clone(),
+                arrivals: arrivals.clone(),
             };
-            if !has_archived {
-                let encode =
-                    || encode().unwrap_or_else(|error| unreachable!("no file is read: {error}"));
-                return Ok(Box::new(encode) as Encode);
-            }
-            // Encode now, while an unreadable archive file can still be reported as an error.
-            let encoded = sales.background().run_blocking("snapshot", encode).await;
-            let bytes = encoded.ok_or(MachineError::Stopped)?.map_err(|error| {
-                tracing::error!(%error, "cannot read an archived sale");
-                MachineError::Stopped
-            })?;
-            Ok(Box::new(move || bytes) as Encode)
+            Ok(capture_group(images, level, rest))
         }))
     }
 
     async fn restore(&self, snapshot: Bytes) -> Result<(), MachineError> {
-        let bad = MachineError::BadSnapshot;
-        let log::GroupSnapshot {
-            sales,
-            log_level,
-            retired: deleted,
-            erased_index,
-            moved,
-            arrivals,
-        } = log::GroupSnapshot::decode(snapshot).map_err(|error| bad(error.to_string()))?;
-        let level =
-            level::from_proto(log_level.as_ref()).map_err(|error| bad(error.to_string()))?;
-        let parts = sales
-            .into_iter()
-            .map(|sale| {
-                part_from_proto(sale, &self.sales.context).map_err(|error| bad(error.to_string()))
-            })
-            .collect::<Result<Vec<_>, _>>()?;
-        let deleted = DeletedSales::read(&deleted);
-        let deleted =
-            deleted.ok_or_else(|| bad("the audit logs of deleted sales are not valid".into()))?;
-        // Everything has been validated, so a bad snapshot cannot leave a partly restored state.
-        let mut registry = self.registry.lock().await;
-        registry.deleted = deleted;
-        self.level.raise(level);
-        self.erased_index.store(erased_index, Ordering::Release);
-        registry.digests.clear();
-        registry.recency.clear();
-        let is_gone = |id: &SaleId| parts.iter().all(|part| part.sale != *id);
-        let removed: Vec<SaleId> = registry.sales.keys().copied().filter(is_gone).collect();
-        for id in removed {
-            self.remove(&mut registry, id);
+        let mut reader = GroupReader::new(&self.sales.context);
+        reader.push(&snapshot)?;
+        self.install(reader).await
+    }
+
+    async fn restore_from(&self, mut state: ByteStream) -> io::Result<()> {
+        let mut reader = GroupReader::new(&self.sales.context);
+        while let Some(chunk) = state.try_next().await? {
+            reader.push(&chunk).map_err(io::Error::other)?;
         }
-        registry.copies = Copies::from_proto(&moved, arrivals, &self.sales);
-        let has_moves = !registry.copies.is_empty();
-        self.has_moves.store(has_moves, Ordering::Release);
-        for part in parts {
-            match registry.sales.get(&part.sale).cloned() {
-                Some(handle) => {
-                    let restored = handle.restore(part).await;
-                    restored.map_err(|_| MachineError::Stopped)?;
-                    self.publish_fence(&registry, &handle).await?;
-                }
-                None => {
-                    let args = SpawnArgs {
-                        id: part.sale,
-                        creation: part.creation,
-                        applied_index: part.applied_index,
-                        level: self.level.clone(),
-                        origin: Origin::Restored(part.body, part.feed_marks),
-                    };
-                    self.spawn_sale(&mut registry, args).await?;
-                }
-            }
-        }
-        Ok(())
+        self.install(reader).await.map_err(io::Error::other)
     }
 
     async fn digest(&self) -> Result<BoxFuture<'static, Result<u64, MachineError>>, MachineError> {

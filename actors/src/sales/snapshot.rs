@@ -6,21 +6,21 @@
 use std::io;
 use std::sync::Arc;
 
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use cluster::level::Level;
+use cluster::machine::{Captured, MachineError};
 use domain::ids::SaleId;
 use prost::Message as _;
+use prost::encoding::{DecodeContext, decode_key, skip_field};
 use proto::log::v1 as log;
 
+use super::budget::GROUP_ALLOWANCE;
 use crate::codec::snapshot::chapters::encode_prices;
 use crate::codec::snapshot::{SnapshotDecodeError, encode, read, to_proto};
 use crate::sale::{
     ArchivedSale, Creation, FeedMarks, FreezeState, Frozen, JournalEntry, SaleContext, SalePart,
     StateImage,
 };
-
-/// The maximum overhead of an archived sale in a snapshot: its ID, index, feed marks and length.
-const FRAME_BYTES_MAX: usize = 320;
 
 /// Encodes one sale in the legacy snapshot format, as audits read it.
 pub fn encode_sale(
@@ -39,28 +39,82 @@ pub fn encode_sale(
     }
 }
 
-/// Encodes a group's snapshot one sale at a time, followed by `rest`. Only reading an archived sale can fail.
-pub(super) fn encode_group(
-    parts: &[SalePart],
+/// Returns a group's snapshot as one piece for each sale, followed by `rest`. Protobuf merges concatenated messages
+/// when it decodes them. Only reading an archived sale can fail.
+pub(super) fn capture_group(
+    parts: Vec<SalePart>,
     level: Level,
-    rest: &log::GroupSnapshot,
-) -> io::Result<Bytes> {
-    let stored = parts.iter().map(|part| match &part.body {
-        StateImage::Archived(archived) => archived.len + FRAME_BYTES_MAX,
-        StateImage::Live(_) | StateImage::Frozen(_) => 0,
-    });
-    let mut bytes = Vec::with_capacity(stored.sum());
-    for part in parts {
-        // Protobuf merges concatenated messages when it decodes them.
-        let message = log::GroupSnapshot {
-            sales: vec![part_to_proto(part, level)?],
-            ..log::GroupSnapshot::default()
+    rest: impl Fn() -> log::GroupSnapshot + Send + Sync + 'static,
+) -> Captured {
+    Arc::new(move |number: usize| {
+        let message = match parts.get(number).map(|part| part_to_proto(part, level)) {
+            Some(Ok(sale)) => log::GroupSnapshot {
+                sales: vec![sale],
+                ..log::GroupSnapshot::default()
+            },
+            Some(Err(error)) => {
+                tracing::error!(%error, "cannot read an archived sale");
+                return Some(Err(MachineError::Stopped));
+            }
+            None if number == parts.len() => rest(),
+            None => return None,
         };
-        bytes.reserve(message.encoded_len());
-        message.encode(&mut bytes)?;
+        Some(Ok(Bytes::from(message.encode_to_vec())))
+    })
+}
+
+/// Decodes a group's snapshot as it arrives. It buffers one sale at a time.
+pub(super) struct GroupReader<'a> {
+    context: &'a SaleContext,
+    buffer: BytesMut,
+    parts: Vec<SalePart>,
+    rest: log::GroupSnapshot,
+    allowance: usize,
+}
+
+impl<'a> GroupReader<'a> {
+    pub fn new(context: &'a SaleContext) -> GroupReader<'a> {
+        GroupReader {
+            context,
+            buffer: BytesMut::new(),
+            parts: Vec::new(),
+            rest: log::GroupSnapshot::default(),
+            allowance: GROUP_ALLOWANCE,
+        }
     }
-    rest.encode(&mut bytes)?;
-    Ok(bytes.into())
+
+    pub fn push(&mut self, chunk: &[u8]) -> Result<(), MachineError> {
+        self.buffer.extend_from_slice(chunk);
+        while let Some(len) = first_field_len(&self.buffer) {
+            let field = self.buffer.split_to(len).freeze();
+            self.rest.merge(field).map_err(bad_snapshot)?;
+            if let Some(sale) = self.rest.sales.pop() {
+                let part = part_from_proto(sale, &mut self.allowance, self.context);
+                self.parts.push(part.map_err(bad_snapshot)?);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the sales, and the snapshot's other fields.
+    pub fn finish(self) -> Result<(Vec<SalePart>, log::GroupSnapshot), MachineError> {
+        if !self.buffer.is_empty() {
+            return Err(bad_snapshot("it ends in an incomplete or invalid field"));
+        }
+        Ok((self.parts, self.rest))
+    }
+}
+
+/// Returns the length of a message's first field, if that is complete.
+fn first_field_len(message: &[u8]) -> Option<usize> {
+    let mut rest = message;
+    let (tag, wire_type) = decode_key(&mut rest).ok()?;
+    skip_field(wire_type, tag, &mut rest, DecodeContext::default()).ok()?;
+    Some(message.len() - rest.len())
+}
+
+pub(super) fn bad_snapshot(reason: impl std::fmt::Display) -> MachineError {
+    MachineError::BadSnapshot(reason.to_string())
 }
 
 /// Encodes a sale in the format of the group's log level. An archived sale's bytes are copied without rebuilding it.
@@ -124,13 +178,15 @@ pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::Sa
 }
 
 /// Decodes a sale and validates it by restoring it. A finished sale is archived at once, before the next is decoded.
-pub(super) fn part_from_proto(
+fn part_from_proto(
     snapshot: log::SaleSnapshot,
+    allowance: &mut usize,
     context: &SaleContext,
 ) -> Result<SalePart, SnapshotDecodeError> {
     let sale = read(snapshot.contents.as_ref(), &snapshot.chapters)?;
     let live = snapshot.frozen.is_none().then_some(&sale);
-    let archived = live.and_then(|sale| ArchivedSale::from_restored(sale, &snapshot, context));
+    let archived =
+        live.and_then(|sale| ArchivedSale::from_restored(sale, &snapshot, allowance, context));
     let log::SaleSnapshot {
         sale_id,
         applied_index,

@@ -14,6 +14,7 @@ use domain::command::Command;
 use domain::ids::{OrderId, SaleId};
 use domain::rules::SaleRules;
 use domain::{Feature, Sale};
+use futures::{FutureExt as _, stream};
 
 use crate::solo::{NOW_MS, TestNode, confirm, hold_one};
 
@@ -218,4 +219,78 @@ async fn archive_outage_fails_calls_but_not_the_replica() {
     assert!(matches!(cancel().await, Answer::Failed { .. }));
     archive.0.store(false, Ordering::SeqCst);
     assert!(matches!(cancel().await, Answer::Done { .. }));
+}
+
+#[tokio::test(start_paused = true)]
+async fn events_that_are_over_are_archived_early_only_beyond_the_budget() {
+    let (node, _archive) = start().await;
+    // The budget holds 500 empty events.
+    for id in 1..=510 {
+        node.open_sale(id, 1, &SaleRules::default()).await;
+    }
+    node.clock.0.fetch_add(3_600_000, Ordering::SeqCst);
+    let in_use = node.sales.get(SaleId(1)).unwrap();
+    for _ in 0..5 {
+        in_use.read(|_| ()).await.unwrap();
+        node.sales
+            .archive_excess(|id| {
+                if id.0 == 2 {
+                    NOW_MS
+                } else {
+                    NOW_MS - 2 * DAY_MS
+                }
+            })
+            .await;
+    }
+    assert_eq!(node.sales.in_memory().len(), 501);
+    let is_archived = |id| node.sales.get(SaleId(id)).unwrap().is_archived();
+    assert_eq!([1, 2, 3].map(is_archived), [false, false, true]);
+
+    let sale = node.sales.get(SaleId(3)).unwrap();
+    assert!(
+        sale.revision().now_or_never().is_some(),
+        "the actor is not asked"
+    );
+    node.execute(&sale, Command::CloseSale).await;
+    assert_eq!(
+        (sale.is_archived(), node.sales.in_memory().len()),
+        (false, 502)
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn snapshot_streams_one_sale_at_a_time_and_takes_effect_only_at_its_end() {
+    let (node, _archive) = start().await;
+    for id in 1..=3 {
+        sale_with_order(&node, id, true).await;
+    }
+    let state = node.machine.capture().await.unwrap().await.unwrap();
+    let pieces = Vec::from_iter((0..10).map_while(&*state).map(Result::unwrap));
+    assert_eq!(pieces.len(), 4);
+
+    let (replica, archive) = start().await;
+    replica.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
+    for is_intact in [false, true] {
+        let archive = Arc::clone(&archive);
+        let bytes = pieces
+            .clone()
+            .into_iter()
+            .enumerate()
+            .flat_map(move |(number, piece)| {
+                assert_eq!(
+                    Arc::strong_count(&archive.0),
+                    1 + number,
+                    "earlier sales are archived"
+                );
+                piece.into_iter().map(|byte| Ok(Bytes::from(vec![byte])))
+            });
+        let end = (!is_intact).then(|| Err(io::Error::other("wrong checksum")));
+        let restored = replica
+            .machine
+            .restore_from(Box::pin(stream::iter(bytes.chain(end))));
+        assert_eq!(restored.await.is_ok(), is_intact);
+        assert_eq!(replica.sales.ids().is_empty(), !is_intact);
+    }
+    assert_eq!(replica_state(&replica).await, replica_state(&node).await);
+    assert!(replica.sales.in_memory().is_empty());
 }

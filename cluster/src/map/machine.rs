@@ -15,6 +15,7 @@ use proto::log::v1::map_change::Change;
 use tokio::sync::{oneshot, watch};
 
 use super::{Map, MapRejection, RootAuditLog};
+use crate::changed_ids::ChangedIds;
 use crate::level::{self, SharedLevel};
 use crate::machine::{Committed, Encode, Machine, MachineError};
 use crate::types::Term;
@@ -26,6 +27,8 @@ pub(crate) type ApplyResult = Result<Arc<Map>, MapRejection>;
 pub(crate) struct SharedMap {
     map: ArcSwap<Map>,
     previous: Mutex<Option<Previous>>,
+    /// Locked while a map is published, so that the two are read together.
+    changed_sales: Mutex<ChangedIds>,
     /// Extended before the map of the same entry is published.
     audit_log: Mutex<RootAuditLog>,
     version: watch::Sender<u64>,
@@ -46,6 +49,7 @@ impl SharedMap {
         Arc::new(SharedMap {
             map: ArcSwap::default(),
             previous: Mutex::default(),
+            changed_sales: Mutex::default(),
             audit_log: Mutex::default(),
             version: watch::Sender::new(0),
             level,
@@ -56,6 +60,12 @@ impl SharedMap {
 
     pub(crate) fn map(&self) -> Arc<Map> {
         self.map.load_full()
+    }
+
+    pub(crate) fn changed_sales(&self) -> std::sync::MutexGuard<'_, ChangedIds> {
+        self.changed_sales
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn audit_log(&self) -> std::sync::MutexGuard<'_, RootAuditLog> {
@@ -104,7 +114,15 @@ impl SharedMap {
         self.level.raise(map.log_level());
         map.uploads.reader.0 = self.file_reader.clone();
         let map = Arc::new(map);
+        let mut changed = self.changed_sales();
+        if changes.is_none() {
+            changed.record_all();
+        }
+        for id in changes.iter().flatten().filter_map(changed_sale) {
+            changed.record(id);
+        }
         let old = self.map.swap(map.clone());
+        drop(changed);
         *self.previous() = changes.map(|changes| Previous { map: old, changes });
         self.version.send_replace(map.version);
         map
@@ -114,6 +132,20 @@ impl SharedMap {
         &self,
     ) -> std::sync::MutexGuard<'_, BTreeMap<(u64, u64), oneshot::Sender<ApplyResult>>> {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Returns the sale whose state, group, organiser, date or mode a change may affect.
+fn changed_sale(change: &Change) -> Option<u64> {
+    match change {
+        Change::ReserveSale(it) => Some(it.sale_id),
+        Change::SetSaleState(it) => Some(it.sale_id),
+        Change::DescribeSale(it) => Some(it.sale_id),
+        Change::ScheduleSale(it) => Some(it.sale_id),
+        Change::SetTestMode(it) => Some(it.sale_id),
+        Change::MoveSale(it) => Some(it.sale_id),
+        Change::RemoveSale(it) => Some(it.sale_id),
+        _ => None,
     }
 }
 

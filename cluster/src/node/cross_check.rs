@@ -19,8 +19,12 @@ use super::Node;
 use crate::bugs::{Bug, planted};
 use crate::metrics::ClusterMetrics;
 use crate::replica::registry::Replicas;
-use crate::types::{GroupId, NodeId};
+use crate::types::{GroupId, NodeId, ROOT_GROUP};
 use verdict::{Verdict, verdict};
+
+/// The root group's digest encodes the whole map. To keep its share of the CPU constant, the idle root group waits one
+/// more round for each this many events.
+const EVENTS_PER_ROUND: usize = 500;
 
 /// The result of comparing a local replica's digests with those of its group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -264,13 +268,15 @@ impl CrossCheck {
 impl Node {
     /// Takes a digest of each group that has applied nothing since the last round. All its replicas are then at the
     /// same index, and can be compared. `before` carries each group's applied index from one round to the next.
-    pub(super) async fn digest_idle_groups(&self, before: &mut BTreeMap<GroupId, u64>) {
+    pub(super) async fn digest_idle_groups(&self, round: u64, before: &mut BTreeMap<GroupId, u64>) {
+        let root_rounds = 1 + self.shared_map.map().sales.len() / EVENTS_PER_ROUND;
         let mut now = BTreeMap::new();
         for (group, replica) in self.replicas.all() {
             let applied = replica.status().applied;
             now.insert(group, applied);
             let is_idle = before.get(&group) == Some(&applied);
-            if is_idle && !replica.digests().has(applied) {
+            let is_due = group != ROOT_GROUP || round.is_multiple_of(root_rounds as u64);
+            if is_idle && is_due && !replica.digests().has(applied) {
                 // If the digest times out, the replica's actors are still busy.
                 timeout(self.config.heartbeat(), replica.request_digest())
                     .await

@@ -281,10 +281,10 @@ impl Node {
         let mut applied = BTreeMap::new();
         let mut step_down = StepDown::default();
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        loop {
+        for round in 0_u64.. {
             tick.tick().await;
             let others = self.members_among(self.other_nodes());
-            self.digest_idle_groups(&mut applied).await;
+            self.digest_idle_groups(round, &mut applied).await;
             let started = Instant::now();
             join_all(others.iter().map(|node| self.poll_with_digests(*node))).await;
             self.gossip.retain(&others);

@@ -623,9 +623,11 @@ fn engine_settings(
     // The archive of finished events. Older names call it the `shelf`, and archived events *resting*.
     let dir = config.node.data_dir.join("resting");
     let archive = DirectoryArchive::open(&dir).with_context(|| dir.display().to_string())?;
+    let master = Arc::new(master);
+    let archive = archive.with_master_key(Arc::clone(&master));
     Ok(Settings {
         shelf: (config.sale.rest_after_s > 0).then(|| Arc::new(archive) as _),
-        master: Arc::new(master),
+        master,
         cluster: cluster_config(config, seed),
         sales: actors_config(config),
         partners: onsale_grpc::Config {

@@ -154,6 +154,10 @@ impl TicketRecords {
         self.index.range(range).map(|(_, ticket)| *ticket)
     }
 
+    pub(crate) fn indexed_keys(&self) -> impl Iterator<Item = &TicketIndexKey> {
+        self.index.iter().map(|(key, _)| key)
+    }
+
     pub(crate) fn update(&mut self, ticket: TicketNumber, update: impl FnOnce(&mut TicketRecord)) {
         let index = &mut self.index;
         self.records.update(pack(ticket), |record| {

@@ -141,6 +141,12 @@ impl Sale {
         self.after_sale.ticket_records.get(ticket)
     }
 
+    /// Returns the keys under which any ticket is indexed, with repeats.
+    #[doc(hidden)]
+    pub fn ticket_index_keys(&self) -> impl Iterator<Item = &TicketIndexKey> {
+        self.after_sale.ticket_records.indexed_keys()
+    }
+
     /// Returns the tickets that are indexed under `key`, starting at `from`.
     pub fn tickets_indexed_under(
         &self,

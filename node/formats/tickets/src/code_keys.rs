@@ -53,6 +53,18 @@ impl CodeKeys {
         Err(error)
     }
 
+    /// Returns the tickets that a text may be a code of. It verifies nothing, so it can only narrow a search.
+    #[doc(hidden)]
+    pub fn claimed_tickets(text: &str) -> Vec<crate::TicketId> {
+        let claimed = |code: String| match rotating::parse(&code) {
+            Some((ticket, _)) => Some(ticket),
+            None => signed::unverified(&code)?.seed.parse().ok(),
+        };
+        let mut readings = keyboard::readings(text);
+        readings.push(text.to_owned());
+        readings.into_iter().filter_map(claimed).collect()
+    }
+
     fn verify_exact(
         &self,
         code: &str,

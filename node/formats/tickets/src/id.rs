@@ -28,7 +28,8 @@ impl From<&Ticket> for TicketId {
 }
 
 impl TicketId {
-    pub(crate) fn fingerprint(order: domain::ids::OrderId) -> u32 {
+    #[doc(hidden)]
+    pub fn fingerprint(order: domain::ids::OrderId) -> u32 {
         (order.0 & FINGERPRINT_MASK) as u32
     }
 

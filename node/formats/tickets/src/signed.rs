@@ -71,6 +71,13 @@ pub(super) fn verify(code: &str, keys: &[VerifyingKey]) -> Result<Payload, CodeE
     }
 }
 
+/// Reads a payload without checking its signature.
+pub(super) fn unverified(code: &str) -> Option<Payload> {
+    let reversed: String = code.chars().rev().take(CODE_MAX).collect();
+    let bytes = STANDARD.decode(reversed).ok()?;
+    Payload::decode(parts(&bytes)?.0).ok()
+}
+
 /// Returns the payload and the signature.
 fn parts(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     let (head, rest) = bytes.split_first_chunk::<5>()?;

@@ -139,7 +139,7 @@ function paceRow({ event_id, name, starts_at, time_zone, seats, sold_out }, week
  */
 async function load(signal) {
   const [{ events }, future] = await Promise.all([
-    get("/v1/events", signal),
+    get("/v1/events?newest=1", signal),
     get(withQuery("/v1/catalogue", { order: "start", from: new Date(now()).toISOString() }), signal),
   ]);
   const isTest = events.every((event) => event.test_mode);

@@ -133,6 +133,8 @@ struct ListQuery {
     page: Option<String>,
     /// From 1 to 1,000. Without this and `page`, all events are returned.
     page_size: Option<usize>,
+    /// Returns only this many of each organiser's newest real events, and as many test events, without pages.
+    newest: Option<usize>,
 }
 
 // A new field in the released `responses::EventList` would break the programs that construct it.
@@ -163,7 +165,10 @@ pub async fn list(call: Call) -> Response {
     let from =
         from.ok_or_else(|| Problem::bad_request("page: must be the next_page of a response"))?;
     call.reply(move |admin| async move {
-        let (events, next) = admin.event_page(&operator, from, count);
+        let (events, next) = match query.newest {
+            Some(newest) => (admin.newest_events(&operator, newest), None),
+            None => admin.event_page(&operator, from, count),
+        };
         let next_page = next.map(|id| format!("e{id}"));
         Ok(EventList { events, next_page })
     })

@@ -19,7 +19,7 @@ use onsale_auth::Caller;
 use prost::Message as _;
 use proto::cluster::v1::actor_service_client::ActorServiceClient;
 use proto::cluster::v1::call_actor_request::Call;
-use proto::cluster::v1::{AccountPart, AccountQuery, CallActorRequest};
+use proto::cluster::v1::{AccountPart, AccountQuery, ActiveEventsQuery, CallActorRequest};
 use tokio::time::{Instant, timeout_at};
 
 pub(crate) use self::group_feed::history;
@@ -29,6 +29,7 @@ use crate::routing::Router;
 
 /// How long a read retries a group that has no reachable leader. It outlasts an election.
 const PATIENCE: Duration = Duration::from_secs(5);
+const SELECTION_TIMEOUT: Duration = Duration::from_millis(500);
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// A partner's business in all events, or in one organiser's.
@@ -92,6 +93,70 @@ fn ask_leader(
         .boxed()
 }
 
+/// Asks each group's leader for the events that may have had business in a period, or have a balance with `partner`.
+/// This node's own replicas could lack a recent refund. Returns `None` if the caller has to read all events.
+pub async fn active_events(
+    router: &dyn Router,
+    organiser: Option<&str>,
+    period_ms: std::ops::Range<u64>,
+    partner: Option<PartnerId>,
+) -> Option<Vec<u64>> {
+    let (map, mut calls) = (upgraded_cluster(router).ok()?.map(), Vec::new());
+    for &group_id in map.groups.keys() {
+        let query = AccountQuery {
+            group_id,
+            partner_id: partner.map_or(0, |it| it.0),
+            active: Some(ActiveEventsQuery {
+                organiser: organiser.map(str::to_owned),
+                from_ms: period_ms.start,
+                until_ms: period_ms.end,
+                with_balances: partner.is_some(),
+                map_version: map.version,
+            }),
+            ..AccountQuery::default()
+        };
+        calls.push(ask_leader(
+            router,
+            query,
+            Instant::now() + SELECTION_TIMEOUT,
+        ));
+    }
+    let mut ids = Vec::new();
+    for part in futures::future::join_all(calls).await {
+        ids.extend(part.ok()?.active_event_ids);
+    }
+    ids.sort_unstable();
+    ids.dedup();
+    Some(ids)
+}
+
+fn select_active(
+    router: &dyn Router,
+    query: &AccountQuery,
+    active: &ActiveEventsQuery,
+) -> Option<AccountPart> {
+    let view = router
+        .timeline()
+        .filter(|it| it.map.version >= active.map_version)?;
+    let (map, organiser) = (&view.map, active.organiser.as_deref());
+    let mut ids = view.during(organiser, active.from_ms..active.until_ms);
+    if active.with_balances {
+        ids.extend(view.unsettled(organiser, PartnerId(query.partner_id)));
+    }
+    // Two leaders may disagree on the group of an event that has moved, so each reports it.
+    ids.retain(|id| {
+        map.stays.contains_key(id)
+            || map
+                .sales
+                .get(id)
+                .is_some_and(|it| it.group == query.group_id)
+    });
+    Some(AccountPart {
+        active_event_ids: ids,
+        ..AccountPart::default()
+    })
+}
+
 /// Answers a peer's encoded query.
 pub(crate) async fn serve(router: &dyn Router, query: Bytes) -> Result<Bytes, FailureReason> {
     let query = AccountQuery::decode(query).map_err(|_| BadRequest)?;
@@ -105,6 +170,9 @@ async fn answer(router: &dyn Router, query: AccountQuery) -> Result<AccountPart,
         .and_then(|it| it.group(group))
         .ok_or(NoLeader)?;
     let index = replica.read_barrier().await.map_err(|_| NoLeader)?;
+    if let Some(active) = &query.active {
+        return select_active(router, &query, active).ok_or(NoLeader);
+    }
     match query.feed {
         Some(feed) => group_feed::read(router, group, index, partner, feed).await,
         None => statement::read(router, group, partner, query.statement).await,

@@ -1,25 +1,34 @@
 //! Offloads finished events from memory to files. A small summary of each, its [`ArchiveSummary`], stays in memory.
 
+#[doc(hidden)]
+pub mod business;
 mod files;
+#[doc(hidden)]
+pub mod order_filter;
 pub mod retention;
 pub mod vault;
 
 use std::io;
 use std::ops::RangeInclusive;
 use std::path::Path;
-use std::sync::Weak;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use actors::Sales;
 use actors::archive::{Archive, ArchivedBytes, CachedSummary};
 use cluster::Cluster;
 use domain::Sale;
+use domain::ids::SaleId;
 use domain::schedule::Schedule;
+use tokio::time::Instant;
 
+use self::business::Business;
 use self::files::Directory;
+use self::order_filter::OrderFilter;
 use self::retention::Expiries;
 use self::vault::VaultSummary;
 use crate::attention::Counts;
+use crate::privacy::MasterKeyFile;
 use crate::summary::SaleSummary;
 
 #[doc(hidden)] // Former names, kept for compatibility.
@@ -28,6 +37,8 @@ pub use self::{ArchiveSummary as ArchiveNote, run as go_rounds};
 /// The longest pause between two rounds of visits to the sales. An archived event that was loaded for a read is
 /// offloaded again within two visits.
 const ROUND_MAX: Duration = Duration::from_secs(30);
+/// How often the memory of finished sales is compared with its budget.
+const BUDGET_INTERVAL: Duration = Duration::from_secs(1);
 /// A visit wakes the sale's actor, so any further sales wait for a later round.
 const SALES_PER_ROUND: usize = 1_000;
 /// How long a summary is cached if it still changes over time.
@@ -49,6 +60,11 @@ pub struct ArchiveSummary {
 }
 
 impl ArchiveSummary {
+    #[doc(hidden)]
+    pub fn business(&self) -> Option<&Arc<Business>> {
+        self.vault.business.as_ref()
+    }
+
     /// Returns the sale's schedule, or an empty one if the event has no start. Returns `None` if the start is stored
     /// only in the sale's policy, so that a schedule still has to be set.
     pub fn schedule_of(sale: &Sale) -> Option<Schedule> {
@@ -59,18 +75,42 @@ impl ArchiveSummary {
 }
 
 #[derive(Debug)]
-pub struct DirectoryArchive(Directory);
+pub struct DirectoryArchive(Directory, Arc<MasterKeyFile>);
 
 impl DirectoryArchive {
     /// Opens a directory for this process's exclusive use, and deletes any files left by an earlier process.
     pub fn open(path: &Path) -> io::Result<DirectoryArchive> {
-        Directory::open(path).map(DirectoryArchive)
+        Ok(DirectoryArchive(Directory::open(path)?, Arc::default()))
+    }
+
+    /// Sets the key without which a search of orders has to load every event that has personal data.
+    #[doc(hidden)]
+    pub fn with_master_key(self, master: Arc<MasterKeyFile>) -> DirectoryArchive {
+        DirectoryArchive(self.0, master)
     }
 }
 
 impl Archive for DirectoryArchive {
     fn put(&self, bytes: Vec<u8>) -> io::Result<Box<dyn ArchivedBytes>> {
         Ok(Box::new(self.0.put(bytes)?))
+    }
+
+    fn summarise(
+        &self,
+        id: domain::ids::SaleId,
+        sale: &Sale,
+        layout: &[u8],
+        now_ms: u64,
+    ) -> CachedSummary {
+        let mut cached = self.note(sale, now_ms);
+        if let Some(summary) = cached.content.downcast_mut::<ArchiveSummary>() {
+            let master = sale.vault().master().and_then(|_| self.1.read_early());
+            let orders = OrderFilter::of(id.0, sale, layout, master.as_deref());
+            let business = Business::of(sale, orders);
+            summary.revenue_period_ms = business.period_ms.clone();
+            summary.vault.business = Some(Arc::new(business));
+        }
+        cached
     }
 
     fn note(&self, sale: &Sale, now_ms: u64) -> CachedSummary {
@@ -98,21 +138,29 @@ impl Archive for DirectoryArchive {
     }
 }
 
-/// Periodically archives finished sales until `sales` is dropped. Pauses during peak load to spare the CPU.
+/// Periodically archives finished sales until `sales` is dropped. During peak load, it archives only those that exceed
+/// the memory budget.
 pub async fn run(sales: Weak<Sales>, cluster: Cluster, archive_after: Duration) {
-    let mut unvisited = Vec::new();
+    let (mut unvisited, mut last_round) = (Vec::new(), Instant::now());
+    let starts_at_ms = |id: SaleId| {
+        let start_ms = cluster
+            .map()
+            .sales
+            .get(&id.0)
+            .map_or(0, |it| it.starts_at_ms);
+        u64::try_from(start_ms).unwrap_or(0)
+    };
     loop {
-        tokio::time::sleep(archive_after.min(ROUND_MAX)).await;
+        tokio::time::sleep(archive_after.min(BUDGET_INTERVAL)).await;
         let Some(sales) = sales.upgrade() else { return };
-        if !sales.peak_load().is_on() {
+        sales.archive_excess(starts_at_ms).await;
+        if last_round.elapsed() >= archive_after.min(ROUND_MAX) && !sales.peak_load().is_on() {
+            last_round = Instant::now();
             if unvisited.is_empty() {
-                unvisited = sales.ids();
+                unvisited.extend(sales.in_memory().iter().map(|sale| sale.id()));
             }
             let ids = unvisited.split_off(unvisited.len().saturating_sub(SALES_PER_ROUND));
-            let start = |id| cluster.map().sales.get(&id)?.starts_at_ms.try_into().ok();
-            sales
-                .archive_finished(&ids, |sale| start(sale.0).unwrap_or(0))
-                .await;
+            sales.archive_finished(&ids, starts_at_ms).await;
         }
     }
 }

@@ -33,6 +33,8 @@ use crate::seat_names::SeatNames;
 
 const LOG_TARGET: &str = "onsale::invoices";
 const INTERVAL: Duration = Duration::from_secs(1);
+/// Archived events rarely have anything to file, and are visited once in this many rounds.
+const FULL_ROUND: u64 = 30;
 const ORDERS_PER_COMMAND: usize = 32;
 
 /// An order's documents, after the actor for which their customers are encrypted. The flag says whether the event
@@ -102,7 +104,7 @@ impl Invoices {
     }
 
     async fn run(self: Arc<Self>) {
-        let mut all = BTreeMap::new();
+        let (mut all, mut round) = (BTreeMap::new(), 0_u64);
         loop {
             tokio::time::sleep(INTERVAL).await;
             let map = self.cluster.map();
@@ -115,7 +117,15 @@ impl Invoices {
                     .keys()
                     .filter(|it| self.cluster.leader(**it) == node),
             );
-            for event in map.sales.values().filter(|it| led.contains(&&it.group)) {
+            let sales = &self.router.sales;
+            let visited = if round.is_multiple_of(FULL_ROUND) {
+                sales.all()
+            } else {
+                sales.in_memory()
+            };
+            round += 1;
+            let events = Vec::from_iter(visited.iter().filter_map(|it| map.sales.get(&it.id().0)));
+            for event in events.into_iter().filter(|it| led.contains(&&it.group)) {
                 let Some(replica) = self.router.assigned_actor(SaleId(event.sale_id)) else {
                     continue;
                 };

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! commands    input ── gateway ── answers, with routing, shedding and feature_flags
-//! reads       account, catalogue, summary, seat_names, privacy_search, wait_times, forecast, recommend
+//! reads       account, catalogue, timeline, summary, seat_names, privacy_search, wait_times, forecast, recommend
 //! external    providers, wallets, notifier, forward
 //! background  archive, clock, clock_sync, hold_outcomes, moves, season
 //! telemetry   monitoring, trace
@@ -70,6 +70,8 @@ pub mod shops;
 pub mod slots;
 pub mod summary;
 pub mod throttle;
+#[doc(hidden)]
+pub mod timeline;
 pub mod trace;
 pub mod wait_times;
 pub mod wallets;

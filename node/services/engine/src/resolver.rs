@@ -55,10 +55,16 @@ pub async fn run(sales: Weak<Sales>, cluster: Cluster, client: impl SaleClient, 
     let mut readings = BTreeMap::<SaleId, Reading>::new();
     loop {
         sleep(POLL_INTERVAL).await;
-        let Some(mut actors) = sales.upgrade().map(|it| it.actors()) else {
+        let (map, node) = (cluster.map(), Some(cluster.node_id()));
+        // Archived sales matter only after a takeover.
+        let list = if map.seizure.term > 1 {
+            Sales::actors
+        } else {
+            Sales::in_memory
+        };
+        let Some(mut actors) = sales.upgrade().map(|it| list(&it)) else {
             return;
         };
-        let (map, node) = (cluster.map(), Some(cluster.node_id()));
         let groups = map.groups.keys().copied();
         let led = Vec::from_iter(groups.filter(|it| cluster.leader(*it) == node));
         actors.retain(|actor| led.contains(&actor.group()));

@@ -89,6 +89,11 @@ pub trait Router: Send + Sync + 'static {
     fn local_sales(&self) -> Option<&actors::Sales> {
         None
     }
+    /// Returns the index of events by organiser and time, once the cluster has started.
+    #[doc(hidden)]
+    fn timeline(&self) -> Option<crate::timeline::View<'_>> {
+        None
+    }
     /// Returns the node's recommendations, if it has an index.
     fn also_bought(&self) -> Option<Arc<AlsoBought>> {
         None

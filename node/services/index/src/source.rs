@@ -35,8 +35,7 @@ impl<F: Fn() -> bool + Send + Sync + 'static> Source for SaleActors<F> {
     }
 
     async fn revision(&self, sale: SaleId) -> Option<Revision> {
-        let summary = self.sales.get(sale)?.summary().await.ok()?;
-        Some(summary.revision)
+        self.sales.get(sale)?.revision().await.ok()
     }
 
     async fn bookings(&self, sale: SaleId) -> Option<Bookings> {

@@ -73,6 +73,18 @@ impl<T: PartialEq> Terms<T> {
         Terms(self.0.iter().map(word).collect())
     }
 
+    /// Works like `are_in` for 64 texts at once. `occurs` returns a bit for each text that has a term.
+    #[doc(hidden)]
+    pub fn are_in_each(&self, occurs: impl Fn(&T) -> u64) -> u64 {
+        let mut found = if self.0.is_empty() { 0 } else { u64::MAX };
+        for word in &self.0 {
+            let narrow = |left: u64, term: &T| if left == 0 { 0 } else { left & occurs(term) };
+            let readings = word.iter().map(|terms| terms.iter().fold(found, narrow));
+            found = readings.fold(0, |any, it| any | it);
+        }
+        found
+    }
+
     /// Returns whether every word has a reading among the indexed terms.
     pub fn are_in(&self, indexed: &[T]) -> bool {
         let is_indexed = |terms: &Vec<T>| terms.iter().all(|term| indexed.contains(term));

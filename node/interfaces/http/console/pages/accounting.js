@@ -5,7 +5,7 @@ import { pickEvents } from "../accounting/event-picker.js";
 import { openPayouts } from "../accounting/payouts.js";
 import { breakdown, statements } from "../accounting/statement.js";
 import { get, withQuery } from "../api.js";
-import { problemBox, submit } from "../ask.js";
+import { action, problemBox, submit } from "../ask.js";
 import { callout, chips, empty, panel } from "../components.js";
 import { bar, button, card, field, h, input, link, mutedText, select, values } from "../dom.js";
 import { icon } from "../icons.js";
@@ -16,6 +16,16 @@ const PATH = "/v1/reports/accounting";
 const DAY = { type: "date", min: "1970-01-01", max: "9998-12-31" };
 
 /** @typedef {ReturnType<typeof viewOf>} View */
+
+/**
+ * Lists the events whose creation has finished. The newest ones are enough to know the organisers and modes.
+ * @param {boolean} needsAll
+ * @param {AbortSignal} [signal]
+ */
+async function listEvents(needsAll, signal) {
+  const { events } = await get(withQuery("/v1/events", { newest: needsAll ? null : 1 }), signal);
+  return events.filter(({ state }) => state !== "reserved");
+}
 
 /**
  * Completes the parameters of the address.
@@ -43,6 +53,7 @@ function viewOf(params, all) {
   return {
     all,
     offered: all.filter(isOffered),
+    allOffered: async () => (await listEvents(true)).filter(isOffered),
     chosen: named.filter(isOffered),
     isTest,
     period,
@@ -74,7 +85,7 @@ function periodLabel({ from, until, filter }) {
  * @param {View} view
  * @param {() => unknown} reload
  */
-function filterCard({ all, offered, chosen, isTest, period, from, until, href, filter }, reload) {
+function filterCard({ all, allOffered, chosen, isTest, period, from, until, href, filter }, reload) {
   const organisers = [...new Set(all.map((event) => event.organiser).filter(Boolean))].sort();
   const mode = isTest ? "test" : "real";
   /** @param {Record<string, unknown>} [changes] */
@@ -89,9 +100,9 @@ function filterCard({ all, offered, chosen, isTest, period, from, until, href, f
   }
   const noEventFilter = { events: "", series: "" };
   const onchange = () => applyFilters(noEventFilter);
-  const pick = () =>
+  const pick = async () =>
     pickEvents(
-      offered,
+      await allOffered(),
       chosen.map(({ event_id }) => event_id),
       (picked) => applyFilters({ ...noEventFilter, ...picked }),
     );
@@ -135,7 +146,7 @@ function filterCard({ all, offered, chosen, isTest, period, from, until, href, f
           mode,
         ),
       ),
-    bar(button([icon("calendar"), t("accounting.pick")], pick), submit(t("accounting.show"))),
+    bar(action([icon("calendar"), t("accounting.pick")], pick), submit(t("accounting.show"))),
   );
   const periods = [...Object.keys(PERIODS), "all"].map((name) => [
     t(`accounting.period.${name}`),
@@ -177,7 +188,8 @@ async function results(page, view) {
   async function readEventIds() {
     const ever = await get(withQuery(PATH, { ...query, by: "event", from: null, until: null }), page.signal);
     const column = ever.columns.findIndex(({ name }) => name === "event_id");
-    const listed = (filter.events || filter.series ? view.chosen : view.offered).map(({ event_id }) => event_id);
+    const entries = filter.events || filter.series ? view.chosen : await view.allOffered();
+    const listed = entries.map(({ event_id }) => event_id);
     return [...new Set([...listed, ...ever.rows.map((row) => row[column])].map(String))];
   }
   const groupings = ["event", "day", "month"].map((by) => [t(`accounting.by.${by}`), href({ by }), by === filter.by]);
@@ -199,14 +211,10 @@ async function results(page, view) {
 
 /** @param {Page} page */
 export async function open(page) {
-  const { events } = await get("/v1/events", page.signal);
+  const events = await listEvents(Boolean(page.params.events || page.params.series), page.signal);
   if (!events.length && !(await get(PATH, page.signal)).rows.length) {
     return empty("chart", t("accounting.empty"), t("accounting.empty.hint"));
   }
-  const view = viewOf(
-    page.params,
-    // A "reserved" event is one whose creation did not finish.
-    events.filter(({ state }) => state !== "reserved"),
-  );
+  const view = viewOf(page.params, events);
   return [filterCard(view, page.reload), await results(page, view).catch((error) => problemBox(error, page.reload))];
 }

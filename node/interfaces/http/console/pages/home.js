@@ -140,8 +140,8 @@ function salesPanel(order, { events, total }) {
 export async function open(page) {
   if (page.session.is_agent) return agentHome(page);
   const { signal, may } = page;
-  const [{ total }, problems] = await Promise.all([get("/v1/catalogue?page_size=1", signal), problemList(page, false)]);
-  if (total === 0) {
+  const [{ events }, problems] = await Promise.all([get("/v1/events?newest=1", signal), problemList(page, false)]);
+  if (events.length === 0) {
     return [problems, may("events:manage") ? welcomeCards() : empty("calendar", t("home.none"), t("home.none.staff"))];
   }
   const attention = h("div", { class: "stack live" });

@@ -112,7 +112,7 @@ export async function open(page) {
   const { session, signal, params, heading } = page;
   const [saved, { events }, names] = await Promise.all([
     get("/v1/halls", signal),
-    get("/v1/events", signal),
+    get("/v1/events?newest=5", signal),
     organisers(session, signal),
   ]);
   const halls = saved.halls.filter(({ seats, standing }) => seats + standing > 0);

@@ -119,7 +119,7 @@ export async function open(page) {
   const listed = isStaff ? (await get("/v1/partners", signal)).partners : [];
   if (isStaff && !listed.length) return empty("chart", t("statement.empty"), t("statement.no_partners"));
   const partners = listed.map(({ partner_id, name }) => [String(partner_id), name]);
-  const { events } = await get("/v1/events", signal);
+  const { events } = await get("/v1/events?newest=1", signal);
   const hasTests = events.some((event) => event.test_mode);
   const mode = params.mode ?? (hasTests && events.every((event) => event.test_mode) ? "test" : "real");
   const period = params.period ?? (params.from || params.until ? "" : "year");

@@ -17,7 +17,7 @@ export const rememberOrganiser = (name) => localStorage.setItem(STORED, name.tri
  */
 export async function organisers(session, signal) {
   if (session.organiser) return [session.organiser];
-  const { events } = await get("/v1/events", signal);
+  const { events } = await get("/v1/events?newest=1", signal);
   const names = events
     .sort((a, b) => b.event_id - a.event_id)
     .map(({ organiser }) => organiser)

@@ -64,7 +64,7 @@ pub async fn list(admin: &Admin, caller: &Operator, search: OpenOrderSearch) -> 
         // Without a local replica, this redirects to a node that has one.
         admin.replica(event_id)?;
     }
-    let mut events = admin.events_visible_to(caller);
+    let mut events = admin.select_events(caller, onsale_engine::timeline::EventIndex::current);
     events.retain(|it| search.event.is_none_or(|id| id == it.sale_id));
     let (is_masked, scope) = (
         !caller.role.may(Right::ReadPersonal),

@@ -1,7 +1,9 @@
 //! Pages through the orders of one event or of all events, newest first.
 //!
-//! It reads the sales rather than the index, which has no names or tickets and may lack the latest orders.
+//! It reads the sales rather than the index, which has no names or tickets and may lack the latest orders. An
+//! archived event is loaded only if its filter accepts the search.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use actors::SaleHandle;
@@ -12,6 +14,9 @@ use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::reports::Filter;
 use onsale_auth::role::Right;
+use onsale_engine::archive::ArchiveSummary;
+use onsale_engine::archive::order_filter::OrderQuery;
+use onsale_engine::timeline::EventIndex;
 use onsale_reports::answers::AnswerColumns;
 use onsale_reports::lists::List;
 use onsale_reports::order_search::{self, OrderSearch};
@@ -27,6 +32,10 @@ const SCANNED_MAX: u32 = 2_000_000;
 const SCANNED_PER_READ: u32 = 8 * PAGE_SIZE;
 /// Replaces `SCANNED_PER_READ` for a search that has to decrypt personal data, which is slower.
 const DECRYPTED_PER_READ: u32 = PAGE_SIZE / 4;
+/// In a search, loading an archived event counts as scanning this many orders.
+const SCANNED_PER_LOAD: u32 = 10_000;
+/// The events whose filters are checked between two yields.
+const EVENTS_PER_BATCH: usize = 500;
 
 /// A resumable scan of orders.
 pub struct OrderScan {
@@ -38,8 +47,16 @@ pub struct OrderScan {
     is_masked: bool,
     is_one_event: bool,
     scope: Option<OrderScope>,
-    /// A stack of the remaining events' IDs, each with the order number below which its scan starts.
-    events: Vec<(u64, u32)>,
+    query: Arc<OrderQuery>,
+    organiser: Option<Arc<str>>,
+    /// The events that only other nodes can read.
+    remote: BTreeSet<u64>,
+    /// The first event, and the order number below which its scan starts.
+    start: (u64, u32),
+    /// A stack of the next events. Outside `refill`, it is empty only if no older event can match.
+    events: Vec<u64>,
+    /// The highest event ID that `refill` has yet to consider.
+    unlisted: Option<u64>,
     current: Option<EventScan>,
     /// Only the list of a single event has answers.
     answers: Option<AnswerColumns>,
@@ -64,48 +81,58 @@ impl Admin {
         event: Option<u64>,
         start: Option<(u64, u32)>,
     ) -> Answer<OrderScan> {
-        let (about, mut events) = match event {
+        let mut remote = BTreeSet::<u64>::new();
+        let about = match event {
             Some(event_id) => {
                 if let Some(own) = &caller.organiser {
                     self.check_event_owner(event_id, own)?;
                 }
                 let (_, facts) = self.event_facts(event_id).await?;
-                let header = self.report_header(list.name(), Some(&facts));
-                (header, vec![event_id])
+                self.report_header(list.name(), Some(&facts))
             }
             None => {
-                let visible = self.events_visible_to(caller).into_iter().rev();
-                let (local, remote): (Vec<_>, Vec<_>) = visible
-                    .map(|event| event.sale_id)
-                    .partition(|event_id| self.replica(*event_id).is_ok());
+                remote.extend(
+                    self.select_events(caller, EventIndex::current)
+                        .iter()
+                        .map(|it| it.sale_id),
+                );
+                remote.retain(|event_id| self.replica(*event_id).is_err());
                 let mut about = self.report_header(list.name(), None);
                 about.events_elsewhere = remote.len();
-                (about, local)
+                about
             }
         };
         // When resuming, skip the newer events, which have been scanned already.
-        let (first, below) = start.unwrap_or((u64::MAX, u32::MAX));
-        events.retain(|event_id| *event_id <= first);
-        let events = events
-            .into_iter()
-            .map(|event_id| (event_id, if event_id == first { below } else { u32::MAX }));
+        let start = start.unwrap_or((u64::MAX, u32::MAX));
         let mut answers = None;
         if let Some(event_id) = event {
             let columns = move |sale: &domain::Sale, _| AnswerColumns::of(sale, list);
             answers = self.read(&self.replica(event_id)?, columns).await?;
         }
-        Ok(OrderScan {
+        let is_masked = !caller.role.may(Right::ReadPersonal);
+        let mut scan = OrderScan {
+            query: Arc::new(OrderQuery::new(
+                &filter.words,
+                filter.placed_ms.clone(),
+                !is_masked,
+            )),
+            organiser: caller.organiser.clone(),
             answers,
             scope: self.order_scope(caller),
             admin: self,
             list,
             about,
             filter,
-            is_masked: !caller.role.may(Right::ReadPersonal),
+            is_masked,
             is_one_event: event.is_some(),
-            events: events.collect(),
+            remote,
+            start,
+            events: Vec::from_iter(event.filter(|id| *id <= start.0)),
+            unlisted: event.is_none().then_some(start.0),
             current: None,
-        })
+        };
+        scan.refill().await;
+        Ok(scan)
     }
 }
 
@@ -121,7 +148,52 @@ impl OrderScan {
     pub fn position(&self) -> Option<(u64, u32)> {
         let current = self.current.as_ref();
         let current = current.map(|it| (it.event.event_id, it.below));
-        current.or(self.events.last().copied())
+        current.or(self.events.last().map(|id| (*id, self.first_below(*id))))
+    }
+
+    fn first_below(&self, event_id: u64) -> u32 {
+        if event_id == self.start.0 {
+            self.start.1
+        } else {
+            u32::MAX
+        }
+    }
+
+    /// Lists older events until one may match.
+    async fn refill(&mut self) {
+        while self.events.is_empty()
+            && let Some(last) = self.unlisted
+        {
+            tokio::task::yield_now().await;
+            let (own, map) = (self.organiser.as_deref(), self.admin.map());
+            let batch = self.admin.event_index().page(own, last, EVENTS_PER_BATCH);
+            self.unlisted = batch.first().and_then(|(id, _)| id.checked_sub(1));
+            for (id, business) in batch {
+                if business.is_none_or(|it| it.orders.may_match(&self.query))
+                    && map
+                        .sales
+                        .get(&id)
+                        .is_some_and(|it| own.is_none_or(|own| own == it.organiser))
+                    && !self.remote.contains(&id)
+                {
+                    self.events.push(id);
+                }
+            }
+        }
+    }
+
+    /// Returns whether an event may match, or `None` unless it is archived. `refill` checks only the finished ones.
+    async fn check_archived(&self, event_id: u64) -> Option<bool> {
+        let replica = self
+            .admin
+            .replica(event_id)
+            .ok()
+            .filter(SaleHandle::is_archived)?;
+        let query = Arc::clone(&self.query);
+        let check = move |it: &ArchiveSummary| {
+            Some(it.business().is_none_or(|it| it.orders.may_match(&query)))
+        };
+        replica.read_or_cached(|_, _| true, check).await.ok()
     }
 
     /// Returns the rows of up to `limit` more matching orders.
@@ -130,10 +202,18 @@ impl OrderScan {
         while limit > 0 && scanned < SCANNED_MAX {
             let mut scan = match self.current.take() {
                 Some(scan) => scan,
-                None => match self.events.pop() {
-                    Some((event_id, below)) => self.begin(event_id, below).await?,
-                    None => break,
-                },
+                None => {
+                    let Some(event_id) = self.events.pop() else {
+                        break;
+                    };
+                    self.refill().await;
+                    match self.check_archived(event_id).await {
+                        Some(false) if !self.is_one_event => continue,
+                        Some(_) if !self.filter.words.is_empty() => scanned += SCANNED_PER_LOAD,
+                        _ => {}
+                    }
+                    self.begin(event_id, self.first_below(event_id)).await?
+                }
             };
             let (search, from, scope) = (Arc::clone(&scan.search), scan.below, self.scope);
             // Scan one page backwards. The page is bounded, because the read blocks the sale's actor.

@@ -23,7 +23,7 @@ impl Admin {
         let cluster = &self.parts.cluster;
         loop {
             sleep(INTERVAL).await;
-            for sale in self.router().sales.all() {
+            for sale in self.router().sales.in_memory() {
                 if cluster.leader(sale.group()) != Some(cluster.node_id()) {
                     continue;
                 }

@@ -85,9 +85,8 @@ impl Admin {
     /// Returns the events of the caller's organiser, or `None` if the caller may see all events.
     pub(crate) fn visible_event_ids(&self, caller: &Operator) -> Option<BTreeSet<SaleId>> {
         let own = caller.organiser.as_deref()?;
-        let map = self.map();
-        let sales = map.sales.values().filter(|sale| sale.organiser == own);
-        Some(sales.map(|sale| SaleId(sale.sale_id)).collect())
+        let ids = self.event_index().newest(Some(own), usize::MAX);
+        Some(ids.into_iter().map(SaleId).collect())
     }
 
     /// Searches the events and orders that the caller may see.
@@ -190,6 +189,9 @@ struct RemoteSales {
 
 fn remote_sales(map: &Map, here: NodeId, organiser: Option<&str>) -> RemoteSales {
     let mut remote = RemoteSales::default();
+    if map.groups.values().all(|it| it.replicas.contains(&here)) {
+        return remote;
+    }
     for sale in map.sales.values() {
         // A sale whose ID has only been reserved has no orders.
         let group = map.groups.get(&sale.group);

@@ -6,12 +6,11 @@
 
 mod blueprint;
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use actors::sale::FreezeState;
 use cluster::group::ProposalOutcome;
-use cluster::map::{Map, MapRejection, SaleEntry, SaleState};
+use cluster::map::{MapRejection, SaleEntry, SaleState};
 use cluster::node::MapFailure;
 use cluster::types::GroupId;
 use domain::Feature;
@@ -21,6 +20,7 @@ use onsale_api::operation::{Answer, NewEvent};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::RECORD_SEATS_MAX;
 use onsale_api::responses;
+use onsale_engine::timeline::View;
 use proto::log::v1 as log;
 use proto::log::v1::SetSaleState;
 use proto::log::v1::map_change::Change;
@@ -193,7 +193,7 @@ impl Admin {
         let entry = match existing {
             Some(existing) => existing,
             None => {
-                let groups = emptiest_first(&cluster.map());
+                let groups = emptiest_first(&self.event_index());
                 let group = choose_group(&groups, |it| cluster.leader(it).is_some()).await;
                 let group = group.ok_or_else(|| {
                     let reason = "the cluster has no sale groups yet. Try again shortly";
@@ -228,13 +228,9 @@ impl Admin {
     }
 }
 
-fn emptiest_first(map: &Map) -> Vec<GroupId> {
-    let mut counts = BTreeMap::<GroupId, usize>::new();
-    for sale in map.sales.values() {
-        *counts.entry(sale.group).or_default() += 1;
-    }
-    let mut groups = Vec::from_iter(map.groups.keys().copied());
-    groups.sort_by_key(|group| counts.get(group).copied());
+fn emptiest_first(index: &View<'_>) -> Vec<GroupId> {
+    let mut groups = Vec::from_iter(index.map.groups.keys().copied());
+    groups.sort_by_key(|group| index.group_size(*group));
     groups
 }
 

@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use cluster::map::{SaleEntry, SaleState};
+use cluster::map::SaleEntry;
 use domain::till::counter_of;
 use domain::{Feature, Sale};
 use onsale_api::accounting::LocalPeriod;
@@ -139,17 +139,6 @@ impl Admin {
             from_ms = past.until_ms;
         }
         Ok(parts)
-    }
-
-    /// Returns the events in which an organiser, or else anybody, may have money. The newest is first.
-    pub(crate) fn events_ever_of(&self, organiser: Option<&str>) -> Vec<SaleEntry> {
-        let map = self.map();
-        let created = map
-            .sales
-            .values()
-            .filter(|it| it.state != SaleState::Reserved);
-        let owned = created.filter(|it| organiser.is_none_or(|name| it.has_belonged_to(name)));
-        owned.rev().cloned().collect()
     }
 
     /// Returns a settlement. For a former organiser, the accounts end at the move. Its payouts do not, because later

@@ -20,6 +20,7 @@ use onsale_api::responses::{self, Feed};
 use onsale_api::text::time_text;
 use onsale_api::timestamp;
 use onsale_engine::routing::Router as _;
+use onsale_engine::timeline::{EventIndex, View};
 use prost::Message as _;
 use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
@@ -52,11 +53,45 @@ impl Admin {
 
     /// Returns the fully created events that the caller may see, newest first.
     pub fn events_visible_to(&self, caller: &Operator) -> Vec<SaleEntry> {
-        let map = self.map();
-        let visible = |sale: &&SaleEntry| {
-            sale.state != SaleState::Reserved && caller.can_access(&sale.organiser)
-        };
-        map.sales.values().rev().filter(visible).cloned().collect()
+        self.select_events(caller, EventIndex::all)
+    }
+
+    /// Like `events_visible_to`, for one of the timeline's selections.
+    pub(crate) fn select_events(
+        &self,
+        caller: &Operator,
+        select: impl FnOnce(&EventIndex, Option<&str>) -> Vec<u64>,
+    ) -> Vec<SaleEntry> {
+        let index = self.event_index();
+        let mut events = index.newest_first(select(&index, caller.organiser.as_deref()));
+        events.retain(|it| caller.can_access(&it.organiser));
+        events
+    }
+
+    pub(crate) fn event_index(&self) -> View<'_> {
+        self.router().timeline_of(&self.parts.cluster)
+    }
+
+    /// Returns the caller's `count` newest events of each organiser and mode, oldest first.
+    #[doc(hidden)]
+    pub fn newest_events(&self, caller: &Operator, count: usize) -> Vec<responses::EventEntry> {
+        // The newest events that an agent may sell need not be its organiser's newest.
+        if self.agent_of(caller).is_some() {
+            let (mut events, _) = self.event_page(caller, 0, usize::MAX);
+            let mut seen = std::collections::BTreeMap::new();
+            events.reverse();
+            events.retain(|it| {
+                let rank = seen
+                    .entry((it.organiser.clone(), it.test_mode))
+                    .or_insert(0);
+                *rank += 1;
+                *rank <= count
+            });
+            events.reverse();
+            return events;
+        }
+        let events = self.select_events(caller, |index, own| index.newest(own, count));
+        events.iter().rev().map(|it| self.view(it)).collect()
     }
 
     pub fn list_events(&self) -> responses::EventList {

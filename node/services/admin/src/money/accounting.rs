@@ -1,15 +1,16 @@
 //! Selects the events of the accounting report, and reads their revenue from this node's replicas.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use cluster::map::SaleState;
 use domain::Sale;
 use onsale_api::accounting::{AccountingBasis, AccountingQuery, DailyRevenue, LocalPeriod};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::time_zone::Zone;
 use onsale_engine::archive::ArchiveSummary;
+use onsale_engine::timeline::in_any_zone;
 use onsale_reports::EventFacts;
 use onsale_reports::accounting::Accounting;
 use onsale_reports::revenue::{RevenueWalk, overlaps};
@@ -24,27 +25,33 @@ impl Admin {
         caller: &Operator,
         query: &AccountingQuery,
     ) -> Answer<(Accounting, Vec<EventFacts>, LocalPeriod)> {
-        let (mut entries, mut period) = (
-            self.events_ever_of(caller.organiser.as_deref()),
-            query.period(),
-        );
-        // Reject an invalid period even if no event is selected.
-        period.at(&Zone::default())?;
+        let (own, mut period) = (caller.organiser.as_deref(), query.period());
+        let period_ms = in_any_zone(period.at(&Zone::default())?);
         let selected = query.events()?;
-        let visible: BTreeSet<u64> = entries.iter().map(|entry| entry.sale_id).collect();
-        let mut requested = selected.iter().flatten().chain(&query.series);
-        if let Some(unknown) = requested.find(|id| !visible.contains(*id)) {
-            return Err(Problem::unknown_event(*unknown).into());
+        for &id in selected.iter().flatten().chain(&query.series) {
+            let entry = self.event_entry(id)?;
+            if entry.state == SaleState::Reserved
+                || own.is_some_and(|it| !entry.has_belonged_to(it))
+            {
+                return Err(Problem::unknown_event(id).into());
+            }
         }
-        if let Some(selected) = selected {
-            entries.retain(|entry| selected.contains(&entry.sale_id));
-            if let Some(entry) = entries.iter().find(|it| it.test_mode != query.test_mode) {
-                return Err(Problem::bad_request(format!(
+        let organiser = own.or(query.organiser.as_deref());
+        let mut entries = {
+            let index = self.event_index();
+            index.newest_first(match &selected {
+                Some(ids) => Vec::from_iter(ids.iter().copied()),
+                None => index.during(organiser, period_ms),
+            })
+        };
+        if selected.is_some()
+            && let Some(entry) = entries.iter().find(|it| it.test_mode != query.test_mode)
+        {
+            return Err(Problem::bad_request(format!(
                     "events: test money and real money are reported separately. Report {:?} with test_mode={}",
                     entry.name, entry.test_mode
                 ))
                 .into());
-            }
         }
         if let Some(member) = query.series {
             let series = self.series(caller, member)?.events;
@@ -55,7 +62,6 @@ impl Admin {
             entries
                 .retain(|entry| caller.can_access(organiser) && entry.has_belonged_to(organiser));
         }
-        let organiser = caller.organiser.as_deref().or(query.organiser.as_deref());
 
         // On a performance basis, the period selects events by their start, and all of their revenue counts.
         let start_period = (query.basis == Some(AccountingBasis::Performance))

@@ -15,7 +15,12 @@ impl Admin {
     pub async fn attention(&self, caller: &Operator) -> Attention {
         let (mut issues, mut events_elsewhere) = (Vec::new(), 0);
         let without_font = self.events_without_font();
-        for event in self.events_visible_to(caller) {
+        let events = self.select_events(caller, |index, own| {
+            let mut ids = without_font.clone();
+            ids.extend(index.current(own));
+            Vec::from_iter(ids)
+        });
+        for event in events {
             let totals = match self.replica(event.sale_id) {
                 Ok(replica) => {
                     let if_archived = |note: &ArchiveSummary| Some((note.attention, [0; 2]));

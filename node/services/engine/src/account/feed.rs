@@ -49,6 +49,7 @@ impl Account {
             Instant::now() + PATIENCE.min(deadline.duration_since(Instant::now()) * 9 / 10);
         let ask = |position: GroupPosition, limit: u32| {
             let query = AccountQuery {
+                active: None,
                 group_id: position.group_id,
                 partner_id: self.partner.0,
                 feed: Some(FeedQuery {

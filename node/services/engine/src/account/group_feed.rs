@@ -128,8 +128,8 @@ pub(super) async fn read(
         entries,
         position: Some(position),
         caught_up: position.read_index == index,
-        lines: Vec::new(),
         unavailable_event_ids,
+        ..AccountPart::default()
     })
 }
 

@@ -35,14 +35,24 @@ impl Account {
         test_mode: bool,
         deadline: Instant,
     ) -> Result<Vec<StatementLine>, AccountError> {
-        in_zone(period, &Zone::default())?;
+        let period_ms = crate::timeline::in_any_zone(in_zone(period, &Zone::default())?);
         let cluster = upgraded_cluster(router)?;
         let (map, mut pending) = (cluster.map(), Vec::new());
         if cluster.is_stale(cluster::types::ROOT_GROUP) {
             return Err(AccountError::Failed(NoLeader));
         }
         let mut organisers = BTreeMap::new();
-        for event in map.sales.values() {
+        let active = super::active_events(
+            router,
+            self.organiser.as_deref(),
+            period_ms,
+            Some(self.partner),
+        )
+        .await;
+        for id in active.unwrap_or_else(|| map.sales.keys().copied().collect()) {
+            let Some(event) = map.sales.get(&id) else {
+                continue;
+            };
             if event.state != SaleState::Reserved
                 && event.test_mode == test_mode
                 && self
@@ -65,6 +75,7 @@ impl Account {
                 group_id,
                 partner_id: self.partner.0,
                 feed: None,
+                active: None,
                 statement: events.clone(),
             };
             match ask_leader(router, query, deadline).await {

@@ -116,6 +116,13 @@ impl ForecastStore {
         }
     }
 
+    /// Keeps only the last sample of a sale that is over, even if nobody has closed it.
+    pub(crate) fn drop_curve(&self, sale: SaleId) {
+        if let Some(entry) = self.entries().get_mut(&sale) {
+            (entry.curve, entry.latest) = (Curve::default(), None);
+        }
+    }
+
     /// Returns up to `limit` sales that need a new forecast, stalest first.
     pub fn due(&self, limit: usize) -> Vec<Due> {
         let now_ms = self.now_ms();

@@ -25,6 +25,8 @@ use crate::wait_times::WaitTimes;
 const PAUSE: Duration = Duration::from_secs(2);
 /// With many sales the pause grows, so that at most 500 are polled per second.
 const PAUSE_PER_SALE: Duration = Duration::from_millis(2);
+/// This many archived sales count as one, because they are not woken.
+const ARCHIVED_PER_SALE: usize = 10;
 /// How often leadership is checked during the pause.
 const LEADERS_EVERY: Duration = Duration::from_millis(100);
 const CONCURRENT_READS: usize = 8;
@@ -94,7 +96,7 @@ async fn poll_once(
     let mut problems = BTreeSet::new();
     // Sales that a restarted node is still loading must not count as new.
     let is_caught_up = source.cluster.ready();
-    let (mut led_sales, mut local) = (Vec::new(), Vec::new());
+    let (mut led_sales, mut local, mut archived) = (Vec::new(), Vec::new(), 0);
     let (mut unchanged, mut changed, now_ms) = (Vec::new(), Vec::new(), source.sales.latest_ms());
 
     // First, sum the queues of all local sales, and decide which of the led sales must be read again.
@@ -115,6 +117,7 @@ async fn poll_once(
         local.push(sale.id());
         if groups.contains(&sale.group()) {
             led_sales.push(sale.id());
+            archived += usize::from(sale.is_archived());
             let cached = last.readings.remove(&sale.id());
             let before = cached.as_ref().map(|it| PreviousPoll::new(&it.stats));
             // A sale with a backlog may be stuck, so it is always read.
@@ -128,7 +131,7 @@ async fn poll_once(
     if source.cluster.leader(ROOT_GROUP) == Some(source.cluster.node_id()) {
         totals.add_unmatched(source.cluster.map().strays.len());
     }
-    let led_count = led_sales.len();
+    let led_count = led_sales.len() - archived + archived / ARCHIVED_PER_SALE;
     // Drop the forecasts of sales that this node no longer leads.
     source.book.retain_sales(&led_sales.into_iter().collect());
 
@@ -185,6 +188,9 @@ async fn poll_once(
             totals.count_phase(stats.phase);
         }
         source.book.add_sample(id, stats);
+        if sale.is_archived() {
+            source.book.drop_curve(id);
+        }
         readings.push((id, reading));
     }
     *last = LastRound {

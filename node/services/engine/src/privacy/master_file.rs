@@ -192,6 +192,17 @@ impl MasterKeyFile {
         self.read()
     }
 
+    /// Like `read`, but also works before the node has its map, from the copy of the keyring. Then it caches nothing.
+    pub(crate) fn read_early(&self) -> Option<Arc<MasterKeys>> {
+        if self.cache().keyring.is_some() {
+            return self.read().ok();
+        }
+        let copy = fs::read(&self.keyring_copy).ok();
+        let keyring = copy.and_then(|bytes| Keyring::decode(&bytes[..]).ok());
+        let secrets = MasterKeyFile::read_keys(&self.path).ok()?;
+        MasterKeys::unlock(&secrets, keyring.as_ref()).map(Arc::new)
+    }
+
     fn cache(&self) -> MutexGuard<'_, KeyCache> {
         self.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -22,12 +22,14 @@ use crate::gateway::{Directory, PeerChannel, Route, boxed};
 use crate::privacy::MasterKeyFile;
 use crate::recommend::AlsoBought;
 use crate::shops::Shops;
+use crate::timeline::{Timeline, View};
 
 /// The router of a node. It is created before the cluster starts, because the peer listener needs it.
 pub struct ClusterRouter {
     pub sales: Arc<Sales>,
     master: Arc<MasterKeyFile>,
     shops: Shops,
+    timeline: Timeline,
     cluster: OnceLock<Cluster>,
     clock: OnceLock<Arc<NodeClock>>,
     /// Weak, so that the router does not keep the index open.
@@ -50,6 +52,7 @@ impl ClusterRouter {
             sales,
             master: Arc::default(),
             shops: Shops::default(),
+            timeline: Timeline::default(),
             cluster: OnceLock::new(),
             clock: OnceLock::new(),
             also_bought: OnceLock::new(),
@@ -116,6 +119,12 @@ impl ClusterRouter {
         let listed = map.and_then(|map| Some(map.actor(sale.0)?.group));
         let replica = self.sales.actor(sale);
         replica.filter(|replica| listed.is_none_or(|group| group == replica.group()))
+    }
+
+    /// Like `Router::timeline`, for a caller that has this node's cluster.
+    #[doc(hidden)]
+    pub fn timeline_of(&self, cluster: &Cluster) -> View<'_> {
+        self.timeline.view(cluster, &self.sales)
     }
 
     pub fn map(&self) -> Option<Arc<Map>> {
@@ -214,6 +223,10 @@ impl Router for ClusterRouter {
             self.master.set_keyring(keyring);
         }
         Arc::clone(&self.master)
+    }
+
+    fn timeline(&self) -> Option<View<'_>> {
+        Some(self.timeline_of(self.cluster.get()?))
     }
 
     fn shops(&self) -> Option<&Shops> {

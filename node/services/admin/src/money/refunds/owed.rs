@@ -76,7 +76,12 @@ pub struct PayOutRefund {
 /// Lists the refunds owed in all of the caller's events, asking each event's leader.
 pub async fn list_all(caller: &Caller) -> Answer<RefundsOwed> {
     let (admin, user) = (&*caller.admin, &caller.by);
-    let events = admin.events_visible_to(user);
+    // A finished event owes nothing.
+    let (router, future) = (admin.router().as_ref(), admin.now_ms()..u64::MAX);
+    let active =
+        onsale_engine::account::active_events(router, user.organiser.as_deref(), future, None)
+            .await;
+    let events = admin.select_events(user, |index, own| active.unwrap_or_else(|| index.all(own)));
     let (mut events, unavailable) = caller
         .query_each_event(&events, "refunds-owed", move |id| {
             of_event(admin, user, id).boxed()

@@ -115,14 +115,25 @@ impl TakingsQuery {
 /// Returns the takings of all of the caller's events, asking each event's leader.
 pub async fn of_all(caller: &Caller, query: &TakingsQuery) -> Answer<Takings> {
     let (admin, user) = (&*caller.admin, &caller.by);
-    query.period().at(&Zone::default())?;
-    let mut events = admin.events_ever_of(user.organiser.as_deref());
-    let mut session = None;
+    let (mut period_ms, own) = (
+        query.period().at(&Zone::default())?,
+        user.organiser.as_deref(),
+    );
+    let (mut session, mut organiser) = (None, String::new());
     if let Some(id) = query.session()? {
         let till = find(admin, user, id).await?;
-        events.retain(|event| till.organiser.is_empty() || event.has_belonged_to(&till.organiser));
-        session = Some(till.session);
+        let opened_ms = till.session.steps.first().map_or(0, |step| step.at_ms);
+        period_ms = opened_ms.saturating_sub(SLACK_MS)..u64::MAX;
+        (session, organiser) = (Some(till.session), till.organiser);
     }
+    let period_ms = onsale_engine::timeline::in_any_zone(period_ms);
+    let active =
+        onsale_engine::account::active_events(admin.router().as_ref(), own, period_ms, None).await;
+    let mut events = {
+        let index = admin.event_index();
+        index.newest_first(active.unwrap_or_else(|| index.all(own)))
+    };
+    events.retain(|event| organiser.is_empty() || event.has_belonged_to(&organiser));
     let session = session.as_deref();
     let params = serde_urlencoded::to_string(query).expect("the query has only strings");
     let route = format!("takings?{params}");

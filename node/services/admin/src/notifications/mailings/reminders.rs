@@ -41,8 +41,9 @@ pub async fn run(admin: Arc<Admin>) {
             continue;
         }
         let (map, mut last) = (admin.map(), std::mem::take(&mut events));
-        for (&id, entry) in &map.sales {
-            let Some(replica) = led_replica(&admin, id) else {
+        for sale in admin.router().sales.in_memory() {
+            let id = sale.id().0;
+            let Some((entry, replica)) = map.sales.get(&id).zip(led_replica(&admin, id)) else {
                 continue;
             };
             let (mut seen, entries) = (

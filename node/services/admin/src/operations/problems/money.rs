@@ -48,7 +48,7 @@ impl MoneyProblems {
         let mut reads = Vec::new();
         for sale in admin.router().sales.all() {
             let id = sale.id().0;
-            if admin.leading_replica(id).is_ok() {
+            if !sale.is_archived_and_settled() && admin.leading_replica(id).is_ok() {
                 reads.push(async move {
                     Some((
                         id,

@@ -22,8 +22,10 @@ pub(super) async fn barred_events(admin: &Admin, known: &[u64]) -> Vec<u64> {
         return Vec::new();
     }
     let mut reads = Vec::new();
-    for &id in map.sales.keys() {
-        if let Ok(replica) = admin.leading_replica(id)
+    for sale in admin.router().sales.in_memory() {
+        let id = sale.id().0;
+        if map.sales.contains_key(&id)
+            && let Ok(replica) = admin.leading_replica(id)
             && providers.of_event(SaleId(id)).is_empty()
             && !providers.named_by_event(SaleId(id)).is_empty()
         {

@@ -1,0 +1,39 @@
+//! Summarises an archived event's orders and money, so that reports and searches can skip it.
+
+use std::ops::RangeInclusive;
+
+use domain::Sale;
+use domain::ids::PartnerId;
+use domain::ledger::Account;
+
+use super::order_filter::OrderFilter;
+
+pub struct Business {
+    /// Covers all orders, postings and payments. Later commands, such as the expiry of personal data, do not extend it.
+    pub period_ms: RangeInclusive<u64>,
+    /// The partners that still owe money or are owed some.
+    pub unsettled: Vec<PartnerId>,
+    pub orders: OrderFilter,
+}
+
+impl Business {
+    pub(super) fn of(sale: &Sale, orders: OrderFilter) -> Business {
+        let (mut first_ms, mut last_ms) = (u64::MAX, 0);
+        let mut add = |at_ms: u64| (first_ms, last_ms) = (at_ms.min(first_ms), at_ms.max(last_ms));
+        sale.revenue_lines(0..sale.revenue_len(), &mut |line| add(line.at_ms));
+        sale.ledger().postings().for_each(|it| add(it.at_ms));
+        sale.all_till_entries().for_each(|it| add(it.at_ms));
+        let unsettled = sale
+            .ledger()
+            .balances()
+            .filter_map(|leg| match leg.account {
+                Account::Partner { partner } => Some(partner),
+                _ => None,
+            });
+        Business {
+            period_ms: first_ms..=last_ms,
+            unsettled: unsettled.collect(),
+            orders,
+        }
+    }
+}
