@@ -30,7 +30,7 @@ def window_update(size: int) -> bytes:
     return frame(WINDOW_UPDATE, 0, 0, size.to_bytes(4, "big"))
 
 
-def header_blocks(method: str) -> tuple[bytes, bytes]:
+def header_blocks(method: str, key: str) -> tuple[bytes, bytes]:
     """Returns two HPACK blocks: the first fills the server's table, the second refers to it."""
     headers = {
         b":method": b"POST",
@@ -40,6 +40,8 @@ def header_blocks(method: str) -> tuple[bytes, bytes]:
         b"content-type": b"application/grpc",
         b"te": b"trailers",
     }
+    if key:
+        headers[b"authorization"] = f"Bearer {key}".encode()
     literal = b"".join(b"\x40%c%b%c%b" % (len(name), name, len(value), value) for name, value in headers.items())
     indexed = bytes(0x80 | (FIRST_DYNAMIC_INDEX + age) for age in reversed(range(len(headers))))
     return literal, indexed
@@ -48,11 +50,11 @@ def header_blocks(method: str) -> tuple[bytes, bytes]:
 class Connection:
     """A connection to a loopback port for concurrent calls of one method."""
 
-    def __init__(self, port: int, method: str) -> None:
+    def __init__(self, port: int, method: str, key: str = "") -> None:
         self.method = method
         self.socket = socket.create_connection((LOOPBACK, port), TIMEOUT_S)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        self.literal_headers, self.indexed_headers = header_blocks(method)
+        self.literal_headers, self.indexed_headers = header_blocks(method, key)
         self.outgoing = bytearray(PREFACE + frame(SETTINGS, 0, 0) + window_update(RECEIVE_WINDOW))
         self.incoming = bytearray()
         self.requests: deque[tuple[int, bytes]] = deque()
