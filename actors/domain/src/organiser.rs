@@ -138,6 +138,7 @@ queries! {
     51 customers::GetCustomerIds,
     52 customers::GetMirrors,
     53 customers::GetChecksums,
+    380 customers::FindEvents,
     305 customers::consents::GetConsents,
     306 customers::consents::ListSubscribers,
     307 customers::tags::ListTags,

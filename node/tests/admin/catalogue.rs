@@ -2,9 +2,14 @@
 
 use proto::channel::v1 as pb;
 use serde_json::json;
+use tools::local::LocalCluster;
 
 use crate::admin::client::{create_event, get, post, put, until};
-use crate::admin::matrix::fixture::{OPERA, POLICY, PRICES, TestNode, best_hold};
+use crate::admin::matrix::fixture::{
+    OPERA, POLICY, PRICES, TestNode, best_hold, id, now_ms, rfc3339,
+};
+use crate::released::unfinished::with_clock;
+use crate::support::program::ONSALE;
 
 #[test]
 fn partner_finds_published_hot_and_upcoming_events() {
@@ -135,4 +140,99 @@ fn any_node_finds_and_exports_remote_events_and_flags_incomplete_lists() {
         }
     }
     assert_eq!(incomplete, 2);
+}
+
+/// Opens an event and sells a ticket to this address. Returns the request that sets the address.
+fn event_with_buyer(node: &TestNode, mail: &str) -> pb::DescribeOrderRequest {
+    let event_id = node.add_event(OPERA);
+    node.put_on_sale(event_id);
+    let request = pb::DescribeOrderRequest {
+        event_id,
+        order_id: node.order(best_hold(event_id, 1)),
+        idempotency_key: id(),
+        contact: Some(pb::Contact {
+            mail: mail.into(),
+            ..Default::default()
+        }),
+        ..Default::default()
+    };
+    node.shop_send("describe_order", request.clone()).unwrap();
+    request
+}
+
+/// Waits until a search reads only the one current event, and the list of Ada's orders only her events. Both must be
+/// complete all along.
+fn until_reads_are_narrow(node: &TestNode, own: &[u64]) {
+    let has_searched = |target: &str, count: usize| {
+        let log = std::fs::read_to_string(&node.local.nodes()[0].log).unwrap();
+        let last = log.lines().rfind(|line| line.contains(target))?;
+        last.contains(&format!("searching {count} events"))
+            .then_some(())
+    };
+    until("no other event is read", || {
+        let search = pb::SearchEventsRequest {
+            only_current: true,
+            words: "aida".into(),
+            ..Default::default()
+        };
+        let found: pb::SearchEventsResponse = node.shop_rpc("search_events", search).ok()?;
+        assert_eq!(found.total, 1);
+        let person = Some(pb::Person {
+            known_by: Some(pb::person::KnownBy::Mail("Ada@Example.org".into())),
+            is_verified: true,
+        });
+        let found: pb::ListOrdersResponse = node
+            .shop_rpc("list_orders", pb::ListOrdersRequest { person })
+            .unwrap();
+        assert_eq!(
+            Vec::from_iter(found.orders.iter().map(|it| it.event_id)),
+            own
+        );
+        has_searched("onsale::catalogue", 1).and(has_searched("onsale::privacy_search", own.len()))
+    });
+}
+
+#[test]
+fn buyers_reads_skip_finished_events() {
+    let node = TestNode::start_with(|config| config.sale.rest_after_s = 1);
+    for event in [(); 3].map(|()| node.add_event(OPERA)) {
+        node.put_on_sale(event);
+        node.post(&format!("/v1/events/{event}/close"), "");
+    }
+    until_reads_are_narrow(
+        &node,
+        &[event_with_buyer(&node, "ada@example.org").event_id],
+    );
+    let all: pb::SearchEventsResponse = node
+        .shop_rpc("search_events", pb::SearchEventsRequest::default())
+        .unwrap();
+    assert_eq!(all.total, 4);
+}
+
+#[test]
+#[ignore = "upgrade: needs libfaketime"]
+fn order_list_reads_only_the_buyers_own_finished_events() {
+    const AHEAD_MS: u64 = 2 * 86_400_000;
+    let mut node = TestNode::start_with(|config| config.sale.rest_after_s = 1);
+    let [past, mut other, unrelated, current] = ["ada", "bob", "eve", "ada"]
+        .map(|name| event_with_buyer(&node, &format!("{name}@example.org")));
+    for event in [past.event_id, other.event_id, unrelated.event_id] {
+        node.post(&format!("/v1/events/{event}/close"), "");
+    }
+    // An event stays current for a day after its last order.
+    node.local.kill(0);
+    let (_directory, program) = with_clock(ONSALE.as_ref(), (now_ms() + AHEAD_MS) / 1_000);
+    let _later = LocalCluster::resume(program, &[node.local.folder().join("node-1.toml")]).unwrap();
+    if node.get("/v1/nodes/1/clock")["state"] == "provisional" {
+        let time = json!({ "time": rfc3339(now_ms() + AHEAD_MS) });
+        node.post("/v1/nodes/1/clock/confirm", &time.to_string());
+    }
+    until_reads_are_narrow(&node, &[current.event_id, past.event_id]);
+
+    // The organiser learns of this correction only seconds later.
+    let key = u128::from_be_bytes(id()[..].try_into().unwrap()) + (u128::from(AHEAD_MS) << 80);
+    other.idempotency_key = key.to_be_bytes().to_vec().into();
+    other.contact = past.contact;
+    node.shop_send("describe_order", other.clone()).unwrap();
+    until_reads_are_narrow(&node, &[current.event_id, other.event_id, past.event_id]);
 }

@@ -12,7 +12,7 @@ pub mod tags;
 
 pub use contacts::{Contact, ContactKind, NodeCall, Scanned, Selection, Viewer, updates};
 pub use queries::{
-    Address, Customer, FindCustomers, GetChecksums, GetCustomerIds, GetMirrors, Lookup,
+    Address, Customer, FindCustomers, FindEvents, GetChecksums, GetCustomerIds, GetMirrors, Lookup,
 };
 pub use recipients::{FindContacts, KeyRange};
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use domain::Sale;
 use domain::command::{Correction, Request, Service};
 use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
-use domain::organiser::customers::{FindCustomers, GetChecksums, Key, Lookup, updates};
+use domain::organiser::customers::{FindCustomers, FindEvents, GetChecksums, Key, Lookup, updates};
 use domain::organiser::{Organiser, Query as _};
 use domain::outcome::Outcome;
 use domain::stored::Stored as _;
@@ -181,4 +181,22 @@ fn id_survives_the_correction_of_an_unpaid_order_with_a_new_subject() {
     };
     shop.run(Service::CorrectContact { correction });
     assert_eq!(host.feed(&shop.sale), [(id, vec![2])]);
+}
+
+#[test]
+fn events_of_a_key_come_with_a_checksum_that_reveals_lag() {
+    let (mut shop, mut host) = (Shop::new(""), Host::new());
+    let find = |host: &Host, key: Key, except: &[SaleId]| {
+        let except = except.iter().copied().collect();
+        let (checksum, events) = FindEvents { key, except }.run(host.state());
+        (checksum, events.len())
+    };
+    let order = buy(&mut shop, 9);
+    host.feed(&shop.sale);
+    set_contact(&mut shop, order, 7);
+    let checksum = shop.sale.customer_mirror().checksum;
+    assert_ne!(find(&host, 7, &[]).0, checksum);
+    host.feed(&shop.sale);
+    assert_eq!(find(&host, 7, &[SaleId(2)]), (checksum, 1));
+    assert_eq!(find(&host, 9, &[SaleId(1)]), (0, 0));
 }

@@ -38,10 +38,7 @@ pub(crate) async fn list(
     let (findings, awaited) =
         if let Some(mail) = privacy::verified_address(partners, person, &query) {
             let search = call.search().across_channels();
-            let mut findings = search
-                .of_address(mail)
-                .await
-                .map_err(privacy::search_error)?;
+            let mut findings = search.of_buyer(mail).await.map_err(privacy::search_error)?;
             // A buyer's own tickets must open even while the organiser's customers are unavailable.
             let merged = search.add_merged(mail, false, &mut findings);
             _ = tokio::time::timeout(MERGED_TIMEOUT, merged).await;

@@ -33,6 +33,8 @@ pub use self::search::InvalidField;
 #[doc(hidden)] // Former names, kept for compatibility.
 pub use self::{InvalidField as Fault, event_from_entry as described, full_event as whole};
 
+const LOG_TARGET: &str = "onsale::catalogue";
+
 /// Summaries are cached, so that the load on the sales does not grow with the number of searches.
 const CACHE_TTL: Duration = Duration::from_secs(2);
 /// A search proceeds without the summaries that take longer than this to read.
@@ -74,8 +76,9 @@ impl Catalogue {
             let event = SaleId(request.bought_with_event_id);
             search.ranking = Some(also_bought(router, event, viewer).await.unwrap_or_default());
         }
-        let mut entries = router.events_after(SaleId(0), usize::MAX);
+        let mut entries = search.candidates(router);
         let event_count = entries.len();
+        tracing::debug!(target: LOG_TARGET, "searching {event_count} events");
         entries.retain(|entry| is_visible(entry) && search.is_in_scope(entry));
         let (entries, excluded): (Vec<_>, Vec<_>) =
             (entries.into_iter()).partition(|entry| search.matches_entry(entry));
@@ -83,8 +86,8 @@ impl Catalogue {
         let mut hits: Vec<Hit> = entries.into_iter().zip(summaries).collect();
         if !request.words.is_empty() {
             let mut documents = self.documents.lock().await;
-            documents.trim(event_count);
             let map = router.cluster().map(cluster::Cluster::map);
+            documents.trim(map.as_ref().map_or(event_count, |map| map.sales.len()));
             search.find_words(&hits, &excluded, map.as_deref(), &mut documents);
         }
         hits.retain(|(entry, summary)| {
@@ -190,7 +193,8 @@ async fn also_bought(router: &dyn Router, event: SaleId, viewer: Viewer) -> Opti
     let scope = if access == OrganiserScope::default() {
         (String::new(), None)
     } else {
-        let all = router.events_after(SaleId(0), usize::MAX).into_iter();
+        let ids = router.timeline()?.all(Some(&organiser));
+        let all = ids.into_iter().filter_map(|id| router.event(SaleId(id)));
         let own = all.filter(|entry| access.can_access(&entry.organiser));
         (organiser, Some(own.map(|entry| entry.sale).collect()))
     };

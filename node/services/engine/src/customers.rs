@@ -3,6 +3,7 @@
 //! The leader of each event runs the `feed`, and answers `reads` of its contacts. A reader first asks the leaders to
 //! feed, so it sees what was bought a moment ago. It checks every contact against its key, because a mirror may lag.
 
+mod events;
 mod feed;
 pub mod holders;
 pub mod marketing;

@@ -4,6 +4,7 @@
 //! Each event is read at its leader. If one is unreadable the search fails, so a partial erasure never looks complete.
 
 mod consents;
+mod events;
 pub mod leader;
 mod owned;
 #[doc(hidden)]
@@ -27,6 +28,7 @@ use onsale_api::privacy::{Criterion, Field, Person};
 use proto::cluster::v1::FindEnvelopesRequest;
 use tokio::time::Instant;
 
+use self::events::Events;
 use crate::privacy::MasterKeys;
 use crate::routing::Router;
 
@@ -35,6 +37,8 @@ pub use self::{
     CONCURRENT_EVENTS as TOGETHER, encrypt_person as seal, scrub_indexes as indexes,
     verified_master_keys as agreed_master,
 };
+
+const LOG_TARGET: &str = "onsale::privacy_search";
 
 /// The partner ID of in-house sales. Its subjects are unique only within an organiser.
 const IN_HOUSE: PartnerId = PartnerId(0);
@@ -88,8 +92,7 @@ pub struct Findings {
 #[derive(Clone)]
 pub struct Search {
     router: Arc<dyn Router>,
-    /// The organiser of each event.
-    events: BTreeMap<u64, String>,
+    events: Arc<Events>,
     /// The organisers that have an actor. A consent may outlive all of their events.
     organisers: Vec<String>,
     partner: Option<PartnerId>,
@@ -115,18 +118,13 @@ impl Search {
         partner: Option<PartnerId>,
         deadline: Instant,
     ) -> Search {
-        let mut events = router.events_after(SaleId(0), usize::MAX);
-        events.retain(|event| knows_organiser(&event.organiser));
         let map = router.cluster().map(|cluster| cluster.map());
         let actors = map.iter().flat_map(|map| map.organisers.values());
         let mut organisers = Vec::from_iter(actors.map(|it| it.organiser.clone()));
         organisers.retain(|name| knows_organiser(name));
         Search {
             organisers,
-            events: events
-                .into_iter()
-                .map(|event| (event.sale.0, event.organiser))
-                .collect(),
+            events: Arc::new(Events::new(&*router, &knows_organiser)),
             router,
             partner,
             includes_staff: true,
@@ -152,7 +150,7 @@ impl Search {
     /// Returns the organiser that an entry's subject belongs to, if it is an in-house sale.
     fn scope(&self, entry: &Entry) -> Option<&String> {
         self.events
-            .get(&entry.event_id)
+            .organiser(entry.event_id)
             .filter(|_| entry.kept.partner == IN_HOUSE)
     }
 
@@ -174,7 +172,8 @@ impl Search {
             return Err(SearchFailure::NotReady);
         }
         let mut findings = Findings::default();
-        self.add_matches(wanted, None, &mut findings).await?;
+        self.add_matches(wanted, self.events.of(None), &mut findings)
+            .await?;
         if matches!(wanted, Criterion::Text(Field::Name, _)) {
             self.add_unnormalised(wanted, &mut findings).await?;
         }
@@ -205,7 +204,8 @@ impl Search {
         let mut found = Findings::default();
         for (partner, subject, organiser) in subjects {
             let wanted = Criterion::Text(Field::Subject(partner), subject);
-            self.add_matches(&wanted, organiser, &mut found).await?;
+            self.add_matches(&wanted, self.events.of(organiser), &mut found)
+                .await?;
         }
         Ok(found)
     }
@@ -229,22 +229,16 @@ impl Search {
         Ok(())
     }
 
-    /// Returns the events of one organiser, or all.
-    fn events_of(&self, organiser: Option<&String>) -> Vec<u64> {
-        let events = self.events.iter();
-        let events = events.filter(|(_, own)| organiser.is_none_or(|organiser| organiser == *own));
-        events.map(|(event_id, _)| *event_id).collect()
-    }
-
     async fn add_matches(
         &self,
         wanted: &Criterion,
-        organiser: Option<&String>,
+        events: Vec<u64>,
         findings: &mut Findings,
     ) -> Result<(), SearchFailure> {
+        tracing::debug!(target: LOG_TARGET, "searching {} events", events.len());
         let master = self.router.master_file().read().ok();
-        let queries = stream::iter(self.events_of(organiser))
-            .map(|event_id| self.in_event(event_id, master.as_deref(), wanted));
+        let queries =
+            stream::iter(events).map(|event_id| self.in_event(event_id, master.as_deref(), wanted));
         let mut answers = queries.buffer_unordered(CONCURRENT_EVENTS);
         while let Some(mut found) = answers.try_next().await? {
             found.entries.retain(|_, entry| self.is_visible(entry));
@@ -416,7 +410,7 @@ pub async fn verified_master_keys(router: Arc<dyn Router>) -> Result<Arc<MasterK
         let search = Search::new(Arc::clone(&router), |_| true, None, deadline);
         // The probe matches nothing, but an event that uses another key rejects it.
         let (master, probe) = (file.read().ok(), Criterion::Entry(0, u32::MAX));
-        let queries = stream::iter(search.events_of(None))
+        let queries = stream::iter(search.events.of(None))
             .map(|event_id| search.in_event(event_id, master.as_deref(), &probe));
         let (mut answers, mut found_data) = (queries.buffer_unordered(CONCURRENT_EVENTS), false);
         while let Some(answer) = answers.next().await {

@@ -131,6 +131,28 @@ impl Query for GetCustomerIds {
     }
 }
 
+/// Returns the XOR of the mirrors' checksums, which shows whether they are up to date, and the events with a key.
+pub struct FindEvents {
+    pub key: Key,
+    /// The events that the checksum leaves out.
+    pub except: BTreeSet<SaleId>,
+}
+
+stored!(FindEvents: key except);
+
+impl Query for FindEvents {
+    type Output = (u64, BTreeSet<SaleId>);
+
+    fn run(&self, organiser: &Organiser) -> Self::Output {
+        let all = &organiser.customers;
+        let mirrors = all.mirrors.values().copied();
+        let excepted = self.except.iter().map(|event| all.mirror(*event));
+        let checksum = mirrors.chain(excepted).fold(0, |sum, it| sum ^ it.checksum);
+        let events = all.contacts_of(self.key).map(|(event, _)| event);
+        (checksum, events.collect())
+    }
+}
+
 pub struct GetMirrors;
 
 stored_empty!(GetMirrors);

@@ -16,13 +16,22 @@ pub struct Catalogue {
 impl Catalogue {
     /// Lists test events only until the first live event is published, so that a new shop shows its sample.
     pub async fn load(cx: &Context) -> Result<Catalogue, Error> {
+        let live = Catalogue::search(cx, true).await?;
+        // This search covers past events too, so it is made only while nothing is listed.
         let any_live = api::SearchEventsRequest {
             only_live: true,
             page_size: 1,
             ..Default::default()
         };
+        if live.overview.total > 0 || find(cx, any_live).await?.total > 0 {
+            return Ok(live);
+        }
+        Catalogue::search(cx, false).await
+    }
+
+    async fn search(cx: &Context, only_live: bool) -> Result<Catalogue, Error> {
         let all = api::SearchEventsRequest {
-            only_live: find(cx, any_live).await?.total > 0,
+            only_live,
             only_current: true,
             one_per_series: true,
             page_size: PAGE_SIZE,

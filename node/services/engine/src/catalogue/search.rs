@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use cluster::map::Map;
+use cluster::map::{Map, SaleState};
 use domain::ids::SaleId;
 use jiff::civil::Date;
 use proto::channel::v1::{EventOrder, EventPhase, SearchEventsRequest};
@@ -12,7 +12,7 @@ use units::text;
 use super::Hit;
 use super::words::{Documents, Words};
 use crate::performance::Performance;
-use crate::routing::EventEntry;
+use crate::routing::{EventEntry, Router};
 use crate::summary::SaleSummary;
 
 const PAGE_DEFAULT: usize = 100;
@@ -138,6 +138,39 @@ impl Search {
                 }
             },
         })
+    }
+
+    /// Returns the events that can match. A search for what is on sale or still to come skips the finished ones.
+    pub fn candidates(&self, router: &dyn Router) -> Vec<EventEntry> {
+        let is_current = self.current_ms.is_some()
+            || matches!(self.order, EventOrder::Hot | EventOrder::Upcoming);
+        // With words, the other events decide how far they are relaxed.
+        let ids = if !self.event_ids.is_empty() && self.words.is_empty() {
+            let map = router.cluster().map(cluster::Cluster::map);
+            map.map(|map| {
+                let is_created = |id: &u64| {
+                    map.sales
+                        .get(id)
+                        .is_some_and(|it| it.state != SaleState::Reserved)
+                };
+                Vec::from_iter(self.event_ids.iter().copied().filter(is_created))
+            })
+        } else if is_current {
+            router.timeline().map(|it| it.current(None))
+        } else if let Some(range) = self.starts_ms.as_ref().filter(|it| *it.start() > 0) {
+            router
+                .timeline()
+                .map(|it| it.since(None, range.start().unsigned_abs()))
+        } else {
+            None
+        };
+        match ids {
+            Some(ids) => ids
+                .into_iter()
+                .filter_map(|id| router.event(SaleId(id)))
+                .collect(),
+            None => router.events_after(SaleId(0), usize::MAX),
+        }
     }
 
     /// Applies the filters with which a shop hides events from its buyers.

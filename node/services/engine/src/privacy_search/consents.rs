@@ -37,7 +37,7 @@ impl Search {
                 let own = findings
                     .matched
                     .iter()
-                    .filter(|it| self.events.get(&it.0) == Some(organiser));
+                    .filter(|it| self.events.organiser(it.0) == Some(organiser));
                 let entries = own.filter_map(|it| findings.entries.get(it));
                 Vec::from_iter(
                     entries

@@ -10,6 +10,7 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::privacy::{Criterion, Field, Person};
 use proto::cluster::v1::FoundEnvelope;
 
+use super::events::Events;
 use super::{CONCURRENT_EVENTS, ENTRIES_MAX, Entry, Findings, Search, SearchFailure, check_limit};
 use crate::routing::Router;
 use crate::{customers, shops};
@@ -38,6 +39,23 @@ impl Search {
 
     /// Returns the entries of an address's purchases, gifts and subscriptions.
     pub async fn of_address(&self, mail: &str) -> Result<Findings, SearchFailure> {
+        self.of_address_in(mail, self.events.of(None)).await
+    }
+
+    /// Like `of_address`, but skips the finished events in which the address is no current contact. That is enough to
+    /// list its orders, but not for an export or an erasure.
+    pub async fn of_buyer(&self, mail: &str) -> Result<Findings, SearchFailure> {
+        if let Events::OfOrganisers(_, organisers) = &*self.events
+            && let Some(customers) = customers::Customers::of(&*self.router)
+            && let Some(mut events) = customers.events_to_search(organisers, mail).await
+        {
+            events.retain(|event_id| self.events.contains(*event_id));
+            return self.of_address_in(mail, events).await;
+        }
+        self.of_address(mail).await
+    }
+
+    async fn of_address_in(&self, mail: &str, events: Vec<u64>) -> Result<Findings, SearchFailure> {
         if !self.router.is_ready() {
             return Err(SearchFailure::NotReady);
         }
@@ -45,7 +63,7 @@ impl Search {
         search
             .add_matches(
                 &Criterion::Text(Field::Mail, mail.into()),
-                None,
+                events,
                 &mut findings,
             )
             .await?;
@@ -65,7 +83,7 @@ impl Search {
         let organisers = BTreeSet::from_iter(
             findings
                 .entries()
-                .filter_map(|it| self.events.get(&it.event_id)),
+                .filter_map(|it| self.events.organiser(it.event_id)),
         );
         for organiser in organisers {
             let merged = customers::merged_contacts(&*self.router, organiser, mail, is_staff).await;
@@ -82,7 +100,7 @@ impl Search {
         let (search, mut findings) = (self.following_owners(), Findings::default());
         let master = self.router.master_file().read().ok();
         let mut visible = contacts.to_vec();
-        visible.retain(|(event_id, _)| self.events.contains_key(event_id));
+        visible.retain(|(event_id, _)| self.events.contains(*event_id));
         let (search, master) = (&search, master.as_deref());
         let queries = stream::iter(visible).map(|(event_id, number)| async move {
             search

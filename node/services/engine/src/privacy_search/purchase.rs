@@ -83,7 +83,7 @@ impl Search {
     ) -> Result<Option<Part>, SearchFailure> {
         if !self.router.is_ready() {
             return Err(SearchFailure::NotReady);
-        } else if !self.events.contains_key(&event_id) {
+        } else if !self.events.contains(event_id) {
             return Ok(None);
         }
         let master = self.router.master_file().read().ok();

@@ -14,6 +14,8 @@ use crate::archive::business::Business;
 pub(super) struct Finished {
     pub period_ms: RangeInclusive<u64>,
     pub unsettled: Vec<PartnerId>,
+    /// The checksum of its contacts.
+    pub checksum: u64,
     /// Weak, so that nothing derived from personal data outlives an erasure.
     pub business: Weak<Business>,
 }
@@ -31,6 +33,7 @@ struct Row {
     group: GroupId,
     organisers: Vec<String>,
     last_ms: u64,
+    checksum: u64,
     unsettled: Vec<PartnerId>,
 }
 
@@ -42,6 +45,7 @@ struct List {
     unsettled: BTreeSet<(PartnerId, u64)>,
     /// The organiser's present events: the real ones, and those in test mode.
     owned: [BTreeSet<u64>; 2],
+    checksum: u64,
 }
 
 impl EventIndex {
@@ -111,6 +115,11 @@ impl EventIndex {
             .map(|(name, _)| name.as_str())
     }
 
+    /// Returns the XOR of the contacts' checksums in the finished events that an organiser has now.
+    pub fn finished_checksum(&self, organiser: &str) -> u64 {
+        self.organisers.get(organiser).map_or(0, |it| it.checksum)
+    }
+
     /// Counts a group's events, including those that are being created.
     pub fn group_size(&self, group: GroupId) -> usize {
         self.group_sizes.get(&group).copied().unwrap_or(0)
@@ -138,10 +147,12 @@ impl EventIndex {
         let Finished {
             period_ms,
             unsettled,
+            checksum,
             business,
         } = finished.unwrap_or(Finished {
             period_ms: 0..=u64::MAX,
             unsettled: Vec::new(),
+            checksum: 0,
             business: Weak::new(),
         });
         let [starts_ms, ends_ms] =
@@ -152,6 +163,7 @@ impl EventIndex {
             group: entry.group,
             organisers: past.chain([&entry.organiser]).cloned().collect(),
             last_ms: starts_ms.max(ends_ms).max(*period_ms.end()),
+            checksum,
             unsettled,
         };
         let add = |list: &mut List| {
@@ -165,8 +177,8 @@ impl EventIndex {
             for name in &row.organisers {
                 let list = self.organisers.entry(name.clone()).or_default();
                 add(list);
-                if *name == entry.organiser {
-                    list.owned[usize::from(entry.test_mode)].insert(id);
+                if *name == entry.organiser && list.owned[usize::from(entry.test_mode)].insert(id) {
+                    list.checksum ^= checksum;
                 }
             }
         }
@@ -186,7 +198,9 @@ impl EventIndex {
                 list.unsettled.remove(&(*partner, id));
             }
             for ids in &mut list.owned {
-                ids.remove(&id);
+                if ids.remove(&id) {
+                    list.checksum ^= row.checksum;
+                }
             }
         };
         remove(&mut self.platform);
@@ -214,6 +228,7 @@ mod tests {
         let finished = Finished {
             period_ms: 100 * id - 150..=100 * id - 10,
             unsettled: Vec::from_iter((id == 1_950).then_some(PartnerId(7))),
+            checksum: id,
             business: Weak::new(),
         };
         (entry, finished)
@@ -250,6 +265,8 @@ mod tests {
         });
         index.insert(&entry, Some(finished));
         assert_eq!(index.since(Some("Circus"), 0), [1_950]);
+        let checksums = ["Opera", "Circus"].map(|name| index.finished_checksum(name));
+        assert_eq!(checksums, [1_950, 0]);
         assert!(index.newest(Some("Circus"), 1).is_empty());
         assert_eq!(Vec::from_iter(index.organisers()), ["Opera"]);
         index.remove(1_950);

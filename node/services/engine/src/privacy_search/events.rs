@@ -1,0 +1,58 @@
+//! The events that a search covers. They are listed only on demand, because most searches read few of them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use cluster::map::{Map, SaleState};
+use domain::ids::SaleId;
+
+use crate::routing::Router;
+
+pub(super) enum Events {
+    OfOrganisers(Arc<Map>, BTreeSet<String>),
+    /// The organiser of each event, for a router without a cluster.
+    Listed(BTreeMap<u64, String>),
+}
+
+impl Events {
+    pub(super) fn new(router: &dyn Router, knows_organiser: &dyn Fn(&str) -> bool) -> Events {
+        if let Some(timeline) = router.timeline() {
+            let known = timeline.organisers().filter(|name| knows_organiser(name));
+            let known = known.map(str::to_owned).collect();
+            return Events::OfOrganisers(Arc::clone(&timeline.map), known);
+        }
+        let all = router.events_after(SaleId(0), usize::MAX).into_iter();
+        let known = all.filter(|event| knows_organiser(&event.organiser));
+        Events::Listed(known.map(|event| (event.sale.0, event.organiser)).collect())
+    }
+
+    /// Returns `None` for an event that is not covered.
+    pub(super) fn organiser(&self, event_id: u64) -> Option<&String> {
+        match self {
+            Events::OfOrganisers(map, known) => {
+                let entry = map.sales.get(&event_id)?;
+                known
+                    .get(&entry.organiser)
+                    .filter(|_| entry.state != SaleState::Reserved)
+            }
+            Events::Listed(events) => events.get(&event_id),
+        }
+    }
+
+    pub(super) fn contains(&self, event_id: u64) -> bool {
+        self.organiser(event_id).is_some()
+    }
+
+    /// Returns the events of one organiser, or all.
+    pub(super) fn of(&self, organiser: Option<&String>) -> Vec<u64> {
+        let mut ids: Vec<u64> = match self {
+            Events::OfOrganisers(map, _) => map.sales.keys().copied().collect(),
+            Events::Listed(events) => events.keys().copied().collect(),
+        };
+        ids.retain(|id| {
+            self.organiser(*id)
+                .is_some_and(|own| organiser.is_none_or(|it| it == own))
+        });
+        ids
+    }
+}
