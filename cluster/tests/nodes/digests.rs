@@ -220,9 +220,11 @@ fn a_root_replica_that_differs_stops_and_its_node_is_not_ready() {
     put_partner(&test, 1, 1, "true");
     let leader = test.leader(ROOT_GROUP);
     let corrupted = others(&test, leader)[0];
-    let cluster = test.node(corrupted).cluster.clone();
-    test.wait_until("it has the partner", |_| {
-        cluster.map().partners.contains_key(&1)
+    // The map changes before the status does, and an earlier snapshot may already cover the old status.
+    let root = test.node(leader).cluster.group(ROOT_GROUP).unwrap();
+    let index = test.run_on(leader, root.read_barrier()).unwrap();
+    test.wait_until("it has the partner", |test| {
+        test.status(corrupted, ROOT_GROUP).unwrap().applied >= index
     });
     test.snapshot_and_wait(corrupted, ROOT_GROUP);
     let (log, snapshots) = test.kill(corrupted);
