@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use prometheus::{
-    Histogram, HistogramVec, IntCounter, IntCounterVec, IntGauge, Registry,
+    Histogram, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Registry,
     register_histogram_vec_with_registry, register_int_counter_vec_with_registry,
     register_int_counter_with_registry, register_int_gauge_vec_with_registry,
     register_int_gauge_with_registry,
@@ -150,7 +150,9 @@ pub struct RpcMetrics {
     counters: [[OnceLock<IntCounter>; CODES.len()]; METHOD_COUNT],
     durations: HistogramVec,
     seconds: [OnceLock<Histogram>; METHOD_COUNT],
-    in_flight: [IntGauge; METHOD_COUNT],
+    gauges: IntGaugeVec,
+    /// The gauge of an rpc that was added after release 0.3 is created by its first call.
+    in_flight: [OnceLock<IntGauge>; METHOD_COUNT],
     connections: IntGauge,
     session_messages: IntCounter,
     packed_calls: IntCounter,
@@ -196,7 +198,13 @@ impl RpcMetrics {
                 seconds.with_label_values(&[labels[at]]).into()
             }),
             durations: seconds,
-            in_flight: labels.map(|label| in_flight.with_label_values(&[label])),
+            in_flight: std::array::from_fn(|at| {
+                if (proto::PARTNER_METHODS.len()..PARTNER_METHODS.len()).contains(&at) {
+                    return OnceLock::new();
+                }
+                in_flight.with_label_values(&[labels[at]]).into()
+            }),
+            gauges: in_flight,
             connections: register_int_gauge_with_registry!(
                 "onsale_rpc_connections",
                 "Open partner connections.",
@@ -227,7 +235,11 @@ impl RpcMetrics {
     }
 
     pub fn observe_begin(&self, method: Method) {
-        self.in_flight[method.0].inc();
+        self.in_flight(method).inc();
+    }
+
+    fn in_flight(&self, method: Method) -> &IntGauge {
+        self.in_flight[method.0].get_or_init(|| self.gauges.with_label_values(&[method.label()]))
     }
 
     pub fn observe_answer(&self, method: Method, elapsed: Duration) {
@@ -238,7 +250,7 @@ impl RpcMetrics {
 
     /// `code` is `None` if the call continues as a stream, which is counted when it ends.
     pub fn observe_end(&self, method: Method, code: Option<Code>) {
-        self.in_flight[method.0].dec();
+        self.in_flight(method).dec();
         let Some(code) = code else { return };
         let code = code as usize;
         self.counters[method.0][code]
