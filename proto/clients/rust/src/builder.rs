@@ -119,7 +119,7 @@ impl Builder {
     }
 
     /// With `true`, the frequent rpcs of [`Client::call`] share one stream to each node, and go to their event's leader.
-    /// This suits a shop with many concurrent buyers. Results, errors and retries stay the same.
+    /// This suits a shop with many concurrent buyers. The first retries after `NO_LEADER` also come sooner.
     pub fn multiplexing(mut self, is_multiplexing: bool) -> Builder {
         self.is_multiplexing = is_multiplexing;
         self

@@ -286,9 +286,13 @@ impl Retrier {
         }
         let error = Error::new(failure, may_have_effect);
 
+        // A transfer takes much less time than the election that the advice allows for.
+        let may_be_transfer =
+            self.is_multiplexing && error.reason == "NO_LEADER" && call.backoff < BACKOFF_MAX;
         // A failing node's advice does not apply to a healthy one.
         let advised = error
             .retry_after
+            .filter(|_| !may_be_transfer)
             .filter(|_| !(is_node_at_fault && self.nodes.has_healthy()));
         let delay = advised.unwrap_or_default().max(call.backoff / 2);
         let delay = delay.saturating_add(call.backoff.mul_f64(self.keys.jitter() / 2.0));

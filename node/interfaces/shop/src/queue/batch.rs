@@ -7,14 +7,14 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 
 use tokio::sync::oneshot;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::prelude::*;
 
 const BATCH_MAX: usize = 1_000;
 const WAITING_MAX: usize = 10_000;
-/// The pause between two calls for visitors who poll.
-const POLL_PAUSE: Duration = Duration::from_millis(50);
+/// The least time between the starts of two calls for visitors who poll.
+const POLL_PAUSE: Duration = Duration::from_millis(25);
 const BATCH_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A request `Q`, and the channel for its response `A`.
@@ -76,6 +76,7 @@ async fn read(shop: &Shop, key: Key, visitor: Bytes) -> Result<api::Place, Refus
                     visitors,
                     linearizable: true,
                 };
+                let next_at = Instant::now() + pause;
                 let result = client.call(request).await;
                 for (at, reply) in replies.into_iter().enumerate() {
                     let place = result
@@ -83,8 +84,8 @@ async fn read(shop: &Shop, key: Key, visitor: Bytes) -> Result<api::Place, Refus
                         .map(|read| read.places.get(at).copied().unwrap_or_default());
                     _ = reply.send(place.map_err(Refusal::clone));
                 }
-                if !pause.is_zero() {
-                    sleep(pause).await;
+                if Instant::now() < next_at {
+                    sleep_until(next_at).await;
                 }
             }
         });
