@@ -77,6 +77,12 @@ pub async fn load_complete(cx: &Context, event_id: u64) -> Result<Arc<Sale>, Err
     fetch(cx, event_id, false, String::new(), None).await
 }
 
+/// Reloads an offer soon, because it shows tickets that have gone. The delay limits the reloads that buyers can cause.
+pub fn mark_outdated(cx: &Context, sale: &Sale) {
+    let key = (sale.event.event_id, true, &sale.day, &sale.viewer);
+    cx.shorten::<Sale>(key, Duration::from_millis(100));
+}
+
 async fn fetch(
     cx: &Context,
     event_id: u64,

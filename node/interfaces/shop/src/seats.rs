@@ -67,6 +67,9 @@ async fn tickets(cx: Context) -> Reply {
         Ok(path) => return Ok(Response::redirect(&path)),
         Err(error) => error,
     };
+    if matches!(&error, Error::Refused(refusal) if refusal.is("SOLD_OUT")) {
+        offer::mark_outdated(&cx, &sale);
+    }
     let failure = Failure::new(&cx, &sale.offer, error, shown_total)?;
     show(&cx, &sale, pass, Some(failure)).await
 }

@@ -139,6 +139,12 @@ impl Shop {
         Either::Right(Box::pin(loaded))
     }
 
+    /// Makes a value of `get_or_load` expire within `ttl`.
+    pub(crate) fn shorten<T>(&self, key: impl Serialize, ttl: Duration) {
+        let key = cache::key(&(type_name::<T>(), key));
+        self.0.cache.shorten(&key, ttl);
+    }
+
     /// Returns an event. It uses `GetOffer`, which an overloaded engine sheds much later than `GetEvent`.
     pub async fn event(&self, event_id: u64) -> Result<Arc<api::Event>, Error> {
         let load = async {
