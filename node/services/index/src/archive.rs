@@ -14,6 +14,9 @@ use super::store::{Batch, IndexStore, StoreError};
 
 /// The number of rows in a full chunk, which takes about 50 KB. Tests use a small number to get many chunks.
 pub(super) const CHUNK_ROWS: usize = if cfg!(test) { 4 } else { 512 };
+/// The number of rows in one stored value. sled puts 16 values in a page, and does not count a page above 128 KiB
+/// against its cache's capacity, so whole chunks would stay in memory.
+const PIECE_ROWS: usize = if cfg!(test) { 2 } else { 32 };
 
 #[derive(Default)]
 pub(super) struct Archive {
@@ -115,7 +118,9 @@ impl Archive {
             let number = self.next_number;
             self.next_number += 1;
             if let Some(meta) = Meta::new(kind, rows) {
-                batch.put(keys::chunk(number), chunk::encode(rows));
+                for (piece, rows) in rows.chunks(PIECE_ROWS).enumerate() {
+                    batch.put(keys::piece(number, piece), chunk::encode(rows));
+                }
                 batch.put(keys::meta(number), meta.encode());
                 self.metas.insert(number, meta);
             }
@@ -131,9 +136,14 @@ impl Archive {
     }
 
     pub fn read(&self, store: &dyn IndexStore, number: u64) -> Result<Vec<StoredRow>, StoreError> {
-        let bytes = store.get(&keys::chunk(number))?;
-        bytes
-            .and_then(|bytes| chunk::decode(&bytes))
+        let (prefix, mut bytes) = (keys::chunk(number), Vec::new());
+        let end = keys::prefix_end(&prefix);
+        store.scan(&prefix, end.as_deref(), &mut |_, piece| {
+            bytes.extend_from_slice(piece);
+            true
+        })?;
+        chunk::decode(&bytes)
+            .filter(|rows| rows.len() == CHUNK_ROWS)
             .ok_or_else(damaged)
     }
 
@@ -152,6 +162,9 @@ impl Archive {
             self.metas.remove(&number);
             batch.remove(keys::meta(number));
             batch.remove(keys::chunk(number));
+            for piece in 0..CHUNK_ROWS / PIECE_ROWS {
+                batch.remove(keys::piece(number, piece));
+            }
             self.insert(rows, batch);
         }
         Ok(())
@@ -160,4 +173,23 @@ impl Archive {
 
 pub(super) fn damaged() -> StoreError {
     StoreError("a row is missing or damaged".into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::MemoryStore;
+
+    #[test]
+    fn chunk_is_read_whole_or_from_all_its_pieces() {
+        let rows = |count: usize| vec![0; count * chunk::ROW_BYTES];
+        let (mut store, mut batch) = (MemoryStore::default(), Batch::default());
+        batch.put(keys::chunk(0), rows(CHUNK_ROWS));
+        for (number, piece) in [(1, 0), (1, 1), (2, 1)] {
+            batch.put(keys::piece(number, piece), rows(PIECE_ROWS));
+        }
+        store.apply(batch).unwrap();
+        let is_readable = |number| Archive::default().read(&store, number).is_ok();
+        assert_eq!([0, 1, 2].map(is_readable), [true, true, false]);
+    }
 }

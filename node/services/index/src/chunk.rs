@@ -39,7 +39,7 @@ impl ChunkKind {
 }
 
 /// The sum of the field sizes, in the order in which `StoredRow::encode` writes them.
-const ROW_BYTES: usize = 4 + 4 + 1 + 8 + 8 + 16 + 16 + 4 + 2 + 16 + 4 + 8 + 8;
+pub(super) const ROW_BYTES: usize = 4 + 4 + 1 + 8 + 8 + 16 + 16 + 4 + 2 + 16 + 4 + 8 + 8;
 
 pub(super) fn encode(rows: &[StoredRow]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(rows.len() * ROW_BYTES);

@@ -7,7 +7,7 @@
 //! l number       a page of the log of live holds (`Live`)
 //! s sale order   marks an order that was cancelled after it was stored
 //! s sale order n the order's remaining seats after a partial refund
-//! c number       a full chunk of orders or ended holds
+//! c number piece a part of a full chunk of orders or ended holds; release 0.3 wrote one value, without `piece`
 //! d number       that chunk's metadata (`Meta`)
 //! m number       a short chunk, which is later merged into a full one
 //! ```
@@ -49,6 +49,10 @@ pub(super) fn cancellation(sale: u64, order: u128) -> Vec<u8> {
 
 pub(super) fn chunk(number: u64) -> Vec<u8> {
     prefixed(b'c', &number.to_be_bytes())
+}
+
+pub(super) fn piece(number: u64, piece: usize) -> Vec<u8> {
+    [chunk(number), vec![piece as u8]].concat()
 }
 
 pub(super) fn meta(number: u64) -> Vec<u8> {
