@@ -4,8 +4,14 @@
 //! each row eight times. Saying so directly in the deflate format (RFC 1951) is much faster than letting a compressor
 //! find it out, and the result is smaller.
 
+use std::sync::{LazyLock, Mutex};
+
 use units::qr::Matrix;
 
+use crate::cache::{Cache, cached};
+
+/// An email needs each picture twice within a moment.
+const CACHED_MAX: usize = 200;
 /// The light margin that scanners need around a QR code, in modules.
 const QUIET_ZONE: usize = 4;
 const SCALE: usize = 8;
@@ -16,24 +22,30 @@ const COPY_MAX: usize = 258;
 const ADLER_MODULUS: u64 = 65_521;
 
 /// A square picture with one bit for each pixel.
+#[derive(Clone)]
 pub struct Bitmap {
     /// The width and height in pixels, with the quiet zone.
     pub side: u32,
-    /// The rows, in the zlib format.
+    /// The rows, in the zlib format. Each starts with its PNG filter type, which is 0.
     pub compressed: Vec<u8>,
 }
 
 impl Bitmap {
-    /// Returns `None` if the code is too long. A row of a PNG starts with its filter type, which is 0.
-    pub fn of_code(code: &str, is_png: bool) -> Option<Bitmap> {
+    /// Returns `None` if the code is too long.
+    pub fn of_code(code: &str) -> Option<Bitmap> {
+        static RECENT: Cache<String, Option<Bitmap>> = LazyLock::new(Mutex::default);
+        cached(&RECENT, CACHED_MAX, code.to_owned(), || Bitmap::draw(code))
+    }
+
+    fn draw(code: &str) -> Option<Bitmap> {
         let matrix = Matrix::new(code.as_bytes())?;
-        let (side, start) = (matrix.width() + 2 * QUIET_ZONE, usize::from(is_png));
-        let mut blank = vec![0; start + side];
-        blank[start..].fill(LIGHT);
+        let side = matrix.width() + 2 * QUIET_ZONE;
+        let mut blank = vec![LIGHT; 1 + side];
+        blank[0] = 0;
         let (mut stream, mut row) = (Stream::new(), blank.clone());
         stream.rows(&blank, SCALE * QUIET_ZONE);
         for modules in matrix.rows() {
-            for (byte, is_dark) in row[start + QUIET_ZONE..].iter_mut().zip(modules) {
+            for (byte, is_dark) in row[1 + QUIET_ZONE..].iter_mut().zip(modules) {
                 *byte = if *is_dark { DARK } else { LIGHT };
             }
             stream.rows(&row, SCALE);
@@ -94,10 +106,15 @@ impl Stream {
     /// Writes a row, and copies of it.
     fn rows(&mut self, row: &[u8], count: usize) {
         let (mut sum, mut weighted) = (0, 0);
-        for byte in row {
-            self.number(usize::from(*byte == DARK), 1 + u32::from(*byte == DARK));
-            sum += u64::from(*byte);
-            weighted += sum;
+        for bytes in row.chunks(16) {
+            let (mut codes, mut bits) = (0, 0);
+            for byte in bytes {
+                codes |= usize::from(*byte == DARK) << bits;
+                bits += 1 + u32::from(*byte == DARK);
+                sum += u64::from(*byte);
+                weighted += sum;
+            }
+            self.number(codes, bits);
         }
         for _ in 0..count {
             self.sums.1 += self.sums.0 * row.len() as u64 + weighted;
@@ -185,12 +202,12 @@ mod tests {
     #[test]
     fn picture_has_the_modules_within_a_quiet_zone() {
         let code = "aB3/".repeat(31);
-        let bitmap = Bitmap::of_code(&code, false).unwrap();
+        let bitmap = Bitmap::of_code(&code).unwrap();
         assert!(bitmap.side == 8 * 57 && bitmap.compressed.len() < 900);
-        let mut expected = vec![LIGHT; 8 * 57 * 57];
+        let mut expected = [&[0][..], &[LIGHT; 57]].concat().repeat(8 * 57);
         for (y, row) in (4..).zip(Matrix::new(code.as_bytes()).unwrap().rows()) {
             for (x, _) in (4..).zip(row).filter(|it| *it.1) {
-                (0..8).for_each(|line| expected[(8 * y + line) * 57 + x] = DARK);
+                (0..8).for_each(|line| expected[(8 * y + line) * 58 + 1 + x] = DARK);
             }
         }
         assert_eq!(inflate(&bitmap.compressed), expected);

@@ -3,21 +3,18 @@
 //! Deriving a key takes as long as a signature, and a new ticket's code is needed for its page, its email and its PDF.
 //! A code has no personal data, and is looked up by all that it depends on, so no entry can become outdated.
 
-use std::collections::HashMap;
-use std::hash::Hash;
 use std::sync::{Arc, LazyLock, Mutex};
 
 use ed25519_dalek::{SigningKey, VerifyingKey};
 use prost::Message as _;
 
+use crate::cache::{Cache, cached};
 use crate::derive;
 use crate::signed::{self, Payload};
 
 const KEYS_MAX: usize = 1_024;
 /// A few seconds of a large sale, in under 2 MB.
 const CODES_MAX: usize = 7_000;
-
-type Cache<K, V> = LazyLock<Mutex<HashMap<K, V>>>;
 
 /// The keys that follow from an event's secret.
 pub struct Derived {
@@ -49,39 +46,9 @@ impl Derived {
     }
 }
 
-/// Never waits for the lock, because a thread with a low priority may hold it.
-fn cached<K: Eq + Hash, V: Clone>(
-    cache: &Cache<K, V>,
-    max: usize,
-    key: K,
-    compute: impl FnOnce() -> V,
-) -> V {
-    if let Some(value) = cache.try_lock().ok().and_then(|it| it.get(&key).cloned()) {
-        return value;
-    }
-    let value = compute();
-    if let Ok(mut cache) = cache.try_lock() {
-        if cache.len() >= max {
-            cache.clear();
-        }
-        cache.insert(key, value.clone());
-    }
-    value
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn value_is_computed_once_until_the_cache_is_full() {
-        let cache: Cache<u8, ()> = LazyLock::new(Mutex::default);
-        let mut computed = Vec::new();
-        for key in [1, 2, 1, 2, 3, 3, 1] {
-            cached(&cache, 2, key, || computed.push(key));
-        }
-        assert_eq!(computed, [1, 2, 3, 1]);
-    }
 
     #[test]
     fn cached_code_belongs_to_its_secret_and_payload() {

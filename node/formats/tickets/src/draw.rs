@@ -25,7 +25,7 @@ pub fn svg(code: &str) -> Option<String> {
 
 /// Draws a code as a QR code in PNG, with eight pixels to a module. Returns `None` if it is too long for one.
 pub fn png(code: &str) -> Option<Vec<u8>> {
-    let Bitmap { side, compressed } = Bitmap::of_code(code, true)?;
+    let Bitmap { side, compressed } = Bitmap::of_code(code)?;
     Some(png_file((side, side), [1, 0], compressed))
 }
 

@@ -5,6 +5,7 @@
 //! (`kit`). `wallet` puts codes into Apple and Google passes, and `pdf` into printable tickets.
 
 mod bitmap;
+mod cache;
 mod code_keys;
 mod derived;
 mod draw;

@@ -27,7 +27,7 @@ mod text;
 
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, LazyLock, Mutex};
 
 use pdf_writer::{Filter, Name, Pdf, Rect, Ref, Settings, TextStr};
 use units::color::Brand;
@@ -43,10 +43,12 @@ pub use self::logo::Logo;
 use self::page::Sheet;
 use self::ranking::Forms;
 use crate::bitmap::Bitmap;
+use crate::cache::{Cache, cached};
 use crate::draw::zlib;
 use crate::lock;
 
 const COMPACT: Settings = Settings { pretty: false };
+const CACHED_ENDINGS_MAX: usize = 32;
 const CACHED_LOGOS_MAX: usize = 32;
 
 /// The tickets of one order.
@@ -236,6 +238,13 @@ fn embed_code(code: &Bitmap, pdf: &mut Pdf, next: &mut Ref) -> Ref {
     let (id, side) = (next.bump(), code.side as i32);
     let mut image = pdf.image_xobject(id, &code.compressed);
     image.filter(Filter::FlateDecode);
+    // The predictor 10 means that the rows are those of a PNG.
+    image
+        .insert(Name(b"DecodeParms"))
+        .dict()
+        .pair(Name(b"Predictor"), 10)
+        .pair(Name(b"BitsPerComponent"), 1)
+        .pair(Name(b"Columns"), side);
     image
         .width(side)
         .height(side)
@@ -254,6 +263,7 @@ fn write(
     logo: Option<&Logo>,
     draw: DrawPage<'_>,
 ) -> Vec<u8> {
+    static ENDINGS: Cache<Vec<u8>, Vec<u8>> = LazyLock::new(Mutex::default);
     let (mut pdf, mut next) = (
         Pdf::with_settings_and_capacity(COMPACT, 16 << 10),
         Ref::new(1),
@@ -265,13 +275,16 @@ fn write(
         let id = next.bump();
         let mut stream = |bytes: &[u8]| {
             let id = next.bump();
-            pdf.stream(id, &zlib(bytes)).filter(Filter::FlateDecode);
+            pdf.stream(id, bytes).filter(Filter::FlateDecode);
             id
         };
-        let content = stream(&sheet.content);
+        let content = stream(&zlib(&sheet.content));
         if sheet.ending != ending {
             ending = sheet.ending;
-            ending_id = Some(stream(&ending));
+            let compressed = cached(&ENDINGS, CACHED_ENDINGS_MAX, ending.clone(), || {
+                zlib(&ending)
+            });
+            ending_id = Some(stream(&compressed));
         }
         let codes = sheet.codes.iter().enumerate();
         let codes = Vec::from_iter(

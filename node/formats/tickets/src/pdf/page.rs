@@ -17,6 +17,7 @@ pub const WIDTH: f32 = 595.0;
 pub const HEIGHT: f32 = 842.0;
 pub const LOGO: Name<'static> = Name(b"Logo");
 
+const SHARED_CAPTIONS_MAX: usize = 10;
 const MARGIN: f32 = 44.0;
 const PADDING: f32 = 24.0;
 const LEFT: f32 = MARGIN + PADDING;
@@ -76,7 +77,7 @@ pub struct Page<'a> {
 /// A finished page.
 pub struct Sheet {
     pub content: Vec<u8>,
-    /// Further content that the next page probably repeats, and then shares.
+    /// Further content that the next page probably repeats, and then shares. It has nothing about the buyer.
     pub ending: Vec<u8>,
     /// The QR codes, which the content refers to by `code_name`.
     pub codes: Vec<Bitmap>,
@@ -99,7 +100,14 @@ pub fn shared_texts(document: &Document<'_>) -> Vec<(String, bool)> {
         .map(|it| &it.0);
     let regular = labels
         .chain([&ticket.venue, &ticket.address])
-        .chain(&document.notes);
+        .chain(&document.notes)
+        .chain(
+            document
+                .tickets
+                .iter()
+                .take(SHARED_CAPTIONS_MAX)
+                .map(|it| &it.caption),
+        );
     regular.map(|it| (it.clone(), false)).chain(bold).collect()
 }
 
@@ -226,7 +234,7 @@ impl<'a> Page<'a> {
 
     /// Draws a QR code. `side` includes its quiet zone.
     pub fn qr_code(&mut self, code: &str, left: f32, top: f32, side: f32) {
-        if let Some(bitmap) = Bitmap::of_code(code, false).filter(|_| !code.is_empty()) {
+        if let Some(bitmap) = Bitmap::of_code(code).filter(|_| !code.is_empty()) {
             let name = code_name(self.codes.len());
             self.content.save_state().set_fill_gray(0.0);
             self.content

@@ -8,7 +8,7 @@ use super::fonts::Fonts;
 use super::glyphs::Glyphs;
 use super::{lock, text};
 
-const ENTRIES_MAX: usize = 32;
+const ENTRIES_MAX: usize = 64;
 
 /// The newest entry is first.
 #[derive(Default)]

@@ -8,11 +8,10 @@ use std::sync::Arc;
 
 use flate2::Crc;
 use pdf_writer::types::{CidFontType, FontFlags, SystemInfo};
-use pdf_writer::{Filter, Name, Pdf, Rect, Ref, Str};
+use pdf_writer::{Name, Pdf, Rect, Ref, Str};
 
 use super::cff::{self, Charstring, Point};
 use super::font::Font;
-use crate::draw::zlib;
 
 const IDENTITY: SystemInfo<'static> = SystemInfo {
     registry: Str(b"Adobe"),
@@ -121,11 +120,10 @@ impl Subset {
             .cap_height(700.0)
             .stem_v(80.0)
             .font_file3(file);
-        pdf.stream(file, &zlib(&program))
-            .filter(Filter::FlateDecode)
+        // Compressing these would save a twentieth of an email's size, and cost a tenth of its time.
+        pdf.stream(file, &program)
             .pair(Name(b"Subtype"), Name(b"CIDFontType0C"));
-        pdf.stream(to_unicode, &zlib(&self.character_map()))
-            .filter(Filter::FlateDecode);
+        pdf.stream(to_unicode, &self.character_map());
         id
     }
 
