@@ -27,7 +27,7 @@ use futures::stream::BoxStream;
 use crate::group::Group;
 use crate::machine::Machine;
 use crate::snapshot::SnapshotFile;
-use crate::types::{GroupId, LogId, NodeId, Peer, SnapshotMeta, Vote};
+use crate::types::{GroupId, LogId, Membership, NodeId, Peer, SnapshotMeta, Vote};
 use crate::wire::{Append, AppendResult, Ballot, BallotResult};
 
 use digests::Digests;
@@ -92,6 +92,8 @@ pub(crate) trait Replica: Send + Sync + 'static {
     fn committed_incarnation(&self, node: NodeId) -> Option<u64>;
     /// Returns the newest membership's nodes.
     fn members(&self) -> BTreeMap<NodeId, Peer>;
+    /// Returns whether this is the newest membership.
+    fn has_membership(&self, members: &Membership) -> bool;
     /// Returns the log ID of the newest committed membership.
     fn membership_log_id(&self) -> Option<LogId>;
     /// Returns the number of committed entries that are unapplied or still in the state machine's queues.

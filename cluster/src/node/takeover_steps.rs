@@ -187,9 +187,17 @@ impl Node {
             last = last.index,
             "this replica continues without the lost site"
         );
+        // Openraft takes a membership as committed once another follows it. But after an earlier attempt, the others may
+        // elect a leader that discards the entries of later attempts.
+        let payload = if replica.has_membership(&members) && replica.status().last_log == last.index
+        {
+            EntryPayload::Blank
+        } else {
+            EntryPayload::Membership(members)
+        };
         let entry = Entry {
             log_id: LogId::new(CommittedLeaderId::new(term), last.index + 1),
-            payload: EntryPayload::Membership(members),
+            payload,
         };
         append(replica.as_ref(), term, Some(last), vec![entry]).await
     }

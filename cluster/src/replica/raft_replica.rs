@@ -44,7 +44,7 @@ use crate::network::peers::Peers;
 use crate::network::rivals::Rivals;
 use crate::network::{Network, last_id};
 use crate::snapshot::{SnapshotFile, SnapshotStore};
-use crate::types::{GroupId, LogId, NodeId, Peer, SnapshotMeta, Types, Vote};
+use crate::types::{GroupId, LogId, Membership, NodeId, Peer, SnapshotMeta, Types, Vote};
 use crate::wire::{Append, AppendRefused, AppendResult, Ballot, BallotResult};
 
 type Raft<R> = openraft::Raft<Types<R>, Adapter>;
@@ -263,6 +263,12 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         let metrics = metrics.borrow_watched();
         let members = metrics.membership_config.membership().nodes();
         members.map(|(node, peer)| (*node, peer.clone())).collect()
+    }
+
+    fn has_membership(&self, members: &Membership) -> bool {
+        let metrics = self.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        metrics.membership_config.membership() == members
     }
 
     fn membership_log_id(&self) -> Option<LogId> {
