@@ -89,15 +89,15 @@ async fn render(cx: &Context, basket: &Basket, problems: &FormErrors) -> Reply {
         State::Held(held) => match &held.hold.open_payment {
             Some(open) if state::is_pending(&held.hold) => {
                 cookie::write(cx, cookie::without(cx, |id| basket.contains(id)));
-                pending::show(cx, basket, &held, open, problems).await
+                Box::pin(pending::show(cx, basket, &held, open, problems)).await
             }
-            Some(_) => status::paying(cx, basket, &held, problems).await,
+            Some(_) => Box::pin(status::paying(cx, basket, &held, problems)).await,
             None => form::show(cx, basket, &held, problems).await,
         },
         State::Overdue(order_id) => cx.redirect(basket.order_path(cx, &order_id)),
-        State::Settling => status::settling(cx, basket).await,
+        State::Settling => Box::pin(status::settling(cx, basket)).await,
         state @ (State::Ended { .. } | State::Cancelled) => {
-            status::ended(cx, basket, &state, problems).await
+            Box::pin(status::ended(cx, basket, &state, problems)).await
         }
         State::Regrouped(basket) => cx.redirect(basket.path(cx) + "?note=changed"),
         State::Ordered(order_id) => {
@@ -151,7 +151,8 @@ async fn submit(cx: Context) -> Reply {
             &next.unwrap_or_else(|| cx.url(basket.path(&cx))),
         ))
     } else {
-        Ok(render(&cx, &basket, &problems).await?.status(422))
+        let page = Box::pin(render(&cx, &basket, &problems)).await?;
+        Ok(page.status(422))
     }
 }
 
@@ -264,7 +265,7 @@ async fn perform_action(
             // A voucher pays only for its own event, whose tickets then need a basket of their own.
             if !basket.others.is_empty() && held.parts().any(HeldBasket::has_own_voucher) {
                 return Ok(Some(
-                    holding::finish(cx, basket.clone()).await? + "?note=changed",
+                    Box::pin(holding::finish(cx, basket.clone())).await? + "?note=changed",
                 ));
             }
             if matches!(action, "" | "update") {

@@ -179,6 +179,11 @@ impl Context {
         lock(&self.request.tokens).open(self.keys(), purpose, token, now_ms())
     }
 
+    /// Returns the first few tokens that this request has opened or sealed.
+    pub fn known_tokens(&self) -> Vec<String> {
+        lock(&self.request.tokens).all()
+    }
+
     pub fn cookie(&self, name: &str) -> Option<&str> {
         let lines = self.request.headers.get_all(hyper::header::COOKIE);
         let mut cookies = lines

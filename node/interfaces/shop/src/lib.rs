@@ -51,6 +51,7 @@ mod probe;
 mod proof_of_work;
 mod questions;
 mod queue;
+mod repeats;
 mod response;
 mod routes;
 mod sandbox;

@@ -20,6 +20,8 @@ pub struct Plan {
     /// The sections whose rows are tables.
     pub tables: Vec<u32>,
     pub frame: outline::Frame,
+    /// The positions of each section's seats, packed because every checkout scans them.
+    pub points: Vec<Vec<[f64; 2]>>,
 }
 
 /// Returns an event's plan.
@@ -70,12 +72,19 @@ async fn fetch(cx: &Context, event_id: u64, tables: Vec<u32>) -> Result<(Plan, u
         if response.next_page_token.is_empty() {
             let version = format!("{}-{}", response.etag, compact::FORMAT);
             let frame = outline::Frame::of_plan(&map);
+            let points = Vec::from_iter(
+                map.sections
+                    .iter()
+                    .map(|section| Vec::from_iter(outline::seats(section).map(|it| [it.x, it.y]))),
+            );
+            size_bytes += points.iter().map(Vec::capacity).sum::<usize>() * size_of::<[f64; 2]>();
             return Ok((
                 Plan {
                     map,
                     version,
                     tables,
                     frame,
+                    points,
                 },
                 size_bytes,
             ));

@@ -8,7 +8,7 @@ use crate::plan::availability::Availability;
 use crate::plan::{compact, outline, plan};
 use crate::prelude::*;
 use crate::queue::{Gate, Pass, gate};
-use crate::{checkout, kinds, total};
+use crate::{checkout, kinds, repeats, total};
 
 /// Query parameters that every link and form of the page keeps.
 const STICKY_PARAMS: [&str; 3] = ["basket", "group", "place"];
@@ -48,7 +48,8 @@ async fn tickets(cx: Context) -> Reply {
         return total::reply(&cx, &sale, selection.map(|it| it.0)).await;
     }
     if !cx.is_post() {
-        return show(&cx, &sale, pass, None).await;
+        let page = show(&cx, &sale, pass, None).await?;
+        return Ok(repeats::compress(&cx, page));
     }
     let choice = Choice::read(&cx);
     // A post without tickets only changes the view, so show the page again with that choice in its URL.

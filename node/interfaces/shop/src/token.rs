@@ -159,6 +159,10 @@ impl RequestTokens {
         value
     }
 
+    pub fn all(&self) -> Vec<String> {
+        Vec::from_iter(self.0.iter().map(|it| it.token.clone()))
+    }
+
     fn remember(&mut self, purpose: &str, content: Vec<u8>, token: &str) {
         if self.0.len() < KNOWN_TOKENS_MAX {
             self.0.push(KnownToken {

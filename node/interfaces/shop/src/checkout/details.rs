@@ -50,7 +50,14 @@ impl Details {
             name: text(&format!("{prefix}holder{at}"), NAME_MAX),
             document: text(&format!("{prefix}document{at}"), DOCUMENT_MAX),
         };
-        let mut holders: Vec<_> = (0..HOLDERS_MAX).map(holder).collect();
+        let posted = cx.fields().iter().filter_map(|(name, _)| {
+            let name = name.strip_prefix(prefix)?;
+            let at = name
+                .strip_prefix("holder")
+                .or(name.strip_prefix("document"))?;
+            at.parse::<usize>().ok().filter(|at| *at < HOLDERS_MAX)
+        });
+        let mut holders: Vec<_> = (0..=posted.max().unwrap_or(0)).map(holder).collect();
         while holders.pop_if(|it| *it == Holder::default()).is_some() {}
         Details {
             name: text("name", NAME_MAX),

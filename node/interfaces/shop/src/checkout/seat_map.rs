@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::state::HeldBasket;
 use crate::plan::Plan;
-use crate::plan::outline::{self, CELL, Frame, GREY};
+use crate::plan::outline::{CELL, Frame, GREY};
 use crate::prelude::*;
 
 /// The number of seats in a close-up, besides the buyer's.
@@ -36,9 +36,7 @@ pub fn render(cx: &Context, held: &HeldBasket) -> Markup {
     let has_overview =
         !tickets.iter().any(|it| it.is_timed && !it.is_add_on) && held.trip.is_none();
     let is_one_section = seats.windows(2).all(|pair| pair[0].0 == pair[1].0);
-    let section = seats
-        .first()
-        .and_then(|it| plan.map.sections.get(it.0 as usize));
+    let section = seats.first().and_then(|it| plan.points.get(it.0 as usize));
     let section = section.filter(|_| is_one_section && (!has_overview || frame.dot() < CELL));
     if points.is_empty() && areas.is_empty() || !has_overview && section.is_none() {
         return html! {};
@@ -85,15 +83,14 @@ fn marks(frame: Frame, points: &[[f64; 2]], dot: i32) -> Markup {
     }
 }
 
-fn close_up(section: &api::Section, own: &[[f64; 2]], pitch: f64) -> Markup {
+fn close_up(section: &[[f64; 2]], own: &[[f64; 2]], pitch: f64) -> Markup {
     let squared_distance = |[x, y]: [f64; 2]| {
         let all = own
             .iter()
             .map(|own| (own[0] - x).powi(2) + (own[1] - y).powi(2));
         all.fold(f64::MAX, f64::min)
     };
-    let points = outline::seats(section).map(|it| [it.x, it.y]);
-    let points = points.map(|it| (squared_distance(it), it));
+    let points = section.iter().map(|it| (squared_distance(*it), *it));
     let mut near = Vec::from_iter(points.filter(|it| it.0 < (6.0 * pitch).powi(2)));
     near.sort_by(|a, b| a.0.total_cmp(&b.0));
     near.truncate(own.len() + NEIGHBOURS_MAX);

@@ -15,6 +15,7 @@ use super::overview::Overview;
 use super::position::{EXACT_STATUS_AHEAD_MAX, Position};
 use super::{batch, challenge, join, names};
 use crate::prelude::*;
+use crate::repeats;
 
 /// The data for one request of a queued visitor.
 struct QueuedVisitor {
@@ -128,7 +129,15 @@ pub async fn page(cx: Context) -> Reply {
     }
     match shared::page(&cx, &visit).await {
         Some(response) => Ok(response),
-        None => Box::pin(show(&cx, &visit, None)).await,
+        None => {
+            let page = Box::pin(show(&cx, &visit, None)).await?;
+            // The page of a visitor who still waits has their own position.
+            Ok(if visit.phase() == VisitorPhase::Admitted {
+                repeats::compress(&cx, page)
+            } else {
+                page
+            })
+        }
     }
 }
 
