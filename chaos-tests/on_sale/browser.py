@@ -35,8 +35,9 @@ class Browser:
 
     def keep_cookies(self, response: Response) -> None:
         if new := COOKIE.findall(response.head):
-            old = self.cookies.split(b"; ") if self.cookies else []
-            self.cookies = b"; ".join({cookie.partition(b"=")[0]: cookie for cookie in old + new}.values())
+            if self.cookies:
+                new = list({cookie.partition(b"=")[0]: cookie for cookie in self.cookies.split(b"; ") + new}.values())
+            self.cookies = b"; ".join(new)
 
     def open(self, client: Client, page: str, url: bytes, *statuses: int, form: Form | None = None) -> Flow[Response]:
         body = b"&".join(map(b"=".join, form.items())) if form else None
@@ -47,21 +48,22 @@ class Browser:
 
 def expect(page: str, response: Response, *statuses: int) -> Response:
     if response.status not in statuses:
-        raise RunError(f"{page} returned {response.status} {response.location().decode()}: {text_of(response)}")
+        raise RunError(
+            f"{page} returned {response.status} {response.location().decode()}: {text_of(response.content())}"
+        )
     return response
 
 
-def between(before: bytes, after: bytes, response: Response) -> bytes:
-    """Returns the text of a page from the last `before` to the next `after`."""
-    start = response.content.rfind(before)
-    if start < 0:
-        raise RunError(f"a page lacks {before.decode()}: {text_of(response)}")
-    start += len(before)
-    return response.content[start : response.content.index(after, start)]
+def find(pattern: re.Pattern[bytes], content: bytes) -> bytes:
+    """Returns the pattern's first group in a page."""
+    found = pattern.search(content)
+    if not found:
+        raise RunError(f"a page lacks {pattern.pattern.decode()}: {text_of(content)}")
+    return found[1]
 
 
-def text_of(response: Response) -> str:
-    return " ".join(re.sub("<[^>]*>", " ", response.content.decode()).split())[:1000]
+def text_of(content: bytes) -> str:
+    return " ".join(re.sub("<[^>]*>", " ", content.decode()).split())[:1000]
 
 
 @lru_cache
@@ -75,4 +77,4 @@ def field(tag: bytes) -> tuple[bytes, bytes] | None:
 
 def fields(response: Response) -> Form:
     """Returns what a page's inputs submit if nobody changes them."""
-    return dict(filter(None, [field(rest[: rest.index(b">")]) for rest in response.content.split(b"<input ")[1:]]))
+    return dict(filter(None, [field(rest[: rest.index(b">")]) for rest in response.content().split(b"<input ")[1:]]))

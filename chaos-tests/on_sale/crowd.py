@@ -2,12 +2,13 @@
 
 import json
 import random
+import re
 import time
 from collections.abc import Iterator
 from contextlib import closing
 
 from audit import Purchase
-from browser import Browser, between, expect, fields
+from browser import Browser, expect, fields, find
 from draw import rank_at
 from http_client import RETRY_S, Client, Flow, Flows, Response, Timings
 from processes import RunError
@@ -17,6 +18,9 @@ STATUS_POLL_S = 1
 # These two are the intervals of `queue.js` and `checkout.js`.
 ROOM_POLL_S = 20
 PAYMENT_POLL_S = 0.5
+RANK = re.compile(rb'"rank":(\d+)')
+ENTRANCE = re.compile(rb'id="enter" href="([^"]+)"')
+TICKET = re.compile("Ticket number</dt><dd>([^<]+)")
 
 
 def party_of(visitor: int) -> int:
@@ -29,7 +33,8 @@ class Crowd:
         self.flows, self.timings = Flows(), Timings()
         # The visitor, URL and cookies of each place, by arrival rank.
         self.places: dict[int, tuple[int, bytes, bytes]] = {}
-        self.purchases: list[Purchase] = []
+        # The email address, total and page of each order.
+        self.orders: list[tuple[str, int, Response]] = []
         self.tickets = 0
         # The last position that is known to have had its turn.
         self._reached = -1
@@ -57,7 +62,10 @@ class Crowd:
                 self._keep_place(joined, place, (yield from joined.open(shop, "queue page", place, 200)))
 
     def _keep_place(self, browser: Browser, place: bytes, page: Response) -> None:
-        self.places[int(between(b'"rank":', b",", page).partition(b"}")[0])] = (browser.visitor, place, browser.cookies)
+        # The shop sends the rank as a stored block, whose length precedes it. A sample of the pages is decompressed.
+        start = page.body.find(b'\xff"rank":') + 1 if browser.visitor % 100 else 0
+        text = page.body[start : start + page.body[start - 4]] if start else page.content()
+        self.places[int(find(RANK, text))] = (browser.visitor, place, browser.cookies)
 
     def poll(self, share: float) -> Flow[None]:
         """Sends a share of the waiting visitors' polls on one connection, until it is cancelled."""
@@ -67,7 +75,7 @@ class Crowd:
             while True:
                 yield random.uniform(0, 0.1)
                 now = time.monotonic()
-                due += (now - counted_at) * share * (len(self.places) - len(self.purchases)) / ROOM_POLL_S
+                due += (now - counted_at) * share * (len(self.places) - len(self.orders)) / ROOM_POLL_S
                 counted_at = now
                 while due >= 1:
                     expect("room poll", (yield from shop.send(("room poll",), request))[0], 200)
@@ -78,7 +86,7 @@ class Crowd:
         with self._connect(self._shop_port) as shop:
             while True:
                 response = yield from Browser(0).open(shop, "room poll", self._event + b"/room.json", 200)
-                room = json.loads(response.content)
+                room = json.loads(response.content())
                 if room["seed"]:
                     seed, count = bytes.fromhex(room["seed"]), room["lanes"][0]["lobby_len"]
                     ranks = enumerate(rank_at(seed, count, position) for position in range(count))
@@ -97,16 +105,16 @@ class Crowd:
                 visitor, place, cookies = self.places[rank]
                 browser = Browser(visitor, cookies)
                 if (yield from self._wait_for_turn(shop, browser, place, position)):
-                    basket = yield from self._hold(shop, browser, place)
+                    basket, quantity = yield from self._hold(shop, browser, place)
                     self.served_at.append(time.monotonic())
-                    self.purchases.append((yield from self._pay(shop, sandbox, browser, basket)))
-                    self.tickets += len(self.purchases[-1].tickets)
+                    yield from self._pay(shop, sandbox, browser, basket)
+                    self.tickets += quantity
 
     def _wait_for_turn(self, shop: Client, browser: Browser, place: bytes, position: int) -> Flow[bool]:
         """Returns false for a party that is larger than the number of seats left."""
         while True:
             response = yield from browser.open(shop, "status poll", place + b"/status.json?check=1", 200)
-            status = json.loads(response.content.decode())
+            status = json.loads(response.content().decode())
             if not status["waiting"] or status["skipped"]:
                 self._reached = max(self._reached, position)
                 return not status["waiting"]
@@ -115,23 +123,24 @@ class Crowd:
             while time.monotonic() < due_at and (was_passed or self._reached < position):
                 yield 0.1
 
-    def _hold(self, shop: Client, browser: Browser, place: bytes) -> Flow[bytes]:
-        """Returns the basket's URL. A party that is refused tries again with one ticket less."""
+    def _hold(self, shop: Client, browser: Browser, place: bytes) -> Flow[tuple[bytes, int]]:
+        """Returns the basket's URL and size. A party that is refused tries again with one ticket less."""
         # During an outage, the page shows the visitor as still waiting.
-        while b'id="ahead"' in (page := (yield from browser.open(shop, "your turn", place + b"?check=1", 200))).content:
+        url = place + b"?check=1"
+        while b'id="ahead"' in (page := (yield from browser.open(shop, "your turn", url, 200)).content()):
             yield STATUS_POLL_S
-        url, quantity = between(b'id="enter" href="', b'"', page), party_of(browser.visitor)
+        url, quantity = find(ENTRANCE, page), party_of(browser.visitor)
         while True:
             form = fields((yield from browser.open(shop, "seat picker", url, 200)))
             if b"category" in form:
                 form |= {b"quantity": b"%d" % quantity, b"split": b"on"}
                 response = yield from browser.open(shop, "hold", url, 303, 422, form=form)
                 if response.status == 303:
-                    return response.location()
+                    return response.location(), quantity
                 quantity = max(1, quantity - 1)
             yield RETRY_S
 
-    def _pay(self, shop: Client, sandbox: Client, browser: Browser, basket: bytes) -> Flow[Purchase]:
+    def _pay(self, shop: Client, sandbox: Client, browser: Browser, basket: bytes) -> Flow[None]:
         form = fields((yield from browser.open(shop, "checkout", basket, 200)))
         self.served_at.append(time.monotonic())
         email = f"buyer{browser.visitor}@example.org"
@@ -149,7 +158,11 @@ class Crowd:
             delay_s = min(1.3 * delay_s, 10)
         order = yield from browser.open(shop, "order page", response.location(), 200)
         self.served_at.append(time.monotonic())
-        tickets = [rest[: rest.index(b"<")].decode() for rest in order.content.split(b"Ticket number</dt><dd>")[1:]]
-        if not tickets:
-            raise RunError(f"the order page of {email} has no tickets")
-        return Purchase(email, int(form[b"total"]), tuple(sorted(tickets)))
+        self.orders.append((email, int(form[b"total"]), order))
+
+    def purchases(self) -> list[Purchase]:
+        """Reads the order pages, which is left until the measurement has ended."""
+        return [
+            Purchase(email, total, tuple(sorted(TICKET.findall(page.content().decode()))))
+            for email, total, page in self.orders
+        ]

@@ -32,9 +32,11 @@ Flow = Generator[socket.socket | float, None, T]
 class Response:
     status: int
     head: bytes
-    content: bytes
-    sent_bytes: int
+    body: bytes
     received_at: float
+
+    def content(self) -> bytes:
+        return gunzip(self.body) if b"content-encoding: gzip" in self.head else self.body
 
     def location(self) -> bytes:
         return self.head.partition(b"\r\nlocation: ")[2].partition(b"\r")[0]
@@ -125,7 +127,7 @@ class Client:
                 if repeated := (yield from self._exchange(requests[index], 1)):
                     responses[index : index + 1] = repeated
             timings.latencies[page].append(responses[index].received_at - begun)
-            timings.bytes[page] += responses[index].sent_bytes
+            timings.bytes[page] += len(responses[index].body)
         return responses
 
     def _exchange(self, requests: bytes, count: int) -> Flow[list[Response]]:
@@ -143,8 +145,7 @@ class Client:
                     if len(data) < start + length:
                         break
                     body, data = data[start : start + length], data[start + length :]
-                    content = gunzip(body) if body and b"content-encoding: gzip" in head else body
-                    responses.append(Response(int(head[9:12]), head, content, length, now))
+                    responses.append(Response(int(head[9:12]), head, body, now))
                     if len(responses) == count:
                         return responses
                 yield connection

@@ -38,7 +38,7 @@ class Scenario:
             print("repeated requests:", dict(self.crowd.timings.retries), file=sys.stderr)
             self.site.check_running()
             raise group.exceptions[0] from None
-        sink, purchases = self.site.sink, self.crowd.purchases
+        sink, purchases = self.site.sink, self.crowd.purchases()
         audit = violations(self.site.records(self.options.seats, purchases))
         # A repetition can arrive after the last buyer's email.
         sink.update()
@@ -98,7 +98,7 @@ class Scenario:
             flows.cancel()
 
             # The audit reports any email that does not arrive.
-            await self._reaches(self.site.sink.update, len(crowd.purchases))
+            await self._reaches(self.site.sink.update, len(crowd.orders))
             self.figures["last_email_s"] = time.monotonic() - opened_at
         # The CPU time includes the killed node's recovery, even if the sale ends before it.
         wait_until_ready(self.site.nodes)
