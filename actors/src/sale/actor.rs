@@ -168,6 +168,7 @@ pub(crate) async fn spawn(
         is_fenced: false,
         tail: None,
         was_used: true,
+        archive_scans: 0,
         level,
         time: SaleTime::new(now_ms),
         next_proposal: 1,

@@ -62,6 +62,8 @@ struct Resident {
 
 /// A copy of a finished sale, to be written to the archive outside its actor.
 struct ArchiveCandidate {
+    /// The number of the scan that made the copy.
+    scan: u64,
     resident: Resident,
     image: SaleImage,
     layout: Bytes,
@@ -230,16 +232,18 @@ impl SaleHandle {
         let Ok(Some(candidate)) = candidate.await else {
             return;
         };
-        let background = Arc::clone(&candidate.context.background);
+        let (scan, background) = (candidate.scan, Arc::clone(&candidate.context.background));
         if let Some(Some(archived)) = background.run_blocking("rest", || candidate.store()).await {
-            self.offload(archived).await;
+            self.offload(archived, scan).await;
         }
     }
 
     /// Frees the sale's state, unless it has been used since `archive_candidate`.
-    async fn offload(&self, archived: Arc<ArchivedSale>) {
+    async fn offload(&self, archived: Arc<ArchivedSale>, scan: u64) {
         // If the actor has stopped, its memory is already free.
-        let _stopped = self.inspect(move |owner| owner.offload(archived)).await;
+        let _stopped = self
+            .inspect(move |owner| owner.offload(archived, scan))
+            .await;
     }
 
     /// Like `read_now`, for periodic scans of all sales. It does not keep a sale in memory. An archived sale is
@@ -376,6 +380,7 @@ impl Owner {
         starts_at_ms: u64,
         is_urgent: bool,
     ) -> Option<ArchiveCandidate> {
+        self.archive_scans += 1;
         // Each scan clears `was_used`, so a sale qualifies only after a whole interval between scans without use.
         if std::mem::take(&mut self.was_used) || !self.is_idle() {
             return None;
@@ -386,6 +391,7 @@ impl Owner {
             return None;
         }
         Some(ArchiveCandidate {
+            scan: self.archive_scans,
             resident: Resident::new(self.id, sale, &self.creation.layout, &self.context)?,
             image: sale.image(),
             layout: self.creation.layout.clone(),
@@ -401,8 +407,9 @@ impl Owner {
             && !self.is_being_copied()
     }
 
-    fn offload(&mut self, archived: Arc<ArchivedSale>) {
-        if self.was_used || !self.is_idle() || self.live().is_err() {
+    fn offload(&mut self, archived: Arc<ArchivedSale>, scan: u64) {
+        // The timer's scans overlap with those of a replay, and a later one may have cleared `was_used`.
+        if scan != self.archive_scans || self.was_used || !self.is_idle() || self.live().is_err() {
             return;
         }
         self.set_state(State::Archived(archived));

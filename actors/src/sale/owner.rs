@@ -93,6 +93,8 @@ pub(crate) struct Owner {
     pub(super) tail: Option<Box<Tail>>,
     /// Whether the sale's full state was used since it was last considered for archiving.
     pub(super) was_used: bool,
+    /// How often the sale was considered for archiving.
+    pub(super) archive_scans: u64,
     /// The newest version of the log format (*log level*) whose commands may be proposed.
     pub(super) level: GroupLevel,
     pub(super) time: SaleTime,

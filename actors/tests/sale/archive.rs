@@ -208,6 +208,23 @@ async fn late_command_loads_the_sale_and_removes_it_from_the_archive() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn overlapping_scans_do_not_archive_a_stale_copy() {
+    let (node, _archive) = start().await;
+    let sale = sale_with_order(&node, 1, true).await;
+    node.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
+    node.sales.archive_all_finished(|_| 0).await;
+    // This scan asks for its copy before the cancellation, and stores it after the next scan.
+    let mut slow = Box::pin(node.sales.archive_all_finished(|_| 0));
+    assert!(slow.as_mut().now_or_never().is_none());
+    assert_eq!(sale.summary().await.unwrap().counts.sold, 1);
+    node.execute(&sale, Command::CancelOrder { order: OrderId(1) })
+        .await;
+    node.sales.archive_all_finished(|_| 0).await;
+    slow.await;
+    assert_eq!(sale.summary().await.unwrap().counts.sold, 0);
+}
+
+#[tokio::test(start_paused = true)]
 async fn archive_outage_fails_calls_but_not_the_replica() {
     let (node, archive) = start().await;
     let sale = sale_with_order(&node, 1, true).await;
