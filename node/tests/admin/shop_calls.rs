@@ -38,6 +38,12 @@ impl Buyer<'_> {
         reply
     }
 
+    /// Returns the page to which a form leads.
+    fn submit(&mut self, url: &str, form: &str) -> String {
+        let reply = self.open(url, form);
+        self.open(reply.header("location"), "").text()
+    }
+
     /// Opens a page, and asserts its calls in alphabetical order.
     #[track_caller]
     fn expect(&mut self, url: &str, form: &str, expected: &str) -> Reply {
@@ -136,4 +142,35 @@ fn purchase_through_a_waiting_room_fetches_nothing_twice() {
     let order = location(buyer.expect(&back, "", "get_hold"));
     let page = buyer.expect(&order, "", "get_order_details get_terms get_tickets");
     assert_eq!(page.text().matches("Ticket number</dt>").count(), 2);
+}
+
+#[test]
+fn buyer_sees_each_change_before_paying() {
+    let node = TestNode::start_with(|config| config.payment.providers.clear());
+    let id = node.add_event(OPERA);
+    let (event, tickets) = (format!("/v1/events/{id}"), format!("/en/e/{id}/tickets"));
+    node.call_ok(
+        "PATCH",
+        &event,
+        r#"{"starts_at": "2099-01-01", "venue": "Hall"}"#,
+    );
+    node.put_on_sale(id);
+    let mut buyer = Buyer {
+        node: &node,
+        shop: until_health(&node.local, 0, 200, "ok"),
+        cookies: BTreeMap::new(),
+    };
+    let picker = until("tickets are on sale", || {
+        Some(buyer.open(&tickets, "")).filter(|it| it.text().contains("name=\"category\""))
+    });
+    let placed = buyer.open(&tickets, &filled(&picker, &[("quantity", "2")]));
+    let basket = placed.header("location");
+
+    let form = filled(&buyer.open(basket, ""), &[("do", "pay")]);
+    node.call_ok("PATCH", &event, r#"{"venue": "The Barn"}"#);
+    let page = buyer.submit(basket, &form);
+    assert!(
+        page.contains("terms have changed") && page.contains("The Barn"),
+        "{page}"
+    );
 }

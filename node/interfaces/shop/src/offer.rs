@@ -90,40 +90,61 @@ async fn fetch(
     day: String,
     viewer: Option<Viewer>,
 ) -> Result<Arc<Sale>, Error> {
-    let read = async {
-        let request = api::GetOfferRequest {
-            event_id,
-            skip_archive,
-            member: viewer.clone().unwrap_or_default().class,
-            slot_day: Some(day.clone()),
-            ..Default::default()
-        };
-        let response = cx.call(request).await?;
-        // A rough estimate of the decoded size, for the cache.
-        let bytes = 4 * prost::Message::encoded_len(&response);
-        let mut sale = Sale {
-            event: response.event.unwrap_or_default(),
-            offer: response.offer.unwrap_or_default(),
-            day: day.clone(),
-            viewer: viewer.clone(),
-        };
-        if viewer.is_some() && sale.offer.types_open_at_ms > 0 {
-            sale.offer.ticket_types.clear();
-            for category in &mut sale.offer.categories {
-                category.prices.clear();
-            }
-        }
-        sale.event.takes_reminders &= sale.offer.sends_email;
-        // A sandbox that is left in the configuration would give real tickets away.
-        if !sale.event.test_mode && cx.config().is_published() {
-            sale.offer
-                .providers
-                .retain(|provider| provider.kind != "sandbox");
-        }
-        Ok::<_, Error>((sale, bytes))
-    };
+    let read = read(cx, event_id, skip_archive, &day, viewer.as_ref());
     let key = (event_id, skip_archive, &day, &viewer);
     cx.get_or_load(key, Duration::from_secs(1), read).await
+}
+
+/// Reads an offer again, without the cache.
+pub async fn reload(cx: &Context, sale: &Sale) -> Result<Arc<Sale>, Error> {
+    let (sale, _) = read(
+        cx,
+        sale.event.event_id,
+        true,
+        &sale.day,
+        sale.viewer.as_ref(),
+    )
+    .await?;
+    Ok(Arc::new(sale))
+}
+
+async fn read(
+    cx: &Context,
+    event_id: u64,
+    skip_archive: bool,
+    day: &str,
+    viewer: Option<&Viewer>,
+) -> Result<(Sale, usize), Error> {
+    let request = api::GetOfferRequest {
+        event_id,
+        skip_archive,
+        member: viewer.cloned().unwrap_or_default().class,
+        slot_day: Some(day.to_owned()),
+        ..Default::default()
+    };
+    let response = cx.call(request).await?;
+    // A rough estimate of the decoded size, for the cache.
+    let bytes = 4 * prost::Message::encoded_len(&response);
+    let mut sale = Sale {
+        event: response.event.unwrap_or_default(),
+        offer: response.offer.unwrap_or_default(),
+        day: day.to_owned(),
+        viewer: viewer.cloned(),
+    };
+    if viewer.is_some() && sale.offer.types_open_at_ms > 0 {
+        sale.offer.ticket_types.clear();
+        for category in &mut sale.offer.categories {
+            category.prices.clear();
+        }
+    }
+    sale.event.takes_reminders &= sale.offer.sends_email;
+    // A sandbox that is left in the configuration would give real tickets away.
+    if !sale.event.test_mode && cx.config().is_published() {
+        sale.offer
+            .providers
+            .retain(|provider| provider.kind != "sandbox");
+    }
+    Ok((sale, bytes))
 }
 
 impl Sale {

@@ -175,6 +175,17 @@ impl HeldBasket {
         })
     }
 
+    /// Reads the event again if it has changed since the hold was placed. The cache may still have the earlier date
+    /// and venue, and the buyer must agree to the new ones.
+    async fn reload_changed_event(&mut self, cx: &Context) -> Result<(), Error> {
+        let has_moved = matches!(&self.terms, Some(Ok(it)) if it.full_refund_until_ms.is_some());
+        if self.hold.open_payment.is_none() && (has_moved || cx.value("note") == "conditions") {
+            self.sale = Box::pin(offer::reload(cx, &self.sale)).await?;
+            self.dated_event = timetable::at_held_time(cx, &self.sale, &self.hold).await;
+        }
+        Ok(())
+    }
+
     pub fn parts(&self) -> impl Iterator<Item = &HeldBasket> {
         std::iter::once(self).chain(&self.others)
     }
@@ -371,7 +382,15 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
         OptionFuture::from(terms),
     )
     .await;
-    let ending = match held.map(|held| HeldBasket { terms, ..held }) {
+    let mut held = held.map(|held| HeldBasket { terms, ..held });
+    if needs_terms && let Ok(held) = &mut held {
+        held.reload_changed_event(cx).await?;
+        for (part, held) in basket.others.iter().zip(&mut held.others) {
+            held.terms = Some(terms::of_hold(cx, part.id.event_id, part.id.hold_id()).await);
+            held.reload_changed_event(cx).await?;
+        }
+    }
+    let ending = match held {
         Ok(held) if id.is_season() && held.hold.open_payment.is_none() => {
             // A paid season ticket keeps its holds until every event has confirmed, so the payment's state comes first.
             return Ok(payment_state(cx, basket)
