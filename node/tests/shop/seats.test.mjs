@@ -162,6 +162,7 @@ check(3, "a price that rose is shown before the last seats are held", async ({ c
   await cluster.ctl("prices", "set", id, cluster.write(prices("12.00")));
   assert.equal(await proceed(page), false);
   await page.getByText(text("seats.price_changed", { total: "€24.00", shown: "€20.00" })).waitFor();
+  assert.match(await page.textContent("#picker"), /€12\.00/);
   assert.ok(await proceed(page));
   const late = await tab();
   await until(

@@ -28,7 +28,7 @@ mod status;
 mod summary;
 
 pub use add_ons::place_add_ons;
-pub use holding::{Selection, adopt, held_seats, hold, on_sale, place};
+pub use holding::{Selection, adopt, held_seats, hold, on_sale, place, with_current_prices};
 pub use limits::limit_code_attempts;
 pub use methods::{BANK_TRANSFER, page_options, provider_choices};
 pub use referral::has_referral_code;

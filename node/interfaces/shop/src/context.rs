@@ -11,7 +11,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::LOG_TARGET;
-use crate::error::Error;
+use crate::error::{Error, Refusal};
 use crate::language::Language;
 use crate::response::{Reply, Response};
 use crate::shop::{Shop, now_ms};
@@ -43,6 +43,8 @@ pub struct Request {
     pub buyer: OnceLock<[u8; 16]>,
     /// The waiting-room pass that this request has claimed, with its event.
     pub pass: OnceLock<(u64, proto::channel::v1::ClaimResponse)>,
+    /// The refusal of this request's hold, if that costs more than the buyer saw.
+    pub price_rise: OnceLock<Refusal>,
     pub new_cookies: Mutex<Vec<String>>,
     pub tokens: Mutex<RequestTokens>,
     pub reader_tag: OnceLock<String>,
@@ -66,6 +68,12 @@ impl Context {
 
     pub fn request(&self) -> &Request {
         &self.request
+    }
+
+    /// Returns the total after a price rise. As a part of a cache key, it excludes the prices from before the rise,
+    /// while buyers who chose alike still share one read.
+    pub fn risen_total(&self) -> Option<i64> {
+        self.request.price_rise.get()?.number("total")
     }
 
     /// Returns the path segment that matched `{name}` in the route.

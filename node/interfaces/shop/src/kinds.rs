@@ -18,7 +18,7 @@ use api::SectionKind;
 pub use self::groups::{keep_invitation, resume_invitation};
 use self::products::Product;
 use self::visit::{PickerRequest, Problem};
-use crate::checkout::{Selection, limit_code_attempts, place};
+use crate::checkout::{Selection, limit_code_attempts, place, with_current_prices};
 use crate::prelude::*;
 use crate::total;
 
@@ -29,11 +29,13 @@ const ROUNDING: i64 = 2;
 
 pub fn routes(routes: &mut Routes) {
     routes.get("/e/{event}/places", page);
-    routes.post("/e/{event}/places", page);
+    routes.post("/e/{event}/places", |cx| with_current_prices(cx, page));
     routes.get("/o/{token}/add-ons", add_ons::page);
     routes.post("/o/{token}/add-ons", add_ons::page);
     routes.get("/e/{event}/season", season::page);
-    routes.post("/e/{event}/season", season::page);
+    routes.post("/e/{event}/season", |cx| {
+        with_current_prices(cx, season::page)
+    });
     routes.public("^/season-seats/{event}", 1, season::map::seats_file);
     routes.get("/e/{event}/renew/{code}", season::renewal::page);
     routes.post("/e/{event}/renew/{code}", season::renewal::page);

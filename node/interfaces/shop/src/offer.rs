@@ -79,7 +79,13 @@ pub async fn load_complete(cx: &Context, event_id: u64) -> Result<Arc<Sale>, Err
 
 /// Reloads an offer soon, because it shows tickets that have gone. The delay limits the reloads that buyers can cause.
 pub fn mark_outdated(cx: &Context, sale: &Sale) {
-    let key = (sale.event.event_id, true, &sale.day, &sale.viewer);
+    let key = (
+        sale.event.event_id,
+        true,
+        &sale.day,
+        &sale.viewer,
+        cx.risen_total(),
+    );
     cx.shorten::<Sale>(key, Duration::from_millis(100));
 }
 
@@ -91,7 +97,7 @@ async fn fetch(
     viewer: Option<Viewer>,
 ) -> Result<Arc<Sale>, Error> {
     let read = read(cx, event_id, skip_archive, &day, viewer.as_ref());
-    let key = (event_id, skip_archive, &day, &viewer);
+    let key = (event_id, skip_archive, &day, &viewer, cx.risen_total());
     cx.get_or_load(key, Duration::from_secs(1), read).await
 }
 

@@ -15,7 +15,9 @@ const STICKY_PARAMS: [&str; 3] = ["basket", "group", "place"];
 
 pub fn routes(routes: &mut Routes) {
     routes.get("/e/{event}/tickets", tickets);
-    routes.post("/e/{event}/tickets", tickets);
+    routes.post("/e/{event}/tickets", |cx| {
+        checkout::with_current_prices(cx, tickets)
+    });
     routes.public("^/plans/{event}/{version}", 600, plan_file);
     routes.public("^/seats/{event}", 1, seats_file);
 }

@@ -100,8 +100,18 @@ impl Shop {
         request: R,
         ttl_s: u64,
     ) -> Result<Arc<R::Response>, Refusal> {
+        self.cached_prices(request, ttl_s, None).await
+    }
+
+    /// Works like `cached`, with a separate entry for each `Context::risen_total`.
+    pub(crate) async fn cached_prices<R: Rpc>(
+        &self,
+        request: R,
+        ttl_s: u64,
+        risen_total: Option<i64>,
+    ) -> Result<Arc<R::Response>, Refusal> {
         let request = request.encode_to_vec();
-        let key = (ttl_s, request.clone());
+        let key = (ttl_s, request.clone(), risen_total);
         let load = async {
             let response = self.0.client.call_encoded(R::METHOD, request.into()).await;
             let response = response.map_err(Refusal::from)?;

@@ -75,13 +75,15 @@ pub async fn quote(
         buyer: Bytes::copy_from_slice(&buyer.unwrap_or([1; 16])),
         ..Default::default()
     };
+    // The script sends `accepted` from the page that reports a price rise.
+    let risen_total = cx.risen_total().or(cx.value("accepted").parse().ok());
     let mut quotes = Vec::new();
     for &event_id in [&selection.event_id]
         .into_iter()
         .chain(&selection.other_event_ids)
     {
         request.event_id = event_id;
-        quotes.push(cx.cached(request.clone(), QUOTE_TTL_S));
+        quotes.push(cx.cached_prices(request.clone(), QUOTE_TTL_S, risen_total));
     }
     let quotes = try_join_all(quotes).await?;
     let prices = quotes.iter().flat_map(|quote| &quote.price);

@@ -49,6 +49,9 @@ enum Placed {
 
 /// Holds the selection. Returns the full path of the checkout, or of the queue if it is not the buyer's turn.
 pub async fn place(cx: &Context, mut selection: Selection) -> Result<String, Error> {
+    if let Some(refusal) = cx.request().price_rise.get() {
+        return Err(refusal.clone().into());
+    }
     selection.codes.retain(|code| !code.is_empty());
     let codes = selection.codes.len();
     let placed = async move {
@@ -72,7 +75,24 @@ pub async fn place(cx: &Context, mut selection: Selection) -> Result<String, Err
     let placed = limits::limit_code_attempts(cx, codes, Box::pin(placed)).await;
     cx.metrics()
         .count_step(Step::Basket, Outcome::from_result(&placed));
+    if let Err(Error::Refused(refusal)) = &placed
+        && refusal.is("PRICE_ABOVE_MAXIMUM")
+    {
+        cx.request().price_rise.get_or_init(|| refusal.clone());
+    }
     placed
+}
+
+/// Runs a picker's handler. After a price rise it runs again, to show the same refusal beside the new prices.
+pub async fn with_current_prices<F: Future<Output = Reply>>(
+    cx: Context,
+    handler: fn(Context) -> F,
+) -> Reply {
+    let reply = handler(cx.clone()).await;
+    if cx.risen_total().is_none() {
+        return reply;
+    }
+    Box::pin(handler(cx)).await
 }
 
 /// Moves a reservation of the waiting list into this browser's basket, and returns the checkout's full path.

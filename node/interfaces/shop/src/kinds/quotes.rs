@@ -29,7 +29,10 @@ async fn quote_one(
         member: visit.sale.viewer.clone().unwrap_or_default().class,
         ..request
     };
-    let quote = visit.cx.cached(request, QUOTE_TTL_S).await?;
+    let quote = visit
+        .cx
+        .cached_prices(request, QUOTE_TTL_S, visit.cx.risen_total())
+        .await?;
     Ok(quote.price.as_ref().map_or(0, |price| price.total))
 }
 

@@ -27,13 +27,14 @@ impl Dates {
     pub async fn offer(&self, cx: &Context) -> Result<Arc<Sale>, Error> {
         let reads = self.ids().into_iter().map(|event_id| {
             let member = "season".into();
-            cx.cached(
+            cx.cached_prices(
                 api::GetOfferRequest {
                     event_id,
                     member,
                     ..Default::default()
                 },
                 1,
+                cx.risen_total(),
             )
         });
         let responses = try_join_all(Vec::from_iter(reads)).await?;
