@@ -166,6 +166,14 @@ fn buyer_sees_each_change_before_paying() {
     let placed = buyer.open(&tickets, &filled(&picker, &[("quantity", "2")]));
     let basket = placed.header("location");
 
+    let earlier_release = [("do", "pay"), ("conditions", "0"), ("wording", "")];
+    let form = filled(&buyer.open(basket, ""), &earlier_release);
+    assert!(
+        buyer
+            .submit(basket, &form)
+            .contains("page has been updated")
+    );
+
     let form = filled(&buyer.open(basket, ""), &[("do", "pay")]);
     node.call_ok("PATCH", &event, r#"{"venue": "The Barn"}"#);
     let page = buyer.submit(basket, &form);

@@ -285,6 +285,9 @@ async fn perform_action(
                 "other-date" | "other-event" => Ok(Some(browse(cx, basket, &held).await)),
                 "pay" if shown_total != held.due() => Ok(Some(format!("{url}?was={shown_total}"))),
                 _ if !is_current => Ok(Some(format!("{url}?note=changed"))),
+                "pay" if has_new_conditions && cx.value("wording") != summary::RELEASE => {
+                    Ok(Some(format!("{url}?note=updated")))
+                }
                 "pay" if has_new_conditions => Ok(Some(format!("{url}?note=conditions"))),
                 "pay" => {
                     let started = payment::start(cx, basket, &held, problems).await;

@@ -70,6 +70,7 @@ pub async fn show(
                 aside id="summary" class="card" role="region" aria-labelledby="summary-title" data-live {
                     (form.summary(&terms, forms.iter().find_map(Form::payment_blocker)))
                     input type="hidden" name="conditions" value=(conditions);
+                    input type="hidden" name="wording" value=(summary::RELEASE);
                 }
             }
         }
@@ -94,6 +95,7 @@ async fn note(cx: &Context, basket: &Basket, held: &HeldBasket) -> Result<Markup
     Ok(match (cx.value("note"), cx.value("was").parse::<i64>()) {
         ("changed", _) => ui::notice(Tone::Info, cx.t("checkout.changed")),
         ("conditions", _) => ui::notice(Tone::Warning, cx.t("checkout.conditions_changed")),
+        ("updated", _) => ui::notice(Tone::Info, cx.t("checkout.page_updated")),
         ("replaced", _) => ui::notice(Tone::Info, cx.t("checkout.replaced")),
         (_, Ok(was)) if was >= 0 && was != held.due() => {
             let (was, now) = (held.money(cx, was), held.money(cx, held.due()));

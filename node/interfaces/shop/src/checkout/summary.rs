@@ -7,6 +7,12 @@ use super::state::{HeldBasket, add_parts};
 use crate::prelude::*;
 use crate::{offer, plan, terms};
 
+/// The fingerprint of the conditions covers their wording, which differs between releases.
+pub const RELEASE: &str = concat!(
+    env!("CARGO_PKG_VERSION_MAJOR"),
+    ".",
+    env!("CARGO_PKG_VERSION_MINOR")
+);
 const COUNTDOWN_MS_MAX: u64 = 2 * 3_600_000;
 
 pub fn page(cx: &Context, basket: &Basket, title: &str) -> Page {

@@ -27,6 +27,7 @@ shop-checkout-remove = { $item } entfernen
 shop-checkout-add = Tickets hinzufügen
 shop-checkout-update = Summe aktualisieren
 shop-checkout-changed = Ihr Warenkorb hat sich geändert. Bitte prüfen Sie ihn vor dem Bezahlen.
+shop-checkout-page_updated = Diese Seite wurde aktualisiert. Es wurde nichts abgebucht. Bitte prüfen Sie Termin, Ort und Erstattungsbedingungen und bestätigen Sie erneut.
 shop-checkout-conditions_changed = Termin, Ort oder Erstattungsbedingungen haben sich geändert. Es wurde nichts abgebucht. Bitte prüfen Sie die Angaben und bestätigen Sie erneut.
 shop-checkout-companion_first = Ein Begleitplatz gehört zu seinem Rollstuhlplatz. Entfernen Sie zuerst den Begleitplatz.
 shop-checkout-not_sent = Wir konnten Ihre Änderung nicht bestätigen. Prüfen Sie Ihre Verbindung und versuchen Sie es erneut.

@@ -25,6 +25,7 @@ shop-checkout-remove = Remove { $item }
 shop-checkout-add = Add tickets
 shop-checkout-update = Update total
 shop-checkout-changed = Your basket has changed. Please check it before you pay.
+shop-checkout-page_updated = This page has been updated. Nothing has been charged. Please check the date, the venue and the refund terms, and confirm again.
 shop-checkout-conditions_changed = The date, the venue or the refund terms have changed. Nothing has been charged. Please check them and confirm again.
 shop-checkout-companion_first = A companion seat comes with its wheelchair place. Remove the companion seat first.
 shop-checkout-not_sent = We could not confirm your change. Check your connection and try again.

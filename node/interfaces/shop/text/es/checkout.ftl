@@ -27,6 +27,7 @@ shop-checkout-remove = Quitar { $item }
 shop-checkout-add = Añadir entradas
 shop-checkout-update = Actualizar el total
 shop-checkout-changed = Su cesta ha cambiado. Revísela antes de pagar.
+shop-checkout-page_updated = Esta página se ha actualizado. No se ha cobrado nada. Revise la fecha, el recinto y las condiciones de reembolso, y confirme de nuevo.
 shop-checkout-conditions_changed = Han cambiado la fecha, el recinto o las condiciones de reembolso. No se ha cobrado nada. Revise los datos y confirme de nuevo.
 shop-checkout-companion_first = El asiento de acompañante va unido a la plaza para silla de ruedas. Quite primero el de acompañante.
 shop-checkout-not_sent = No hemos podido confirmar el cambio. Compruebe su conexión e inténtelo de nuevo.

@@ -27,6 +27,7 @@ shop-checkout-remove = Retirer { $item }
 shop-checkout-add = Ajouter des billets
 shop-checkout-update = Recalculer le total
 shop-checkout-changed = Votre panier a changé. Veuillez le vérifier avant de payer.
+shop-checkout-page_updated = Cette page a été mise à jour. Rien n’a été débité. Veuillez vérifier la date, le lieu et les conditions de remboursement, puis confirmer à nouveau.
 shop-checkout-conditions_changed = La date, le lieu ou les conditions de remboursement ont changé. Rien n’a été débité. Veuillez les vérifier et confirmer à nouveau.
 shop-checkout-companion_first = Une place d’accompagnateur est liée à son emplacement pour fauteuil roulant. Retirez d’abord la place d’accompagnateur.
 shop-checkout-not_sent = Nous n’avons pas pu confirmer votre modification. Vérifiez votre connexion et réessayez.

@@ -15,6 +15,7 @@ shop-checkout-remove = { $item }を削除
 shop-checkout-add = チケットを追加
 shop-checkout-update = 合計を更新
 shop-checkout-changed = カートの内容が変わりました。お支払いの前にご確認ください。
+shop-checkout-page_updated = このページは更新されました。請求は発生していません。日程、会場、払い戻し条件をご確認のうえ、もう一度確定してください。
 shop-checkout-conditions_changed = 日程、会場または払い戻し条件が変更されました。請求は発生していません。ご確認のうえ、もう一度確定してください。
 shop-checkout-companion_first = 同伴者席は車いす席とセットです。先に同伴者席を削除してください。
 shop-checkout-not_sent = 変更を確認できませんでした。通信状況をご確認のうえ、もう一度お試しください。

@@ -13,6 +13,7 @@ shop-checkout-remove = 移除{ $item }
 shop-checkout-add = 添加门票
 shop-checkout-update = 更新金额
 shop-checkout-changed = 购物车已有变动，请核对后再付款。
+shop-checkout-page_updated = 本页面已更新，尚未扣款。请核对活动时间、场馆和退换规则后再次确认。
 shop-checkout-conditions_changed = 活动时间、场馆或退换规则已变更，尚未扣款。请核对后再次确认。
 shop-checkout-companion_first = 陪同座位须与轮椅位一同购买，请先移除陪同座位。
 shop-checkout-not_sent = 未能确认您的更改。请检查网络后重试。
