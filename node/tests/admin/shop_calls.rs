@@ -166,6 +166,19 @@ fn buyer_sees_each_change_before_paying() {
     let placed = buyer.open(&tickets, &filled(&picker, &[("quantity", "2")]));
     let basket = placed.header("location");
 
+    // Going back keeps the form's key.
+    for (quantity, is_new) in [
+        ("2", false),
+        ("3", true),
+        ("2", true),
+        ("3", true),
+        ("3", false),
+    ] {
+        let page = buyer.submit(&tickets, &filled(&picker, &[("quantity", quantity)]));
+        assert!(page.contains(&format!("<h2>{quantity} tickets")), "{page}");
+        assert_eq!(page.contains("replace your earlier choice"), is_new);
+    }
+
     let earlier_release = [("do", "pay"), ("conditions", "0"), ("wording", "")];
     let form = filled(&buyer.open(basket, ""), &earlier_release);
     assert!(

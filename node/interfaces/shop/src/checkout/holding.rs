@@ -20,6 +20,8 @@ use crate::queue::{Gate, gate};
 const SEASON_MEMBER: &str = "season";
 /// Has the ID of a hold and its renewal code, so that the hold can be placed again after it expires.
 const RENEWAL_COOKIE: &str = "renewal";
+/// Has the ID of a hold, and the key of the picker's form that last changed it.
+const CHOICE_COOKIE: &str = "choice";
 const GROUP_CHARS_MAX: usize = 64;
 
 #[derive(Default)]
@@ -311,8 +313,15 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
                 && buyer_key::is_guest(cx, &hold.buyer, basket.browser, &id.hold)
     };
     if let Some((id, hold)) = earlier.filter(is_own) {
-        // Keep the earlier basket as it is if this form was resubmitted, or if its payment has started.
-        if id == basket.id {
+        // After going back, a buyer can submit a form again whose choice has since been replaced.
+        let (hold_id, form) = (hex::encode(&id.hold), hex::encode(&request.idempotency_key));
+        let last_form = cx
+            .cookie(CHOICE_COOKIE)
+            .and_then(|it| it.strip_prefix(hold_id.as_str()));
+        let has_other_choice =
+            last_form.is_some_and(|it| it != form) || hold.tickets.len() != tickets as usize;
+        // Keep the earlier basket as it is after a double click, or if its payment has started.
+        if id == basket.id && (id.is_season() || !has_other_choice) {
             return Ok(Placed::Held(Box::new(basket), ""));
         }
         if is_being_paid(cx, &id, &hold).await {
@@ -340,10 +349,9 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
                 total_max,
                 ..basket.change_request(cx, false)
             };
-            let is_same = match cx.call(change).await {
-                Err(refusal) if refusal.is("KEY_REUSED") => true,
-                changed => changed?.seats == hold.seats,
-            };
+            let replacing = replace_choice(cx, &basket.id, &hold, change, has_other_choice);
+            let is_same = Box::pin(replacing).await? == hold.seats;
+            cx.set_cookie(CHOICE_COOKIE, &format!("{hold_id}{form}"), None);
             return Ok(Placed::Held(
                 Box::new(basket),
                 if is_same { "" } else { note },
@@ -390,6 +398,28 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
         // If the hold has already ended, the basket's page explains that.
         _ => Ok(Placed::Held(Box::new(basket), note)),
     }
+}
+
+/// Changes a hold, and returns its seats. A key that was used before has no effect, so the return to an earlier choice
+/// needs a new one.
+async fn replace_choice(
+    cx: &Context,
+    id: &BasketId,
+    before: &api::GetHoldResponse,
+    mut change: api::ChangeHoldRequest,
+    has_other_choice: bool,
+) -> Result<Vec<api::SeatRun>, Refusal> {
+    if let Err(refusal) = cx.call(change.clone()).await
+        && !refusal.is("KEY_REUSED")
+    {
+        return Err(refusal);
+    }
+    let after = id.read(cx, id.event_id).await?;
+    if has_other_choice && after.seats == before.seats && after.price == before.price {
+        change.idempotency_key = cx.new_key();
+        return Ok(cx.call(change).await?.seats);
+    }
+    Ok(after.seats)
 }
 
 /// Places a hold. If the response says all that a new basket records, it fills that in, which saves reading the hold.
