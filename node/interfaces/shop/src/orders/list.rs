@@ -18,6 +18,8 @@ const TIMED_ORDERS_MAX: usize = 50;
 /// A line of the list.
 struct Entry {
     event: Arc<api::Event>,
+    /// The end of the whole event, or 0. `event` may have the times of the tickets.
+    event_ends_ms: i64,
     path: String,
     summary: String,
     /// Why the order no longer has tickets, such as a refund.
@@ -54,6 +56,7 @@ impl Entry {
             summary = format!("{summary} · {count}");
         }
         let mut event = event(cx, event_id).await;
+        let event_ends_ms = event.ends_at_ms;
         if is_timed && listed.ticket_count > 0 {
             let places = Vec::from_iter((listed.gift_place > 0).then_some(listed.gift_place));
             let tickets = tickets(cx, event_id, order.order_id.clone(), places).await;
@@ -61,6 +64,7 @@ impl Entry {
         }
         Entry {
             event,
+            event_ends_ms,
             path,
             summary,
             ending: no_tickets_texts(cx, &order).map(|[label, _]| label),
@@ -105,6 +109,7 @@ impl Entry {
     async fn awaited(cx: &Context, link: OrderLink) -> Entry {
         Entry {
             event: event(cx, link.event_id).await,
+            event_ends_ms: 0,
             path: link.path(cx),
             summary: cx.t("pending.listed").into(),
             ending: None,
@@ -113,7 +118,9 @@ impl Entry {
 
     fn is_upcoming(&self) -> bool {
         let (starts_ms, ends_ms) = (self.event.starts_at_ms, self.event.ends_at_ms);
+        let has_ended = self.event_ends_ms > starts_ms && self.event_ends_ms <= now_ms() as i64;
         self.ending.is_none()
+            && !has_ended
             && (starts_ms == 0 || ends_ms.max(starts_ms + ASSUMED_LENGTH_MS) > now_ms() as i64)
     }
 }
@@ -233,6 +240,29 @@ fn section(cx: &Context, title: &str, entries: &[Entry]) -> Markup {
                     }
                 }
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn length_is_assumed_only_until_the_event_ends() {
+        let now = now_ms() as i64;
+        for (event_ends_ms, expected) in [(0, true), (now + 60_000, true), (now - 60_000, false)] {
+            let entry = Entry {
+                event: Arc::new(api::Event {
+                    starts_at_ms: now - 3_600_000,
+                    ..Default::default()
+                }),
+                event_ends_ms,
+                path: String::new(),
+                summary: String::new(),
+                ending: None,
+            };
+            assert_eq!(entry.is_upcoming(), expected);
         }
     }
 }
