@@ -62,11 +62,25 @@ impl Search {
             return true;
         }
         // Spaces stay, so that a word is not found across two others.
-        let mut haystacks: Vec<String> = texts.flat_map(variants).collect();
-        for text in &mut haystacks {
-            text.retain(|letter| letter.is_whitespace() || !is_separator(letter));
+        let mut haystack = String::with_capacity(128);
+        for text in texts {
+            let spellings = if text.is_ascii() { 1 } else { 2 };
+            for transliterates in [false, true].into_iter().take(spellings) {
+                let start = haystack.len();
+                if letters::append(text, transliterates, &mut haystack).is_none() {
+                    haystack.truncate(start);
+                    haystack.push_str(&fold_in_context(text, transliterates));
+                }
+                haystack.push(' ');
+            }
         }
-        let occurs = |key: &String| haystacks.iter().any(|text| text.contains(key));
+        if !haystack
+            .bytes()
+            .all(|it| it == b' ' || it.is_ascii_alphanumeric())
+        {
+            haystack.retain(|letter| letter.is_whitespace() || !is_separator(letter));
+        }
+        let occurs = |key: &String| haystack.contains(key.as_str());
         self.0.iter().all(|keys| keys.iter().any(occurs))
     }
 }

@@ -15,8 +15,14 @@ const BLOCKS: usize = 0x3100 / BLOCK;
 type Forms = Option<[String; 2]>;
 
 pub fn fold(text: &str, transliterates: bool) -> Option<String> {
-    static TABLE: [OnceLock<Vec<Forms>>; BLOCKS] = [const { OnceLock::new() }; BLOCKS];
     let mut folded = String::with_capacity(text.len());
+    append(text, transliterates, &mut folded)?;
+    Some(folded)
+}
+
+/// May have appended a part of the text when it returns `None`.
+pub fn append(text: &str, transliterates: bool, folded: &mut String) -> Option<()> {
+    static TABLE: [OnceLock<Vec<Forms>>; BLOCKS] = [const { OnceLock::new() }; BLOCKS];
     for letter in text.chars() {
         match letter {
             '\0'..='\x7f' => folded.push(letter.to_ascii_lowercase()),
@@ -31,7 +37,7 @@ pub fn fold(text: &str, transliterates: bool) -> Option<String> {
             }
         }
     }
-    Some(folded)
+    Some(())
 }
 
 fn forms(code: usize) -> Forms {

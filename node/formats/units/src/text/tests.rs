@@ -134,3 +134,12 @@ fn azerbaijani_and_west_african_letters_match_their_plain_spelling() {
         assert!(person::same(stored, typed), "{typed}");
     }
 }
+
+#[test]
+fn search_finds_no_word_across_texts_or_spellings() {
+    let finds = |query| Search::new(query).matches(["Mu\u{308}l-ler", "Zoë"]);
+    assert_eq!(
+        ["mueller zoe", "lermu", "lerzo", "mumu"].map(finds),
+        [true, false, false, false]
+    );
+}
