@@ -61,7 +61,7 @@ impl Search {
         if self.is_empty() {
             return true;
         }
-        // Spaces stay, so that a word is not found across two others.
+        // Spaces stay, so that a word is not found across parts of two others. Each spelling has a line.
         let mut haystack = String::with_capacity(128);
         for text in texts {
             let spellings = if text.is_ascii() { 1 } else { 2 };
@@ -71,18 +71,32 @@ impl Search {
                     haystack.truncate(start);
                     haystack.push_str(&fold_in_context(text, transliterates));
                 }
-                haystack.push(' ');
+                haystack.push('\n');
             }
         }
         if !haystack
             .bytes()
-            .all(|it| it == b' ' || it.is_ascii_alphanumeric())
+            .all(|it| it.is_ascii_whitespace() || it.is_ascii_alphanumeric())
         {
             haystack.retain(|letter| letter.is_whitespace() || !is_separator(letter));
         }
-        let occurs = |key: &String| haystack.contains(key.as_str());
+        let occurs = |key: &String| haystack.contains(key.as_str()) || joins_words(key, &haystack);
         self.0.iter().all(|keys| keys.iter().any(occurs))
     }
+}
+
+/// Returns whether a key consists of whole words that follow each other in one line.
+fn joins_words(key: &str, lines: &str) -> bool {
+    let (key, text) = (key.as_bytes(), lines.as_bytes());
+    let is_start = |at: &usize| {
+        text.get(*at) == key.first() && (*at == 0 || text[*at - 1].is_ascii_whitespace())
+    };
+    (0..text.len()).filter(is_start).any(|at| {
+        let mut rest = text[at..].iter();
+        key.iter()
+            .all(|byte| rest.find(|it| **it != b' ') == Some(byte))
+            && rest.next().is_none_or(u8::is_ascii_whitespace)
+    })
 }
 
 /// Returns a text, followed by its other Unicode normal forms. They are needed to look up hashes of unfolded text.

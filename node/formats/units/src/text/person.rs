@@ -4,6 +4,11 @@ use super::{split, variants};
 
 /// The most words of a name or a query that are rearranged or searched for.
 const WORDS_MAX: usize = 32;
+/// Limit the cost of trying other spacings of a query.
+const RESPACED_WORDS_MAX: usize = 4;
+const RESPACED_LETTERS_MAX: usize = 20;
+/// The length of a particle such as `van`, `der` or `la`.
+const PARTICLE_LETTERS_MAX: usize = 3;
 
 /// Returns whether two texts spell one whole name, with any spacing and in any order of words.
 pub fn same(a: &str, b: &str) -> bool {
@@ -58,6 +63,30 @@ impl Terms {
         let words = words.map(readings).filter(|readings| !readings.is_empty());
         Terms(words.take(WORDS_MAX).collect())
     }
+
+    /// Also reads a query with other spacing: `vanderberg` as three words, and `abd allah` as one. Unlike more indexed
+    /// terms, this finds the names that are already stored.
+    #[doc(hidden)]
+    pub fn of_query(text: &str) -> Terms {
+        let Terms(mut words) = Terms::new(text);
+        let mut previous: Option<String> = None;
+        for at in 0..words.len().min(RESPACED_WORDS_MAX) {
+            let word = match &words[at][0][..] {
+                [word] if !word.contains(char::is_numeric) => Some(word.clone()),
+                _ => None,
+            };
+            if let Some(word) = &word {
+                words[at].extend(divisions(word));
+                if let Some(previous) = &previous {
+                    let joined = vec![format!("{previous}{word}")];
+                    words[at - 1].push(joined.clone());
+                    words[at].push(joined);
+                }
+            }
+            previous = word;
+        }
+        Terms(words)
+    }
 }
 
 impl<T: PartialEq> Terms<T> {
@@ -90,6 +119,31 @@ impl<T: PartialEq> Terms<T> {
         let is_indexed = |terms: &Vec<T>| terms.iter().all(|term| indexed.contains(term));
         !self.0.is_empty() && self.0.iter().all(|word| word.iter().any(is_indexed))
     }
+}
+
+/// Returns each way to read a word as two different words, or as one after two particles.
+fn divisions(word: &str) -> Vec<Vec<String>> {
+    let cuts = Vec::from_iter(
+        word.char_indices()
+            .skip(1)
+            .take(RESPACED_LETTERS_MAX)
+            .map(|it| it.0),
+    );
+    let mut all = Vec::new();
+    for (nth, &cut) in cuts.iter().enumerate() {
+        let (head, tail) = word.split_at(cut);
+        if head != tail {
+            all.push(vec![head.to_owned(), tail.to_owned()]);
+        }
+        if (2..=PARTICLE_LETTERS_MAX).contains(&(nth + 1)) {
+            for &next in cuts[nth + 1..].iter().take(PARTICLE_LETTERS_MAX) {
+                all.push(Vec::from(
+                    [head, &word[cut..next], &word[next..]].map(str::to_owned),
+                ));
+            }
+        }
+    }
+    all
 }
 
 fn readings(word: &str) -> Vec<Vec<String>> {

@@ -143,3 +143,20 @@ fn search_finds_no_word_across_texts_or_spellings() {
         [true, false, false, false]
     );
 }
+
+#[test]
+fn searches_ignore_the_spacing_of_whole_words() {
+    for (name, query, expected) in [
+        ("Seán O’Brien-Straße", "obrien", true),
+        ("محمد عبد الله", "عبدالله", true),
+        ("محمد عبدالله", "عبد الله", true),
+        ("Jan van der Berg", "vanderberg", true),
+        ("Jan van der Berg", "anderberg", false),
+        ("Jan van der Berg", "derb", false),
+        ("Lü", "lulu", false),
+    ] {
+        let indexed = Vec::from_iter(Terms::new(name).into_all());
+        assert_eq!(Terms::of_query(query).are_in(&indexed), expected, "{query}");
+        assert_eq!(Search::new(query).matches([name]), expected, "{query}");
+    }
+}

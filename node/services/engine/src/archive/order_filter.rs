@@ -272,7 +272,7 @@ impl OrderQuery {
             whole,
             section: section_hashes(units::text::words(section)).collect(),
             words: typed_words(personal).collect(),
-            terms: Terms::new(personal).map(|term| Kind::Word.hash(term)),
+            terms: Terms::of_query(personal).map(|term| Kind::Word.hash(term)),
         }
     }
 

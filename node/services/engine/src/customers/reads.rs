@@ -94,6 +94,7 @@ impl Words {
     fn may_occur(&self, summary: &ArchiveSummary) -> bool {
         let has = |tag: &Tag| summary.vault.may_have(*tag);
         self.whole.iter().any(has)
+            || self.search.has_terms(has)
             || (!self.words.is_empty() && self.words.iter().all(|tags| tags.iter().any(has)))
     }
 

@@ -27,7 +27,7 @@ pub struct PersonSearch {
 
 impl PersonSearch {
     pub fn new(master: Arc<MasterKeys>, event_id: u64, text: &str) -> PersonSearch {
-        let terms = Terms::new(text);
+        let terms = Terms::of_query(text);
         PersonSearch {
             name: master.tag(event_id, Field::Name, text),
             phone: master.tag(event_id, Field::PhoneTail, text),
@@ -44,6 +44,11 @@ impl PersonSearch {
     /// Returns whether envelopes without folded tags have to be decrypted.
     pub fn may_be_name(&self) -> bool {
         self.text.contains(char::is_alphabetic) && !self.text.contains(char::is_numeric)
+    }
+
+    /// Returns whether each word has a reading whose tags all occur.
+    pub(crate) fn has_terms(&self, occurs: impl Fn(&Tag) -> bool) -> bool {
+        self.term_tags.are_in_each(|tag| u64::from(occurs(tag))) != 0
     }
 
     pub fn matches(&self, envelope: &Envelope) -> bool {
@@ -89,6 +94,7 @@ mod tests {
             ("Zoë Ann Groß", "gross zoe", "zoe klein"),
             ("Jörg D’Arcy", "DARCY JOERG", "jurg"),
             ("ヤマダタロウ", "ﾀﾛｳ ﾔﾏﾀﾞ", "ヤマタタロウ"),
+            ("Seán O’Brien-Straße", "obrien", "obrian"),
             ("Amy Lee", "LeeAmy", "May Lee"),
             ("Äa Äb Äc Äd Äe Äf Äg Äh", "aeh aa", "az"),
         ] {
