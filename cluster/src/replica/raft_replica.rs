@@ -304,13 +304,20 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
     }
 
     async fn request_digest(&self) {
-        let call = self.raft.with_state_machine(|adapter: &mut Adapter| {
-            Box::pin(async move {
-                // A stopped machine reports its error to openraft with the next entry.
-                adapter.request_digest().await.ok();
-            })
-        });
-        call.await.ok();
+        // `with_state_machine` would log an error whenever the caller has stopped waiting.
+        let (sender, finished) = tokio::sync::oneshot::channel();
+        let call = self
+            .raft
+            .external_state_machine_request(move |adapter: &mut Adapter| {
+                Box::pin(async move {
+                    // A stopped machine reports its error to openraft with the next entry.
+                    adapter.request_digest().await.ok();
+                    sender.send(()).ok();
+                })
+            });
+        if call.await.is_ok() {
+            finished.await.ok();
+        }
     }
 
     fn append_stream(
