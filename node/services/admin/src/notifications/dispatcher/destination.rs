@@ -252,14 +252,15 @@ impl Destination {
                 .then_some(())
                 .ok_or_else(|| unavailable("the delivery was interrupted"))
         };
-        let receipt = self
-            .adapter
-            .deliver_when(&message, &sections, &ready)
-            .map_err(|mut error| {
-                let cause = cause_of(&mut error);
-                *cause = without_addresses(&draft.to.redact(cause));
-                error
-            })?;
+        let result = self.adapter.deliver_when(&message, &sections, &ready);
+        if claim.was_refused() {
+            return Ok((Outcome::Cancelled, None, None));
+        }
+        let receipt = result.map_err(|mut error| {
+            let cause = cause_of(&mut error);
+            *cause = without_addresses(&draft.to.redact(cause));
+            error
+        })?;
         self.metrics.count_attempt(self.config.carries, None);
         // Printing and invoicing services return a reference, which is stored with the order.
         let has_receipt = matches!(

@@ -37,6 +37,8 @@ pub enum Outcome {
     Delivered,
     /// There is nothing to send any more, for example after an erasure.
     Obsolete,
+    /// This node held the message back, which says nothing about it or the destination.
+    Cancelled,
     Undelivered(DeliveryError),
 }
 
@@ -256,10 +258,11 @@ impl Queue {
                 self.unlink(job);
                 return None;
             }
-            Outcome::Undelivered(_) if item.is_superseded => {
+            Outcome::Cancelled | Outcome::Undelivered(_) if item.is_superseded => {
                 item.end(State::Finished);
                 return None;
             }
+            Outcome::Cancelled => return None,
             // A receiver may refuse a probe only because it is out of order.
             Outcome::Undelivered(DeliveryError::Refused(reason))
                 if reorders_freely || !job.is_probe =>

@@ -22,7 +22,7 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::destination::{AttemptResult, Destination, EventState, MakeContext, is_webhook};
 use super::queue::{Job, Queue, Reordering};
-use super::window::Slot;
+use super::window::Unrecorded;
 use super::{CHANNELS, Dispatcher, RECORD_EVERY, serves};
 use crate::notifications::messages::{Draft, RenderContext, SaleFacts};
 
@@ -32,12 +32,14 @@ const ENTRIES_MAX: u32 = 1_000;
 const ENDING_MAX: Duration = Duration::from_secs(60);
 /// How long a delivered message waits for others to share its log entry.
 const RECORD_DELAY: Duration = Duration::from_millis(30);
+/// How long a record can keep slots from other sales. By default, a leader that is cut off is replaced sooner.
+const STALL_AFTER: Duration = Duration::from_secs(2);
 
 type Finished = (Job, Option<Permit>, AttemptResult);
 
 pub struct Session<'a> {
-    /// Cancels the messages that have not been transferred. As the first field, it is dropped before any slot is freed.
-    recorder: Arc<()>,
+    /// As the first field, it cancels its claims before `attempts` frees any slot.
+    unrecorded: Unrecorded,
     dispatcher: &'a Dispatcher,
     destination: &'a Arc<Destination>,
     sale: &'a SaleHandle,
@@ -47,8 +49,6 @@ pub struct Session<'a> {
     log_level: u32,
     queue: Queue,
     attempts: JoinSet<Finished>,
-    /// The time, sequence number and slot of each delivery that awaits its record, oldest first.
-    unrecorded: Vec<(Instant, u32, Slot)>,
     receipts: Vec<Service>,
     /// When the sale was last read, and its clock at that time in Unix milliseconds.
     read_at: (Instant, u64),
@@ -93,7 +93,7 @@ impl<'a> Session<'a> {
         let connections = destination.config.connections();
         let reordering = allowed_reordering(&destination.config, level, is_legacy_event);
         let mut session = Session {
-            recorder: Arc::default(),
+            unrecorded: Unrecorded::default(),
             dispatcher,
             destination,
             sale,
@@ -101,7 +101,6 @@ impl<'a> Session<'a> {
             log_level: level,
             queue: Queue::new(from, reordering, connections),
             attempts: JoinSet::new(),
-            unrecorded: Vec::new(),
             receipts: Vec::new(),
             read_at: (Instant::now(), 0),
             is_behind: false,
@@ -122,8 +121,7 @@ impl<'a> Session<'a> {
                     break;
                 }
             }
-            let is_settled = session.attempts.is_empty() && session.unrecorded.is_empty();
-            let may_end = is_settled || current_at.elapsed() > ENDING_MAX;
+            let may_end = session.is_settled() || current_at.elapsed() > ENDING_MAX;
             if session.queue.is_empty() || (is_ending && may_end) {
                 break;
             }
@@ -213,11 +211,11 @@ impl<'a> Session<'a> {
             // Refill early if a connection is idle while the outbox has more entries.
             let is_starved =
                 event.is_some() && self.is_behind && self.queue.is_starved(self.now_ms());
-            if is_starved || self.destination.window.is_short_of(self.unrecorded.len()) {
+            if is_starved || self.destination.window.is_short_of(self.unrecorded.count()) {
                 return Ok(());
             }
-            if let Some((delivered_at, ..)) = self.unrecorded.first() {
-                until = until.min(*delivered_at + RECORD_DELAY);
+            if let Some(delivered_at) = self.unrecorded.oldest() {
+                until = until.min(delivered_at + RECORD_DELAY);
             }
             // If no attempt is running, `join_next` returns at once. Sleep then too, or the caller's loop would spin.
             let Ok(Some(joined)) = timeout_at(until, self.attempts.join_next()).await else {
@@ -234,12 +232,13 @@ impl<'a> Session<'a> {
             permit.record_outcome(is_healthy);
         }
         self.receipts.extend(receipt);
-        self.unrecorded
-            .extend(slot.map(|slot| (Instant::now(), job.sequence, slot)));
+        if let Some(slot) = slot {
+            self.unrecorded.add(job.sequence, slot);
+        }
     }
 
     fn start_attempts(&mut self, event: Option<&Arc<EventState>>) {
-        let Some(event) = event else {
+        let Some(event) = event.filter(|_| !self.unrecorded.is_stalled()) else {
             return;
         };
         let breaker = &self.destination.breaker;
@@ -253,7 +252,7 @@ impl<'a> Session<'a> {
                 return self.destination.record_open_breaker();
             }
             self.queue.begin(job);
-            let claim = self.destination.window.claim(&self.recorder);
+            let claim = self.unrecorded.claim(&self.destination.window);
             let attempt = Arc::clone(self.destination).attempt(Arc::clone(event), job, claim);
             self.attempts
                 .spawn(async move { (job, permit, attempt.await) });
@@ -279,16 +278,18 @@ impl<'a> Session<'a> {
             }
             anyhow::Ok(())
         });
+        let mut stall = pin!(tokio::time::sleep(STALL_AFTER));
         loop {
             self.start_attempts(event);
             tokio::select! {
                 biased;
                 result = &mut recording => break result?,
+                () = &mut stall, if !self.unrecorded.is_stalled() => self.unrecorded.stall(),
                 Some(joined) = self.attempts.join_next() => self.finish(joined?),
             }
         }
         self.unrecorded
-            .retain(|(_, sequence, _)| self.queue.contains(*sequence));
+            .retain(|sequence| self.queue.contains(sequence));
         Ok(())
     }
 
@@ -319,6 +320,10 @@ impl<'a> Session<'a> {
             Service::RecordAttempts { attempts }
         };
         Some(service)
+    }
+
+    fn is_settled(&self) -> bool {
+        self.attempts.is_empty() && self.unrecorded.count() == 0
     }
 
     fn now_ms(&self) -> u64 {

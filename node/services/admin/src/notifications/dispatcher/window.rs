@@ -1,13 +1,15 @@
 //! Limits the messages that a new leader would repeat: those that may have arrived, but are not in the log yet.
 //!
 //! Each holds a slot of its destination's window from just before it is transferred until its record is committed. A
-//! connection can meanwhile prepare its next message, and one log entry frees many slots.
+//! connection can meanwhile prepare its next message, and one log entry frees many slots. A sale that cannot commit
+//! stops sending and gives its slots back, because other events and sign-in emails share the connections.
 
-use std::cell::OnceCell;
+use std::cell::{Cell, OnceCell};
 use std::sync::{Arc, Weak};
 
 use tokio::runtime::Handle;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::Instant;
 
 /// A webhook usually has one connection, and must not wait for the log after each message. Its receiver recognises a
 /// repeat by the ID.
@@ -26,6 +28,59 @@ pub struct Claim {
     /// Exists as long as something will record the outcome.
     recorder: Weak<()>,
     slot: OnceCell<Option<Slot>>,
+    was_refused: Cell<bool>,
+}
+
+/// One sale's share of the window: its claims, and the deliveries that await their record.
+#[derive(Default)]
+pub struct Unrecorded {
+    /// Cancels the messages that have not been transferred. As the first field, it is dropped before any slot is freed.
+    recorder: Arc<()>,
+    /// The time, sequence number and slot of each delivery, oldest first.
+    deliveries: Vec<(Instant, u32, Option<Slot>)>,
+    is_stalled: bool,
+}
+
+impl Unrecorded {
+    pub fn count(&self) -> usize {
+        self.deliveries.len()
+    }
+
+    pub fn oldest(&self) -> Option<Instant> {
+        self.deliveries.first().map(|it| it.0)
+    }
+
+    pub fn is_stalled(&self) -> bool {
+        self.is_stalled
+    }
+
+    pub fn claim(&self, window: &Window) -> Claim {
+        window.claim(&self.recorder)
+    }
+
+    pub fn cancel_claims(&mut self) {
+        self.recorder = Arc::default();
+    }
+
+    pub fn add(&mut self, sequence: u32, slot: Slot) {
+        let slot = (!self.is_stalled).then_some(slot);
+        self.deliveries.push((Instant::now(), sequence, slot));
+    }
+
+    /// Leaves the window to other sales, until everything is recorded.
+    pub fn stall(&mut self) {
+        self.is_stalled = true;
+        self.cancel_claims();
+        for (.., slot) in &mut self.deliveries {
+            *slot = None;
+        }
+    }
+
+    /// Forgets the deliveries of a committed record.
+    pub fn retain(&mut self, is_unrecorded: impl Fn(u32) -> bool) {
+        self.deliveries.retain(|it| is_unrecorded(it.1));
+        self.is_stalled &= !self.deliveries.is_empty();
+    }
 }
 
 impl Window {
@@ -43,11 +98,12 @@ impl Window {
             || (8 * occupied >= self.size && self.slots.available_permits() == 0)
     }
 
-    pub fn claim(&self, recorder: &Arc<()>) -> Claim {
+    fn claim(&self, recorder: &Arc<()>) -> Claim {
         Claim {
             slots: Arc::clone(&self.slots),
             recorder: Arc::downgrade(recorder),
             slot: OnceCell::new(),
+            was_refused: Cell::new(false),
         }
     }
 }
@@ -60,7 +116,14 @@ impl Claim {
                 .block_on(Arc::clone(&self.slots).acquire_owned())
                 .ok()
         };
-        self.slot.get_or_init(acquire).is_some() && self.recorder.strong_count() > 0
+        let is_wanted = || self.recorder.strong_count() > 0;
+        let may_send = is_wanted() && self.slot.get_or_init(acquire).is_some() && is_wanted();
+        self.was_refused.set(!may_send);
+        may_send
+    }
+
+    pub fn was_refused(&self) -> bool {
+        self.was_refused.get()
     }
 
     pub fn into_slot(self) -> Option<Slot> {
@@ -73,6 +136,23 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
+
+    #[tokio::test]
+    async fn stalled_sale_sends_nothing_and_holds_no_slot() {
+        let (window, mut sale) = (Window::new(2, false), Unrecorded::default());
+        let take = || Arc::clone(&window.slots).try_acquire_owned().unwrap();
+        sale.add(1, take());
+        let (in_transfer, claim) = (take(), sale.claim(&window));
+        let waiting = tokio::task::spawn_blocking(move || !claim.wait() && claim.was_refused());
+        sale.stall();
+        sale.add(2, in_transfer);
+        assert!(waiting.await.unwrap());
+        assert_eq!(window.slots.available_permits(), 2);
+        sale.retain(|sequence| sequence == 2);
+        assert!(sale.is_stalled());
+        sale.retain(|_| false);
+        assert!(!sale.is_stalled());
+    }
 
     #[tokio::test]
     async fn message_waits_for_a_record_and_is_cancelled_without_a_recorder() {
