@@ -81,6 +81,7 @@ impl LeaderTask {
 pub(crate) struct LeaderTasks {
     needed: AtomicU32,
     running: AtomicU32,
+    pub deliveries: std::sync::Mutex<outbox_worker::Deliveries>,
 }
 
 impl LeaderTasks {

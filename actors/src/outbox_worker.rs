@@ -6,14 +6,14 @@
 //! so one that is down delays no other.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use domain::after_sale::OutboxCursor;
 use domain::command::{Command, Service};
 use tokio::task::JoinHandle;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use crate::leader_task::LeaderTask;
 pub use crate::payment_worker::propose_with_key;
@@ -44,6 +44,47 @@ pub(crate) type DestinationsSlot = Arc<OnceLock<Arc<dyn Destinations>>>;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const BACK_OFF_MAX: Duration = Duration::from_secs(300);
+
+/// Delivery resumes after this time if the transfer fails.
+const PAUSE: Duration = Duration::from_secs(3);
+
+/// A sale's messages in flight.
+#[derive(Default)]
+pub(crate) struct Deliveries {
+    permits: Arc<()>,
+    paused_until: Option<Instant>,
+}
+
+fn deliveries(sale: &SaleHandle) -> MutexGuard<'_, Deliveries> {
+    sale.shared
+        .leader_tasks
+        .deliveries
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Allows new messages, unless leadership is about to move. Keep the result until they are recorded.
+#[doc(hidden)]
+pub fn permit(sale: &SaleHandle) -> Option<Arc<()>> {
+    let state = deliveries(sale);
+    state
+        .paused_until
+        .is_none_or(|it| it <= Instant::now())
+        .then(|| Arc::clone(&state.permits))
+}
+
+/// Refuses permits for a while, and waits until none is held.
+pub(crate) async fn pause(sales: Vec<SaleHandle>) {
+    for sale in &sales {
+        deliveries(sale).paused_until = Some(Instant::now() + PAUSE);
+    }
+    let is_busy = |sale: &SaleHandle| Arc::strong_count(&deliveries(sale).permits) > 1;
+    for sale in &sales {
+        while is_busy(sale) {
+            sleep(Duration::from_millis(10)).await;
+        }
+    }
+}
 
 /// Proposes a command as the sale's leader, and returns whether it was decided.
 pub async fn propose(sale: &SaleHandle, command: Command<'static>) -> bool {

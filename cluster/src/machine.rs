@@ -118,6 +118,11 @@ pub trait Machine: Send + Sync + 'static {
         Inventory::default()
     }
 
+    /// Finishes work that the next leader would repeat. It is cancelled after a second, and the transfer of leadership
+    /// that follows may fail.
+    #[doc(hidden)]
+    async fn prepare_transfer(&self) {}
+
     /// Reports a leadership change. `Some(term)` means that this replica leads in that term and has applied all earlier
     /// commits. `None` means that it does not lead.
     async fn lead(&self, term: Option<Term>);

@@ -76,6 +76,9 @@ pub enum MembersFailure {
     Refused(String),
 }
 
+/// How long a planned transfer of leadership waits for `Machine::prepare_transfer`.
+pub(crate) const PREPARE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(1);
+
 /// A replica without openraft's type parameters. Raft's own responses, including refusals, are `Ok` values. An outer
 /// `Err(String)` means that the replica has stopped.
 #[async_trait]
@@ -137,8 +140,10 @@ pub(crate) trait Replica: Send + Sync + 'static {
     async fn add_learner(&self, node: NodeId, peer: Peer) -> Result<(), MembersFailure>;
     async fn set_voters(&self, voters: BTreeSet<NodeId>) -> Result<(), MembersFailure>;
     async fn remove_learners(&self, nodes: BTreeSet<NodeId>) -> Result<(), MembersFailure>;
-    /// Starts transferring leadership to a voter that has caught up.
+    /// Starts transferring leadership to a voter that has caught up, after `Machine::prepare_transfer`.
     async fn transfer_to(&self, to: NodeId) -> Result<(), TransferRefused>;
+    /// Skips the preparation, for a leader that may be unable to commit.
+    async fn transfer_at_once(&self, to: NodeId) -> Result<(), TransferRefused>;
     /// Begins a snapshot. The log that it covers is purged later, by `maintenance`.
     async fn take_snapshot(&self) -> Result<(), String>;
     /// Asks to purge entries up to `upto`, which a snapshot must cover. Call it repeatedly until they are gone.

@@ -646,6 +646,11 @@ impl Machine for GroupSales {
         forecast.inventory()
     }
 
+    async fn prepare_transfer(&self) {
+        let sales = Vec::from_iter(self.registry.lock().await.sales.values().cloned());
+        crate::outbox_worker::pause(sales).await;
+    }
+
     async fn lead(&self, term: Option<Term>) {
         let mut registry = self.registry.lock().await;
         registry.term = term;

@@ -269,6 +269,10 @@ impl Machine for MonitoredMachine {
         self.machine.behind()
     }
 
+    async fn prepare_transfer(&self) {
+        self.machine.prepare_transfer().await;
+    }
+
     async fn lead(&self, term: Option<Term>) {
         match term {
             Some(term) => self.event("lead", format_args!("t{term}")),

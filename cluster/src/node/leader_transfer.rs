@@ -10,7 +10,7 @@ use tokio::time::{sleep, timeout};
 use super::admin::AdminFailure;
 use super::reachability::{Reachability, lacks_majority};
 use super::{Node, Replica};
-use crate::replica::{GroupStatus, ReplicaState, TransferRefused};
+use crate::replica::{GroupStatus, PREPARE_TIMEOUT, ReplicaState, TransferRefused};
 use crate::types::{GroupId, NodeId};
 
 impl Node {
@@ -79,7 +79,7 @@ impl Node {
             group_id: group,
             to,
         });
-        let response = match timeout(self.config.request_timeout(), call).await {
+        let response = match timeout(self.config.request_timeout() + PREPARE_TIMEOUT, call).await {
             Ok(Ok(response)) => response.into_inner(),
             Ok(Err(status)) => return Err(AdminFailure::Refused(status.message().into())),
             Err(_) => return Err(AdminFailure::NoLeader(group)),
@@ -92,6 +92,9 @@ impl Node {
     }
 
     /// Transfers all leaderships away from this node, and gives up after the time that an election would take.
+    ///
+    /// It waits for no machine, because the disk may be stuck, and one group would use up the time of all. A graceful
+    /// shutdown has made its planned transfers before.
     pub(super) async fn transfer_all(&self) {
         let transfers = async {
             let mut started = BTreeSet::new();
@@ -127,7 +130,7 @@ impl Node {
             let first = group as usize % successors.len().max(1);
             successors.rotate_left(first);
             for to in successors {
-                if replica.transfer_to(to).await.is_ok() {
+                if replica.transfer_at_once(to).await.is_ok() {
                     break;
                 }
             }
@@ -151,7 +154,7 @@ impl Node {
     async fn try_transfer(&self, replica: &dyn Replica, status: &GroupStatus) -> bool {
         for to in self.candidates(status) {
             if self.check_successor(to, status.group).await.is_ok()
-                && replica.transfer_to(to).await.is_ok()
+                && replica.transfer_at_once(to).await.is_ok()
             {
                 return true;
             }

@@ -459,6 +459,25 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
 
     async fn transfer_to(&self, to: NodeId) -> Result<(), TransferRefused> {
         let status = self.status();
+        // A transfer that will be refused must not pause the machine.
+        if status.state == ReplicaState::Leader
+            && to != self.node
+            && status.voters.contains(&to)
+            && status
+                .lag
+                .get(&to)
+                .is_some_and(|lag| *lag <= TRANSFER_LAG_MAX)
+            && let Some(machine) = self.machine.upgrade()
+        {
+            tokio::time::timeout(super::PREPARE_TIMEOUT, machine.prepare_transfer())
+                .await
+                .ok();
+        }
+        self.transfer_at_once(to).await
+    }
+
+    async fn transfer_at_once(&self, to: NodeId) -> Result<(), TransferRefused> {
+        let status = self.status();
         if status.state != ReplicaState::Leader {
             return Err(TransferRefused::NotLeader {
                 leader: status.leader,

@@ -191,3 +191,40 @@ fn killed_leader_repeats_at_most_one_message_for_each_connection() {
     });
     assert!((1..=CONNECTIONS).contains(&(emails - ORDERS)), "{emails}");
 }
+
+#[test]
+fn planned_transfer_repeats_no_message() {
+    const ORDERS: usize = 40;
+    // Confirmations are slow, so that a message is nearly always in flight.
+    let (start, inbox) = (
+        Arc::new(std::sync::OnceLock::<()>::new()),
+        Arc::new(Mutex::new(Vec::new())),
+    );
+    let (started, received) = (Arc::clone(&start), Arc::clone(&inbox));
+    let server = mocks::Server::start(mocks::listen(), move |stream| {
+        started.wait();
+        mocks::smtp::run_session(stream, |email| {
+            received.lock().unwrap().push(email.recipient);
+            std::thread::sleep(std::time::Duration::from_millis(200));
+        })
+    });
+    let settings = format!(
+        "post.inside = ['127.0.0.1']\n[[post.destinations]]\nname = 'relay'\ncarries = 'mail'\n\
+         to = 'smtp://{}'\nfrom = 'a@hall.example'\nconnections = 2",
+        server.address
+    );
+    let sale = TestSale::open(toml::from_str(&settings).unwrap(), "");
+    for number in 0..ORDERS {
+        buy(&sale, &format!("buyer{number}"));
+    }
+    let event = sale.ctl("events show EVENT");
+    let successor = event["leader"].as_u64().unwrap() % 3 + 1;
+    start.set(()).unwrap();
+    until("sending has begun", || {
+        (inbox.lock().unwrap().len() > 2).then_some(())
+    });
+    sale.ctl(&format!("groups transfer {} {successor}", event["group"]));
+    assert!(inbox.lock().unwrap().len() < ORDERS);
+    await_delivery(&sale, 0, 0);
+    assert_eq!(inbox.lock().unwrap().len(), ORDERS);
+}

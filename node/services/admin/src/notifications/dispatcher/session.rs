@@ -6,7 +6,7 @@ use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use actors::SaleHandle;
-use actors::outbox_worker::{propose, propose_with_key};
+use actors::outbox_worker::{self, propose, propose_with_key};
 use anyhow::{Context as _, ensure};
 use domain::Feature;
 use domain::Sale;
@@ -40,6 +40,8 @@ type Finished = (Job, Option<Permit>, AttemptResult);
 pub struct Session<'a> {
     /// As the first field, it cancels its claims before `attempts` frees any slot.
     unrecorded: Unrecorded,
+    /// Delays a transfer of leadership while messages are in flight or not recorded.
+    in_flight: Option<Arc<()>>,
     dispatcher: &'a Dispatcher,
     destination: &'a Arc<Destination>,
     sale: &'a SaleHandle,
@@ -94,6 +96,7 @@ impl<'a> Session<'a> {
         let reordering = allowed_reordering(&destination.config, level, is_legacy_event);
         let mut session = Session {
             unrecorded: Unrecorded::default(),
+            in_flight: None,
             dispatcher,
             destination,
             sale,
@@ -238,6 +241,13 @@ impl<'a> Session<'a> {
     }
 
     fn start_attempts(&mut self, event: Option<&Arc<EventState>>) {
+        if self.is_settled() {
+            self.in_flight = None;
+        }
+        let Some(in_flight) = outbox_worker::permit(self.sale) else {
+            // A message that still waits for its turn could otherwise leave after the transfer.
+            return self.unrecorded.cancel_claims();
+        };
         let Some(event) = event.filter(|_| !self.unrecorded.is_stalled()) else {
             return;
         };
@@ -252,6 +262,7 @@ impl<'a> Session<'a> {
                 return self.destination.record_open_breaker();
             }
             self.queue.begin(job);
+            self.in_flight = Some(Arc::clone(&in_flight));
             let claim = self.unrecorded.claim(&self.destination.window);
             let attempt = Arc::clone(self.destination).attempt(Arc::clone(event), job, claim);
             self.attempts
