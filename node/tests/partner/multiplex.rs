@@ -178,3 +178,21 @@ async fn calls_stay_with_a_leader_until_it_stops() {
     }
     assert_eq!(client.stats().retries, 1);
 }
+
+#[tokio::test]
+async fn timeout_includes_the_wait_behind_other_calls() {
+    let config = Config {
+        session_calls: 1,
+        ..Config::default()
+    };
+    let node = TestNode::open_with(config, Default::default(), 4, 5).await;
+    node.set_committing(false);
+    let calls = [300, 100, 1].map(|timeout_ms| api::MultiplexCall {
+        timeout_ms,
+        ..call(hold(&node))
+    });
+    let (results, _) = exchange(&node, 0, calls.into()).await;
+    // Only the first was proposed, and has an unknown outcome.
+    assert_ne!(results[1].message, results[0].message);
+    assert_eq!(results[1].message, results[2].message);
+}

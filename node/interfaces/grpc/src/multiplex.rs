@@ -23,6 +23,7 @@ use proto::channel::v1::multiplex_service_server::MultiplexService;
 use proto::channel::v1::{MultiplexCall, MultiplexRequest, MultiplexResponse, MultiplexResult};
 use proto::multiplex::{MESSAGE_BYTES, carries, event_id};
 use tokio::sync::mpsc;
+use tokio::time::Instant;
 use tonic::body::Body;
 use tonic::{Code, Request, Response, Status, Streaming};
 use tower::Service as _;
@@ -107,7 +108,7 @@ impl Calls {
     ) {
         let config = self.node.partners.config.clone();
         let mut meter = CallMeter::begin(&self.node.partners.metrics, Method::MULTIPLEX);
-        let mut received = VecDeque::new();
+        let (mut received, mut received_at) = (VecDeque::new(), Instant::now());
         // Once this is set, nothing more is read.
         let mut final_status: Option<Status> = None;
         let final_status = loop {
@@ -115,7 +116,7 @@ impl Calls {
                 && self.bytes < OUTSTANDING_BYTES_MAX
                 && let Some(call) = received.pop_front()
             {
-                self.start(call);
+                self.start(call, received_at);
             }
             if let Some(status) = final_status.take_if(|_| self.count() == 0) {
                 break status;
@@ -132,7 +133,7 @@ impl Calls {
                 }
                 status = &mut end, if final_status.is_none() => final_status = Some(status),
                 message = requests.message(), if final_status.is_none() && received.is_empty() => match message {
-                    Ok(Some(message)) => received = VecDeque::from(message.calls),
+                    Ok(Some(message)) => (received, received_at) = (VecDeque::from(message.calls), Instant::now()),
                     Ok(None) => final_status = Some(Status::ok("")),
                     Err(error) => {
                         let detailed = status::from_transport_error(&error, config.message_bytes_max + MESSAGE_BYTES);
@@ -153,7 +154,12 @@ impl Calls {
         self.running.len() + self.unsent.len()
     }
 
-    fn start(&mut self, call: MultiplexCall) {
+    fn start(&mut self, mut call: MultiplexCall, received_at: Instant) {
+        if call.timeout_ms > 0 {
+            // 0 would mean the default. 1 ms is refused, because the deadline has a margin.
+            let waited_ms = u32::try_from(received_at.elapsed().as_millis()).unwrap_or(u32::MAX);
+            call.timeout_ms = call.timeout_ms.saturating_sub(waited_ms).max(1);
+        }
         let (call_id, request_bytes) = (call.call_id, call.request.len());
         let event = SaleId(event_id(&call.request));
         self.bytes += request_bytes;
