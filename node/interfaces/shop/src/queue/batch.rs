@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 
 use tokio::sync::oneshot;
-use tokio::time::{Instant, sleep_until, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::prelude::*;
 
@@ -16,6 +16,10 @@ const WAITING_MAX: usize = 10_000;
 /// The least time between the starts of two calls for visitors who poll.
 const POLL_PAUSE: Duration = Duration::from_millis(25);
 const BATCH_TIMEOUT: Duration = Duration::from_secs(5);
+/// After a batch of this many joins, the next one waits for more, because each batch costs the nodes a Raft round.
+const CROWD_MIN: usize = 4;
+const GATHER_STEP: Duration = Duration::from_millis(5);
+const GATHER_MAX: Duration = Duration::from_millis(40);
 
 /// A request `Q`, and the channel for its response `A`.
 type Job<Q, A> = (Q, oneshot::Sender<Result<A, Refusal>>);
@@ -42,6 +46,23 @@ impl<Q, A> Queues<Q, A> {
         }
         queue.push(job);
         Ok(is_first)
+    }
+
+    fn waiting(&self, key: Key) -> usize {
+        let queues = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        queues.get(&key).map_or(0, Vec::len)
+    }
+
+    /// Waits while jobs keep arriving, until they fill a batch or `GATHER_MAX` has passed.
+    async fn gather(&self, key: Key) {
+        let (end, mut count) = (Instant::now() + GATHER_MAX, self.waiting(key));
+        while count < BATCH_MAX && Instant::now() < end {
+            sleep(GATHER_STEP).await;
+            let earlier = std::mem::replace(&mut count, self.waiting(key));
+            if count == earlier {
+                break;
+            }
+        }
     }
 
     /// Returns the next batch, or `None` if the task has to end.
@@ -106,7 +127,11 @@ pub async fn join(shop: &Shop, request: &api::JoinRequest) -> Result<api::Place,
         let client = shop.clone();
         shop.spawn(async move {
             while let Some(jobs) = queues.take(key) {
+                let is_crowd = jobs.len() >= CROWD_MIN;
                 _ = timeout(BATCH_TIMEOUT, join_all(&client, key.0, jobs)).await;
+                if is_crowd {
+                    queues.gather(key).await;
+                }
             }
         });
     }
@@ -146,6 +171,32 @@ async fn join_all(shop: &Shop, event_id: u64, jobs: Vec<Job<api::JoinRequest, ap
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn batch_waits_only_while_it_grows_and_has_room() {
+        for (arrivals, expected) in [
+            (0, GATHER_STEP),
+            (1, GATHER_MAX),
+            (BATCH_MAX, Duration::ZERO),
+        ] {
+            let (queues, key) = (Queues::<(), ()>::default(), (1, Duration::ZERO));
+            let start = Instant::now();
+            let arrive = async {
+                for _ in 0..100 {
+                    for _ in 0..arrivals {
+                        _ = queues.push(key, ((), oneshot::channel().0));
+                    }
+                    sleep(GATHER_STEP / 2).await;
+                }
+            };
+            tokio::select! {
+                biased;
+                () = arrive => {}
+                () = queues.gather(key) => {}
+            }
+            assert!((expected..expected + GATHER_STEP).contains(&start.elapsed()));
+        }
+    }
 
     #[test]
     fn queue_is_bounded_and_has_one_task() {
