@@ -24,6 +24,16 @@ struct Template {
     blank: Vec<bool>,
     /// The module of each bit.
     positions: Vec<u16>,
+    blocks: Blocks,
+}
+
+/// Splits the data into blocks, and computes their Reed-Solomon error correction with one lookup for each byte.
+struct Blocks {
+    count: usize,
+    /// The length of each block's correction, which is at most 30.
+    correction_bytes: usize,
+    /// The correction of each single byte, as the low and high half of a little-endian number.
+    corrections: Vec<[u128; 2]>,
 }
 
 impl Matrix {
@@ -50,15 +60,12 @@ impl Matrix {
         static TEMPLATES: [OnceLock<Template>; 2 * VERSIONS] =
             [const { OnceLock::new() }; 2 * VERSIONS];
         let version = Version::Normal(number as i16);
-        let (data, correction) = codewords(bytes, version, level)?;
+        let data = padded(bytes, version, level)?;
         let template = TEMPLATES[2 * (number - 1) + usize::from(level == EcLevel::M)]
-            .get_or_init(|| Template::new(version, level));
+            .get_or_init(|| Template::new(version, level, data.len()));
+        let codewords = template.blocks.codewords(&data);
         let mut modules = template.blank.clone();
-        for (byte, positions) in data
-            .iter()
-            .chain(&correction)
-            .zip(template.positions.as_chunks::<8>().0)
-        {
+        for (byte, positions) in codewords.iter().zip(template.positions.as_chunks::<8>().0) {
             for (bit, position) in positions.iter().enumerate() {
                 modules[usize::from(*position)] ^= byte & (0x80 >> bit) != 0;
             }
@@ -70,19 +77,75 @@ impl Matrix {
     }
 }
 
-/// Returns the data and its error correction, if they fit.
-fn codewords(bytes: &[u8], version: Version, level: EcLevel) -> Option<(Vec<u8>, Vec<u8>)> {
+/// Returns the bytes with their header and padding, if they fit.
+fn padded(bytes: &[u8], version: Version, level: EcLevel) -> Option<Vec<u8>> {
     let mut bits = Bits::new(version);
     if 8 * bytes.len() > bits.max_len(level).ok()? {
         return None;
     }
     bits.push_byte_data(bytes).ok()?;
     bits.push_terminator(level).ok()?;
-    ec::construct_codewords(&bits.into_bytes(), version, level).ok()
+    Some(bits.into_bytes())
+}
+
+impl Blocks {
+    fn new(version: Version, level: EcLevel, data_bytes: usize) -> Blocks {
+        // The library's tables are private, but interleaving puts the second byte after the first of every block.
+        let probe = Vec::from_iter((0..data_bytes).map(|at| u8::from(at == 1)));
+        let (data, correction) = ec::construct_codewords(&probe, version, level)
+            .expect("every normal version has every level");
+        let count = data.iter().take_while(|byte| **byte == 0).count();
+        let correction_bytes = correction.len() / count;
+        let corrections = Vec::from_iter((0..=u8::MAX).map(|byte| {
+            let mut bytes = ec::create_error_correction_code(&[byte], correction_bytes);
+            bytes.resize(32, 0);
+            let halves = bytes.as_chunks::<16>().0;
+            [halves[0], halves[1]].map(u128::from_le_bytes)
+        }));
+        Blocks {
+            count,
+            correction_bytes,
+            corrections,
+        }
+    }
+
+    /// Returns the interleaved blocks, followed by their interleaved corrections.
+    fn codewords(&self, data: &[u8]) -> Vec<u8> {
+        // If the data does not divide evenly, the last blocks have one byte more.
+        let (length, first_long) = (
+            data.len() / self.count,
+            self.count - data.len() % self.count,
+        );
+        let mut codewords = vec![0; data.len() + self.count * self.correction_bytes];
+        let mut bytes = data.iter().copied();
+        for block in 0..self.count {
+            let (mut low, mut high) = (0_u128, 0_u128);
+            let block_bytes = length + usize::from(block >= first_long);
+            for (at, byte) in bytes.by_ref().take(block_bytes).enumerate() {
+                let column = if at < length {
+                    block
+                } else {
+                    block - first_long
+                };
+                codewords[at * self.count + column] = byte;
+                let term = self.corrections[usize::from(byte ^ (low as u8))];
+                low = ((low >> 8) | (high << 120)) ^ term[0];
+                high = (high >> 8) ^ term[1];
+            }
+            let correction = [low, high].map(u128::to_le_bytes);
+            let slots = codewords[data.len() + block..]
+                .iter_mut()
+                .step_by(self.count);
+            for (slot, byte) in slots.zip(correction.as_flattened()) {
+                *slot = *byte;
+            }
+        }
+        codewords
+    }
 }
 
 impl Template {
-    fn new(version: Version, level: EcLevel) -> Template {
+    fn new(version: Version, level: EcLevel, data_bytes: usize) -> Template {
         let (mut canvas, width) = (Canvas::new(version, level), version.width());
         canvas.draw_all_functional_patterns();
         // The bits fill pairs of columns from the right, upwards and downwards in turn.
@@ -98,6 +161,7 @@ impl Template {
         Template {
             blank: masked(canvas),
             positions,
+            blocks: Blocks::new(version, level, data_bytes),
         }
     }
 }
@@ -123,7 +187,8 @@ mod tests {
         {
             let bytes = Vec::from_iter((0..12 * number).map(|it| (it * 37) as u8));
             let version = Version::Normal(number as i16);
-            let (data, correction) = codewords(&bytes, version, level).unwrap();
+            let data = padded(&bytes, version, level).unwrap();
+            let (data, correction) = ec::construct_codewords(&data, version, level).unwrap();
             let mut canvas = Canvas::new(version, level);
             canvas.draw_all_functional_patterns();
             canvas.draw_data(&data, &correction);
