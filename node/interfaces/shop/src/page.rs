@@ -11,11 +11,14 @@ use crate::context::Context;
 use crate::language::Language;
 use crate::response::{Reply, Response};
 use crate::routes::split_language;
+use crate::ui::Reserve;
 
 /// The cookie that a browser has while it has unpaid tickets.
 pub const BASKET_COOKIE: &str = "basket";
 /// The names of the legal pages.
 pub const LEGAL_PAGES: [&str; 4] = ["imprint", "terms", "privacy", "accessibility"];
+/// Room for the markup around a typical body.
+const LAYOUT_BYTES: usize = 6 << 10;
 
 pub struct Page {
     cx: Context,
@@ -137,6 +140,7 @@ impl Page {
         // The stylesheet shows this to browsers before the baseline.
         let outdated = (!self.is_embedded).then(|| cx.t("core.outdated"));
         let document = html! {
+            (Reserve(LAYOUT_BYTES + self.head.0.len() + body.0.len()))
             (DOCTYPE)
             html.embedded[self.is_embedded] lang=(texts.tag()) dir=(texts.direction())
                 style=[layout.colors.as_deref()] data-outdated=[outdated] {

@@ -35,6 +35,15 @@ impl Tone {
     }
 }
 
+/// Renders nothing, but makes room for this many bytes, so that long markup is not copied as it grows.
+pub struct Reserve(pub usize);
+
+impl maud::Render for Reserve {
+    fn render_to(&self, buffer: &mut String) {
+        buffer.reserve(self.0);
+    }
+}
+
 pub fn notice(tone: Tone, text: impl Render) -> Markup {
     let (symbol, role) = match tone {
         Tone::Info => ("info", None),

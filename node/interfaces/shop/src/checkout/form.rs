@@ -111,8 +111,8 @@ async fn note(cx: &Context, basket: &Basket, held: &HeldBasket) -> Result<Markup
 impl Form<'_> {
     /// Returns a field's value from a rejected submission, unless the tickets have changed since.
     fn posted(&self, field: &str) -> Option<&str> {
-        let is_current = self.cx.value("contents") == self.whole.fingerprint();
-        (is_current && self.cx.has(field)).then(|| self.cx.value(field))
+        let is_current = || self.cx.value("contents") == self.whole.fingerprint();
+        (self.cx.has(field) && is_current()).then(|| self.cx.value(field))
     }
 
     /// Renders everything about one of several events.

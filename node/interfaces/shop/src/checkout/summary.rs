@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use onsale_locale::Memo;
+
 use super::basket::{Basket, fingerprint};
 use super::state::{HeldBasket, add_parts};
 use crate::prelude::*;
@@ -14,6 +16,10 @@ pub const RELEASE: &str = concat!(
     env!("CARGO_PKG_VERSION_MINOR")
 );
 const COUNTDOWN_MS_MAX: u64 = 2 * 3_600_000;
+
+/// Fingerprints by terms, start and venue, which most buyers of an event share.
+#[derive(Default)]
+struct Fingerprints(Memo<(String, i64, String), String>);
 
 pub fn page(cx: &Context, basket: &Basket, title: &str) -> Page {
     Page::new(cx, title)
@@ -124,7 +130,11 @@ async fn part_conditions(cx: &Context, basket: &Basket, held: &HeldBasket) -> (M
         let fetched = terms::of_hold(cx, event.event_id, basket.id.hold_id()).await;
         terms::render(cx, event.event_id, fetched.as_ref(), &event.time_zone).await
     };
-    let shown = fingerprint(&(&terms.0, event.starts_at_ms, &event.venue));
+    let key = (terms.0.clone(), event.starts_at_ms, event.venue.clone());
+    let shown = cx
+        .state::<Fingerprints>()
+        .0
+        .get(key.clone(), || fingerprint(&key));
     (terms, shown)
 }
 

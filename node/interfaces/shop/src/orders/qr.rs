@@ -1,6 +1,6 @@
 //! Draws ticket codes as QR codes, each as one SVG path. `static/qr.js` and `static/totp.js` do the same in the browser.
 
-use std::io::Write as _;
+use std::sync::LazyLock;
 
 use ring::hmac;
 use units::qr::Matrix;
@@ -10,6 +10,11 @@ use crate::prelude::*;
 const QUIET_ZONE: usize = 4;
 /// The capacity of version 13, which is the largest that banking apps must read.
 const TEXT_BYTES_MAX: usize = 331;
+/// The rows of version 40, which is the largest.
+const ROWS_MAX: usize = 177;
+
+static ROW_STARTS: LazyLock<[String; ROWS_MAX]> =
+    LazyLock::new(|| std::array::from_fn(|y| format!("M{QUIET_ZONE} {}.5", QUIET_ZONE + y)));
 
 pub fn static_code(code: &str, label: &str) -> Option<Markup> {
     draw(&Matrix::new(code.as_bytes())?, label)
@@ -66,13 +71,14 @@ fn trace(row: &[bool], ends: &mut [usize], path: &mut Vec<u8>) {
 fn draw(matrix: &Matrix, label: &str) -> Option<Markup> {
     let width = matrix.width();
     let (mut path, mut ends) = (Vec::<u8>::with_capacity(2 * width * width), vec![0; width]);
-    for (y, row) in matrix.rows().enumerate() {
-        write!(path, "M{QUIET_ZONE} {}.5", QUIET_ZONE + y).ok()?;
+    for (row, start) in matrix.rows().zip(ROW_STARTS.iter()) {
+        path.extend_from_slice(start.as_bytes());
         trace(row, &mut ends, &mut path);
     }
     let path = PreEscaped(String::from_utf8(path).ok()?);
     let side = width + 2 * QUIET_ZONE;
     Some(html! {
+        (ui::Reserve(path.0.len() + 512))
         svg viewBox={ "0 0 " (side) " " (side) } role="img" aria-label=(label) shape-rendering="crispEdges" {
             rect width=(side) height=(side) fill="#fff" {}
             path stroke="#000" d=(path) {}
