@@ -167,7 +167,7 @@ impl Charstring {
 }
 
 /// Returns a font whose glyphs have the codes from 1 up. There must be at least one.
-pub fn font(name: &str, copyright: &str, charstrings: &[Vec<u8>]) -> Vec<u8> {
+pub fn font(name: &str, copyright: &str, charstrings: &[impl AsRef<[u8]>]) -> Vec<u8> {
     let count = charstrings.len() as u16;
     // One range gives each glyph its position as its code, and another gives all of them the only font dictionary.
     let charset = [&[2, 0, 1][..], &(count - 1).to_be_bytes()].concat();
@@ -205,7 +205,7 @@ pub fn font(name: &str, copyright: &str, charstrings: &[Vec<u8>]) -> Vec<u8> {
     };
     let subfont = dictionary(&[(&[private.len() as i32, append(&private)], &[18])]);
     let mut glyphs: Vec<&[u8]> = vec![&[END]];
-    glyphs.extend(charstrings.iter().map(Vec::as_slice));
+    glyphs.extend(charstrings.iter().map(AsRef::<[u8]>::as_ref));
     let front = front(
         [
             charset,

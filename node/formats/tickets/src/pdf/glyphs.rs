@@ -1,7 +1,7 @@
 //! Shapes the paragraphs of one document: splits them by direction, script and font, and turns each run into glyphs.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 
 use harfrust::{Buffer, BufferFlags, Direction, Language, Tag};
@@ -18,6 +18,7 @@ use super::subset::Subset;
 /// No language stacks more marks on a letter, and a tower of them could cover the code.
 const PARTS_MAX: usize = 16;
 const CACHED_PARAGRAPHS_MAX: usize = 256;
+const PRINTABLE_ASCII: RangeInclusive<char> = ' '..='~';
 
 #[derive(Clone, Copy)]
 pub struct Glyph {
@@ -59,6 +60,8 @@ pub struct Glyphs {
     /// The characters that no font has.
     pub missing: BTreeSet<char>,
     uses_helvetica: bool,
+    /// The regular and the bold font, if it is known to be the best for all of ASCII.
+    ascii_fonts: [Option<usize>; 2],
     selected: BTreeMap<(char, PurposeKey), Option<usize>>,
     /// The regular and the bold paragraphs so far. Most are repeated on every page.
     paragraphs: [BTreeMap<String, Arc<Paragraph>>; 2],
@@ -87,9 +90,25 @@ impl Glyphs {
             subsets: Vec::new(),
             missing: BTreeSet::new(),
             uses_helvetica: false,
+            ascii_fonts: [None; 2],
             selected: BTreeMap::new(),
             paragraphs: Default::default(),
         }
+    }
+
+    /// Lets later ASCII texts skip the choice of a font for each character.
+    pub fn select_ascii_fonts(&mut self) {
+        let forms = self.forms.unwrap_or_else(|| Forms::of_text(""));
+        self.ascii_fonts = [false, true].map(|bold| {
+            let purpose = Purpose {
+                script: Script::Latin,
+                forms,
+                bold,
+            };
+            let mut fonts = PRINTABLE_ASCII.map(|it| self.find(&[it], purpose));
+            let first = fonts.next()??;
+            fonts.all(|it| it == Some(first)).then_some(first)
+        });
     }
 
     /// Shapes a text without line breaks.
@@ -98,40 +117,8 @@ impl Glyphs {
             return Arc::clone(paragraph);
         }
         let bidi = (!text.is_ascii()).then(|| ParagraphBidiInfo::new(text, None));
-        let forms = self.forms.unwrap_or_else(|| Forms::of_text(text));
-        let mut script = text.chars().find_map(own_script).unwrap_or(Script::Latin);
         let mut boundaries = vec![Boundary::None; text.len() + 1];
-        let mut runs: Vec<(Run, Range<usize>)> = Vec::new();
-        for (at, grapheme) in text.grapheme_indices(true) {
-            // These Thai and Lao vowels are written before their consonant, and stay with it.
-            if !text[..at]
-                .ends_with(|it: char| matches!(it, '\u{e40}'..='\u{e44}' | '\u{ec0}'..='\u{ec4}'))
-            {
-                boundaries[at] = Boundary::Cluster;
-            }
-            script = grapheme.chars().find_map(own_script).unwrap_or(script);
-            if grapheme.chars().all(is_invisible) {
-                continue;
-            }
-            let run = Run {
-                font: self.select(
-                    grapheme,
-                    Purpose {
-                        script,
-                        forms,
-                        bold,
-                    },
-                ),
-                script,
-                level: bidi.as_ref().map_or(Level::ltr(), |it| it.levels[at]),
-            };
-            match runs.last_mut() {
-                Some((last, range)) if *last == run && range.end == at => {
-                    range.end += grapheme.len()
-                }
-                _ => runs.push((run, at..at + grapheme.len())),
-            }
-        }
+        let runs = self.runs(text, bold, bidi.as_ref(), &mut boundaries);
         for (at, _) in unicode_linebreak::linebreaks(text) {
             if boundaries[at] == Boundary::Cluster {
                 // An invisible character has no glyph, so the line starts at the next one.
@@ -159,6 +146,63 @@ impl Glyphs {
             cache.insert(text.to_owned(), Arc::clone(&paragraph));
         }
         paragraph
+    }
+
+    /// Splits a paragraph into runs, and marks the start of each cluster.
+    fn runs(
+        &mut self,
+        text: &str,
+        bold: bool,
+        bidi: Option<&ParagraphBidiInfo<'_>>,
+        boundaries: &mut [Boundary],
+    ) -> Vec<(Run, Range<usize>)> {
+        let font = self.ascii_fonts[usize::from(bold)];
+        if font.is_some()
+            && !text.is_empty()
+            && text.chars().all(|it| PRINTABLE_ASCII.contains(&it))
+        {
+            boundaries[..text.len()].fill(Boundary::Cluster);
+            let run = Run {
+                font,
+                script: Script::Latin,
+                level: Level::ltr(),
+            };
+            return vec![(run, 0..text.len())];
+        }
+        let forms = self.forms.unwrap_or_else(|| Forms::of_text(text));
+        let mut script = text.chars().find_map(own_script).unwrap_or(Script::Latin);
+        let mut runs: Vec<(Run, Range<usize>)> = Vec::new();
+        for (at, grapheme) in text.grapheme_indices(true) {
+            // These Thai and Lao vowels are written before their consonant, and stay with it.
+            if !text[..at]
+                .ends_with(|it: char| matches!(it, '\u{e40}'..='\u{e44}' | '\u{ec0}'..='\u{ec4}'))
+            {
+                boundaries[at] = Boundary::Cluster;
+            }
+            script = grapheme.chars().find_map(own_script).unwrap_or(script);
+            if grapheme.chars().all(is_invisible) {
+                continue;
+            }
+            let run = Run {
+                font: self.select(
+                    grapheme,
+                    Purpose {
+                        script,
+                        forms,
+                        bold,
+                    },
+                ),
+                script,
+                level: bidi.map_or(Level::ltr(), |it| it.levels[at]),
+            };
+            match runs.last_mut() {
+                Some((last, range)) if *last == run && range.end == at => {
+                    range.end += grapheme.len()
+                }
+                _ => runs.push((run, at..at + grapheme.len())),
+            }
+        }
+        runs
     }
 
     /// Returns the font for a letter with its marks, or else for the letter alone.

@@ -33,6 +33,7 @@ impl Prepared {
             return Arc::clone(glyphs);
         }
         let mut glyphs = Glyphs::new(fonts, language);
+        glyphs.select_ascii_fonts();
         for (text, bold) in &key.texts {
             for line in text::clean(text).lines() {
                 glyphs.shape(line, *bold);

@@ -3,7 +3,6 @@
 //! Each shaped cluster, such as a syllable with its marks, becomes one glyph that maps back to its characters. So the
 //! text can be searched, copied and read aloud even in viewers that ignore `ActualText`.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use flate2::Crc;
@@ -29,16 +28,16 @@ pub type Part = (u32, Point);
 pub struct Subset {
     pub font: Arc<Font>,
     /// The glyphs with the codes from 1 up.
-    pub shapes: Vec<Shape>,
-    /// The positions in `shapes` by first character.
-    by_character: BTreeMap<Option<char>, Vec<usize>>,
+    pub shapes: Vec<Arc<Shape>>,
+    /// The positions in `shapes`, sorted by first character.
+    by_character: Vec<(Option<char>, usize)>,
 }
 
-#[derive(Clone)]
 pub struct Shape {
     pub text: String,
     pub parts: Vec<Part>,
     width: i32,
+    charstring: Vec<u8>,
 }
 
 impl Subset {
@@ -46,45 +45,45 @@ impl Subset {
         Subset {
             font,
             shapes: Vec::new(),
-            by_character: BTreeMap::new(),
+            by_character: Vec::new(),
         }
     }
 
     /// Returns the code of a cluster, and the width with which it was first added.
     pub fn add(&mut self, text: &str, parts: &[Part], width: i32) -> (u16, i32) {
-        let known = self.by_character.entry(text.chars().next()).or_default();
-        let shapes = &mut self.shapes;
-        if let Some(at) = known
+        let (first, shapes) = (text.chars().next(), &mut self.shapes);
+        let start = self.by_character.partition_point(|it| it.0 < first);
+        for &(_, at) in self.by_character[start..]
             .iter()
-            .find(|at| shapes[**at].text == text && shapes[**at].parts == parts)
+            .take_while(|it| it.0 == first)
         {
-            return (*at as u16 + 1, shapes[*at].width);
+            if shapes[at].text == text && shapes[at].parts == parts {
+                return (at as u16 + 1, shapes[at].width);
+            }
         }
         if shapes.len() == GLYPHS_MAX {
             return (0, 1000);
         }
-        known.push(shapes.len());
-        shapes.push(Shape {
+        let mut charstring = Charstring::new(width);
+        for (glyph, position) in parts {
+            if let Some(outline) = self.font.outline(*glyph) {
+                charstring.draw(&outline, *position);
+            }
+        }
+        self.by_character.insert(start, (first, shapes.len()));
+        shapes.push(Arc::new(Shape {
             text: text.to_owned(),
             parts: parts.to_vec(),
             width,
-        });
+            charstring: charstring.finish(),
+        }));
         (shapes.len() as u16, width)
     }
 
     pub fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Ref {
-        let (mut charstrings, mut checksum) = (Vec::new(), Crc::new());
-        for shape in &self.shapes {
-            let mut charstring = Charstring::new(shape.width);
-            for (glyph, position) in &shape.parts {
-                if let Some(outline) = self.font.outline(*glyph) {
-                    charstring.draw(&outline, *position);
-                }
-            }
-            let charstring = charstring.finish();
-            checksum.update(&charstring);
-            charstrings.push(charstring);
-        }
+        let charstrings = Vec::from_iter(self.shapes.iter().map(|it| it.charstring.as_slice()));
+        let mut checksum = Crc::new();
+        checksum.update(&charstrings.concat());
         // Different subsets need different names, or merging two PDFs mixes up their letters.
         let tag = String::from_iter(
             (0..6).map(|at| char::from(b'A' + (checksum.sum() / 26_u32.pow(at) % 26) as u8)),

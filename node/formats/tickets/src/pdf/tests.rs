@@ -218,3 +218,28 @@ fn orders_share_the_shaped_texts_of_their_event_but_no_name() {
     let shapes = second.subsets.iter().flat_map(|it| &it.shapes);
     assert_eq!(String::from_iter(shapes.map(|it| it.text.as_str())), "ba");
 }
+
+#[test]
+fn selecting_ascii_fonts_in_advance_changes_no_glyph() {
+    let ascii = String::from_iter(' '..='~');
+    for preferred in [ascii.as_str(), " ab"] {
+        let (_directory, fonts) = install(&[
+            &[("Plain Sans", 400, preferred)],
+            &[("Ornate", 400, ascii.as_str())],
+        ]);
+        let (mut plain, mut selected) = (Glyphs::new(&fonts, "en"), Glyphs::new(&fonts, "en"));
+        selected.select_ascii_fonts();
+        for text in ["a row 12-b, (c)", "", "7", "a é"] {
+            let [expected, actual] = [&mut plain, &mut selected].map(|glyphs| {
+                let shaped = glyphs.shape(text, false);
+                Vec::from_iter(
+                    shaped
+                        .glyphs
+                        .iter()
+                        .map(|it| (it.font, it.code, it.width, it.boundary as u8)),
+                )
+            });
+            assert_eq!(actual, expected, "{text}");
+        }
+    }
+}
