@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! page, badges, invoice   the layouts, with `logo` for the picture
-//!   text                  breaks lines
+//!   text                  breaks lines, unless `layouts` has the result
 //!     glyphs              shapes paragraphs, starting from `prepared` ones; `fallback` handles what no font has
 //!       fonts             chooses by `ranking` among the installed `faces`, and loads a `font`
 //!       subset            embeds the glyphs that were used, as `cff`
@@ -16,6 +16,7 @@ mod font;
 mod fonts;
 mod glyphs;
 mod invoice;
+mod layouts;
 mod logo;
 mod page;
 mod prepared;

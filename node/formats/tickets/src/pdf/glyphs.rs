@@ -12,6 +12,7 @@ use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::fallback;
 use super::fonts::{Fonts, LISTING_AGE_MAX};
+use super::layouts::Layouts;
 use super::ranking::{Forms, Purpose, PurposeKey};
 use super::subset::Subset;
 
@@ -57,6 +58,7 @@ pub struct Glyphs {
     language: Option<Language>,
     forms: Option<Forms>,
     pub subsets: Vec<Subset>,
+    pub layouts: Arc<Layouts>,
     /// The characters that no font has.
     pub missing: BTreeSet<char>,
     uses_helvetica: bool,
@@ -88,6 +90,7 @@ impl Glyphs {
             language: Language::new(language),
             forms: Forms::of_language(language),
             subsets: Vec::new(),
+            layouts: Arc::default(),
             missing: BTreeSet::new(),
             uses_helvetica: false,
             ascii_fonts: [None; 2],

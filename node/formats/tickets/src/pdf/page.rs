@@ -4,11 +4,13 @@
 
 use std::io::Write as _;
 use std::ops::Range;
+use std::sync::Arc;
 
 use pdf_writer::types::{LineJoinStyle, TextRenderingMode};
 use pdf_writer::{Content, Name};
 
 use super::glyphs::{Glyph, Glyphs, resource_name};
+use super::layouts::Layout;
 use super::logo::Logo;
 use super::{COMPACT, Document, Ticket, text};
 use crate::bitmap::Bitmap;
@@ -67,8 +69,9 @@ impl Style {
 }
 
 pub struct Page<'a> {
-    /// The operations that follow those in `written`.
+    /// Its operations after the first `flushed` bytes follow those in `written`.
     pub content: Content,
+    flushed: usize,
     written: Vec<u8>,
     glyphs: &'a mut Glyphs,
     codes: Vec<Bitmap>,
@@ -98,9 +101,9 @@ pub fn shared_texts(document: &Document<'_>) -> Vec<(String, bool)> {
         .iter()
         .filter(|it| !it.1.is_empty())
         .map(|it| &it.0);
+    let notes = small_print(document);
     let regular = labels
-        .chain([&ticket.venue, &ticket.address])
-        .chain(&document.notes)
+        .chain([&ticket.venue, &ticket.address, &notes])
         .chain(
             document
                 .tickets
@@ -109,6 +112,11 @@ pub fn shared_texts(document: &Document<'_>) -> Vec<(String, bool)> {
                 .map(|it| &it.caption),
         );
     regular.map(|it| (it.clone(), false)).chain(bold).collect()
+}
+
+fn small_print(document: &Document<'_>) -> String {
+    let notes = document.notes.iter().map(|note| note.trim());
+    Vec::from_iter(notes.filter(|note| !note.is_empty())).join("\n\n")
 }
 
 /// Draws a ticket's page.
@@ -127,11 +135,9 @@ pub fn draw(
     page.flush();
     let own = page.written.len();
     page.outline(perforation, bottom, brand.fill.fractions());
-    let mut notes: Vec<_> = document.notes.iter().map(|note| note.trim()).collect();
-    notes.retain(|note| !note.is_empty());
     let top = bottom + PADDING;
     let (style, height) = (regular(9.5, MUTED), HEIGHT - MARGIN - top);
-    page.text(&notes.join("\n\n"), style, LEFT..RIGHT, top, height);
+    page.text(&small_print(document), style, LEFT..RIGHT, top, height);
     let mut sheet = page.finish();
     if document.tickets.len() > 1 {
         sheet.ending = sheet.content.split_off(own);
@@ -146,6 +152,7 @@ impl<'a> Page<'a> {
         content.set_line_join(LineJoinStyle::RoundJoin);
         Page {
             content,
+            flushed: 0,
             written: Vec::with_capacity(2 << 10),
             glyphs,
             codes: Vec::new(),
@@ -153,9 +160,12 @@ impl<'a> Page<'a> {
     }
 
     fn flush(&mut self) {
-        let content = std::mem::replace(&mut self.content, Content::with_settings(COMPACT));
-        self.written.extend(content.finish().as_slice());
-        self.written.push(b'\n');
+        let added = self.content.as_bytes()[self.flushed..].trim_ascii();
+        if !added.is_empty() {
+            self.written.extend(added);
+            self.written.push(b'\n');
+        }
+        self.flushed = self.content.len();
     }
 
     pub fn finish(mut self) -> Sheet {
@@ -291,17 +301,35 @@ impl<'a> Page<'a> {
         height: f32,
     ) -> f32 {
         let (left, right) = (x.start, x.end);
+        let ([red, green, blue], (across, down)) = (style.colour, style.align);
+        let place = [
+            style.size, red, green, blue, across, down, left, right, top, height,
+        ];
+        let layouts = Arc::clone(&self.glyphs.layouts);
+        let slot = layouts.slot(text, style.bold, &place);
+        self.flush();
+        // Another thread may just have filled an empty slot for another place.
+        if let Some(layout) = slot.and_then(|it| it.get()).filter(|it| it.place == place) {
+            self.written.extend(&layout.operations);
+            return layout.bottom;
+        }
+        let start = self.written.len();
         let area = (right - left, height);
-        let text::Block { size, lines } =
-            text::fit(self.glyphs, text, style.size, style.bold, area);
+        let text::Block {
+            size,
+            lines,
+            is_shortened,
+        } = text::fit(self.glyphs, text, style.size, style.bold, area);
         let heights = lines.iter().map(|line| size * line.height());
-        top += style.align.1 * (height - heights.clone().sum::<f32>());
-        let [red, green, blue] = style.colour;
+        top += down * (height - heights.clone().sum::<f32>());
+        if lines.is_empty() {
+            return top;
+        }
         self.content.set_fill_rgb(red, green, blue).begin_text();
         for (line, height) in lines.iter().zip(heights) {
             // Several lines that are read from the right start there. A single one stays beside its label.
-            let starts_right = line.level.is_rtl() && lines.len() > 1 && style.align.0 == 0.0;
-            let across = if starts_right { 1.0 } else { style.align.0 };
+            let starts_right = line.level.is_rtl() && lines.len() > 1 && across == 0.0;
+            let across = if starts_right { 1.0 } else { across };
             let x = left + across * (right - left - size * text::width(&line.glyphs));
             let [x, y] = [x, HEIGHT - top - size].map(|it| (it * 10.0).round() / 10.0);
             self.content.set_text_matrix([1.0, 0.0, 0.0, 1.0, x, y]);
@@ -311,6 +339,16 @@ impl<'a> Page<'a> {
             top += height;
         }
         self.content.end_text();
+        self.flush();
+        // The code of an ellipsis differs between documents.
+        if let Some(slot) = slot.filter(|_| !is_shortened) {
+            let operations = self.written[start..].to_vec();
+            slot.get_or_init(|| Layout {
+                place,
+                operations,
+                bottom: top,
+            });
+        }
         top
     }
 

@@ -6,6 +6,7 @@ use std::time::Instant;
 
 use super::fonts::Fonts;
 use super::glyphs::Glyphs;
+use super::layouts::Layouts;
 use super::{lock, text};
 
 const ENTRIES_MAX: usize = 64;
@@ -39,6 +40,7 @@ impl Prepared {
                 glyphs.shape(line, *bold);
             }
         }
+        glyphs.layouts = Arc::new(Layouts::new(&key.texts));
         let (glyphs, mut entries) = (Arc::new(glyphs), lock(&self.0));
         entries.retain(|it| it.0.fonts == key.fonts);
         entries.push_front((key, Arc::clone(&glyphs)));

@@ -215,6 +215,8 @@ fn orders_share_the_shaped_texts_of_their_event_but_no_name() {
             .glyphs(&fonts, "", page::shared_texts(&document))
     });
     assert!(Arc::ptr_eq(&first, &second));
+    let has_slot = |text: &str| second.layouts.slot(text, false, &[0.0; 10]).is_some();
+    assert!(has_slot("b") && !has_slot("x") && !has_slot("y"));
     let shapes = second.subsets.iter().flat_map(|it| &it.shapes);
     assert_eq!(String::from_iter(shapes.map(|it| it.text.as_str())), "ba");
 }
@@ -241,5 +243,30 @@ fn selecting_ascii_fonts_in_advance_changes_no_glyph() {
             });
             assert_eq!(actual, expected, "{text}");
         }
+    }
+}
+
+#[test]
+fn earlier_orders_do_not_change_moved_or_shortened_texts() {
+    let (_directory, fonts) = install(&[&[("Test", 400, "abxy…")]]);
+    let printer = Printer::new(fonts.clone());
+    for lines in [1, 2, 1, 3, 4, 5, 6, 2] {
+        let ticket = Ticket {
+            title: "a".into(),
+            details: vec![
+                ("a".into(), ["x\n", "xy\n"][lines % 2].repeat(lines)),
+                ("b".into(), "b".into()),
+            ],
+            ..Ticket::default()
+        };
+        let document = Document {
+            notes: vec!["a\n".repeat(99)],
+            tickets: vec![ticket; 2],
+            ..Document::default()
+        };
+        assert_eq!(
+            printer.print(&document),
+            Printer::new(fonts.clone()).print(&document)
+        );
     }
 }

@@ -16,6 +16,7 @@ pub struct Block {
     pub size: f32,
     /// The glyphs of each line are ordered from left to right.
     pub lines: Vec<Line>,
+    pub is_shortened: bool,
 }
 
 pub struct Line {
@@ -97,7 +98,7 @@ pub fn fit(
     if size_for_whole_words >= SIZE_MIN.max(full_size * SHARE_FOR_WHOLE_WORDS) {
         size = size.min(size_for_whole_words);
     }
-    let mut lines = loop {
+    let (mut lines, is_shortened) = loop {
         let mut lines: Vec<Line> = Vec::new();
         for paragraph in &paragraphs {
             let wrapped = wrap(&paragraph.glyphs, width_max / size).into_iter();
@@ -112,19 +113,23 @@ pub fn fit(
             used > height
         });
         match overflow {
-            None => break lines,
+            None => break (lines, false),
             Some(_) if size > SIZE_MIN => size = SIZE_MIN.max(size * 0.88),
             Some(count) => {
                 lines.truncate(count);
                 if let Some(last) = lines.last_mut() {
                     last.shorten(&glyphs.shape("…", bold).glyphs, width_max / size);
                 }
-                break lines;
+                break (lines, true);
             }
         }
     };
     lines.iter_mut().for_each(Line::reorder);
-    Block { size, lines }
+    Block {
+        size,
+        lines,
+        is_shortened,
+    }
 }
 
 /// Breaks a paragraph where Unicode allows it, and between the clusters of a word that is longer than a line.
