@@ -236,7 +236,8 @@ impl Notice {
         }
     }
 
-    fn tickets(&self) -> &[NoticeTicket] {
+    #[doc(hidden)]
+    pub fn tickets(&self) -> &[NoticeTicket] {
         match &self.about {
             NoticeKind::Order { tickets, .. }
             | NoticeKind::Tickets { tickets }

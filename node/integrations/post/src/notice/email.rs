@@ -169,6 +169,9 @@ mod tests {
         assert!(email.text.contains("<Return>") && email.html.contains("&lt;Return&gt;"));
         assert_eq!(email.text.matches("Ada").count(), 1);
         assert_eq!(email.standalone_html().matches("data:image/png").count(), 2);
+        assert!(!email.html.contains("PingFang"));
+        let mixed = notice("Outward").email_with(&[notice("回程").into_section()]);
+        assert!(mixed.html.contains("Arial,'PingFang SC'") && !mixed.html.contains("Arial,sans"));
         assert_ne!(email.inline[0].name, email.inline[1].name);
         let files = Vec::from_iter(email.attachments.iter().map(|it| it.name.as_str()));
         assert_eq!(files, ["tickets.pdf", "tickets-2.pdf"]);

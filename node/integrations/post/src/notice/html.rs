@@ -2,17 +2,17 @@
 //! tables with inline styles, and every image is embedded in the message.
 
 use units::color::Brand;
+use units::text::safe_line;
 
 use super::wording::{Wording, is_web_address};
 use super::{Notice, NoticeTicket, Organiser};
-use crate::text::single_line;
 
 const TABLE: &str = r#"table role="presentation" width="100%" cellpadding="0" cellspacing="0""#;
 /// Outlook does not pass fonts on to nested tables, so each cell with text has this.
-const FONT: &str = "font-family:'Segoe UI',Roboto,Helvetica,Arial,'PingFang SC','Microsoft YaHei',sans-serif;\
+const FONT: &str = "font-family:'Segoe UI',Roboto,Helvetica,Arial,sans-serif;\
     line-height:1.5;color:#1c2230;";
-/// The end of the families in `FONT`.
-const CHINESE_FONTS: &str = "'PingFang SC','Microsoft YaHei',sans-serif;";
+const LATIN_FONTS: &str = "'Segoe UI',Roboto,Helvetica,Arial,";
+const CHINESE_FONTS: &str = "'PingFang SC','Microsoft YaHei',";
 const MUTED: &str = "font-size:14px;color:#596173;";
 const RULE: &str = "1px solid #d9dde5";
 const LOGO_WIDTH_MAX: f64 = 220.0;
@@ -42,8 +42,8 @@ pub(super) fn page(notice: &Notice, wording: &Wording, sections: &str) -> String
         row(&card, &main) + &row(&footer_style, &footer(&details.organiser, brand, wording));
     let mut content = content + &row(&footer_style, &unsubscribe(notice));
     // East Asian scripts begin at this character.
-    if content.chars().all(|it| it < '\u{2e80}') {
-        content = content.replace(CHINESE_FONTS, "sans-serif;");
+    if content.chars().any(|it| it >= '\u{2e80}') {
+        content = content.replace(LATIN_FONTS, &[LATIN_FONTS, CHINESE_FONTS].concat());
     }
     format!(
         r#"<!DOCTYPE html>
@@ -368,5 +368,7 @@ fn lines(text: &str) -> String {
 }
 
 fn escape(text: &str) -> String {
-    maud::Render::render(&*single_line(text)).into_string()
+    let mut html = String::with_capacity(text.len());
+    maud::Render::render_to(&*safe_line(text), &mut html);
+    html
 }

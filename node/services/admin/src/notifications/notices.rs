@@ -98,10 +98,7 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
     if matches!(facts.occasion, Occasion::Moved) {
         details.moved_tickets = writer.tickets();
     }
-    if format == Format::Email {
-        (details.calendar, details.pdf) = (writer.calendar(), writer.pdf());
-    }
-    writer.for_season(Notice {
+    let mut notice = Notice {
         to: if format.is_sms() {
             to.phone.clone()
         } else {
@@ -117,7 +114,12 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
         },
         about,
         details,
-    })
+    };
+    if format == Format::Email {
+        notice.details.calendar = writer.calendar();
+        notice.details.pdf = writer.pdf(notice.tickets());
+    }
+    writer.for_season(notice)
 }
 
 impl Writer<'_> {

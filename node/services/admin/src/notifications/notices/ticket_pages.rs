@@ -73,7 +73,8 @@ impl Writer<'_> {
     }
 
     /// Returns an empty file for a notice without tickets. The PDF is in English if no font has the recipient's script.
-    pub(super) fn pdf(&self) -> Vec<u8> {
+    /// `written` is empty, or the result of `tickets`.
+    pub(super) fn pdf(&self, written: &[NoticeTicket]) -> Vec<u8> {
         if !self.facts.occasion.has_codes()
             || self.facts.tickets.is_empty()
             || self.context.key.is_none()
@@ -86,14 +87,14 @@ impl Writer<'_> {
         let date = self.time(0);
         let samples = ["label.type", "seat.row", "terms.later"].map(|key| self.language.text(key));
         if self.check_text(&(samples.concat() + &date)) {
-            return self.print();
+            return self.print(written);
         }
         Writer {
             language: resources.languages.find("en"),
             tag: "en",
             ..*self
         }
-        .print()
+        .print(&[])
     }
 
     /// Returns whether the fonts can print a text, and otherwise reports it to the event's staff.
@@ -102,7 +103,7 @@ impl Writer<'_> {
         printer.check_text(text, Some(self.context.event_id))
     }
 
-    fn print(&self) -> Vec<u8> {
+    fn print(&self, written: &[NoticeTicket]) -> Vec<u8> {
         let (language, profile) = (self.language, &self.context.profile);
         let performance = &self.context.performance;
         let count = self.facts.tickets.len().to_string();
@@ -119,7 +120,11 @@ impl Writer<'_> {
             None => self.dates().into_iter().next().unwrap_or_default(),
         };
         let pages = self.facts.tickets.iter().enumerate().map(|(index, item)| {
-            let ticket = self.ticket(item);
+            // The body may have added a ticket's own date to its details.
+            let ticket = written
+                .get(index)
+                .filter(|_| item.terms.own_start_ms.is_none());
+            let ticket = ticket.cloned().unwrap_or_else(|| self.ticket(item));
             let mut details = ticket.details;
             if let Some(price) = item.price.filter(|_| has_prices) {
                 details.push(self.detail(price_label, self.printed_price(price)));
