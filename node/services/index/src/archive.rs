@@ -136,12 +136,15 @@ impl Archive {
     }
 
     pub fn read(&self, store: &dyn IndexStore, number: u64) -> Result<Vec<StoredRow>, StoreError> {
-        let (prefix, mut bytes) = (keys::chunk(number), Vec::new());
-        let end = keys::prefix_end(&prefix);
-        store.scan(&prefix, end.as_deref(), &mut |_, piece| {
-            bytes.extend_from_slice(piece);
-            true
-        })?;
+        let mut bytes = store.get(&keys::chunk(number))?.unwrap_or_default();
+        if bytes.is_empty() {
+            // Each of the 256 shards of sled's cache evicts only after 64 accesses. A scan counts as one access to a
+            // page, so it would leave several times as many pages in memory as these lookups do.
+            for piece in 0..CHUNK_ROWS / PIECE_ROWS {
+                let key = keys::piece(number, piece);
+                bytes.extend(store.get(&key)?.ok_or_else(damaged)?);
+            }
+        }
         chunk::decode(&bytes)
             .filter(|rows| rows.len() == CHUNK_ROWS)
             .ok_or_else(damaged)
