@@ -3,6 +3,7 @@
 //! ```text
 //! f              the format version
 //! n              the epoch of the next rebuild of a sale
+//! u              marks an unfinished sweep
 //! w sale         how far the sale is indexed (`Watermark`)
 //! l number       a page of the log of live holds (`Live`)
 //! s sale order   marks an order that was cancelled after it was stored
@@ -18,6 +19,7 @@
 pub(super) const FORMAT: &[u8] = b"onsale-index-3";
 pub(super) const FORMAT_KEY: &[u8] = b"f";
 pub(super) const NEXT_EPOCH: &[u8] = b"n";
+pub(super) const UNFINISHED_SWEEP: &[u8] = b"u";
 pub(super) const WATERMARKS: &[u8] = b"w";
 pub(super) const LIVE: &[u8] = b"l";
 pub(super) const METAS: &[u8] = b"d";

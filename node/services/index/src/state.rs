@@ -90,6 +90,8 @@ impl IndexState {
             Some(bytes) => u32::from_le_bytes(bytes.try_into().map_err(|_| damaged())?),
             None => 0,
         };
+        // A sweep reads every chunk, so only an interrupted one is repeated.
+        let sweep_from = store.get(keys::UNFINISHED_SWEEP)?.map(|_| 0);
         Ok(Some(IndexState {
             archive: Archive::open(&*store)?,
             live: Live::open(&*store)?,
@@ -97,8 +99,7 @@ impl IndexState {
             store,
             next_epoch,
             invalidated: Vec::new(),
-            // The progress of the last sweep is not stored.
-            sweep_from: Some(0),
+            sweep_from,
             sweep_again: false,
         }))
     }
@@ -229,14 +230,21 @@ impl IndexState {
         let Some(from) = self.sweep_from else {
             return Ok(false);
         };
+        let mut batch = Batch::default();
         let next = self.archive.metas.range(from..).next();
         let Some(number) = next.map(|(number, _)| *number) else {
             self.sweep_from = self.sweep_again.then_some(0);
             self.sweep_again = false;
+            if self.sweep_from.is_none() {
+                batch.remove(keys::UNFINISHED_SWEEP.to_vec());
+                self.store.apply(batch)?;
+            }
             return Ok(self.sweep_from.is_some());
         };
         self.sweep_from = Some(number + 1);
-        let mut batch = Batch::default();
+        if from == 0 {
+            batch.put(keys::UNFINISHED_SWEEP.to_vec(), Vec::new());
+        }
         // A sale whose rows are deleted here must not appear to be indexed after a restart.
         for sale in self.invalidated.drain(..) {
             if !self.watermarks.contains_key(&sale.0) {

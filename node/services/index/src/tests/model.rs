@@ -184,8 +184,8 @@ fn duplicate_changes_are_skipped_and_missing_ones_are_detected() {
     assert_eq!(search_all(&index, &query), sales.rows(&query));
 }
 
-#[test]
-fn search_for_newest_rows_skips_old_ones() {
+/// Returns sale 3 with 24 orders, and its index.
+fn with_orders() -> (MockSales, IndexState) {
     let (sales, mut index) = (MockSales::with(&[3]), index(&[3]));
     for buyer in 0..24 {
         let mut drain = Drain::new(&index);
@@ -199,6 +199,29 @@ fn search_for_newest_rows_skips_old_ones() {
         let writes = drain.finish().unwrap();
         index.write(writes).unwrap();
     }
+    (sales, index)
+}
+
+#[test]
+fn restart_repeats_only_an_unfinished_sweep() {
+    let restart = |index: IndexState| IndexState::open(index.store).unwrap().unwrap();
+    let (sales, mut index) = with_orders();
+    let chunks = index.archive.metas.len();
+    index = restart(index);
+    assert!(!index.sweep().unwrap());
+
+    rebuild(&mut index, 3, &sales.lock()[&3]);
+    assert!(index.sweep().unwrap());
+    index = restart(index);
+    assert!(index.archive.metas.len() > chunks);
+    while index.sweep().unwrap() {}
+    assert_eq!(index.archive.metas.len(), chunks);
+    assert!(!restart(index).sweep().unwrap());
+}
+
+#[test]
+fn search_for_newest_rows_skips_old_ones() {
+    let (sales, index) = with_orders();
     let query = Query {
         newest: Some(8),
         limit: 5,
