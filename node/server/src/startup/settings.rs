@@ -1,0 +1,199 @@
+//! Derives the settings of a node's parts from its configuration.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actors::faults::Faults;
+use anyhow::{Context as _, anyhow};
+use onsale_auth::breaker::Breakers;
+use onsale_auth::captcha::Captchas;
+use onsale_engine::archive::DirectoryArchive;
+use onsale_engine::privacy::MasterKeyFile;
+use onsale_engine::providers::Providers;
+use onsale_engine::wallets::Wallets;
+use onsale_engine::{gateway, trace};
+use prometheus::Registry;
+
+use super::DRAIN_TIMEOUT;
+use crate::config::{AddedConfig, Config, Founder};
+use crate::services::Settings;
+
+pub(super) fn admin_settings(config: &Config, providers: Providers) -> onsale_admin::Settings {
+    let console_url = onsale_api::team::console_url(&config.http.public_url);
+    onsale_admin::Settings {
+        operator_key: config.http.operator_key.clone(),
+        metrics_need_key: config.http.metrics_need_key,
+        console_url: console_url.unwrap_or_default().into(),
+        allow_private: config.post.inside.clone(),
+        cluster_secret: config.cluster.secret.clone(),
+        has_tls: config.tls.is_on(),
+        retention_every_s: config.privacy.retention_every_s,
+        providers,
+        destinations: config.post.destinations.clone(),
+    }
+}
+
+/// Returns the settings for emailing operators about operational problems.
+pub(super) fn problem_settings(
+    config: &Config,
+    registry: &Registry,
+) -> anyhow::Result<onsale_admin::problems::Settings> {
+    let variable = |name: &str| std::env::var(name).unwrap_or_default();
+    let recipients = variable("ONSALE_PROBLEM_EMAILS").parse();
+    Ok(onsale_admin::problems::Settings {
+        registry: registry.clone(),
+        recipients: recipients.map_err(|it: String| anyhow!("ONSALE_PROBLEM_EMAILS: {it}"))?,
+        language: variable("ONSALE_PROBLEM_LANGUAGE"),
+        file: config.node.data_dir.join("problem-emails"),
+    })
+}
+
+/// Returns the configured founders. A node with none, and with no cluster to join, is its own sole founder.
+pub(super) fn founders(config: &Config) -> Vec<Founder> {
+    if !config.cluster.founders.is_empty() || !config.cluster.join.is_empty() {
+        return config.cluster.founders.clone();
+    }
+    let node = &config.node;
+    vec![Founder {
+        id: node.id,
+        peer_address: node.peer_address.clone(),
+        partner_address: node.partner_address.clone(),
+        http_address: node.http_address.clone(),
+    }]
+}
+
+pub(super) fn engine_settings(
+    config: &Config,
+    added: &AddedConfig,
+    seed: u64,
+    breakers: &Breakers,
+) -> anyhow::Result<Settings> {
+    let is_alone = config.cluster.founders.len() <= 1 && config.cluster.join.is_empty();
+    // Whether all nodes run on this machine, and so can share one master key file.
+    let is_shared = is_alone || config.has_loopback_peers();
+    let master = MasterKeyFile::new(&config.privacy, &config.node.data_dir, is_shared)?;
+    // The archive of finished events. Older names call it the `shelf`, and archived events *resting*.
+    let dir = config.node.data_dir.join("resting");
+    let archive = DirectoryArchive::open(&dir).with_context(|| dir.display().to_string())?;
+    let master = Arc::new(master);
+    let archive = archive.with_master_key(Arc::clone(&master));
+    Ok(Settings {
+        shelf: (config.sale.rest_after_s > 0).then(|| Arc::new(archive) as _),
+        master,
+        cluster: cluster_config(config, seed),
+        sales: actors_config(config),
+        partners: onsale_grpc::Config {
+            drain: DRAIN_TIMEOUT,
+            providers: Providers::with_breakers(&config.payment, breakers)
+                .allowing(config.post.inside.clone())
+                .for_shop(&config.shop.public_url, added.allow_test_payments),
+            captchas: Captchas::open(&config.access.captchas, breakers)?,
+            wallets: Arc::new(Wallets::open(&config.wallet)?),
+            ..onsale_grpc::Config::from(&config.partner)
+        },
+        partner_address: config.node.partner_address.clone(),
+        tracing: trace::Settings::from(&config.trace),
+        faults: Faults::default(),
+        gateway: gateway::Config {
+            slow_call: Duration::from_millis(config.partner.slow_call_ms),
+            slow_checkout: Duration::from_millis(config.shedding.slow_ms),
+            ..gateway::Config::default()
+        },
+        ..Settings::default()
+    })
+}
+
+fn cluster_config(config: &Config, seed: u64) -> cluster::Config {
+    let raft = &config.raft;
+    cluster::Config {
+        node_id: config.node.id,
+        founders: founders(config)
+            .into_iter()
+            .map(|founder| cluster::Founder {
+                id: founder.id,
+                peer_address: founder.peer_address,
+                partner_address: founder.partner_address,
+                http_address: founder.http_address,
+            })
+            .collect(),
+        this: cluster::Founder {
+            id: config.node.id,
+            peer_address: config.node.peer_address.clone(),
+            partner_address: config.node.partner_address.clone(),
+            http_address: config.node.http_address.clone(),
+        },
+        listen_address: config.node.peer_address.clone(),
+        secret: peer_secret(config, seed),
+        sale_groups: config.cluster.sale_groups,
+        replicas: config.cluster.replicas as usize,
+        site: config.node.site.clone(),
+        zone: config.node.zone.clone(),
+        repair_after_ms: u64::from(config.cluster.repair_after_s) * 1_000,
+        heartbeat_ms: raft.heartbeat_ms,
+        election_min_ms: raft.election_min_ms,
+        election_max_ms: raft.election_max_ms,
+        sync_max_ms: config.log.sync_max_ms,
+        is_always_busy: false,
+        keep_entries: raft.keep_entries,
+        purge_delay_ms: config.backup.purge_delay_ms(),
+        snapshot_after_bytes: raft.snapshot_after_mib << 20,
+        // A scrub removes erased personal data from disk.
+        scrub_pause_ms: u64::from(config.privacy.scrub_pause_s) * 1_000,
+        in_flight_entries: raft.in_flight_entries,
+        entry_bytes_max: raft.entry_bytes_max,
+        digest_entries: raft.digest_entries,
+        log: cluster::log::Config {
+            segment_bytes: config.log.segment_mib << 20,
+            cache_bytes: (config.log.cache_mib as usize) << 20,
+            ..Default::default()
+        },
+    }
+}
+
+fn actors_config(config: &Config) -> actors::Config {
+    let sale = &config.sale;
+    actors::Config {
+        queue_commands: sale.queue_commands,
+        batch_commands: sale.batch_commands,
+        batch_bytes: sale.batch_bytes,
+        in_flight: sale.in_flight,
+        changes_kept: sale.changes_kept,
+        move_pause_max_ms: sale.move_pause_max_ms,
+        move_keep_ms: u64::from(sale.move_keep_s) * 1_000,
+        rest_after_ms: u64::from(sale.rest_after_s) * 1_000,
+        ..Default::default()
+    }
+}
+
+/// Returns the secret with which peers authenticate each other. It may be left out of the configuration in three cases.
+/// Loopback peers and TLS peers then share a fixed word, and a single node uses a random one, which admits nobody.
+fn peer_secret(config: &Config, seed: u64) -> String {
+    match config.cluster.secret.as_str() {
+        "" if config.has_loopback_peers() => "on this machine".to_owned(),
+        // The certificates authenticate the peers.
+        "" if config.tls.is_on() => "certified".to_owned(),
+        "" => format!("{seed:016x}"),
+        secret => secret.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn default_secret_is_random_unless_peers_are_local() {
+        let mut config = Config::default();
+        let on_this_machine = peer_secret(&config, 7);
+        assert!(!on_this_machine.is_empty());
+        assert_eq!(
+            on_this_machine,
+            peer_secret(&config, 8),
+            "nodes of one machine"
+        );
+        config.node.peer_address = "10.1.2.3:7300".into();
+        assert_ne!(peer_secret(&config, 7), peer_secret(&config, 8));
+        config.cluster.secret = "given".into();
+        assert_eq!(peer_secret(&config, 7), "given");
+    }
+}
