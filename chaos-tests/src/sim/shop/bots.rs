@@ -10,7 +10,7 @@ use cluster::types::NodeId;
 use proto::channel::v1 as pb;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
-use sha2::{Digest as _, Sha256};
+use ring::digest::{Context, SHA256};
 use tokio::time::sleep;
 use tonic::Status;
 use tonic_types::StatusExt as _;
@@ -339,11 +339,12 @@ fn solve(challenge: &Challenge, visitor: u128) -> Vec<u8> {
 
 /// Counts the leading zero bits of a solution's hash.
 fn zero_bits(challenge: &Challenge, visitor: u128, nonce: &[u8]) -> u8 {
-    let hash = Sha256::new()
-        .chain_update(&challenge.text)
-        .chain_update(visitor.to_be_bytes())
-        .chain_update(nonce)
-        .finalize();
-    let head: [u8; 8] = hash.first_chunk().copied().unwrap_or_default();
+    // The generic code of `sha2` would be compiled here, without optimisation.
+    let mut context = Context::new(&SHA256);
+    context.update(challenge.text.as_bytes());
+    context.update(&visitor.to_be_bytes());
+    context.update(nonce);
+    let hash = context.finish();
+    let head: [u8; 8] = hash.as_ref().first_chunk().copied().unwrap_or_default();
     u64::from_be_bytes(head).leading_zeros() as u8
 }
