@@ -40,10 +40,12 @@ test("the organiser's name and colour are shown legibly until sign-out", async (
   assert.equal(await markColour(), usual);
 });
 
-test("a laptop shows all of an event's tabs", async (t) => {
+test("a laptop shows all of an event's tabs, and the account", async (t) => {
   const page = await tab(t, { viewport: { width: 1280, height: 800 } });
   await go(page, `#/events/${await rig.node.theatre("Macbeth")}`);
   assert.ok(await page.locator(".tabs").evaluate((row) => row.scrollWidth <= row.clientWidth));
+  const { y, height } = await page.getByRole("button", { name: "Sign out" }).boundingBox();
+  assert.ok(y + height <= 800);
 });
 
 test("a phone has a menu, short lists, and arrows to the tabs that do not fit", async (t) => {
