@@ -169,9 +169,9 @@ impl Operator {
             shop,
             buyer,
         };
+        operator.staff.runner.is_on_release = released.is_some();
         operator.run_script(1, "setup")?;
         if released.is_none() {
-            operator.run_script(1, "unreleased-setup")?;
             let url = operator.staff.runner.expand("${mock}/orders")?;
             operator.shop.create_webhook(url)?;
             // The first routine must already meet a stored position.

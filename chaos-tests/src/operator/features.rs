@@ -87,7 +87,7 @@ mod tests {
         let scripts = scripts.named.values().chain(scripts.changes.values());
         // A read counts only if its response is compared.
         let writes = scripts
-            .flat_map(|it| steps(it))
+            .flat_map(|it| steps(&it.replace("UNRELEASED ", "")))
             .filter(|it| !it.starts_with("GET "));
         let used = Vec::from_iter(writes.chain(steps(&state.reads)));
         let document: Value =

@@ -199,6 +199,7 @@ impl Operator {
         if self.fleet.installed != self.fleet.current {
             self.count_case("upgrades from the release");
             self.staff.allowed.new_fields = true;
+            self.staff.runner.is_on_release = false;
             self.fleet.installed = self.fleet.current.clone();
         }
         let hook = self.fleet.restart_hook();

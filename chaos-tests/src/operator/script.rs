@@ -17,6 +17,8 @@ use super::{now_ms, retry_until};
 
 pub struct Runner {
     pub variables: BTreeMap<String, String>,
+    /// Whether the nodes still run the last release.
+    pub is_on_release: bool,
     features: Arc<Features>,
     network: Arc<Network>,
     shop: Arc<Shop>,
@@ -27,6 +29,7 @@ impl Runner {
     pub fn new(features: &Arc<Features>, network: &Arc<Network>, shop: &Arc<Shop>) -> Runner {
         Runner {
             variables: BTreeMap::new(),
+            is_on_release: false,
             features: Arc::clone(features),
             network: Arc::clone(network),
             shop: Arc::clone(shop),
@@ -47,7 +50,10 @@ impl Runner {
     /// Runs `RUN script name=value…`, `NEW BUYER`, or `request -> clauses`. A request is retried with the same
     /// idempotency key until it succeeds and all its clauses hold.
     fn run_step(&mut self, node: u64, step: &str) -> Result<()> {
-        let step = self.expand(step)?;
+        let step = match step.strip_prefix("UNRELEASED ") {
+            Some(_) if self.is_on_release => return Ok(()),
+            rest => self.expand(rest.unwrap_or(step))?,
+        };
         if let Some(rest) = step.strip_prefix("RUN ") {
             let (name, arguments) = first_word(rest);
             for (name, value) in arguments.split(' ').filter_map(|it| it.split_once('=')) {
