@@ -67,9 +67,13 @@ pub async fn room(cx: &Context, event_id: u64) -> Result<Option<Arc<api::Room>>,
         let size = prost::Message::encoded_len(&room);
         Ok::<_, Error>((room, size))
     };
-    cx.get_or_load(event_id, Duration::from_secs(1), read)
-        .await
-        .map(Some)
+    let room = cx
+        .get_or_load(event_id, Duration::from_secs(1), read)
+        .await?;
+    if let Some(ttl) = overview::ttl_near_draw(&room, confirmed_ms()) {
+        cx.shorten::<api::Room>(event_id, ttl);
+    }
+    Ok(Some(room))
 }
 
 /// Returns the key under which this visitor buys through the event's waiting room.

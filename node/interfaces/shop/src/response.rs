@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::io::Write as _;
+use std::time::Duration;
 
 use bytes::Bytes;
 use flate2::Compression;
@@ -17,7 +18,6 @@ use crate::error::Error;
 
 /// The content security policy of everything but pages. A worker gets the policy of its script.
 const FILE_POLICY: &str = "default-src 'self'; frame-ancestors 'none'";
-const SHORT_LIVED: &str = "public, max-age=1";
 const GZIP_BYTES_MIN: usize = 512;
 /// Room for the headers of a page.
 const HEADERS: usize = 12;
@@ -30,6 +30,7 @@ pub struct Response {
     status: StatusCode,
     headers: HeaderMap,
     body: Bytes,
+    ttl_max: Option<Duration>,
 }
 
 impl Default for Response {
@@ -38,6 +39,7 @@ impl Default for Response {
             status: StatusCode::OK,
             headers: HeaderMap::with_capacity(HEADERS),
             body: Bytes::new(),
+            ttl_max: None,
         }
     }
 }
@@ -97,7 +99,13 @@ impl Response {
 
     /// Lets caches keep a public page for only a second, whatever its route allows.
     pub fn short_lived(self) -> Response {
-        self.header("cache-control", SHORT_LIVED)
+        self.header("cache-control", "public, max-age=1")
+            .with_ttl_max(Some(Duration::from_secs(1)))
+    }
+
+    /// Limits how long the shop's own cache keeps a public page.
+    pub fn with_ttl_max(self, ttl_max: Option<Duration>) -> Response {
+        Response { ttl_max, ..self }
     }
 
     /// Makes the browser save the response as a file.
@@ -215,8 +223,8 @@ pub struct PublicResponse {
 }
 
 impl PublicResponse {
-    pub fn is_short_lived(&self) -> bool {
-        self.plain.headers[header::CACHE_CONTROL] == SHORT_LIVED
+    pub fn ttl_max(&self) -> Option<Duration> {
+        self.plain.ttl_max
     }
 
     pub fn to_http(&self, request: &HeaderMap) -> HttpResponse {

@@ -273,8 +273,8 @@ impl Server {
         });
         let (pages, key) = (&self.0.pages, target(head));
         let page = pages.get(key, Duration::from_secs(ttl_s), load).await?;
-        if cached(&page).page.is_short_lived() {
-            pages.shorten(key, Duration::from_secs(1));
+        if let Some(ttl) = cached(&page).page.ttl_max() {
+            pages.shorten(key, ttl);
         }
         Ok(page)
     }

@@ -9,6 +9,10 @@ use serde_json::{Value, json};
 use crate::offer::{self, Sale};
 use crate::prelude::*;
 
+/// The usual lifetime of `room.json`. A draw that is later than this causes no further extra reads.
+const NEAR_DRAW_MS: u64 = 2_000;
+const TTL_MIN: Duration = Duration::from_millis(50);
+
 #[derive(Clone)]
 pub struct Overview {
     pub room: Arc<api::Room>,
@@ -19,7 +23,15 @@ pub async fn json(cx: Context) -> Reply {
     let overview = Overview::load(&cx, cx.id("event")?)
         .await?
         .ok_or(Error::NotFound)?;
-    Ok(Response::json(&overview.to_json(&cx)))
+    let ttl = ttl_near_draw(&overview.room, confirmed_ms());
+    Ok(Response::json(&overview.to_json(&cx)).with_ttl_max(ttl))
+}
+
+/// Returns how long a lobby may stay cached if its draw is near. Nobody can buy until the shop has seen the draw.
+pub fn ttl_near_draw(room: &api::Room, now_ms: u64) -> Option<Duration> {
+    let is_near = room.opens_at_ms.abs_diff(now_ms) < NEAR_DRAW_MS;
+    let left = Duration::from_millis(room.opens_at_ms.saturating_sub(now_ms));
+    (room.phase() == RoomPhase::Lobby && is_near).then_some(left.max(TTL_MIN))
 }
 
 impl Overview {
@@ -165,5 +177,27 @@ impl Overview {
             "message": self.message(cx),
             "prices": self.prices(cx),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cached_lobby_expires_at_the_draw() {
+        let ttl_ms = |phase: RoomPhase, now_ms| {
+            let room = api::Room {
+                phase: phase.into(),
+                opens_at_ms: 10_000,
+                ..Default::default()
+            };
+            ttl_near_draw(&room, now_ms).map(|it| it.as_millis())
+        };
+        assert_eq!(
+            [7_000, 9_700, 10_100, 13_000].map(|it| ttl_ms(RoomPhase::Lobby, it)),
+            [None, Some(300), Some(50), None]
+        );
+        assert_eq!(ttl_ms(RoomPhase::Admitting, 10_100), None);
     }
 }
