@@ -194,9 +194,11 @@ impl Context {
 
     pub fn cookie(&self, name: &str) -> Option<&str> {
         let lines = self.request.headers.get_all(hyper::header::COOKIE);
-        let mut cookies = lines
-            .into_iter()
-            .flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
+        let mut cookies = lines.into_iter().flat_map(|line| {
+            let (line, mut start) = (line.as_bytes(), 0);
+            let ends = memchr::memchr_iter(b';', line).chain([line.len()]);
+            ends.map(move |end| &line[std::mem::replace(&mut start, end + 1)..end])
+        });
         let prefix = self.cookie_prefix().as_bytes();
         let value = cookies.find_map(|cookie| {
             let cookie = cookie.trim_ascii().strip_prefix(prefix)?;

@@ -2,9 +2,11 @@
 //!
 //! Every page is still rendered, and a template is used only if it gives exactly the same bytes.
 
+use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use memchr::memmem;
 use onsale_locale::Memo;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -42,17 +44,22 @@ pub fn compress(cx: &Context, response: Response) -> Response {
 
 impl Repeats {
     fn gzip(&self, page: &str, tokens: &[String]) -> Option<Vec<u8>> {
-        let mut pieces = vec![page];
+        let bytes = page.as_bytes();
+        let mut gaps = Vec::new();
         for token in tokens {
-            pieces = Vec::from_iter(pieces.into_iter().flat_map(|it| it.split(token.as_str())));
+            gaps.extend(memmem::find_iter(bytes, token).map(|at| at..at + token.len()));
         }
-        let token_bytes = page.len() - pieces.iter().map(|it| it.len()).sum::<usize>();
+        let token_bytes: usize = gaps.iter().map(Range::len).sum();
         if !(1..=TOKEN_BYTES_MAX).contains(&token_bytes) {
             return None;
         }
-        let hash = pieces.iter().fold(token_bytes as u64, |hash, piece| {
-            xxh3_64_with_seed(piece.as_bytes(), hash)
-        });
+        gaps.sort_unstable_by_key(|it| it.start);
+        let (mut hash, mut start) = (token_bytes as u64, 0);
+        for gap in gaps {
+            hash = xxh3_64_with_seed(bytes.get(start..gap.start)?, hash);
+            start = gap.end;
+        }
+        let hash = xxh3_64_with_seed(&bytes[start..], hash);
         let variant = self.0.get(hash, Arc::default);
         if variant.count.fetch_add(1, Ordering::Relaxed) < REPEATS_MIN {
             return None;
