@@ -134,6 +134,7 @@ features! {
     4 PastPeriods "Past money keeps its organiser and time zone, and an event that records any cannot be deleted.";
     4 PracticeTransfers "Bank transfers that were recorded in test mode are deleted when the event leaves it.";
     4 DisputeSequence "A refund before a dispute is not its settlement, and a won dispute undoes a late reversal.";
+    4 DisputedPremiums "A lost dispute settles the whole resale premium of an order that has already ended.";
     4 KeyRotation "The master key can be rotated, and the links that were derived from it can be revoked.";
     4 StableMessageIds "A message keeps its ID in a restore or a recovery, and the ID of a lost one is not reused.";
     4 ContactCorrections "Personal data follows a corrected email address, and the tickets get new codes.";

@@ -69,6 +69,12 @@ impl Sale {
             premium_order = ids.find(|id| self.has_premium_from(*id, order));
             premium = premium_order.map_or(0, |holder| self.premium(holder));
         }
+        // An order can end and keep its premium. A lost charge allows no later refund, so settle that premium too.
+        let mut ended_premium = 0;
+        if settles_loss && pays && premium_order.is_none() && self.has(Feature::DisputedPremiums) {
+            let holder = related.iter().find(|id| self.has_premium_from(**id, order));
+            ended_premium = holder.map_or(0, |holder| self.premium(*holder));
+        }
         let mut lent = 0;
         if pays {
             self.dispute_season(order, dispute.stage);
@@ -82,7 +88,7 @@ impl Sale {
         };
         // Store the dispute, with the total that the charge still pays for.
         let amounts = funded.iter().map(|(_, amount)| *amount);
-        let claimed = sum(amounts.chain([season_loss, lent, premium]));
+        let claimed = sum(amounts.chain([season_loss, lent, premium, ended_premium]));
         self.update_payment_and_draft(order, |orders| {
             if let Ok(payments) = orders.payments_mut() {
                 payments.record_dispute(order, index, dispute, claimed, now_ms);
@@ -109,7 +115,7 @@ impl Sale {
             let disputed = self.charge_at(order, index).map_or(0, Charge::disputed);
             // Example: of 100 disputed, 30 was owed back anyway and 60 paid for tickets, which leaves an excess of 10.
             let excess = disputed.saturating_sub(owed_before).saturating_sub(claimed);
-            self.reverse_excess(order, &related, excess);
+            self.reverse_excess(order, &related, excess.max(0), ended_premium);
         }
         // The organiser bears any loss that the cancellations do not cover.
         if dispute.stage == DisputeStage::Lost {
@@ -149,13 +155,24 @@ impl Sale {
     }
 
     /// Reverses the part of a lost dispute that exceeds the tickets: first a resale premium, then retained money.
-    fn reverse_excess(&mut self, payment: OrderId, related: &[OrderId], mut excess: i64) {
+    /// `ended_premium` is reversed in addition.
+    fn reverse_excess(
+        &mut self,
+        payment: OrderId,
+        related: &[OrderId],
+        mut excess: i64,
+        ended_premium: i64,
+    ) {
         for &order in related {
+            let has_premium = self.has_premium_from(order, payment);
+            if has_premium {
+                excess = excess.saturating_add(ended_premium);
+            }
             if excess <= 0 {
-                return;
+                continue;
             }
             let mut reversal = self.begin_reversal(order, ReversalReason::Dispute);
-            if self.has_premium_from(order, payment) {
+            if has_premium {
                 excess = reversal.repay_premium(excess);
             }
             excess = reversal.repay_retained(excess, |source| {

@@ -150,6 +150,24 @@ fn dispute_blocks_and_ends_a_ticket_of_which_only_the_premium_is_left() {
 }
 
 #[test]
+fn partial_dispute_strands_no_premium_of_an_ended_order() {
+    for (level, stranded) in [(3, 9_100), (4, 0)] {
+        let mut shop = Shop::at_level(level, PRICES, "transfer = 'free'");
+        let seller = shop.buy(1, "");
+        let order = resell(&mut shop, seller, 20_000).unwrap();
+        resell(&mut shop, order, 10_700).unwrap();
+        // The face value is still owed for the second resale, so only 200 of the premium are disputed.
+        lose_dispute(&mut shop, order, 10_900);
+        cancel_event(&mut shop);
+        let owed = shop.sale.payment(order).unwrap().charges[0].owed();
+        assert_eq!(
+            (shop.sale.profit_owed(), owed),
+            (stranded, 9_100 - stranded)
+        );
+    }
+}
+
+#[test]
 fn open_dispute_rejects_a_staff_refund_and_defers_a_cancellation_refund() {
     for (level, outcome, on_hold) in [(2, Ok(()), None), (3, Err(OrderDisputed), Some(11_000))] {
         let mut shop = Shop::at_level(level, PRICES, "");

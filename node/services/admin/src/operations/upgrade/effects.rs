@@ -38,7 +38,7 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
     Some(match feature {
         KeyRotation => Vec::new(),
         // They make a difference only in a later move, deletion or dispute.
-        PastPeriods | DisputeSequence => vec![],
+        PastPeriods | DisputeSequence | DisputedPremiums => vec![],
         PracticeTransfers => when(|sale, _| {
             sale.rules().test_mode && sale.ledger().providers().iter().any(|it| it.is(domain::Payment::BANK_TRANSFER))
         }),
