@@ -1,6 +1,7 @@
 //! Prometheus metrics of a node's sale actors. Labels come from fixed sets, never from IDs.
 
 use std::array;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use domain::change::{Change, Fact, SeatState};
@@ -19,6 +20,9 @@ const ADMISSION_SECONDS: [f64; 6] = [0.001, 0.005, 0.025, 0.1, 0.25, 1.0];
 
 /// Rejection reasons are indexed by their stored number. Index 0 means unspecified.
 const REASONS: usize = Rejection::NUMBERS.len() + 1;
+/// The reasons up to this one refuse holds, orders and joins, and have a series for each size from the start. The others
+/// start with one for small events, because a node is limited to 2,000 series.
+const LAST_COMMON_REASON: usize = RejectionReason::PriceAboveMaximum as usize;
 
 /// Metric handles, registered once per node.
 pub struct SaleMetrics {
@@ -41,7 +45,8 @@ pub struct SaleMetrics {
 
 /// The counters for events of one size class.
 struct SizeCounters {
-    refusals: [IntCounter; REASONS],
+    refusals: [OnceLock<IntCounter>; REASONS],
+    all_refusals: IntCounterVec,
     holds_placed: IntCounter,
     holds_split: IntCounter,
     holds_expired: IntCounter,
@@ -160,9 +165,10 @@ impl SaleMetrics {
 
     /// Counts a rejection that this node returned to a caller.
     pub(crate) fn observe_refusal(&self, size: Size, rejection: Rejection) {
-        let refusals = &self.counters(size).refusals;
-        if let Some(counter) = refusals.get(usize::from(rejection.about().number)) {
-            counter.inc();
+        let (counters, number) = (self.counters(size), usize::from(rejection.about().number));
+        if let Some(counter) = counters.refusals.get(number) {
+            let create = || refusal_counter(&counters.all_refusals, size, number);
+            counter.get_or_init(create).inc();
         }
     }
 
@@ -271,8 +277,12 @@ fn register_by_size(registry: &Registry) -> Result<[SizeCounters; 3], prometheus
         let labelled = |counters: &IntCounterVec| counters.with_label_values(&[size.name()]);
         SizeCounters {
             refusals: array::from_fn(|number| {
-                refusals.with_label_values(&[size.name(), reason_label(number).as_str()])
+                if number > LAST_COMMON_REASON && !matches!(size, Size::Small) {
+                    return OnceLock::new();
+                }
+                refusal_counter(&refusals, size, number).into()
             }),
+            all_refusals: refusals.clone(),
             holds_placed: labelled(&holds_placed),
             holds_split: labelled(&holds_split),
             holds_expired: labelled(&holds_expired),
@@ -283,6 +293,10 @@ fn register_by_size(registry: &Registry) -> Result<[SizeCounters; 3], prometheus
             seats_sold: labelled(&seats_sold),
         }
     }))
+}
+
+fn refusal_counter(all: &IntCounterVec, size: Size, number: usize) -> IntCounter {
+    all.with_label_values(&[size.name(), reason_label(number).as_str()])
 }
 
 /// Returns a label such as `sold_out` for the number of `REJECTION_REASON_SOLD_OUT`.
@@ -426,7 +440,11 @@ mod tests {
         assert_eq!(middle.holds_placed.get(), 2);
         assert_eq!(middle.holds_split.get(), 1);
         let closed = usize::from(Rejection::RoomClosed.pack().reason);
-        assert_eq!(large.refusals[closed].get(), 1);
+        assert_eq!(large.refusals[closed].get().unwrap().get(), 1);
+        let rare = usize::from(Rejection::OrderDisputed.pack().reason);
+        assert!(small.refusals[rare].get().is_some() && large.refusals[rare].get().is_none());
+        metrics.observe_refusal(Size::Large, Rejection::OrderDisputed);
+        assert_eq!(large.refusals[rare].get().unwrap().get(), 1);
         assert_eq!(small.orders_placed.get(), 0);
     }
 }

@@ -50,13 +50,14 @@ const BUCKETS: [f64; 12] = [
 
 /// Services and RPCs that many nodes never serve. A duration histogram costs 15 time series, so theirs are created only
 /// by the first call.
-const RARE_SERVICES: [&str; 13] = [
+const RARE_SERVICES: [&str; 14] = [
     "/onsale.channel.v1.AdmissionService/JoinBatch",
     "/onsale.channel.v1.MultiplexService/",
     "/onsale.channel.v1.AccountService/",
     "/onsale.channel.v1.BasketService/",
     "/onsale.channel.v1.SalesService/ProbeSales",
     "/onsale.channel.v1.SalesService/FindOrders",
+    "/onsale.channel.v1.SalesService/HoldAddOns",
     "/onsale.channel.v1.CatalogueService/GetOffer",
     "/onsale.channel.v1.CatalogueService/GetFlags",
     "/onsale.channel.v1.CatalogueService/GetProfile",
