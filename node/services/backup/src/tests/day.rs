@@ -6,9 +6,10 @@ use actors::codec::venue;
 use domain::command::{Command, HoldLine, PlaceHold};
 use domain::ids::{BuyerId, HoldId};
 use domain::venue::{SectionPlan, Venue};
+use proto::log::v1::map_change::Change;
 use proto::log::v1::part::Body;
 
-use super::carry_over::{START_MS, command, creation, purchase, sale_entry};
+use super::carry_over::{START_MS, command, creation, map_entry, purchase, sale_entry};
 use super::mock_store::{Mock, config};
 use super::*;
 
@@ -53,6 +54,21 @@ fn day_of_sales() -> Fixture {
         let parts = [command(at_ms, 2, Command::PlaceHold(hold)), confirm];
         fixture.log_until(1, 1 + 2 * round, at_ms, parts.map(sale_entry));
     }
+    // Idle groups are backed up too. A restore reads everything after the end of the shortest log a second time.
+    let end_ms = START_MS + CHUNKS * 2_000;
+    let level = || cluster::level::to_proto(2).unwrap();
+    fixture.log_until(
+        0,
+        6,
+        end_ms,
+        [map_entry((end_ms, Change::RaiseLevel(level())))],
+    );
+    fixture.log_until(
+        2,
+        1,
+        end_ms,
+        [sale_entry((end_ms, Body::RaiseLevel(level())))],
+    );
     fixture
 }
 
