@@ -10,7 +10,7 @@ import { go, rig, tab } from "./browser.mjs";
 
 /** Opens a file and returns its cells that are not empty: type, value, text and formula. */
 function opened(name, ...options) {
-  const { folder: directory } = rig.node;
+  const { directory } = rig.node;
   execFileSync(
     "soffice",
     [
