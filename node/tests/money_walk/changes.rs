@@ -23,7 +23,8 @@ pub fn return_tickets(walk: &mut Walk<'_>) -> Result<()> {
         order_id: order.id.clone(),
         places: places.clone(),
     };
-    let quoted = rpc!(site, AfterSale.quote_return, quote).map(|quote| quote.refund);
+    let ask = || rpc!(site, AfterSale.quote_return, quote.clone()).map(|quote| quote.refund);
+    let mut quoted = ask();
     let before = site.case(&order).returned;
     let request = pb::ReturnTicketsRequest {
         event_id,
@@ -35,6 +36,10 @@ pub fn return_tickets(walk: &mut Walk<'_>) -> Result<()> {
     };
     let refund =
         rpc!(site, AfterSale.return_tickets, request).map(|_| site.case(&order).returned - before);
+    // A dispute reaches a basket's other event by a message, which can arrive between the two calls.
+    if matches!(&refund, Err(it) if it.to_string().ends_with("ORDER_DISPUTED")) {
+        quoted = ask();
+    }
     assert_eq!(
         refund.as_ref().map_err(ToString::to_string),
         quoted.as_ref().map_err(ToString::to_string)
