@@ -13,6 +13,7 @@ mod basket;
 mod change;
 mod cookie;
 mod details;
+mod earlier;
 mod form;
 mod group;
 mod holding;
@@ -22,13 +23,15 @@ mod overview;
 mod payment;
 mod pending;
 mod referral;
+mod renewal;
 mod seat_map;
 mod state;
 mod status;
 mod summary;
 
 pub use add_ons::place_add_ons;
-pub use holding::{Selection, adopt, held_seats, hold, on_sale, place, with_current_prices};
+pub use earlier::{held_seats, on_sale};
+pub use holding::{Selection, adopt, hold, place, with_current_prices};
 pub use limits::limit_code_attempts;
 pub use methods::{BANK_TRANSFER, page_options, provider_choices};
 pub use referral::has_referral_code;
@@ -121,7 +124,7 @@ async fn submit(cx: Context) -> Reply {
     let outcome = match state::read(&cx, &basket).await? {
         State::Held(held) => perform_action(&cx, &mut basket, *held, &mut problems).await,
         State::Ended { .. } | State::Cancelled if cx.value("do") == "again" => {
-            Box::pin(holding::renew(&cx, &mut basket)).await.map(Some)
+            Box::pin(renewal::renew(&cx, &mut basket)).await.map(Some)
         }
         _ => Ok(None),
     };

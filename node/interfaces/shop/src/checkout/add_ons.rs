@@ -1,7 +1,8 @@
 //! Creates the basket of add-ons for the tickets of a paid order.
 
 use super::basket::{Basket, BasketId};
-use super::holding::{count_tickets, earlier_basket, finish, is_being_paid};
+use super::earlier::{earlier_basket, is_being_paid};
+use super::holding::{count_tickets, finish};
 use super::limits::UnpaidHolds;
 use crate::order_link::Order;
 use crate::prelude::*;

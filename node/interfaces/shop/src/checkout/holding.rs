@@ -6,6 +6,7 @@
 use super::basket::{Basket, BasketId, Ticket};
 use super::cookie;
 use super::details::Holder;
+use super::earlier::{earlier_basket, from_cookie, is_being_paid, replace_choice};
 use super::limits::{self, UnpaidHolds};
 use super::overview::{Overview, is_ordered};
 use super::state::{self, is_hold_gone};
@@ -19,7 +20,7 @@ use crate::queue::{Gate, gate};
 /// The member class to which a price list gives its season discount.
 const SEASON_MEMBER: &str = "season";
 /// Has the ID of a hold and its renewal code, so that the hold can be placed again after it expires.
-const RENEWAL_COOKIE: &str = "renewal";
+pub const RENEWAL_COOKIE: &str = "renewal";
 /// Has the ID of a hold, and the key of the picker's form that last changed it.
 const CHOICE_COOKIE: &str = "choice";
 const GROUP_CHARS_MAX: usize = 64;
@@ -42,7 +43,7 @@ pub struct Selection {
 }
 
 /// The result of holding a selection.
-enum Placed {
+pub enum Placed {
     /// Nothing was held, and the buyer goes to this path, such as that of the queue.
     Elsewhere(String),
     /// A part, and the query that tells the buyer what became of an earlier choice.
@@ -150,102 +151,12 @@ pub async fn hold(
     Ok(cx.call(request).await?)
 }
 
-/// Returns what the buyer can choose now. A new choice replaces their basket, whose member tickets are then free again.
-pub async fn on_sale(cx: &Context, sale: Arc<offer::Sale>) -> Result<Arc<offer::Sale>, Error> {
-    let (event_id, mut replaced) = (sale.event.event_id, Bytes::new());
-    if crate::members::address(cx, &sale).is_some()
-        && cx.value("basket").is_empty()
-        && let Some(id) = from_cookie(cx, event_id)
-        && id.read(cx, event_id).await.is_ok_and(|it| !is_ordered(&it))
-    {
-        replaced = id.hold_id();
-    }
-    Box::pin(crate::members::on_sale(cx, sale, replaced)).await
-}
-
-/// Returns the seats of the browser's basket, which a new choice would replace.
-pub async fn held_seats(cx: &Context, event_id: u64) -> Vec<api::SeatRun> {
-    let Some(id) = from_cookie(cx, event_id) else {
-        return Vec::new();
-    };
-    match id.read(cx, event_id).await {
-        Ok(hold) if !is_ordered(&hold) => hold.seats,
-        _ => Vec::new(),
-    }
-}
-
-/// Holds the seats of a basket's expired or released parts again. If one fails, `basket` keeps those that did not.
-pub async fn renew(cx: &Context, basket: &mut Basket) -> Result<String, Error> {
-    let (mut parts, mut note) = (basket.split(), "");
-    for (at, part) in basket.split().into_iter().enumerate() {
-        if part.tickets.is_empty()
-            || parts.len() > 1 && (is_cancelled(cx, &part).await || is_live(cx, &part).await?)
-        {
-            continue;
-        }
-        match renew_part(cx, &part).await? {
-            Placed::Elsewhere(path) => return Ok(path),
-            Placed::Held(renewed, its_note) => (parts[at], note) = (*renewed, note.max(its_note)),
-        }
-        *basket = Basket::join(parts.clone()).unwrap_or_default();
-        if at + 1 < parts.len() {
-            cookie::write(cx, cookie::with(cx, basket));
-        }
-    }
-    let mut live = Vec::new();
-    for part in parts {
-        if is_live(cx, &part).await? {
-            live.push(part);
-        }
-    }
-    Ok(finish(cx, Basket::join(live).unwrap_or_else(|| basket.clone())).await? + note)
-}
-
-pub async fn is_cancelled(cx: &Context, part: &Basket) -> bool {
-    cx.event(part.id.event_id)
-        .await
-        .is_ok_and(|it| it.cancelled)
-}
-
-/// Returns whether a part can still go to the checkout.
-pub async fn is_live(cx: &Context, part: &Basket) -> Result<bool, Error> {
-    match part.id.read(cx, part.id.event_id).await {
-        Err(refusal) if is_hold_gone(&refusal) => Ok(false),
-        hold => Ok(!is_ordered(&hold?)),
-    }
-}
-
-async fn renew_part(cx: &Context, basket: &Basket) -> Result<Placed, Error> {
-    if basket.id.is_season() {
-        // A season ticket's holds do not all expire at the same moment, so release any that remain.
-        basket.id.release(cx).await?;
-    }
-    let selection = Selection {
-        event_id: basket.id.event_id,
-        other_event_ids: basket.id.other_event_ids.clone(),
-        renewal_code: (cx.cookie(RENEWAL_COOKIE))
-            .and_then(|it| hex::decode(it.strip_prefix(&hex::encode(&basket.id.hold))?).ok())
-            .unwrap_or_default()
-            .into(),
-        lines: basket.lines(),
-        codes: basket.codes.clone(),
-        trip: basket.trip(),
-        ..Selection::default()
-    };
-    match create(cx, selection, basket.clone()).await {
-        // Add-ons for an earlier order are chosen again on its page.
-        Err(Error::Refused(refusal)) if refusal.is("ADDITION_ALONE") => {
-            let mut orders = crate::orders::recent_orders(cx).into_iter();
-            let order = orders.find(|it| it.event_id == basket.id.event_id);
-            let path = order.map_or("/orders".into(), |it| it.path(cx) + "/add-ons");
-            Ok(Placed::Elsewhere(cx.url(path)))
-        }
-        placed => placed,
-    }
-}
-
 /// Places a new hold, or changes the browser's existing one.
-async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Result<Placed, Error> {
+pub async fn create(
+    cx: &Context,
+    selection: Selection,
+    mut basket: Basket,
+) -> Result<Placed, Error> {
     let Selection {
         event_id,
         other_event_ids,
@@ -400,28 +311,6 @@ async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Resul
     }
 }
 
-/// Changes a hold, and returns its seats. A key that was used before has no effect, so the return to an earlier choice
-/// needs a new one.
-async fn replace_choice(
-    cx: &Context,
-    id: &BasketId,
-    before: &api::GetHoldResponse,
-    mut change: api::ChangeHoldRequest,
-    has_other_choice: bool,
-) -> Result<Vec<api::SeatRun>, Refusal> {
-    if let Err(refusal) = cx.call(change.clone()).await
-        && !refusal.is("KEY_REUSED")
-    {
-        return Err(refusal);
-    }
-    let after = id.read(cx, id.event_id).await?;
-    if has_other_choice && after.seats == before.seats && after.price == before.price {
-        change.idempotency_key = cx.new_key();
-        return Ok(cx.call(change).await?.seats);
-    }
-    Ok(after.seats)
-}
-
 /// Places a hold. If the response says all that a new basket records, it fills that in, which saves reading the hold.
 async fn place_hold(
     cx: &Context,
@@ -473,22 +362,6 @@ async fn place_hold(
     Ok(())
 }
 
-/// Returns whether a hold's payment has started. During a basket's payment, only its first hold says so.
-pub async fn is_being_paid(cx: &Context, id: &BasketId, hold: &api::GetHoldResponse) -> bool {
-    for other in cookie::without(cx, |other| other == id) {
-        let started = other
-            .id
-            .read(cx, other.id.event_id)
-            .await
-            .ok()
-            .and_then(|it| it.basket);
-        if started.is_some_and(|it| BasketId::all_of(&it).contains(id)) {
-            return true;
-        }
-    }
-    hold.open_payment.is_some() || hold.basket.is_some()
-}
-
 /// Applies the buyer's waiting-room pass, if there is one. Returns the queue's path if the buyer has to wait.
 async fn apply_pass(
     cx: &Context,
@@ -513,33 +386,6 @@ async fn apply_pass(
         basket.details.holders = holders.collect();
     }
     Ok(None)
-}
-
-/// Finds the browser's basket for the event. The cookie works on every instance, and `unpaid` covers requests that were
-/// sent before the browser received the cookie.
-pub async fn earlier_basket(
-    cx: &Context,
-    unpaid: &UnpaidHolds,
-    new: &Basket,
-) -> Result<Option<(BasketId, api::GetHoldResponse)>, Error> {
-    let mut candidates = Vec::from_iter(from_cookie(cx, new.id.event_id));
-    candidates.extend(unpaid.latest_of(new.browser));
-    candidates.dedup();
-    for id in candidates {
-        match id.read(cx, id.event_id).await {
-            // A buyer can order more while the money for the first order is on its way.
-            Ok(hold) if is_ordered(&hold) && id != new.id => {}
-            Ok(hold) => return Ok(Some((id, hold))),
-            Err(refusal) if is_hold_gone(&refusal) => {}
-            Err(refusal) => return Err(refusal.into()),
-        }
-    }
-    Ok(None)
-}
-
-fn from_cookie(cx: &Context, event_id: u64) -> Option<BasketId> {
-    let mut ids = cookie::read(cx).into_iter().map(|part| part.id);
-    ids.rfind(|id| id.event_id == event_id)
 }
 
 /// Adds the selection to its event's part of the basket that it names.

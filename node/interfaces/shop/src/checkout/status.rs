@@ -3,7 +3,7 @@
 use super::basket::Basket;
 use super::details::FormErrors;
 use super::state::{HeldBasket, State, payments};
-use super::{change, holding, overview, summary};
+use super::{change, overview, renewal, summary};
 use crate::prelude::*;
 
 /// Polls without scripts. With them, `checkout.js` reloads the page only when `data-wait` changes.
@@ -89,7 +89,7 @@ pub async fn ended(cx: &Context, basket: &Basket, state: &State, problems: &Form
         .filter(|_| basket.others.is_empty());
     let (mut live, mut ended, mut rows) = (Vec::new(), Vec::new(), Vec::new());
     for part in basket.split() {
-        if holding::is_cancelled(cx, &part).await {
+        if renewal::is_cancelled(cx, &part).await {
             rows.push((
                 summary::title_of(cx, &part).await,
                 Tone::Danger,
@@ -97,7 +97,7 @@ pub async fn ended(cx: &Context, basket: &Basket, state: &State, problems: &Form
             ));
         } else if basket.others.is_empty() {
             ended.push(part);
-        } else if holding::is_live(cx, &part).await? {
+        } else if renewal::is_live(cx, &part).await? {
             rows.push((
                 summary::title_of(cx, &part).await,
                 Tone::Info,
