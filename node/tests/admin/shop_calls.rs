@@ -195,3 +195,40 @@ fn buyer_sees_each_change_before_paying() {
         "{page}"
     );
 }
+
+#[test]
+fn buyer_returns_to_an_earlier_season_ticket() {
+    let node = TestNode::start_with(|config| config.payment.providers.clear());
+    let [first, _] = ["2099-01-01", "2099-02-01"].map(|day| {
+        let id = node.add_event(OPERA);
+        let change = format!(r#"{{"starts_at": "{day}", "season": "Winter"}}"#);
+        node.call_ok("PATCH", &format!("/v1/events/{id}"), &change);
+        node.put_on_sale(id);
+        id
+    });
+    let mut buyer = Buyer {
+        node: &node,
+        shop: until_health(&node.local, 0, 200, "ok"),
+        cookies: BTreeMap::new(),
+    };
+    let url = format!("/en/e/{first}/season");
+    let forms = [2, 3].map(|party| {
+        until("the season is on sale", || {
+            let picker = buyer.open(&format!("{url}?n.adult={party}"), "");
+            Some(filled(&picker, &[])).filter(|it| it.contains("places="))
+        })
+    });
+    for (choice, is_new) in [
+        (0, false),
+        (1, true),
+        (0, true),
+        (0, false),
+        (1, true),
+        (0, true),
+    ] {
+        let page = buyer.submit(&url, &forms[choice]);
+        assert!(page.contains("value=\"pay\""), "{page}");
+        assert!(page.contains(&format!("<h2>{} ", choice + 2)), "{page}");
+        assert_eq!(page.contains("replace your earlier choice"), is_new);
+    }
+}

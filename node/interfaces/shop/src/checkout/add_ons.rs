@@ -1,7 +1,7 @@
 //! Creates the basket of add-ons for the tickets of a paid order.
 
 use super::basket::{Basket, BasketId};
-use super::earlier::{earlier_basket, is_being_paid};
+use super::earlier::{earlier_basket, hold_key, is_being_paid};
 use super::holding::{count_tickets, finish};
 use super::limits::UnpaidHolds;
 use crate::order_link::Order;
@@ -14,7 +14,8 @@ pub async fn place_add_ons(
     order: &Order,
     lines: Vec<api::HoldLine>,
 ) -> Result<String, Error> {
-    let (event_id, key) = (order.link.event_id, cx.idempotency_key("hold"));
+    let event_id = order.link.event_id;
+    let key = hold_key(cx, event_id).await;
     let sale = offer::load(cx, event_id).await?;
     let mut basket = Basket {
         id: BasketId::new(event_id, &key),

@@ -8,6 +8,27 @@ use super::state::is_hold_gone;
 use crate::offer;
 use crate::prelude::*;
 
+/// How often a buyer can return to one choice without reloading the picker.
+const RETURNS_MAX: usize = 16;
+
+/// Returns the idempotency key of a form's hold, which is also its ID.
+///
+/// Choosing a season ticket or add-ons releases the earlier hold, so the return to that choice needs another key. It is
+/// derived from the last one, which keeps a double click harmless.
+pub async fn hold_key(cx: &Context, event_id: u64) -> Bytes {
+    let mut key = cx.idempotency_key("hold");
+    if from_cookie(cx, event_id).is_some() {
+        for _ in 0..RETURNS_MAX {
+            let hold = BasketId::new(event_id, &key).read(cx, event_id).await;
+            if !hold.is_err_and(|it| it.is("HOLD_RELEASED")) {
+                break;
+            }
+            key = cx.derive_key(&key, "again");
+        }
+    }
+    key
+}
+
 /// Returns what the buyer can choose now. A new choice replaces their basket, whose member tickets are then free again.
 pub async fn on_sale(cx: &Context, sale: Arc<offer::Sale>) -> Result<Arc<offer::Sale>, Error> {
     let (event_id, mut replaced) = (sale.event.event_id, Bytes::new());

@@ -6,7 +6,7 @@
 use super::basket::{Basket, BasketId, Ticket};
 use super::cookie;
 use super::details::Holder;
-use super::earlier::{earlier_basket, from_cookie, is_being_paid, replace_choice};
+use super::earlier::{earlier_basket, from_cookie, hold_key, is_being_paid, replace_choice};
 use super::limits::{self, UnpaidHolds};
 use super::overview::{Overview, is_ordered};
 use super::state::{self, is_hold_gone};
@@ -168,13 +168,14 @@ pub async fn create(
         ..
     } = selection;
     let sale = offer::load(cx, event_id).await?;
-    let buyer = buyer_key::for_purchase(cx, &sale, basket.browser, &cx.idempotency_key("hold"));
+    let idempotency_key = hold_key(cx, event_id).await;
+    let buyer = buyer_key::for_purchase(cx, &sale, basket.browser, &idempotency_key);
     if sale.offer.currency.is_empty() {
         return Err(Refusal::new("NO_PRICES").into());
     }
     let mut request = api::PlaceHoldRequest {
         event_id,
-        idempotency_key: cx.idempotency_key("hold"),
+        idempotency_key,
         buyer: Bytes::copy_from_slice(&buyer),
         member: if other_event_ids.is_empty() {
             ""
