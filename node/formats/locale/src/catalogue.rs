@@ -27,6 +27,7 @@ static COMMON_FILES: Dir<'static> = include_dir::include_dir!("$CARGO_MANIFEST_D
 pub static COMMON: Catalogue = Catalogue::new("common", &COMMON_FILES);
 
 /// The built-in texts whose IDs have the same prefix.
+#[non_exhaustive]
 pub struct Catalogue {
     pub(crate) prefix: &'static str,
     directory: &'static Dir<'static>,

@@ -21,6 +21,7 @@ const VALUE_BYTES: usize = 24;
 
 /// A reader's language. The default is English with only the common texts. Cloning is cheap.
 #[derive(Clone)]
+#[non_exhaustive]
 pub struct Language(Arc<Inner>);
 
 struct Inner {

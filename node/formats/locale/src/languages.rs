@@ -15,6 +15,7 @@ const REGIONS: &str =
 ///
 /// A reader's tag only ever selects one of them, so no request can add a formatter.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Languages {
     all: Arc<[Language]>,
     regions: Arc<[Language]>,

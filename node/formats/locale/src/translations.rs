@@ -14,6 +14,7 @@ use crate::toml_file::{self, DatePhrases};
 
 /// The files with which an operator adds languages and replaces texts. The default has none. Cloning is cheap.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Translations(pub(crate) Vec<Arc<File>>);
 
 #[derive(Default)]

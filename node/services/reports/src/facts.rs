@@ -71,7 +71,8 @@ pub struct OrderFacts {
 
 pub struct TicketFacts {
     pub number: TicketNumber,
-    pub(crate) number_generation: u16,
+    #[doc(hidden)]
+    pub number_generation: u16,
     pub place: SeatRef,
     /// The ticket's additional seats: the other days of a festival pass, or the other legs of a trip.
     pub also: Vec<SeatRef>,

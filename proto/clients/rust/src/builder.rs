@@ -18,6 +18,7 @@ use crate::transport::{Observer, Transport};
 
 /// Collects the settings of a [`Client`].
 #[must_use]
+#[non_exhaustive]
 pub struct Builder {
     addresses: Vec<String>,
     channels: Vec<Channel>,

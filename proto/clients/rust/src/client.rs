@@ -27,6 +27,7 @@ pub const TIMEOUT_MAX: Duration = Duration::from_secs(24 * 3600);
 ///
 /// Dropping the future of a call ends its retries and does not disturb other calls. Its outcome is then unknown.
 #[derive(Clone)]
+#[non_exhaustive]
 pub struct Client {
     pub(crate) retrier: Arc<Retrier>,
     pub(crate) timeout: Duration,
@@ -152,6 +153,7 @@ impl fmt::Debug for Client {
 }
 
 /// The responses of a streaming rpc.
+#[non_exhaustive]
 pub struct Stream<T> {
     method: usize,
     responses: Streaming<Bytes>,

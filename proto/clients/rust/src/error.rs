@@ -197,6 +197,7 @@ impl Failure {
 
 /// An invalid setting of a client.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct ConfigError(pub(crate) String);
 
 impl fmt::Display for ConfigError {

@@ -13,6 +13,7 @@ const HEARTBEAT: Duration = Duration::from_secs(5);
 const RESUME_DELAY: Duration = Duration::from_millis(100);
 
 /// A reader of the partner's orders, refunds, date changes and check-ins in all events.
+#[non_exhaustive]
 pub struct Feed {
     client: Client,
     position: String,

@@ -171,6 +171,7 @@ pub struct Held {
 /// Builds a [`PlaceHoldRequest`] with one line.
 #[derive(Clone, Debug)]
 #[must_use]
+#[non_exhaustive]
 pub struct Hold(PlaceHoldRequest);
 
 impl Hold {
@@ -253,6 +254,7 @@ impl From<Hold> for PlaceHoldRequest {
 /// Builds a [`ConfirmHoldRequest`].
 #[derive(Clone, Debug)]
 #[must_use]
+#[non_exhaustive]
 pub struct Confirm(ConfirmHoldRequest);
 
 impl Confirm {

@@ -15,6 +15,7 @@ const SENDER_STATUSES: &[&str] = &[
 pub const TIMED_OUT: &str = "timed out";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
 pub enum Step {
     Connection,
     StartTls,
@@ -52,6 +53,7 @@ impl Step {
 }
 
 #[derive(Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Failure {
     pub step: Step,
     /// The code of a negative reply. Other failures have none.
