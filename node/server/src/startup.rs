@@ -24,7 +24,7 @@ use onsale_backup::service::BackupService;
 use onsale_engine::forward::HttpForwarder;
 use onsale_engine::monitoring;
 use onsale_engine::shedding::{self, ShedMetrics};
-use onsale_engine::trace::{self, Tracer};
+use onsale_engine::trace::Tracer;
 use onsale_engine::{feature_flag_watch, forecast, hold_outcomes};
 use onsale_http::Http;
 use prometheus::Registry;
@@ -405,7 +405,8 @@ fn export_traces(config: &Config, tracer: &Tracer) -> anyhow::Result<()> {
     let endpoint = &config.trace.otlp_endpoint;
     if !endpoint.is_empty() {
         let metrics = tracer.metrics().clone();
-        let collector = trace::otlp::Collector::start(endpoint, config.node.id, metrics)?;
+        let collector =
+            onsale_engine::trace::otlp::Collector::start(endpoint, config.node.id, metrics)?;
         tracer.send_to(Arc::new(collector));
     }
     Ok(())
