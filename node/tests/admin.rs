@@ -51,6 +51,7 @@ mod second_factor;
 mod series;
 mod session;
 mod settlement;
+mod shop_back;
 mod shop_calls;
 mod shop_health;
 mod shop_hosting;

@@ -12,15 +12,15 @@ use crate::admin::matrix::fixture::{OPERA, PRICES, ROOM, TestNode};
 const SHARED: &str = "announce_shop get_inventory get_offer get_price_list get_profile get_room get_seat_map get_seats \
                       list_offers list_pass_keys multiplex probe_sales report_visits watch_seats";
 
-struct Buyer<'a> {
-    node: &'a TestNode,
-    shop: String,
-    cookies: BTreeMap<String, String>,
+pub struct Buyer<'a> {
+    pub node: &'a TestNode,
+    pub shop: String,
+    pub cookies: BTreeMap<String, String>,
 }
 
 impl Buyer<'_> {
     /// Posts the form, unless it is empty.
-    fn open(&mut self, url: &str, form: &str) -> Reply {
+    pub fn open(&mut self, url: &str, form: &str) -> Reply {
         let path = url.trim_start_matches(&format!("http://{}", self.shop));
         let cookies = Vec::from_iter(self.cookies.values().cloned()).join("; ");
         let reply = ApiCall::anonymous(if form.is_empty() { "GET" } else { "POST" }, path)
@@ -77,7 +77,7 @@ fn between<'a>(text: &'a str, start: &str, end: &str) -> Option<&'a str> {
 }
 
 /// Returns what a page's inputs submit after these changes.
-fn filled(page: &Reply, changes: &[(&str, &str)]) -> String {
+pub fn filled(page: &Reply, changes: &[(&str, &str)]) -> String {
     let (text, mut fields) = (page.text(), BTreeMap::new());
     for input in text
         .split("<input")
@@ -194,41 +194,4 @@ fn buyer_sees_each_change_before_paying() {
         page.contains("terms have changed") && page.contains("The Barn"),
         "{page}"
     );
-}
-
-#[test]
-fn buyer_returns_to_an_earlier_season_ticket() {
-    let node = TestNode::start_with(|config| config.payment.providers.clear());
-    let [first, _] = ["2099-01-01", "2099-02-01"].map(|day| {
-        let id = node.add_event(OPERA);
-        let change = format!(r#"{{"starts_at": "{day}", "season": "Winter"}}"#);
-        node.call_ok("PATCH", &format!("/v1/events/{id}"), &change);
-        node.put_on_sale(id);
-        id
-    });
-    let mut buyer = Buyer {
-        node: &node,
-        shop: until_health(&node.local, 0, 200, "ok"),
-        cookies: BTreeMap::new(),
-    };
-    let url = format!("/en/e/{first}/season");
-    let forms = [2, 3].map(|party| {
-        until("the season is on sale", || {
-            let picker = buyer.open(&format!("{url}?n.adult={party}"), "");
-            Some(filled(&picker, &[])).filter(|it| it.contains("places="))
-        })
-    });
-    for (choice, is_new) in [
-        (0, false),
-        (1, true),
-        (0, true),
-        (0, false),
-        (1, true),
-        (0, true),
-    ] {
-        let page = buyer.submit(&url, &forms[choice]);
-        assert!(page.contains("value=\"pay\""), "{page}");
-        assert!(page.contains(&format!("<h2>{} ", choice + 2)), "{page}");
-        assert_eq!(page.contains("replace your earlier choice"), is_new);
-    }
 }

@@ -1,7 +1,7 @@
 //! Creates the basket of add-ons for the tickets of a paid order.
 
 use super::basket::{Basket, BasketId};
-use super::earlier::{earlier_basket, hold_key, is_being_paid};
+use super::earlier::{self, earlier_basket, is_being_paid};
 use super::holding::{count_tickets, finish};
 use super::limits::UnpaidHolds;
 use crate::order_link::Order;
@@ -14,8 +14,8 @@ pub async fn place_add_ons(
     order: &Order,
     lines: Vec<api::HoldLine>,
 ) -> Result<String, Error> {
-    let event_id = order.link.event_id;
-    let key = hold_key(cx, event_id).await;
+    let (event_id, tickets) = (order.link.event_id, count_tickets(&lines));
+    let mut key = earlier::skip_released(cx, event_id, cx.idempotency_key("hold")).await;
     let sale = offer::load(cx, event_id).await?;
     let mut basket = Basket {
         id: BasketId::new(event_id, &key),
@@ -27,17 +27,21 @@ pub async fn place_add_ons(
     let mut note = "";
     let mut unpaid = UnpaidHolds::lock(cx, event_id).await?;
     if let Some((id, hold)) = earlier_basket(cx, &unpaid, &basket).await?
-        && id != basket.id
+        && (id != basket.id || earlier::has_other_choice(cx, &id, &hold, tickets))
     {
         if is_being_paid(cx, &id, &hold).await {
             drop(unpaid);
             return Ok(finish(cx, Basket { id, ..basket }).await? + "?note=paying");
         }
         id.release(cx).await?;
+        if id == basket.id {
+            key = earlier::next_key(cx, &key);
+            basket.id = BasketId::new(event_id, &key);
+        }
         note = "?note=replaced";
     }
     unpaid
-        .reserve(cx, &basket.id, Some(basket.browser), count_tickets(&lines))
+        .reserve(cx, &basket.id, Some(basket.browser), tickets)
         .await?;
     crate::members::attach(cx, &sale, basket.id.hold_id()).await?;
     let request = api::HoldAddOnsRequest {
@@ -49,6 +53,7 @@ pub async fn place_add_ons(
         ..Default::default()
     };
     cx.call(request).await?;
+    earlier::remember_choice(cx, &basket.id);
     drop(unpaid);
     Ok(finish(cx, basket).await? + note)
 }

@@ -8,23 +8,56 @@ use super::state::is_hold_gone;
 use crate::offer;
 use crate::prelude::*;
 
+/// Has the ID of the browser's latest hold, and the key of the picker's form that placed or last changed it.
+const CHOICE_COOKIE: &str = "choice";
 /// How often a buyer can return to one choice without reloading the picker.
-const RETURNS_MAX: usize = 16;
+pub const RETURNS_MAX: usize = 16;
 
-/// Returns the idempotency key of a form's hold, which is also its ID.
-///
-/// Choosing a season ticket or add-ons releases the earlier hold, so the return to that choice needs another key. It is
-/// derived from the last one, which keeps a double click harmless.
-pub async fn hold_key(cx: &Context, event_id: u64) -> Bytes {
-    let mut key = cx.idempotency_key("hold");
-    if from_cookie(cx, event_id).is_some() {
-        for _ in 0..RETURNS_MAX {
-            let hold = BasketId::new(event_id, &key).read(cx, event_id).await;
-            if !hold.is_err_and(|it| it.is("HOLD_RELEASED")) {
-                break;
-            }
-            key = cx.derive_key(&key, "again");
+pub fn remember_choice(cx: &Context, id: &BasketId) {
+    let value = [&id.hold[..], &cx.idempotency_key("hold")[..]].concat();
+    cx.set_cookie(CHOICE_COOKIE, &hex::encode(value), None);
+}
+
+fn last_choice(cx: &Context) -> Option<(Vec<u8>, Vec<u8>)> {
+    let value = hex::decode(cx.cookie(CHOICE_COOKIE)?).ok()?;
+    let (hold, form) = value.split_at_checked(16)?;
+    Some((hold.to_vec(), form.to_vec()))
+}
+
+/// Returns whether a hold has another choice than this form's `tickets`. After going back, a buyer can submit a form
+/// again whose choice has since been replaced.
+pub fn has_other_choice(
+    cx: &Context,
+    id: &BasketId,
+    hold: &api::GetHoldResponse,
+    tickets: u32,
+) -> bool {
+    hold.tickets.len() != tickets as usize
+        || last_choice(cx)
+            .is_some_and(|(hold, form)| hold == id.hold && form != cx.idempotency_key("hold"))
+}
+
+/// Returns the browser's latest hold, even if it has left the basket. In that case it may be another event's.
+pub fn latest_hold(cx: &Context, event_id: u64) -> Option<BasketId> {
+    from_cookie(cx, event_id).or_else(|| Some(BasketId::new(event_id, &last_choice(cx)?.0)))
+}
+
+pub async fn is_released(cx: &Context, id: &BasketId) -> bool {
+    (id.read(cx, id.event_id).await).is_err_and(|it| it.is("HOLD_RELEASED"))
+}
+
+/// Returns the key with which a form holds its choice once more. It is derived, which keeps a double click harmless.
+pub fn next_key(cx: &Context, key: &[u8]) -> Bytes {
+    cx.derive_key(key, "again")
+}
+
+/// Skips the idempotency keys that would only replay a released hold. A hold's key is also its ID.
+pub async fn skip_released(cx: &Context, event_id: u64, mut key: Bytes) -> Bytes {
+    for _ in 0..RETURNS_MAX {
+        if !is_released(cx, &BasketId::new(event_id, &key)).await {
+            break;
         }
+        key = next_key(cx, &key);
     }
     key
 }

@@ -6,7 +6,7 @@
 use super::basket::{Basket, BasketId, Ticket};
 use super::cookie;
 use super::details::Holder;
-use super::earlier::{earlier_basket, from_cookie, hold_key, is_being_paid, replace_choice};
+use super::earlier::{self, earlier_basket, from_cookie, is_being_paid, replace_choice};
 use super::limits::{self, UnpaidHolds};
 use super::overview::{Overview, is_ordered};
 use super::state::{self, is_hold_gone};
@@ -21,11 +21,9 @@ use crate::queue::{Gate, gate};
 const SEASON_MEMBER: &str = "season";
 /// Has the ID of a hold and its renewal code, so that the hold can be placed again after it expires.
 pub const RENEWAL_COOKIE: &str = "renewal";
-/// Has the ID of a hold, and the key of the picker's form that last changed it.
-const CHOICE_COOKIE: &str = "choice";
 const GROUP_CHARS_MAX: usize = 64;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Selection {
     pub event_id: u64,
     /// The other dates of a season ticket.
@@ -157,6 +155,40 @@ pub async fn create(
     selection: Selection,
     mut basket: Basket,
 ) -> Result<Placed, Error> {
+    let (event_id, mut key) = (selection.event_id, cx.idempotency_key("hold"));
+    let latest = earlier::latest_hold(cx, event_id);
+    for _ in 0..earlier::RETURNS_MAX {
+        // A browser's first choice of single tickets is the busy path, and does without this read.
+        if latest.is_some() || !selection.other_event_ids.is_empty() {
+            key = earlier::skip_released(cx, event_id, key).await;
+        }
+        match create_with_key(cx, selection.clone(), &mut basket, key.clone()).await {
+            Err(Error::Refused(refusal)) if refusal.is("KEY_REUSED") => {}
+            placed => return placed,
+        }
+        // This form was submitted before, and changed a hold.
+        match &latest {
+            Some(id) if earlier::is_released(cx, id).await => key = earlier::next_key(cx, &key),
+            _ => break,
+        }
+    }
+    if let Some(id) = from_cookie(cx, event_id) {
+        return Ok(Placed::Held(Box::new(Basket { id, ..basket }), ""));
+    }
+    // That hold has been paid for, or has expired.
+    let mut orders = crate::orders::recent_orders(cx).into_iter();
+    let order = orders.find(|it| it.event_id == event_id);
+    let path = order.map_or("/basket".into(), |it| it.path(cx) + "?done=paid");
+    Ok(Placed::Elsewhere(cx.url(path)))
+}
+
+async fn create_with_key(
+    cx: &Context,
+    selection: Selection,
+    basket: &mut Basket,
+    idempotency_key: Bytes,
+) -> Result<Placed, Error> {
+    let held = |basket: &mut Basket, note| Ok(Placed::Held(Box::new(std::mem::take(basket)), note));
     let Selection {
         event_id,
         other_event_ids,
@@ -168,7 +200,6 @@ pub async fn create(
         ..
     } = selection;
     let sale = offer::load(cx, event_id).await?;
-    let idempotency_key = hold_key(cx, event_id).await;
     let buyer = buyer_key::for_purchase(cx, &sale, basket.browser, &idempotency_key);
     if sale.offer.currency.is_empty() {
         return Err(Refusal::new("NO_PRICES").into());
@@ -203,10 +234,10 @@ pub async fn create(
     if !renewal_code.is_empty() {
         let value = hex::encode([&basket.id.hold[..], &renewal_code[..]].concat());
         cx.set_cookie(RENEWAL_COOKIE, &value, None);
-    } else if let Some(queue) = apply_pass(cx, &mut request, &mut basket).await? {
+    } else if let Some(queue) = apply_pass(cx, &mut request, basket).await? {
         return Ok(Placed::Elsewhere(queue));
     }
-    let tickets = check_size(cx, &basket, &request.lines).await?;
+    let tickets = check_size(cx, basket, &request.lines).await?;
 
     let others = cookie::without(cx, |id| id.event_id == event_id);
     if others.len() >= cookie::PARTS_MAX
@@ -218,29 +249,21 @@ pub async fn create(
     // Reuse or change the browser's earlier basket, if it has one.
     let mut note = "";
     let mut unpaid = UnpaidHolds::lock(cx, event_id).await?;
-    let earlier = earlier_basket(cx, &unpaid, &basket).await?;
+    let existing = earlier_basket(cx, &unpaid, basket).await?;
     let is_own = |(id, hold): &(BasketId, api::GetHoldResponse)| {
         hold.buyer == request.buyer
             || request.pass_token.is_empty()
                 && buyer_key::is_guest(cx, &hold.buyer, basket.browser, &id.hold)
     };
-    if let Some((id, hold)) = earlier.filter(is_own) {
-        // After going back, a buyer can submit a form again whose choice has since been replaced.
-        let (hold_id, form) = (hex::encode(&id.hold), hex::encode(&request.idempotency_key));
-        let last_form = cx
-            .cookie(CHOICE_COOKIE)
-            .and_then(|it| it.strip_prefix(hold_id.as_str()));
-        let has_other_choice =
-            last_form.is_some_and(|it| it != form) || hold.tickets.len() != tickets as usize;
+    if let Some((id, hold)) = existing.filter(is_own) {
+        let has_other_choice = earlier::has_other_choice(cx, &id, &hold, tickets);
         // Keep the earlier basket as it is after a double click, or if its payment has started.
         if id == basket.id && (id.is_season() || !has_other_choice) {
-            return Ok(Placed::Held(Box::new(basket), ""));
+            return held(basket, "");
         }
         if is_being_paid(cx, &id, &hold).await {
-            return Ok(Placed::Held(
-                Box::new(Basket { id, ..basket }),
-                "?note=paying",
-            ));
+            basket.id = id;
+            return held(basket, "?note=paying");
         }
         note = "?note=replaced";
         // A season ticket's holds cannot be changed together, so release the earlier basket and place a new hold below.
@@ -263,11 +286,8 @@ pub async fn create(
             };
             let replacing = replace_choice(cx, &basket.id, &hold, change, has_other_choice);
             let is_same = Box::pin(replacing).await? == hold.seats;
-            cx.set_cookie(CHOICE_COOKIE, &format!("{hold_id}{form}"), None);
-            return Ok(Placed::Held(
-                Box::new(basket),
-                if is_same { "" } else { note },
-            ));
+            earlier::remember_choice(cx, &basket.id);
+            return held(basket, if is_same { "" } else { note });
         }
     }
 
@@ -287,29 +307,17 @@ pub async fn create(
         };
         cx.call(request).await.map(drop)
     } else {
-        place_hold(cx, &sale, request, &mut basket).await
+        place_hold(cx, &sale, request, basket).await
     };
     drop(unpaid);
-    if placed.is_ok() {
-        cx.visits().count(event_id, crate::visits::Stage::Basket);
-    }
-    match (placed, from_cookie(cx, event_id)) {
-        // This form was submitted before and changed the cookie's basket, so show that one.
-        (Err(refusal), Some(id)) if refusal.is("KEY_REUSED") => {
-            Ok(Placed::Held(Box::new(Basket { id, ..basket }), ""))
-        }
-        // That basket has been paid for or emptied since.
-        (Err(refusal), None) if refusal.is("KEY_REUSED") => {
-            let order = crate::orders::recent_orders(cx)
-                .into_iter()
-                .find(|it| it.event_id == event_id);
-            let path = order.map_or("/basket".into(), |it| it.path(cx) + "?done=paid");
-            Ok(Placed::Elsewhere(cx.url(path)))
-        }
-        (Err(refusal), _) if !is_hold_gone(&refusal) => Err(refusal.into()),
+    match placed {
+        Ok(()) => cx.visits().count(event_id, crate::visits::Stage::Basket),
         // If the hold has already ended, the basket's page explains that.
-        _ => Ok(Placed::Held(Box::new(basket), note)),
+        Err(refusal) if is_hold_gone(&refusal) => {}
+        Err(refusal) => return Err(refusal.into()),
     }
+    earlier::remember_choice(cx, &basket.id);
+    held(basket, note)
 }
 
 /// Places a hold. If the response says all that a new basket records, it fills that in, which saves reading the hold.

@@ -195,6 +195,10 @@ async fn priced_choices(
     let suggested = suggest_seats(picker, dates, party_size(party)).await;
     let mut choices = Vec::new();
     for choice in suggested.unwrap_or_else(|| best_available(picker, party_size(party))) {
+        let category = picker.sale.offer.categories.get(choice.category as usize);
+        if category.is_some_and(|it| it.add_on) {
+            continue;
+        }
         let total = match total(picker, &dates.ids(), party, &choice).await {
             Ok(total) => Some(total),
             Err(refusal) if refusal.is_unavailable() => None,
