@@ -114,16 +114,7 @@ pub async fn page(cx: Context) -> Reply {
     let catalogue = Catalogue::load(&cx).await?;
     let query = Query::read(&cx, &catalogue);
     let results = if query.errors.is_empty() {
-        let mut found = find(&cx, query.request.clone()).await?;
-        // If nothing matches, retry with words such as "concerts" replaced by the kind that they name.
-        let words = with_listed_kinds(&cx, &catalogue.overview.kinds);
-        if found.total == 0 && words != query.request.words && words.len() <= TEXT_BYTES_MAX {
-            let request = api::SearchEventsRequest {
-                words,
-                ..query.request.clone()
-            };
-            found = find(&cx, request).await?;
-        }
+        let found = find_by_words_or_kind(&cx, &query.request, &catalogue.overview.kinds).await?;
         results(&cx, &found)
     } else {
         html! {}
@@ -140,6 +131,30 @@ pub async fn page(cx: Context) -> Reply {
         .status(if query.errors.is_empty() { 200 } else { 422 })
         .show(body)
         .await
+}
+
+/// Searches for the words as typed. If one such as "concerts" matches nothing, it stands for the kind that it names.
+async fn find_by_words_or_kind(
+    cx: &Context,
+    request: &api::SearchEventsRequest,
+    kinds: &[api::Facet],
+) -> Result<Arc<api::SearchEventsResponse>, Error> {
+    let with_words = |words: &str| api::SearchEventsRequest {
+        words: words.to_owned(),
+        ..request.clone()
+    };
+    let found = find(cx, request.clone()).await?;
+    let listed = with_listed_kinds(cx, kinds);
+    let replaced =
+        (request.words.split_whitespace()).find(|word| listed.split(' ').all(|it| it != *word));
+    // The engine ignores an unknown word among others, so ask for that word alone.
+    if let Some(word) = replaced
+        && listed.len() <= TEXT_BYTES_MAX
+        && (found.total == 0 || find(cx, with_words(word)).await?.total == 0)
+    {
+        return find(cx, with_words(&listed)).await;
+    }
+    Ok(found)
 }
 
 /// Returns the keywords, with a plural or translated kind such as "concerts" replaced by the kind's name in listings.
