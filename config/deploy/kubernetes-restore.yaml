@@ -31,7 +31,8 @@ spec:
           image: onsale:0.4.0
           # Set --from to the location of the old backup.
           args:
-            [restore, --in-place, --from, "s3://tickets/onsale", --config, /etc/onsale/onsale-1/onsale.toml, /var/lib/onsale]
+            [restore, --in-place, --from, "s3://tickets/onsale",
+             --config, /etc/onsale/onsale-1/onsale.toml, /var/lib/onsale]
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
