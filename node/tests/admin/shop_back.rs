@@ -8,12 +8,12 @@ use crate::admin::client::{Reply, until};
 use crate::admin::matrix::fixture::TestNode;
 
 const PLAN: &str =
-    "section = [{ name = 'Floor', places = 900 }, { name = 'Camping', places = 900 }]";
+    "[[section]]\nname = 'Floor'\nplaces = 900\n[[section]]\nname = 'Camping'\nplaces = 900";
 const PRICES: &str =
     "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Floor = 30, Camping = 7 }";
 
 /// Follows all redirects, and returns the last URL with its page.
-fn follow(buyer: &mut Buyer, url: &str, form: &str) -> (String, Reply) {
+fn follow(buyer: &mut Buyer<'_>, url: &str, form: &str) -> (String, Reply) {
     let reply = buyer.open(url, form);
     if reply.status < 300 {
         return (url.to_owned(), reply);
@@ -22,7 +22,7 @@ fn follow(buyer: &mut Buyer, url: &str, form: &str) -> (String, Reply) {
 }
 
 /// Pays a basket, and returns the order's URL.
-fn pay(buyer: &mut Buyer, (url, page): &(String, Reply)) -> String {
+fn pay(buyer: &mut Buyer<'_>, (url, page): &(String, Reply)) -> String {
     let details = [
         ("name", "Ada"),
         ("email", "ada@example.org"),
@@ -43,8 +43,9 @@ fn each_earlier_choice_can_be_restored_and_is_paid_once() {
         config.payment.providers.clear();
         config.shop.limit_factor = 0;
     });
+    let plan = node.post("/v1/plans/convert", PLAN)["plan"].to_string();
     let [id, _] = ["2099-01-01", "2099-02-01"].map(|day| {
-        let id = node.post("/v1/events?name=Aida&test_mode=true", PLAN)["event_id"].clone();
+        let id = node.post("/v1/events?name=Aida&test_mode=true", &plan)["event_id"].clone();
         let event = format!("/v1/events/{id}");
         node.call_ok(
             "PATCH",

@@ -140,7 +140,13 @@ fn party_form(picker: &PickerRequest) -> Markup {
 
 /// Returns the places that are available on all dates, or `None` while the engine sheds the plan or the seats.
 async fn suggest_seats(picker: &PickerRequest, dates: &Dates, party: u32) -> Option<Vec<Choice>> {
-    let (cx, plan) = (&picker.cx, picker.plan.as_ref()?);
+    let (cx, sale) = (&picker.cx, &picker.sale);
+    // A picker loads only a plan that has seats.
+    let plan = if sale.offer.has_seats {
+        picker.plan.clone()?
+    } else {
+        crate::plan::plan(cx, sale.event.event_id).await.ok()?
+    };
     let reads: Vec<_> = dates
         .ids()
         .into_iter()
