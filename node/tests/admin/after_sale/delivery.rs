@@ -87,6 +87,16 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
     // The mock defers mail to `typo@`, and rejects mail to `gone@` permanently.
     let [typo, unknown, dismissed, delivered] =
         ["typo", "gone", "gone", "ada"].map(|name| buy(&sale, name));
+    // A node believes a rejection only once the server has accepted another of its messages, and leadership still moves
+    // after the restarts.
+    let mut leader = None;
+    until("both rejections are final", || {
+        let current = sale.local.api().event(sale.event).ok()?.leader?;
+        if leader.replace(current) != Some(current) {
+            buy(&sale, "ada");
+        }
+        (sale.ctl("notifications show EVENT")["destinations"][0]["failed"] == 2).then_some(())
+    });
     await_delivery(&sale, 1, 3);
     assert_eq!(take_recipients(), ["ada@buyer.example"]);
     sale.restart_leader();
