@@ -37,12 +37,65 @@ fn pay(buyer: &mut Buyer<'_>, (url, page): &(String, Reply)) -> String {
     order.split('?').next().unwrap().to_owned()
 }
 
-#[test]
-fn each_earlier_choice_can_be_restored_and_is_paid_once() {
-    let node = TestNode::start_with(|config| {
+/// Starts a node whose test events use the built-in sandbox.
+fn start() -> TestNode {
+    TestNode::start_with(|config| {
         config.payment.providers.clear();
         config.shop.limit_factor = 0;
-    });
+    })
+}
+
+#[test]
+fn earlier_choice_of_another_date_can_be_restored() {
+    let node = start();
+    let plan = node.post("/v1/plans/convert", PLAN)["plan"].to_string();
+    let id = node.post("/v1/events?name=Aida&test_mode=true", &plan)["event_id"].clone();
+    let event = format!("/v1/events/{id}");
+    node.call_ok("PATCH", &event, r#"{"starts_at": "2099-01-01"}"#);
+    node.put(&format!("{event}/prices"), PRICES);
+    node.put(
+        &format!("{event}/policy"),
+        "returns.exchange = { before = '2 h' }",
+    );
+    let series = node.post(
+        &format!("{event}/series"),
+        r#"{"every": "day", "count": 2}"#,
+    );
+    let other = &series["performances"][1]["event_id"];
+    for date in [&id, other] {
+        node.post(&format!("/v1/events/{date}/open"), "");
+    }
+    let mut buyer = Buyer {
+        node: &node,
+        shop: until_health(&node.local, 0, 200, "ok"),
+        cookies: BTreeMap::new(),
+    };
+    let single = format!("/en/e/{id}/places");
+    let form = filled(&buyer.open(&single, ""), &[("n.0.adult", "2")]);
+    let mut quote = follow(&mut buyer, &single, &form);
+    let url = format!("{}/exchange?ticket=1&date={other}", pay(&mut buyer, &quote));
+    let picker = buyer.open(&url, "");
+
+    // A digit chooses that section, and `-` asks for other places.
+    for step in "0 0 1 0 1 - 1 0".split(' ') {
+        if step == "-" {
+            follow(&mut buyer, &quote.0, &filled(&quote.1, &[("again", "1")]));
+            continue;
+        }
+        quote = follow(&mut buyer, &url, &filled(&picker, &[("section", step)]));
+        let page = quote.1.text();
+        assert!(page.contains("id=\"confirm\""), "{page}");
+        assert_eq!(page.contains("Camping"), step == "1", "{page}");
+    }
+    let (done, _) = follow(&mut buyer, &quote.0, &filled(&quote.1, &[]));
+    assert!(done.ends_with("done=exchanged"), "{done}");
+    let summary = node.call_ok("GET", &format!("/v1/events/{other}"), "");
+    assert_eq!([&summary["orders"], &summary["holds"]], [1, 0]);
+}
+
+#[test]
+fn each_earlier_choice_can_be_restored_and_is_paid_once() {
+    let node = start();
     let plan = node.post("/v1/plans/convert", PLAN)["plan"].to_string();
     let [id, _] = ["2099-01-01", "2099-02-01"].map(|day| {
         let id = node.post("/v1/events?name=Aida&test_mode=true", &plan)["event_id"].clone();

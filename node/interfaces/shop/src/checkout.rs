@@ -30,7 +30,7 @@ mod status;
 mod summary;
 
 pub use add_ons::place_add_ons;
-pub use earlier::{held_seats, on_sale};
+pub use earlier::{RETURNS_MAX, held_seats, next_key, on_sale};
 pub use holding::{Selection, adopt, hold, place, with_current_prices};
 pub use limits::limit_code_attempts;
 pub use methods::{BANK_TRANSFER, page_options, provider_choices};

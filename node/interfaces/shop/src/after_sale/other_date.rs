@@ -55,12 +55,7 @@ impl HeldChoice {
     }
 
     pub async fn hold(&self, change: &OrderChange<'_>) -> Result<api::GetHoldResponse, Refusal> {
-        let request = api::GetHoldRequest {
-            event_id: self.new_order.0,
-            hold_id: reservation::hold_id(change.cx, self.link(change)),
-            name_seats: false,
-        };
-        change.cx.call(request).await
+        reservation::read(change.cx, self.link(change)).await
     }
 
     pub async fn quote(&self, change: &OrderChange<'_>) -> Result<api::QuoteDealResponse, Refusal> {
@@ -179,6 +174,20 @@ pub async fn last_choice(change: &OrderChange<'_>) -> Option<(HeldChoice, String
     Some((choice, change.path(&format!("/exchange-date/{token}"))))
 }
 
+/// Returns the order that the posted choice would become. After going back, a buyer can submit a choice whose hold was
+/// released, and which therefore needs another ID.
+async fn new_order(change: &OrderChange<'_>, event_id: u64) -> OrderLink {
+    let (cx, old) = (change.cx, change.order.link);
+    let mut link = old.related(event_id, &cx.idempotency_key("exchange"));
+    for _ in 0..checkout::RETURNS_MAX {
+        if !(reservation::read(cx, link).await).is_err_and(|it| it.is("HOLD_RELEASED")) {
+            break;
+        }
+        link = old.related(event_id, &checkout::next_key(cx, &link.order_id));
+    }
+    link
+}
+
 /// Holds the posted choice, and returns the path of its confirmation page.
 pub async fn hold(
     change: &OrderChange<'_>,
@@ -186,10 +195,7 @@ pub async fn hold(
     pass: Option<Pass>,
 ) -> Result<String, Error> {
     let (cx, event_id) = (change.cx, new.sale.event.event_id);
-    let link = change
-        .order
-        .link
-        .related(event_id, &cx.idempotency_key("exchange"));
+    let link = new_order(change, event_id).await;
     if let Some((last, path)) = last_choice(change).await {
         if last.link(change) == link {
             return Ok(path);

@@ -98,6 +98,15 @@ pub fn hold_id(cx: &Context, new_order: OrderLink) -> Bytes {
     cx.derive_key(&new_order.order_id, "reservation")
 }
 
+pub async fn read(cx: &Context, new_order: OrderLink) -> Result<api::GetHoldResponse, Refusal> {
+    let request = api::GetHoldRequest {
+        event_id: new_order.event_id,
+        hold_id: hold_id(cx, new_order),
+        name_seats: false,
+    };
+    cx.call(request).await
+}
+
 /// Releases the places, so that the buyer can choose them again. If that fails, the hold expires.
 pub async fn release(cx: &Context, new_order: OrderLink) {
     let request = api::ReleaseHoldRequest {
