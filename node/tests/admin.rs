@@ -55,6 +55,7 @@ mod shop_back;
 mod shop_calls;
 mod shop_health;
 mod shop_hosting;
+mod shop_search;
 mod sites;
 mod slots;
 mod team;

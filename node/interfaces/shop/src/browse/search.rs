@@ -114,8 +114,7 @@ pub async fn page(cx: Context) -> Reply {
     let catalogue = Catalogue::load(&cx).await?;
     let query = Query::read(&cx, &catalogue);
     let results = if query.errors.is_empty() {
-        let found = find_by_words_or_kind(&cx, &query.request, &catalogue.overview.kinds).await?;
-        results(&cx, &found)
+        search(&cx, &query.request, &catalogue.overview.kinds).await?
     } else {
         html! {}
     };
@@ -134,39 +133,54 @@ pub async fn page(cx: Context) -> Reply {
 }
 
 /// Searches for the words as typed. If one such as "concerts" matches nothing, it stands for the kind that it names.
-async fn find_by_words_or_kind(
+/// Otherwise, a link leads to the other events of that kind.
+async fn search(
     cx: &Context,
     request: &api::SearchEventsRequest,
     kinds: &[api::Facet],
-) -> Result<Arc<api::SearchEventsResponse>, Error> {
+) -> Result<Markup, Error> {
     let with_words = |words: &str| api::SearchEventsRequest {
         words: words.to_owned(),
         ..request.clone()
     };
     let found = find(cx, request.clone()).await?;
-    let listed = with_listed_kinds(cx, kinds);
-    let replaced =
-        (request.words.split_whitespace()).find(|word| listed.split(' ').all(|it| it != *word));
+    let mut words = request.words.split_whitespace();
+    let listed = words
+        .clone()
+        .map(|word| listed_kind(cx, kinds, word).unwrap_or(word));
+    let listed = Vec::from_iter(listed).join(" ");
+    let replaced = words.find_map(|word| Some((word, listed_kind(cx, kinds, word)?)));
+    let Some((word, kind)) = replaced.filter(|_| listed.len() <= TEXT_BYTES_MAX) else {
+        return Ok(results(cx, &found));
+    };
+    let of_kind = find(cx, with_words(&listed)).await?;
     // The engine ignores an unknown word among others, so ask for that word alone.
-    if let Some(word) = replaced
-        && listed.len() <= TEXT_BYTES_MAX
-        && (found.total == 0 || find(cx, with_words(word)).await?.total == 0)
-    {
-        return find(cx, with_words(&listed)).await;
+    if found.total == 0 || find(cx, with_words(word)).await?.total == 0 {
+        return Ok(results(cx, &of_kind));
     }
-    Ok(found)
+    let is_shown = |id| found.events.iter().any(|it| it.event_id == id);
+    Ok(html! {
+        @if !of_kind.events.iter().all(|it| is_shown(it.event_id)) {
+            nav.chips aria-label=(cx.t("browse.search.kind")) {
+                a.chip href=(url_with(cx, "q", &listed)) {
+                    (kind_name(cx, kind)) " · " (cx.tn("browse.search.found", of_kind.total))
+                }
+            }
+        }
+        (results(cx, &found))
+    })
 }
 
-/// Returns the keywords, with a plural or translated kind such as "concerts" replaced by the kind's name in listings.
-fn with_listed_kinds(cx: &Context, kinds: &[api::Facet]) -> String {
-    let words = cx.value("q").split_whitespace().map(|word| {
-        let singular = word.strip_suffix(['s', 'S']).unwrap_or(word);
-        let matching = kinds
-            .iter()
-            .find(|kind| kind_name(cx, &kind.value).eq_ignore_ascii_case(singular));
-        matching.map_or(word, |kind| &kind.value)
+/// Returns the name that listings use for a plural or translated kind, such as "concerts" or "Konzerte".
+fn listed_kind<'a>(cx: &Context, kinds: &'a [api::Facet], word: &str) -> Option<&'a str> {
+    let word = word.to_lowercase();
+    let named = kinds.iter().find(|kind| {
+        let ending = word.strip_prefix(&kind_name(cx, &kind.value).to_lowercase());
+        matches!(ending, Some("" | "s" | "es" | "e" | "n" | "en"))
     });
-    words.collect::<Vec<_>>().join(" ")
+    named
+        .map(|kind| kind.value.as_str())
+        .filter(|kind| *kind != word)
 }
 
 fn form(cx: &Context, facets: &api::SearchEventsResponse, query: &Query) -> Markup {
