@@ -17,6 +17,7 @@ use actors::codec::command::Scratch;
 use actors::codec::record::{self, Records};
 use actors::codec::{rules, venue};
 use bytes::Bytes;
+use cluster::level::Level;
 use cluster::types::GroupId;
 use domain::Sale;
 use domain::command::Command;
@@ -41,8 +42,6 @@ pub struct Replay {
     frozen: BTreeSet<u64>,
     /// Each sale's applied index when its replicas were inspected. Later entries are ignored.
     last_index: BTreeMap<u64, u64>,
-    /// The current log level, which is the version of the log's commands and rules.
-    level: u32,
     pub coverage: Counts,
     pub messages: MessageMonitor,
     violations: Vec<String>,
@@ -58,27 +57,34 @@ pub fn replay_log(entries: &[(GroupId, u64, Bytes)], replicas: &[Replica]) -> Re
         ..Replay::default()
     };
     let mut moves = moves::MoveTracker::default();
+    // The log level is the version of a log's commands and rules. Each group raises its own.
+    let mut levels = BTreeMap::<GroupId, Level>::new();
     for (group, index, payload) in entries {
+        let level = levels.entry(*group).or_default();
         match log::Entry::decode(payload.clone()) {
-            Ok(entry) => entry
-                .parts
-                .into_iter()
-                .filter_map(|part| moves.route(*group, *index, part))
-                .for_each(|part| replay.apply_part(*index, part)),
+            Ok(entry) => {
+                for part in entry.parts {
+                    if let Some(Body::RaiseLevel(raise)) = &part.body {
+                        *level = raise.level.max(*level);
+                    } else if let Some(part) = moves.route(*group, *index, *level, part) {
+                        replay.apply_part(*index, *level, part);
+                    }
+                }
+            }
             Err(reason) => replay
                 .violations
                 .push(format!("entry {index} cannot be read: {reason}")),
         }
     }
-    for (index, part) in moves.into_deferred() {
-        replay.apply_part(index, part);
+    for (index, level, part) in moves.into_deferred() {
+        replay.apply_part(index, level, part);
     }
     replay.count_discounts();
     replay
 }
 
 impl Replay {
-    fn apply_part(&mut self, index: u64, part: log::Part) {
+    fn apply_part(&mut self, index: u64, level: Level, part: log::Part) {
         let log::Part {
             sale_id,
             at_ms,
@@ -89,10 +95,13 @@ impl Replay {
         if last_index.is_some_and(|last| index > *last) {
             return;
         }
+        if let Some(sale) = self.sales.get_mut(&sale_id) {
+            sale.raise_level(level);
+        }
         match body {
             Some(Body::CreateSale(create)) if !self.sales.contains_key(&sale_id) => {
                 if let Some(mut sale) = create_sale(SaleId(sale_id), &create) {
-                    sale.raise_level(self.level);
+                    sale.raise_level(level);
                     self.sales.insert(sale_id, sale);
                 }
             }
@@ -128,15 +137,13 @@ impl Replay {
             Some(Body::ReleaseSale(_)) => {
                 self.frozen.remove(&sale_id);
             }
-            Some(Body::RaiseLevel(raise)) => {
-                self.level = self.level.max(raise.level);
-                for sale in self.sales.values_mut() {
-                    sale.raise_level(self.level);
-                }
-            }
             // Documents and deletions do not matter here.
             Some(
-                Body::CreateSale(_) | Body::Document(_) | Body::DeleteSale(_) | Body::MoveStep(_),
+                Body::CreateSale(_)
+                | Body::Document(_)
+                | Body::DeleteSale(_)
+                | Body::MoveStep(_)
+                | Body::RaiseLevel(_),
             )
             | None => {}
         }
@@ -313,9 +320,40 @@ impl AdmissionCheck<'_> {
 
 #[cfg(test)]
 mod tests {
+    use cluster::level::{self, FIRST, HIGHEST};
     use domain::ids::VisitorId;
+    use domain::rules::SaleRules;
 
     use super::*;
+    use crate::sim::inventory;
+
+    #[test]
+    fn each_group_has_its_own_log_level() {
+        let create = Body::CreateSale(log::CreateSale {
+            venue: Some(venue::to_proto(&inventory::venue())),
+            rules: Some(rules::to_proto(&SaleRules::default())),
+            ..Default::default()
+        });
+        let raise = Body::RaiseLevel(level::to_proto(HIGHEST).unwrap());
+        let commands = Body::Commands(log::Commands::default());
+        let entries = [
+            (1, 1, 0, &raise),
+            (2, 1, 7, &create),
+            (2, 2, 7, &commands),
+            (2, 3, 0, &raise),
+            (2, 4, 7, &commands),
+        ]
+        .map(|(group, index, sale_id, body)| {
+            let parts = vec![log::Part {
+                sale_id,
+                body: Some(body.clone()),
+                ..Default::default()
+            }];
+            (group, index, log::Entry { parts }.encode_to_vec().into())
+        });
+        assert_eq!(replay_log(&entries[..3], &[]).sales[&7].level(), FIRST);
+        assert_eq!(replay_log(&entries, &[]).sales[&7].level(), HIGHEST);
+    }
 
     fn entry(
         place: u32,

@@ -7,6 +7,7 @@
 
 use std::collections::BTreeMap;
 
+use cluster::level::Level;
 use cluster::map::sale_index;
 use cluster::types::GroupId;
 use proto::log::v1 as log;
@@ -17,7 +18,7 @@ use proto::log::v1::part::Body;
 pub(super) struct MoveTracker {
     /// The state of each sale in each group.
     assignments: BTreeMap<(GroupId, u64), Assignment>,
-    deferred: Vec<(u64, log::Part)>,
+    deferred: Vec<(u64, Level, log::Part)>,
 }
 
 /// The numbers of the moves that brought a sale to a group and fenced it there, or 0. A sale that has left stays
@@ -32,12 +33,18 @@ struct Assignment {
 impl MoveTracker {
     /// Returns the part if it applies in the sale's original group. Parts from later groups are deferred, and parts for
     /// a fenced sale are dropped.
-    pub fn route(&mut self, group: GroupId, index: u64, part: log::Part) -> Option<log::Part> {
+    pub fn route(
+        &mut self,
+        group: GroupId,
+        index: u64,
+        level: Level,
+        part: log::Part,
+    ) -> Option<log::Part> {
         let state = self.assignments.entry((group, part.sale_id)).or_default();
         let Some(Body::MoveStep(log::MoveStep { number, step })) = &part.body else {
             if state.fenced_by == 0 && state.arrived_by > 0 {
                 self.deferred
-                    .push((sale_index(state.arrived_by, index), part));
+                    .push((sale_index(state.arrived_by, index), level, part));
                 return None;
             }
             return (state.fenced_by == 0).then_some(part);
@@ -62,9 +69,9 @@ impl MoveTracker {
         None
     }
 
-    /// Returns the deferred parts, sorted by the log index that their sale reports for them.
-    pub fn into_deferred(mut self) -> Vec<(u64, log::Part)> {
-        self.deferred.sort_by_key(|(index, _)| *index);
+    /// Returns the deferred parts with their log levels, sorted by the log index that their sale reports for them.
+    pub fn into_deferred(mut self) -> Vec<(u64, Level, log::Part)> {
+        self.deferred.sort_by_key(|(index, ..)| *index);
         self.deferred
     }
 }
