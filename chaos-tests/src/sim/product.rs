@@ -169,6 +169,15 @@ impl ProductClients {
         }
     }
 
+    /// Carries out the series updates that arrive after `finish`, when the resolver of a takeover reaches an event late.
+    pub fn finish_late_updates(&mut self, sim: &mut Simulator) -> Result<(), String> {
+        let has_update = |sale: &Sale| sale.next_series_update().is_some();
+        if self.count_running() == 0 && self.read_all(sim)?.values().any(has_update) {
+            self.start(sim, generators::run_admin_tasks);
+        }
+        Ok(())
+    }
+
     /// Checks the final state, and then restores from logs that end at different times.
     pub fn check(
         &mut self,

@@ -423,8 +423,12 @@ impl Runner {
                 Some(reason) if sim.elapsed() > deadline => {
                     return Err(format!("not settled: {reason}"));
                 }
-                Some(_) => sim.run_for(POLL_INTERVAL)?,
+                Some(_) => {}
             }
+            if let Some(product) = &mut self.product {
+                product.finish_late_updates(sim)?;
+            }
+            sim.run_for(POLL_INTERVAL)?;
         }
     }
 
