@@ -169,6 +169,12 @@ impl Node {
                 continue;
             }
             let Some(removal) = self.removal(group, None) else {
+                if self.never_joined(group) {
+                    // Nothing is deleted. If an entry arrives meanwhile, the next tick starts the replica again.
+                    self.replicas.remove(group);
+                    replica.shutdown().await;
+                    tracing::info!(group, "a move to this node was cancelled");
+                }
                 continue;
             };
             let is_outdated = || {
@@ -188,6 +194,15 @@ impl Node {
             self.digest_check.clear(group);
             self.delete_group_data(group, removal).await;
         }
+    }
+
+    /// Returns whether the local replica is empty, and its leader does not list it. If the group still has its first
+    /// membership, at log index 0, such a replica never gets a `Removal`.
+    fn never_joined(&self, group: GroupId) -> bool {
+        let node = self.config.node_id;
+        let is_unlisted = (self.gossip.leader_report(group, None))
+            .is_some_and(|(_, it)| !it.voters.contains(&node) && !it.learners.contains(&node));
+        is_unlisted && !self.log.has_entries(group)
     }
 
     /// Returns a placement's nodes with their addresses and incarnation IDs, or `None` while any is unknown.

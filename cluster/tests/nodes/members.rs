@@ -6,6 +6,8 @@
 use cluster::ReplicaState;
 use cluster::map::NodeState;
 use cluster::types::ROOT_GROUP;
+use proto::log::v1::PutGroup;
+use proto::log::v1::map_change::Change;
 
 use crate::nodes::harness::{Harness, address};
 
@@ -58,6 +60,43 @@ fn a_node_joins_takes_over_and_another_leaves() {
     let map = test.node(4).cluster.map();
     assert!(!map.nodes.contains_key(&1));
     assert!(map.groups.values().all(|it| it.replicas.len() == 3));
+}
+
+#[test]
+fn cancelled_move_leaves_no_replica_behind() {
+    let mut test = Harness::new(3, |config| {
+        config.sale_groups = 1;
+        config.replicas = 1;
+    });
+    test.commit(1, 1);
+    let source = test.leader(1);
+    let target = source % 3 + 1;
+    let cluster = test.node(target).cluster.clone();
+    let place_on = |test: &Harness, node| {
+        test.wait_until("the map has changed", |test| {
+            let map = cluster.map();
+            let put = PutGroup {
+                group_id: 1,
+                replicas: vec![node],
+                expected_epoch: map.groups.get(&1).map_or(0, |it| it.epoch),
+            };
+            let change = cluster.change_map(Change::PutGroup(put));
+            test.run_on(target, change).is_ok()
+        });
+    };
+
+    // The leader misses the move, so the group keeps its first membership.
+    let (log, snapshots) = test.kill(source);
+    place_on(&test, target);
+    test.wait_until("a replica starts", |test| test.status(target, 1).is_some());
+    place_on(&test, source);
+    test.start_on(source, log, snapshots);
+    test.wait_until("it stops", |test| test.status(target, 1).is_none());
+
+    place_on(&test, target);
+    test.wait_until("a later move succeeds", |test| {
+        test.applied_numbers(target, 1) == [1]
+    });
 }
 
 #[test]
