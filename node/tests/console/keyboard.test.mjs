@@ -34,6 +34,17 @@ test("ticket codes are recovered at any speed", () => {
   }
 });
 
+test("the first reading of a static code is one that a node can verify", () => {
+  // The console sends only this reading. A node tries Y and Z both ways, but cannot restore a lost character.
+  const fold = (text) => text.replaceAll("y", "z").replaceAll("Y", "Z");
+  for (const setup of SETUPS) {
+    for (let length = 20; length < 120; length++) {
+      const code = staticCode(length);
+      assert.equal(fold(scan(code, setup)[0]), fold(code), JSON.stringify(setup));
+    }
+  }
+});
+
 test("season codes, gift cards, wristbands and numeric barcodes are the first reading", () => {
   for (const setup of SETUPS) {
     for (const code of [

@@ -84,8 +84,11 @@ const distinct = (/** @type {string[]} */ texts) =>
 export function readings(typed, strokes) {
   const isLocked = strokes.some(({ capsLock }) => capsLock) && strokes.every(({ key }) => key.length === 1);
   const retyped = [US, ...(isLocked ? [{}, ...SHIFT_LOCKED] : [])].map((layout) => retype(strokes, layout).trim());
+  // A dead key may type nothing, and what is left of a code can still look like one.
+  const hasDeadKey = strokes.some(({ key }) => key === "Dead");
+  const texts = hasDeadKey ? [...retyped, typed] : [typed, ...retyped];
   // Some readers notice Caps Lock, and invert Shift themselves.
-  const all = [typed, ...retyped, ...[typed, ...retyped].map(invertCase)];
+  const all = [...texts, ...texts.map(invertCase)];
   const own = all.filter((text) => OWN_SHAPES.some((shape) => shape.test(text)));
   if (own.length) return distinct(own);
 
