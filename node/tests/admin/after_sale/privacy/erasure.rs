@@ -146,6 +146,10 @@ fn expired_data_is_also_erased_from_a_former_replica() {
     until("the leftover is gone", is_deleted);
     // The node's other files still contain Ada's keys.
     assert!(!ada.keys_in(&sale.data_dir(node)).is_empty());
+    until("she is a customer", || {
+        let list = sale.call(node, "GET /v1/customers", json!(null)).json();
+        (list["total"] == 1).then_some(())
+    });
 
     for (purpose, remaining) in [("admission", 1), ("contact", 0)] {
         sale.ctl(&format!(
@@ -158,6 +162,11 @@ fn expired_data_is_also_erased_from_a_former_replica() {
     assert_eq!(sale.ctl("privacy show EVENT")["expired"], 2);
     let leader = until("there is a leader", || api.event(sale.event).ok()?.leader);
     let node = sale.local.index_of(leader).unwrap();
+    // The organiser drops the hash of her address a few seconds after the event, in an erasure of its own.
+    until("her customer record has ended", || {
+        let list = sale.call(node, "GET /v1/customers", json!(null)).json();
+        (list["total"] == 0).then_some(())
+    });
     sale.until_scrubbed(&sale.call(node, "GET /v1/erasures", json!(null)).json());
     ada.assert_absent_from(dir);
 }
