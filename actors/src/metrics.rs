@@ -20,9 +20,9 @@ const ADMISSION_SECONDS: [f64; 6] = [0.001, 0.005, 0.025, 0.1, 0.25, 1.0];
 
 /// Rejection reasons are indexed by their stored number. Index 0 means unspecified.
 const REASONS: usize = Rejection::NUMBERS.len() + 1;
-/// The reasons up to this one refuse holds, orders and joins, and have a series for each size from the start. The others
-/// start with one for small events, because a node is limited to 2,000 series.
-const LAST_COMMON_REASON: usize = RejectionReason::PriceAboveMaximum as usize;
+/// The last reason of release 0.3, which exports each from the start so that `increase` sees its first refusal. A later
+/// reason gets its series when it occurs.
+const LAST_RELEASED_REASON: usize = RejectionReason::BankTransferNotOffered as usize;
 
 /// Metric handles, registered once per node.
 pub struct SaleMetrics {
@@ -277,7 +277,7 @@ fn register_by_size(registry: &Registry) -> Result<[SizeCounters; 3], prometheus
         let labelled = |counters: &IntCounterVec| counters.with_label_values(&[size.name()]);
         SizeCounters {
             refusals: array::from_fn(|number| {
-                if number > LAST_COMMON_REASON && !matches!(size, Size::Small) {
+                if number > LAST_RELEASED_REASON {
                     return OnceLock::new();
                 }
                 refusal_counter(&refusals, size, number).into()
@@ -441,10 +441,23 @@ mod tests {
         assert_eq!(middle.holds_split.get(), 1);
         let closed = usize::from(Rejection::RoomClosed.pack().reason);
         assert_eq!(large.refusals[closed].get().unwrap().get(), 1);
-        let rare = usize::from(Rejection::OrderDisputed.pack().reason);
-        assert!(small.refusals[rare].get().is_some() && large.refusals[rare].get().is_none());
-        metrics.observe_refusal(Size::Large, Rejection::OrderDisputed);
-        assert_eq!(large.refusals[rare].get().unwrap().get(), 1);
         assert_eq!(small.orders_placed.get(), 0);
+    }
+
+    #[test]
+    fn refusal_series_of_release_0_3_exist_before_the_first_refusal() {
+        let registry = Registry::new();
+        let metrics = SaleMetrics::new(&registry).unwrap();
+        let series_count = || {
+            let mut families = registry.gather().into_iter();
+            let refusals = families.find(|it| it.name() == "onsale_sale_refusals_total");
+            refusals.unwrap().get_metric().len()
+        };
+        // That release has the reasons 0 to 126, for each of three sizes.
+        assert_eq!(series_count(), 127 * 3);
+        metrics.observe_refusal(Size::Large, Rejection::OrderDisputed);
+        assert_eq!(series_count(), 127 * 3);
+        metrics.observe_refusal(Size::Large, Rejection::PartnerNotAdmitted);
+        assert_eq!(series_count(), 127 * 3 + 1);
     }
 }

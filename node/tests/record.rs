@@ -82,6 +82,8 @@ fn record_interfaces() {
     let document =
         HttpClient::new(&local.nodes()[0].http_address).call("", "GET", "/v1/openapi.json", &[]);
     write("openapi.json", String::from_utf8(document.body).unwrap());
+    let series = metrics::initial_series(&local).into_iter();
+    write("series.txt", String::from_iter(series.map(|it| it + "\n")));
 
     // The commands are described from this build's parser, so its flags must match the released program's.
     let commands = command_lines::describe(cli::Cli::command());

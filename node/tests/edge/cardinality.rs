@@ -17,7 +17,7 @@ use tools::load::venue;
 use tools::local::api;
 
 use crate::edge::client::Session;
-use crate::edge::metrics::{SERIES_MAX, lint, parse_scrape};
+use crate::edge::metrics::{lint, parse_scrape};
 use crate::edge::node::Node;
 use crate::support::nodes::new_event;
 use crate::support::partner::hold_call;
@@ -30,6 +30,9 @@ const VISITORS: usize = 20_000;
 /// Holds with unique buyers and idempotency keys. Most are for unknown events.
 const HOLDS: usize = 900_000;
 const _: () = assert!(HTTP_CALLS + RPC_CALLS + VISITORS + HOLDS >= 1_000_000);
+
+/// The most series that all these inputs may add. Most are those of the 32 channels that are distinguished.
+const ADDED_SERIES_MAX: usize = 200;
 
 /// The number of calls in one message.
 const BATCH: usize = 1_000;
@@ -190,6 +193,8 @@ async fn sell_through_channels(node: &Node) {
 #[ignore = "slow: sends a million calls"]
 async fn series_count_stays_bounded_after_a_million_distinct_inputs() {
     let node = Node::start(|_| {});
+    let read_metrics = || parse_scrape(&api::metrics(&node.http_address()).unwrap());
+    let before = read_metrics().series;
     let http = node.http_address();
     let http_refusals = tokio::task::spawn_blocking(move || send_http_calls(&http));
     let event = create_events(&node).await;
@@ -213,8 +218,9 @@ async fn series_count_stays_bounded_after_a_million_distinct_inputs() {
         assert!(std::time::Instant::now() < deadline, "counts are too low");
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
-    let scrape = parse_scrape(&api::metrics(&node.http_address()).unwrap());
+    let scrape = read_metrics();
     lint(&scrape);
-    eprintln!("{} series", scrape.series.len());
-    assert!(scrape.series.len() <= SERIES_MAX, "{}", scrape.series.len());
+    let added = Vec::from_iter(scrape.series.difference(&before));
+    eprintln!("{} series, and {} more", before.len(), added.len());
+    assert!(added.len() <= ADDED_SERIES_MAX, "{added:#?}");
 }

@@ -9,8 +9,8 @@ use tools::local::api;
 
 use super::node::Node;
 
-/// The most time series that one node may export, counting each combination of labels.
-pub const SERIES_MAX: usize = 2_000;
+/// The most time series that a node with one event may export before it sells, counting each combination of labels.
+const SERIES_MAX: usize = 2_000;
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The allowed label names. A new label multiplies the series, so it must be added here deliberately.

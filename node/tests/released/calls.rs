@@ -4,10 +4,13 @@
 use std::path::Path;
 use std::time::Instant;
 
+use onsale::config::Config;
+
 use super::player::{Player, TIMEOUT, back_off};
 use super::release::{D47903F1, DE4AF26, F52B6D6E, Release};
 use super::step::{Outcome, Step};
 use super::{metrics, shape};
+use crate::support::nodes::start_program;
 use crate::support::program::ONSALE;
 
 /// Each broken step waits for `TIMEOUT`, so the replay stops after a few.
@@ -26,6 +29,18 @@ fn calls_webhooks_and_metrics_of_f52b6d6e_are_compatible() {
 #[test]
 fn calls_webhooks_and_metrics_of_d47903f1_are_compatible() {
     replay_calls(D47903F1);
+}
+
+#[test]
+fn initial_series_of_d47903f1_exist_on_a_new_node() {
+    let local = start_program(Path::new(ONSALE), 1, Config::default());
+    let released = D47903F1.text("series.txt");
+    let missing = eventually(|| {
+        let current = metrics::initial_series(&local);
+        let lost = released.lines().filter(|it| !current.contains(*it));
+        (lost.map(|it| format!("{it} is gone")).collect(), true)
+    });
+    D47903F1.assert_compatible(missing.as_slice());
 }
 
 fn replay_calls(release: Release) {

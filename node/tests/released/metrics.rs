@@ -1,6 +1,9 @@
-//! Compares the names, types and labels of metrics with a release's, because dashboards and alerts depend on them.
+//! Compares the names, types, labels and initial series of metrics with a release's, because dashboards and alerts depend
+//! on them.
 
 use std::collections::{BTreeMap, BTreeSet};
+
+use tools::local::{LocalCluster, api};
 
 use super::release::Release;
 
@@ -40,6 +43,19 @@ pub fn missing(release: Release, text: &str) -> Vec<String> {
         }
     }
     missing
+}
+
+/// Returns the labelled series of a new node. `increase` misses the first events of a series that appears later.
+pub fn initial_series(local: &LocalCluster) -> BTreeSet<String> {
+    // These depend on the version, or on the calls that found the node ready.
+    const VARYING: [&str; 3] = ["onsale_build_info", "onsale_http_call", "onsale_rpc_req"];
+    let text = api::metrics(&local.nodes()[0].http_address).unwrap();
+    text.lines()
+        .filter_map(|line| Some(line.rsplit_once(' ')?.0))
+        .filter(|series| series.starts_with("onsale_") && series.ends_with('}'))
+        .filter(|series| !VARYING.iter().any(|start| series.starts_with(start)))
+        .map(str::to_owned)
+        .collect()
 }
 
 /// Parses Prometheus's text format.
