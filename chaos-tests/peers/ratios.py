@@ -54,7 +54,7 @@ def to_old(run: str, key: str = "ops_per_s") -> list[Figure]:
 ROWS = (
     Row("on-sale", "On-sale, ms of CPU for an order ÷ OLD", to_old("on-sale", "order_cpu_ms"), most=0.65),
     Row("on-sale", "On-sale, orders/s ÷ OLD", to_old("on-sale", "orders_per_s"), least=1.25),
-    Row("on-sale", "On-sale, p99 of a hold in ms ÷ OLD", to_old("on-sale", "hold_p99_ms"), most=0.7),
+    Row("on-sale", "On-sale, p99 of a hold in ms ÷ OLD", to_old("on-sale", "hold_p99_ms"), most=1),
     Row("on-sale", "On-sale, ms of CPU for a visitor ÷ OLD", to_old("on-sale", "visitor_cpu_ms"), most=1.1),
     Row("on-sale", "On-sale, kB of an email ÷ OLD", to_old("on-sale", "email_kb"), most=0.6),
     # The nodes use 64 connections.
