@@ -71,6 +71,9 @@ impl ProductClients {
         };
         setup::retry(sim, "all actors have the protocol", |sim| {
             let actors = clients.read_all(sim)?;
+            for (id, _) in actors.iter().filter(|(_, it)| !it.has(Feature::Protocol)) {
+                setup::adopt_log_level(sim, id.0)?;
+            }
             Ok(Some(fixture::actors().all(|id| {
                 actors.get(&id).is_some_and(|it| it.has(Feature::Protocol))
             })))

@@ -39,6 +39,7 @@ const FIRST_NODE: u64 = 1;
 /// The first number of the setup's idempotency keys, distinct from those of the buyers.
 const KEYS: u64 = 1 << 40;
 const PRICES_KEYS: u64 = 3 << 39;
+const LEVEL_KEYS: u64 = 1 << 41;
 const THEATRE_ROWS: usize = 30;
 
 /// Starts the cluster and its sales, and returns the partners' API keys.
@@ -294,6 +295,16 @@ pub async fn submit_record(handle: &NodeHandle, actor: SaleId, records: Bytes) -
 async fn submit_opening(handle: &NodeHandle, sale: u64, command: Command<'_>) -> bool {
     let decision = submit(handle, sale, shop::key(0, KEYS + sale), command).await;
     matches!(decision, Some(Decision::Done { .. }))
+}
+
+/// Sends a command that changes nothing. A sale that was created before its group reached the cluster's log level adopts
+/// that level only with its next command.
+pub(super) fn adopt_log_level(sim: &mut Simulator, sale: u64) -> Result<(), String> {
+    let key = shop::key(sim.now.ms(), LEVEL_KEYS + sale);
+    sim.run_on(FIRST_NODE, STEP_TIMEOUT, move |handle| async move {
+        submit(&handle, sale, key, Command::ExpireHolds).await
+    })?;
+    Ok(())
 }
 
 pub(super) fn retry(
