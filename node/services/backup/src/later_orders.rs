@@ -197,7 +197,8 @@ pub fn awaited_seasons(
 ) -> anyhow::Result<BTreeMap<u64, BTreeSet<u128>>> {
     let mut awaited = BTreeMap::<u64, BTreeSet<u128>>::new();
     for stored in groups.values().flat_map(|state| &state.sales) {
-        let state = unpack(stored)?.actor_state();
+        let sale = unpack(stored)?;
+        let state = sale.actor_state();
         for (order, season) in &state.seasons {
             if season.round == PURCHASE_ROUND && !season.is_idle() {
                 for event in &season.others {
@@ -205,7 +206,10 @@ pub fn awaited_seasons(
                 }
             }
         }
-        for payment in state.payments.iter().filter(|it| it.is_open) {
+        // A payment can stay open after it has bought its order. Restoring only the other parts of that purchase would
+        // make the resolver reverse it.
+        let open = state.payments.iter().filter(|it| it.is_open);
+        for payment in open.filter(|it| sale.order(it.order).is_none()) {
             if let Some(Deal::Season { parts }) = payment.deal.as_deref() {
                 // The first part belongs to this event, which takes the payment.
                 for (event, _) in parts.iter().skip(1) {

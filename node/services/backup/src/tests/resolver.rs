@@ -3,6 +3,7 @@
 
 mod baskets;
 mod gift_cards;
+mod seasons;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -14,10 +14,10 @@ use super::{
     resolve_online, run, unpack_all,
 };
 
-const ORDER: OrderId = OrderId(1);
-const PRICE: i64 = 1_000;
+pub const ORDER: OrderId = OrderId(1);
+pub const PRICE: i64 = 1_000;
 
-fn priced_sales() -> Sales {
+pub fn priced_sales() -> Sales {
     let account = BankAccount {
         holder: "Opera".into(),
         iban: "DE89370400440532013000".into(),
@@ -45,7 +45,7 @@ fn priced_sales() -> Sales {
     sales
 }
 
-fn start_payment(sales: &mut Sales, provider: &str) {
+pub fn start_payment(sales: &mut Sales, provider: &str) {
     for sale in sales.values_mut() {
         run(sale, hold(1, 0));
     }
@@ -71,6 +71,12 @@ fn start_payment(sales: &mut Sales, provider: &str) {
 }
 
 fn receive_money(sales: &mut Sales, provider: &str) {
+    let is_open = false;
+    record_charge(sales, provider, is_open);
+}
+
+/// If `is_open`, the provider may still report more about the payment.
+pub fn record_charge(sales: &mut Sales, provider: &str, is_open: bool) {
     let charge = Box::new(ChargeName {
         provider: ShortString::new(provider).unwrap(),
         reference: PaymentReference::new(b"charge").unwrap(),
@@ -79,7 +85,7 @@ fn receive_money(sales: &mut Sales, provider: &str) {
         order: ORDER,
         charge,
         money: Money::new("EUR", 3 * PRICE),
-        is_open: false,
+        is_open,
     };
     run(sales.get_mut(&SaleId(1)).unwrap(), command);
     deliver_all(sales);
