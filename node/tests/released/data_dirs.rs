@@ -11,7 +11,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use onsale::evidence::{Evidence, unhex};
-use proto::channel::v1::VisitorPhase;
+use proto::channel::v1::{GetOrderDetailsRequest, VisitorPhase};
 use serde_json::{Value, json};
 use tools::load::call::Id;
 use tools::load::{Call, Line, Run};
@@ -25,6 +25,7 @@ use super::player::{Player, TIMEOUT, back_off};
 use super::release::{D47903F1, DE4AF26, F52B6D6E, Release};
 use super::scenario::{PIT, STALLS};
 use super::shop::{self, Shop};
+use crate::support::partner::{AfterSale, new_runtime};
 use crate::support::program::{ONSALE, as_operator};
 
 /// The recording whose node wrote `backup.tar.zst`.
@@ -113,6 +114,28 @@ fn one_node_of_d47903f1_opens_with_snapshots() {
 #[test]
 fn three_nodes_of_d47903f1_open_with_snapshots() {
     assert_opens(D47903F1, "three-nodes-snapshots");
+}
+
+/// An event adopts the new log level only with its next command, which a sold-out one may never get.
+#[test]
+fn idle_event_of_d47903f1_offers_date_exchanges_after_the_upgrade() {
+    let mut fixture = Fixture::start(D47903F1, "one-node");
+    fixture.finish_upgrade();
+    // The player's client has the release's messages, which lack this field.
+    let known = |name: &str| fixture.player.fill_placeholders(name);
+    let mut request = tonic::Request::new(GetOrderDetailsRequest {
+        event_id: known("{gala}").parse().unwrap(),
+        order_id: hex::decode(known("{two}")).unwrap().into(),
+        ..Default::default()
+    });
+    let key = known("Bearer {partner_key}").parse().unwrap();
+    request.metadata_mut().insert("authorization", key);
+    let url = format!("http://{}", fixture.local().nodes()[0].partner_address);
+    let details = new_runtime().block_on(async {
+        let mut client = AfterSale::connect(url).await.unwrap();
+        client.get_order_details(request).await.unwrap()
+    });
+    assert!(details.into_inner().has_date_exchanges);
 }
 
 #[test]

@@ -80,6 +80,8 @@ pub(crate) async fn get(
                 .map_err(|reason| status::rejected(reason, 0))?
         }
     };
+    // The event's own level is behind until its next command.
+    details.has_date_exchanges = Feature::Protocol.is_active_at(port.router().log_level());
     if let Port::Partners(partners) = port {
         let config = &partners.config;
         // The receipt from a destination that ships paper tickets is a tracking number.
@@ -187,7 +189,6 @@ impl EncryptedDetails {
             tickets: actions.collect(),
             email_changes: case.email_changes,
             is_read_only,
-            has_date_exchanges: Feature::Protocol.is_active_at(sale.level()),
             other_dates: case
                 .rebooked
                 .iter()
