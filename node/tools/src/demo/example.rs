@@ -77,7 +77,8 @@ impl Files {
             rule.retain(|key, _| !matches!(key, "from" | "until" | "doors"));
         }
         if let Some(slots) = policy.get_mut("slots").and_then(Value::as_table_mut) {
-            slots.insert("early".into(), "800 days".into());
+            // The examples' dates are decades away, so that they do not expire.
+            slots.insert("early".into(), "36500 days".into());
         }
         format!("{}{policy}", money::POLICY)
     }
@@ -86,4 +87,40 @@ impl Files {
 fn rows<'a>(policy: &'a mut Table, key: &str) -> impl Iterator<Item = &'a mut Table> + use<'a> {
     let rows = policy.get_mut(key).and_then(Value::as_array_mut);
     rows.into_iter().flatten().filter_map(Value::as_table_mut)
+}
+
+#[cfg(test)]
+mod tests {
+    use onsale_api::timestamp;
+    use prices::policy::{PolicyContext, read_for_plan};
+
+    use super::*;
+
+    #[test]
+    fn gates_of_every_example_are_open_during_the_demo() {
+        let now_ms = timestamp::parse(&time_in(Duration::ZERO)).unwrap() as u64;
+        for example in [Example::Festival, Example::Museum, Example::Railway] {
+            let mut files = Files::load(example).unwrap();
+            // The other keys refer to the price list.
+            let at_gates = ["time_zone", "entry", "slots"];
+            files.policy.retain(|key, _| at_gates.contains(&key));
+            let json = plan::to_plan_json(files.sketch.clone().into()).unwrap();
+            let map = plan::read(&json, &Default::default()).unwrap().seat_map;
+            let context = PolicyContext {
+                sections: map.sections.iter().map(|it| it.name.clone()).collect(),
+                seats: vec![None; map.sections.len()],
+                ..Default::default()
+            };
+            let text = files.demo_policy(Duration::ZERO).replace(money::POLICY, "");
+            let starts = plan::slots::starts(&map);
+            let (policy, ..) = read_for_plan(&text, &context, &starts, timestamp::parse).unwrap();
+            for rule in &policy.entry.ways {
+                let has_closed = (1..now_ms).contains(&rule.until_ms);
+                assert!(
+                    rule.from_ms <= now_ms && !has_closed,
+                    "{example:?}: {rule:?}"
+                );
+            }
+        }
+    }
 }
