@@ -41,11 +41,11 @@ pub struct CachedSummary {
 /// Set once, before the node's groups start.
 pub(crate) type ArchiveSlot = Arc<OnceLock<Arc<dyn Archive>>>;
 
-/// The sales that have been archived or loaded, or have come to this node or left it.
+/// A list of changed sales that a node's actors share.
 #[derive(Clone, Default)]
-pub(crate) struct Archivings(Arc<Mutex<ChangedIds>>);
+pub(crate) struct ChangedSales(Arc<Mutex<ChangedIds>>);
 
-impl Archivings {
+impl ChangedSales {
     pub fn lock(&self) -> MutexGuard<'_, ChangedIds> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -8,6 +8,8 @@ mod machine;
 mod registry;
 mod snapshot;
 mod supervisor;
+#[doc(hidden)]
+pub mod sweep;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError, RwLock, Weak};
@@ -124,6 +126,7 @@ impl Sales {
             archive: Default::default(),
             in_memory: Default::default(),
             archivings: Default::default(),
+            applied: Default::default(),
             background: Default::default(),
             proposer,
         };

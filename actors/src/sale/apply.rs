@@ -105,10 +105,16 @@ impl Owner {
         }
         self.time.advance_to(at_ms);
         self.publish_references();
-        self.shared.applied.fetch_add(1, Ordering::Relaxed);
+        self.count_applied();
         if self.changes.len() >= CHANGES_MAX {
             self.publish_changes();
         }
+    }
+
+    pub(super) fn count_applied(&self) {
+        // In this order, so that a reader who finds the change also sees the new count.
+        self.shared.applied.fetch_add(1, Ordering::Relaxed);
+        self.context.applied.lock().record(self.id.0);
     }
 
     /// Raises the sale to the entry's log level, the version of the rules that decide its commands. The journal

@@ -1,7 +1,5 @@
 //! Fences a sale that is moving to another group. A fenced copy does not propose, apply or serve reads.
 
-use std::sync::atomic::Ordering;
-
 use super::message::Delivery;
 use super::owner::Owner;
 use crate::codec::answer::FailureReason;
@@ -22,6 +20,6 @@ impl Owner {
         {
             in_flight.fail(FailureReason::NoLeader);
         }
-        self.shared.applied.fetch_add(1, Ordering::Relaxed);
+        self.count_applied();
     }
 }

@@ -64,7 +64,10 @@ pub(crate) struct SaleContext {
     pub events: crate::relay::SaleClientSlot,
     pub archive: crate::archive::ArchiveSlot,
     pub in_memory: super::InMemory,
-    pub archivings: crate::archive::Archivings,
+    /// The sales that have been archived or loaded, or have come to this node or left it.
+    pub archivings: crate::archive::ChangedSales,
+    /// The sales that have applied a log entry.
+    pub applied: crate::archive::ChangedSales,
     pub background: Arc<crate::background::Background>,
     /// Identifies this node and incarnation in the entries that it proposes.
     pub proposer: u64,

@@ -1,13 +1,14 @@
 //! Limits the memory of finished sales that are not yet due for archiving. An import, the replay of a long log, or a
 //! reader of many old events would otherwise keep years of orders in memory.
 
-use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
 use domain::Sale;
 use domain::ids::SaleId;
 
 use super::Sales;
+use super::sweep::{Scope, Sweep};
+use crate::sale::SaleHandle;
 
 /// The total weight of the finished sales that may stay in memory. An order weighs 1.
 const BUDGET: usize = 32_000;
@@ -20,16 +21,22 @@ const SEATS_PER_WEIGHT: usize = 64;
 /// An unchanged sale is weighed again after this many rounds, because time alone can finish it.
 const WEIGH_EVERY: u64 = 600;
 
-/// The sales that were in memory in the last round.
 #[derive(Default)]
-pub(super) struct Weights(BTreeMap<SaleId, Seen>);
+pub(super) struct Weights {
+    round: u64,
+    sweep: Sweep<Seen>,
+}
 
 #[derive(Clone, Copy, Default)]
 struct Seen {
-    /// The number of delivered entries, and the number of rounds since it changed.
-    entries: u64,
-    idle_rounds: u64,
-    weight: usize,
+    /// The number of delivered entries, and the round in which it last changed.
+    entries: Option<u64>,
+    changed_in: u64,
+    weight: Option<usize>,
+}
+
+fn delivered(sale: &SaleHandle) -> Option<u64> {
+    Some(sale.shared.delivered.load(Ordering::Relaxed))
 }
 
 pub(crate) fn weight(sale: &Sale) -> usize {
@@ -46,38 +53,43 @@ impl Sales {
         if self.context.archive.get().is_none() {
             return;
         }
-        let mut weights = self.weights.lock().await;
-        let (last, mut finished) = (std::mem::take(&mut weights.0), Vec::new());
-        for sale in self.in_memory() {
-            let (id, entries) = (sale.id(), sale.shared.delivered.load(Ordering::Relaxed));
-            let mut seen = match last.get(&id) {
-                Some(seen) if seen.entries == entries => Seen {
-                    idle_rounds: seen.idle_rounds + 1,
-                    ..*seen
-                },
-                _ => Seen {
-                    entries,
-                    ..Seen::default()
-                },
-            };
-            if seen.idle_rounds % WEIGH_EVERY == 1 {
-                seen.weight = sale.finished_weight(starts_at_ms(id)).await;
-            }
-            weights.0.insert(id, seen);
-            if seen.weight > 0 {
-                finished.push((seen, sale));
-            }
+        let Weights { round, sweep } = &mut *self.weights.lock().await;
+        *round += 1;
+        let weighs_all = round.is_multiple_of(WEIGH_EVERY);
+        if weighs_all {
+            sweep.visit_all();
         }
-        finished.sort_by_key(|(seen, _)| std::cmp::Reverse(seen.idle_rounds));
-        let mut total: usize = finished.iter().map(|(seen, _)| seen.weight).sum();
-        for (seen, sale) in finished {
+        for (sale, mut seen) in sweep.next_round(self, Scope::default()) {
+            let entries = delivered(&sale);
+            if seen.entries != entries {
+                seen = Seen {
+                    entries,
+                    changed_in: *round,
+                    weight: None,
+                };
+            } else if seen.weight.is_none() || weighs_all {
+                seen.weight = Some(sale.finished_weight(starts_at_ms(sale.id())).await);
+            }
+            sweep.put(&sale, seen, seen.weight.is_some());
+        }
+        let mut finished = Vec::from_iter(
+            sweep
+                .states()
+                .filter_map(|(id, seen)| Some((id, *seen, seen.weight.filter(|it| *it > 0)?))),
+        );
+        finished.sort_by_key(|(_, seen, _)| seen.changed_in);
+        let mut total: usize = finished.iter().map(|(_, _, weight)| weight).sum();
+        for (id, seen, weight) in finished {
             if total <= BUDGET {
                 break;
             }
-            sale.archive(starts_at_ms(sale.id()), true).await;
+            let Some(sale) = self.actor(id).filter(|it| delivered(it) == seen.entries) else {
+                continue;
+            };
+            sale.archive(starts_at_ms(id), true).await;
             if sale.is_archived() {
-                total -= seen.weight;
-                weights.0.remove(&sale.id());
+                total -= weight;
+                sweep.forget(id);
             }
         }
     }

@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use actors::archive::{Archive, ArchivedBytes, CachedSummary};
 use actors::codec::answer::Answer;
 use actors::faults::Faults;
+use actors::sales::sweep::{Scope, Sweep};
 use actors::{Config, SaleHandle};
 use bytes::Bytes;
 use cluster::level::{FIRST, HIGHEST};
@@ -16,6 +17,7 @@ use domain::rules::SaleRules;
 use domain::{Feature, Sale};
 use futures::{FutureExt as _, stream};
 
+use crate::idle::visit;
 use crate::solo::{NOW_MS, TestNode, confirm, hold_one};
 
 const DAY_MS: u64 = 86_400_000;
@@ -222,6 +224,26 @@ async fn overlapping_scans_do_not_archive_a_stale_copy() {
     node.sales.archive_all_finished(|_| 0).await;
     slow.await;
     assert_eq!(sale.summary().await.unwrap().counts.sold, 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn sweep_skips_an_archived_sale_unless_asked_for_it() {
+    let (node, _archive) = start().await;
+    let (sweep, in_memory) = (&mut Sweep::default(), &Scope::default());
+    let sale = sale_with_order(&node, 1, true).await;
+    assert_eq!(visit(&node, sweep, in_memory, &[]).await, [(1, 1)]);
+    node.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
+    assert_eq!(run_archiver(&node, 0).await, 1.0);
+    assert_eq!(visit(&node, sweep, in_memory, &[]).await, []);
+    let all = Scope {
+        includes_archived: true,
+        ..Scope::default()
+    };
+    let visited = visit(&node, &mut Sweep::default(), &all, &[]).await;
+    assert_eq!(visited, [(1, 1)]);
+
+    sale.order(OrderId(1)).await.unwrap();
+    assert_eq!(visit(&node, sweep, in_memory, &[]).await, [(1, 1)]);
 }
 
 #[tokio::test(start_paused = true)]

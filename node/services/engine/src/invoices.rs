@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use actors::SaleHandle;
 use actors::codec::answer::Answer;
+use actors::sales::sweep::{Scope, Sweep};
 use anyhow::{Context as _, anyhow, bail, ensure};
 use cluster::components::WallClock;
 use cluster::{Cluster, author};
@@ -104,35 +105,27 @@ impl Invoices {
     }
 
     async fn run(self: Arc<Self>) {
-        let (mut all, mut round) = (BTreeMap::new(), 0_u64);
+        let (mut sweep, mut round) = (Sweep::<Progress>::default(), 0_u64);
         loop {
             tokio::time::sleep(INTERVAL).await;
             let map = self.cluster.map();
             if !Feature::InvoiceDocuments.is_active_at(map.log_level()) || !self.cluster.ready() {
                 continue;
             }
-            let (mut last, node) = (std::mem::take(&mut all), Some(self.cluster.node_id()));
-            let led = Vec::from_iter(
-                map.groups
-                    .keys()
-                    .filter(|it| self.cluster.leader(**it) == node),
-            );
-            let sales = &self.router.sales;
-            let visited = if round.is_multiple_of(FULL_ROUND) {
-                sales.all()
-            } else {
-                sales.in_memory()
+            let scope = Scope {
+                includes_archived: round.is_multiple_of(FULL_ROUND),
+                ..Scope::led(&self.cluster)
             };
             round += 1;
-            let events = Vec::from_iter(visited.iter().filter_map(|it| map.sales.get(&it.id().0)));
-            for event in events.into_iter().filter(|it| led.contains(&&it.group)) {
-                let Some(replica) = self.router.assigned_actor(SaleId(event.sale_id)) else {
+            for (replica, mut progress) in sweep.next_round(&self.router.sales, scope) {
+                let id = replica.id();
+                if id.is_organiser() {
                     continue;
-                };
-                let key = (event.sale_id, replica.group());
-                let mut progress: Progress = last.remove(&key).unwrap_or_default();
+                }
+                // The map may lag behind the event's creation or move.
+                let is_listed = map.sales.get(&id.0).map(|it| it.group) == Some(replica.group());
                 let applied = Some(replica.applied_entries());
-                if progress.idle_at != applied {
+                if is_listed && progress.idle_at != applied {
                     match self.file_from(&replica, progress.cursor.clone()).await {
                         Ok(cursor) => {
                             progress = Progress {
@@ -143,12 +136,13 @@ impl Invoices {
                         }
                         Err(_) if progress.has_failed => {}
                         Err(error) => {
-                            tracing::warn!(target: LOG_TARGET, event_id = event.sale_id, %error, "cannot number invoices yet");
+                            tracing::warn!(target: LOG_TARGET, event_id = id.0, %error, "cannot number invoices yet");
                             progress.has_failed = true;
                         }
                     }
                 }
-                all.insert(key, progress);
+                let is_idle = progress.idle_at == applied;
+                sweep.put(&replica, progress, is_idle);
             }
         }
     }

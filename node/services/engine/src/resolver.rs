@@ -8,10 +8,11 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use actors::relay::SaleClient;
+use actors::sales::sweep::{Scope, Sweep};
 use actors::{SaleHandle, Sales};
 use cluster::Cluster;
 use cluster::map::{Map, SaleState};
-use cluster::types::{GroupId, Term};
+use cluster::types::Term;
 use domain::Sale;
 use domain::command::Service;
 use domain::ids::{OrderId, SaleId};
@@ -37,8 +38,8 @@ pub struct Metrics {
     discrepancies: IntGauge,
 }
 
-/// While an actor's group, its applied entries and the takeover term stay the same, an idle actor stays idle.
-type Version = (GroupId, u64, Term);
+/// While an actor's applied entries and the takeover term stay the same, an idle actor stays idle.
+type Version = (u64, Term);
 
 #[derive(Default)]
 struct Reading {
@@ -52,43 +53,46 @@ struct Reading {
 
 /// Runs until `sales` is dropped.
 pub async fn run(sales: Weak<Sales>, cluster: Cluster, client: impl SaleClient, metrics: Metrics) {
-    let mut readings = BTreeMap::<SaleId, Reading>::new();
+    let (mut sweep, mut last_term) = (Sweep::<Reading>::default(), 0);
     loop {
         sleep(POLL_INTERVAL).await;
-        let (map, node) = (cluster.map(), Some(cluster.node_id()));
-        // Archived sales matter only after a takeover.
-        let list = if map.seizure.term > 1 {
-            Sales::actors
-        } else {
-            Sales::in_memory
+        let map = cluster.map();
+        let term = map.seizure.term;
+        if std::mem::replace(&mut last_term, term) != term {
+            sweep.visit_all();
+        }
+        let scope = Scope {
+            // Archived sales matter only after a takeover.
+            includes_archived: term > 1,
+            ..Scope::led(&cluster)
         };
-        let Some(mut actors) = sales.upgrade().map(|it| list(&it)) else {
+        let Some(visits) = sales.upgrade().map(|it| sweep.next_round(&it, scope)) else {
             return;
         };
-        let groups = map.groups.keys().copied();
-        let led = Vec::from_iter(groups.filter(|it| cluster.leader(*it) == node));
-        actors.retain(|actor| led.contains(&actor.group()));
         let (map, client) = (&*map, &client);
-        let visits = Vec::from_iter(actors.into_iter().map(|actor| {
-            let last = readings.remove(&actor.id()).unwrap_or_default();
-            (actor, last)
-        }));
-        readings = futures::stream::iter(visits)
-            .map(
-                |(actor, last)| async move { (actor.id(), visit(&actor, last, map, client).await) },
-            )
-            .buffered(CONCURRENT_READS)
-            .collect()
-            .await;
-        metrics.update(&readings);
+        let mut readings = futures::stream::iter(visits)
+            .map(|(actor, last)| async move { (visit(&actor, last, map, client).await, actor) })
+            .buffered(CONCURRENT_READS);
+        while let Some((reading, actor)) = readings.next().await {
+            let is_idle = reading.idle_at == Some(version(&actor, term));
+            sweep.put(&actor, reading, is_idle);
+        }
+        let readings = sweep.states().map(|(_, reading)| reading);
+        metrics.update(&Vec::from_iter(
+            readings.filter(|it| !it.pending.is_empty() || it.discrepancies > 0),
+        ));
     }
+}
+
+fn version(actor: &SaleHandle, term: Term) -> Version {
+    (actor.applied_entries(), term)
 }
 
 /// Returns the `last` reading if the actor is unchanged, or does not answer.
 async fn visit(actor: &SaleHandle, last: Reading, map: &Map, client: &impl SaleClient) -> Reading {
     // The map has the term once the takeover has finished, and lists every surviving actor by then.
     let term = map.seizure.term;
-    let (id, version) = (actor.id(), (actor.group(), actor.applied_entries(), term));
+    let (id, version) = (actor.id(), version(actor, term));
     if last.idle_at == Some(version) {
         return last;
     }
@@ -161,12 +165,12 @@ impl Metrics {
                 registry
             )?,
         };
-        metrics.update(&BTreeMap::new());
+        metrics.update(&[]);
         Ok(metrics)
     }
 
-    fn update(&self, readings: &BTreeMap<SaleId, Reading>) {
-        let pending = || readings.values().flat_map(|it| &it.pending);
+    fn update(&self, readings: &[&Reading]) {
+        let pending = || readings.iter().flat_map(|it| &it.pending);
         for kind in PendingKind::ALL {
             let count: usize = pending()
                 .filter(|it| it.kind == kind)
@@ -176,12 +180,12 @@ impl Metrics {
                 .with_label_values(&[kind.name()])
                 .set(count as i64);
         }
-        let ages_ms = readings.values().flat_map(|reading| {
+        let ages_ms = readings.iter().flat_map(|reading| {
             let times = reading.pending.iter().filter_map(|it| it.since_ms);
             times.map(|since_ms| reading.now_ms.saturating_sub(since_ms))
         });
         self.oldest.set((ages_ms.max().unwrap_or(0) / 1_000) as i64);
-        let discrepancies: usize = readings.values().map(|it| it.discrepancies).sum();
+        let discrepancies: usize = readings.iter().map(|it| it.discrepancies).sum();
         self.discrepancies.set(discrepancies as i64);
     }
 }

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use actors::sales::sweep::{Scope, Sweep};
 use domain::Sale;
 use domain::command::Service;
 use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
@@ -20,22 +21,19 @@ impl Admin {
     /// Visits the events that this node leads, until the node stops.
     #[doc(hidden)]
     pub async fn run_redone_exchanges(self: Arc<Self>) {
-        let cluster = &self.parts.cluster;
+        let mut sweep = Sweep::<()>::default();
         loop {
             sleep(INTERVAL).await;
-            for sale in self.router().sales.in_memory() {
-                if cluster.leader(sale.group()) != Some(cluster.node_id()) {
-                    continue;
-                }
+            let scope = Scope::led(&self.parts.cluster);
+            for (sale, ()) in sweep.next_round(&self.router().sales, scope) {
                 // An event with a discrepancy is never archived.
                 let read = sale.read_or_cached(
                     |sale: &Sale, _| sale.exchanges_without_contact(),
                     |_: &ArchiveSummary| Some(Vec::new()),
                 );
-                let Ok(Ok(orders)) = timeout(INTERVAL, read).await else {
-                    continue;
-                };
-                for (order, partner, old) in orders {
+                let orders = timeout(INTERVAL, read).await.ok().and_then(Result::ok);
+                sweep.put(&sale, (), orders.as_ref().is_some_and(Vec::is_empty));
+                for (order, partner, old) in orders.into_iter().flatten() {
                     // A failure is retried in the next round.
                     self.copy_contact(old, sale.id().0, order, partner).await;
                 }

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use actors::Sales;
 use actors::sale::{SaleHandle, StatsReading};
+use actors::sales::sweep::led_groups;
 use cluster::Cluster;
 use cluster::types::{GroupId, ROOT_GROUP};
 use domain::ids::SaleId;
@@ -57,7 +58,7 @@ pub async fn poll(source: Source, mut metrics: LeaderMetrics) {
     let mut problems = ProblemLog::default();
     loop {
         // Read before the round, so that a leadership change during it triggers another.
-        let groups = led_groups(&source);
+        let groups = led_groups(&source.cluster);
         let (totals, led_count, current_problems) = poll_once(&source, &groups, &mut last).await;
         metrics.update(&totals);
         problems.report(&current_problems, Instant::now());
@@ -72,18 +73,10 @@ async fn wait(source: &Source, groups: &BTreeSet<GroupId>, pause: Duration) {
     let until = Instant::now() + pause;
     loop {
         sleep(LEADERS_EVERY.min(pause)).await;
-        if Instant::now() >= until || led_groups(source) != *groups {
+        if Instant::now() >= until || led_groups(&source.cluster) != *groups {
             return;
         }
     }
-}
-
-fn led_groups(source: &Source) -> BTreeSet<GroupId> {
-    let (map, node) = (source.cluster.map(), source.cluster.node_id());
-    let groups = map.groups.keys().copied();
-    groups
-        .filter(|group| source.cluster.leader(*group) == Some(node))
-        .collect()
 }
 
 /// Returns the totals, the number of sales that this node leads, and their problems.

@@ -2,11 +2,12 @@
 //!
 //! Nothing is scheduled ahead, so a reminder follows a new date. The organiser ignores a start that it has had.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use actors::SaleHandle;
+use actors::sales::sweep::{Scope, Sweep};
 use domain::after_sale::hash_key;
 use domain::command::Service;
 use domain::ids::IdempotencyKey;
@@ -34,29 +35,32 @@ struct Seen {
 }
 
 pub async fn run(admin: Arc<Admin>) {
-    let mut events = BTreeMap::<u64, Seen>::new();
+    let mut sweep = Sweep::<Seen>::default();
     for round in 0..u64::MAX {
         sleep(INTERVAL).await;
         if !admin.parts.cluster.ready() || !admin.has_feature(Feature::Customers) {
             continue;
         }
-        let (map, mut last) = (admin.map(), std::mem::take(&mut events));
-        for sale in admin.router().sales.in_memory() {
+        let (map, is_full_round) = (admin.map(), round.is_multiple_of(FULL_ROUND));
+        if is_full_round {
+            sweep.visit_all();
+        }
+        let scope = Scope::led(&admin.parts.cluster);
+        for (sale, mut seen) in sweep.next_round(&admin.router().sales, scope) {
             let id = sale.id().0;
             let Some((entry, replica)) = map.sales.get(&id).zip(led_replica(&admin, id)) else {
+                // The map may lag behind an event's creation or move, or a takeover.
+                sweep.put(&sale, Seen::default(), sale.id().is_organiser());
                 continue;
             };
-            let (mut seen, entries) = (
-                last.remove(&id).unwrap_or_default(),
-                replica.applied_entries(),
-            );
-            if (seen.entries.replace(entries) != Some(entries) || round.is_multiple_of(FULL_ROUND))
+            let entries = replica.applied_entries();
+            if (seen.entries.replace(entries) != Some(entries) || is_full_round)
                 && let Ok(Some(starts_ms)) =
                     timeout(TIMEOUT, remind(&admin, &entry.organiser, &replica, &seen)).await
             {
                 seen.starts_ms = starts_ms;
             }
-            events.insert(id, seen);
+            sweep.put(&sale, seen, true);
         }
     }
 }
