@@ -118,7 +118,10 @@ test("tables and buying groups are sold whole", async (t) => {
   await press(page.locator(".sell-lines"), /^Remove/);
   await page.getByText("Choose a quantity").waitFor();
   await page.locator("canvas").focus();
-  for (const key of ["ArrowRight", "Enter"]) await page.keyboard.press(key);
+  await page.keyboard.press("ArrowRight");
+  // The map learns of the release from the live stream, later than the cart does.
+  await page.locator(".map .under", { hasText: "Available" }).waitFor();
+  await page.keyboard.press("Enter");
   await page.locator(".sell-lines .item").nth(5).waitFor();
   await page.keyboard.press("Escape");
 

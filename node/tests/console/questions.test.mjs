@@ -45,6 +45,8 @@ test("questions from the console are asked in the shop by ticket type, and expor
     if (kind === "choice") await row.getByLabel("Choices").fill("Fish, grilled\nVegan");
     if (kind === "date") await row.getByLabel("Child").check();
   }
+  // Where filling in leaves the page varies, and axe rejects a checkbox that is partly under the sticky Save bar.
+  await page.evaluate(() => scrollTo(0, 0));
   await inspect(page, "questions-form");
   await press(page.locator(".terms-save"), /^Save/);
   await until(
