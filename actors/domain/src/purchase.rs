@@ -11,6 +11,7 @@
 mod loan;
 mod recovery;
 mod refunds_due;
+mod replaced_refunds;
 mod sell;
 mod share;
 
@@ -96,6 +97,8 @@ pub struct Claim {
     pub status: SourceStatus,
     /// The most that the borrower may keep. The buyer already has the rest, through a refund at the provider.
     pub limit: i64,
+    /// Once a dispute is lost, the part of the share's refunds that had been paid. The chargeback replaces the rest.
+    pub refunded: i64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -123,7 +126,7 @@ stored!(Purchases: orders shares early_claims);
 stored!(Purchase: id parent credit has_borrowed_transfer method terms children loans parked);
 stored!(Loan: id borrower source amount left claim on_hold);
 stored!(Share: lender order kind refund_due amount left status);
-stored!(Claim: status limit);
+stored!(Claim: status limit refunded);
 stored!(SourceKind: 1 Provider, 2 Voucher, 3 Seller, 4 BankTransfer);
 stored!(SourceStatus: 1 Undisputed, 2 Disputed, 3 Won, 4 Refunded, 5 Lost);
 

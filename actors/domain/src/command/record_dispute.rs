@@ -75,8 +75,13 @@ impl Sale {
             let holder = related.iter().find(|id| self.has_premium_from(**id, order));
             ended_premium = holder.map_or(0, |holder| self.premium(*holder));
         }
-        let mut lent = 0;
+        let (mut lent, mut replaced_for_borrowers) = (0, 0);
         if pays {
+            if dispute.stage == DisputeStage::Lost {
+                let source = FundSource::Payment { order };
+                replaced_for_borrowers =
+                    self.replace_borrowers_refunds(source, &related, owed_before);
+            }
             self.dispute_season(order, dispute.stage);
             lent = self.dispute_loans(order, dispute.stage);
         }
@@ -128,7 +133,7 @@ impl Sale {
             let elsewhere = self
                 .season(order)
                 .map_or(0, |it| it.dispute.on_hold_for_others)
-                .saturating_add(self.on_hold_for_borrowers(order));
+                .saturating_add(replaced_for_borrowers);
             let change = charge.owed().saturating_sub(owed_before);
             self.adjust_refunded_totals(&related, change.saturating_add(elsewhere));
         }

@@ -57,13 +57,14 @@ impl Sale {
                 claim: Claim {
                     status: SourceStatus::Undisputed,
                     limit: amount,
+                    refunded: 0,
                 },
                 on_hold: 0,
             });
         }
     }
 
-    fn put_loan(&mut self, order: OrderId, loan: Loan) {
+    pub(super) fn put_loan(&mut self, order: OrderId, loan: Loan) {
         let mut loans = self.purchase_mut(order).loans.iter_mut();
         if let Some(stored) = loans.find(|it| it.id == loan.id) {
             *stored = loan;
@@ -215,12 +216,6 @@ impl Sale {
             self.put_loan(order, Loan { left: 0, ..loan });
         }
         total
-    }
-
-    /// Returns the refunds that other events asked for while a payment was disputed.
-    pub(crate) fn on_hold_for_borrowers(&self, order: OrderId) -> i64 {
-        let loans = self.loans_from(FundSource::Payment { order });
-        sum(loans.iter().map(|(_, loan)| loan.on_hold))
     }
 
     /// Has the fees refunded that were paid to move an order here, because its tickets are for a cancelled event.

@@ -86,6 +86,7 @@ impl Sale {
                         loan.left = loan.left.min(current.left);
                         loan.claim.limit = loan.claim.limit.min(current.claim.limit);
                         loan.claim.status = loan.claim.status.max(current.claim.status);
+                        loan.claim.refunded = loan.claim.refunded.max(current.claim.refunded);
                     }
                     None => purchase.loans.push(*current),
                 }

@@ -7,7 +7,6 @@ use crate::after_sale::{Fund, FundSource, OutboxTopic, ReversalReason};
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
-use crate::price::sum;
 use crate::protocol::Message;
 use crate::sale::{Repricing, Sale};
 
@@ -143,6 +142,10 @@ impl Sale {
         share.status = before.status.max(claim.status);
         let holders = self.share_holders(source);
         if before.status < claim.status {
+            if claim.status == SourceStatus::Lost {
+                let repaid = before.amount.saturating_sub(before.left);
+                self.replace_share_refunds(source, &holders, repaid.saturating_sub(claim.refunded));
+            }
             self.announce_source(source, claim.status);
             for &order in &holders {
                 self.apply_source_status(order, source, claim.status, changes);
@@ -177,11 +180,6 @@ impl Sale {
             self.update_issued_cards(Cause::Dispute, order);
         }
         if status == SourceStatus::Lost {
-            // The chargeback replaces the refunds that were waiting for the dispute to end.
-            let on_hold = sum(self.reversals(order).iter().map(|it| it.on_hold));
-            self.change_case(order, |case| {
-                case.returned = case.returned.saturating_sub(on_hold).max(0)
-            });
             if is_affected {
                 self.cancel_charged_back(order, changes);
             }

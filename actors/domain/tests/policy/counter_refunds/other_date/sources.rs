@@ -10,9 +10,13 @@ use crate::policy::shop::DAY_MS;
 const LAST_ORDER: OrderId = OrderId(902);
 
 fn dispute(order: OrderId, stage: DisputeStage) -> Service {
+    dispute_of(order, stage, 10_300)
+}
+
+fn dispute_of(order: OrderId, stage: DisputeStage, amount: i64) -> Service {
     let dispute = Dispute {
         stage,
-        amount: 10_300,
+        amount,
         fee: 0,
     };
     let charge = *charge();
@@ -131,6 +135,48 @@ fn open_dispute_blocks_the_new_order_until_it_is_won() {
         dates.run(OLD, dispute(paid, stage));
         dates.settle();
         assert_eq!(dates.shops[2].sale.refundable(LAST_ORDER), refundable);
+    }
+}
+
+#[test]
+fn chargeback_replaces_an_unpaid_refund_however_far_it_has_travelled() {
+    for (hops_before_opening, hops_before_loss) in [(0, 0), (0, 1), (0, 2), (1, 2), (2, 2)] {
+        for (is_opened, lost, rest) in [(true, 9_300, 0), (false, 9_300, 0), (true, 1_500, 7_600)] {
+            let (mut dates, paid) = moving_on();
+            dates.settle();
+            let refund = |dates: &mut Dates, amount| {
+                let order = LAST_ORDER;
+                dates.shops[2].run(Service::RefundAmount { order, amount });
+            };
+            // The first refund is paid: 4.00 in cash, and 10.00 to the card.
+            refund(&mut dates, 1_400);
+            dates.settle();
+            dates.shops[OLD].run(Command::RecordRefund {
+                order: paid,
+                charge: charge(),
+                number: 0,
+                is_done: true,
+            });
+            dates.settle();
+
+            refund(&mut dates, 2_000);
+            (0..hops_before_opening).for_each(|hop| dates.deliver(2 - hop));
+            if is_opened {
+                dates.run(OLD, dispute_of(paid, DisputeStage::Open, lost));
+            }
+            (hops_before_opening..hops_before_loss).for_each(|hop| dates.deliver(2 - hop));
+            dates.run(OLD, dispute_of(paid, DisputeStage::Lost, lost));
+            dates.settle();
+
+            // The payment's own order shows the refund of what was not disputed, less its exchange fee of 2.00.
+            let orders = [(OLD, paid), (NEW, NEW_ORDER), (2, LAST_ORDER)];
+            let refunded = orders.map(|(at, it)| dates.shops[at].sale.case(it).unwrap().returned);
+            assert_eq!(
+                (refunded, dates.shops[OLD].owed(paid)),
+                ([rest, 0, 1_400], rest),
+                "{hops_before_opening} {hops_before_loss} {is_opened} {lost}"
+            );
+        }
     }
 }
 
