@@ -299,9 +299,8 @@ fn stored_account_reads_no_file_and_keeps_to_allowed_addresses() {
     site.ok(&opera.key, TEST_ACCOUNT, json!({}));
 }
 
-#[test]
-fn connected_account_pays_the_fee_that_the_operator_sets() {
-    let (site, opera, club) = Site::start(1, &[]);
+/// Stores a Stripe Connect platform whose mock has one connected account.
+fn add_platform(site: &Site) -> TestEnv {
     let env = TestEnv::new("stripe");
     env.server.store().connected = "acct_1";
     let mut platform = form(&env);
@@ -311,10 +310,39 @@ fn connected_account_pays_the_fee_that_the_operator_sets() {
         "PUT /v1/payment-accounts/platform",
         platform,
     );
-    let connected = |organiser: &str| {
-        let settings = json!({ "platform": "platform", "account_id": "acct_1", "fee_percent": 2.4, "fee_fixed": 30 });
-        json!({ "kind": "stripe_connect", "organiser": organiser, "public_url": PUBLIC_URL, "settings": settings })
-    };
+    env
+}
+
+/// Returns the form of the connected account, with a fee of 2.4% plus 0.30.
+fn connected(organiser: &str) -> Value {
+    let settings = json!({ "platform": "platform", "account_id": "acct_1", "fee_percent": 2.4, "fee_fixed": 30 });
+    json!({ "kind": "stripe_connect", "organiser": organiser, "public_url": PUBLIC_URL, "settings": settings })
+}
+
+#[test]
+fn payments_keep_their_fees_through_changes_in_quick_succession() {
+    let (site, opera, _) = Site::start(1, &[]);
+    let env = add_platform(&site);
+    site.ok(&site.operator, SAVE_ACCOUNT, connected("Opera"));
+    // While a payment is open, an event looks at its accounts only once a second.
+    site.start_payment(opera.event, "").unwrap();
+    for next_percent in [4, 8, 0] {
+        let payment = site.start_payment(opera.event, "").unwrap();
+        site.pay(&env, &payment);
+        site.deliver(&env, &["platform"]);
+        assert_eq!(site.state(opera.event, &payment), PaymentState::Paid);
+        let change = json!({ "settings": { "fee_percent": next_percent } });
+        site.ok(&site.operator, SAVE_ACCOUNT, change);
+    }
+    let settlement = format!("GET /v1/events/{}/ledger/settlement", opera.event);
+    let settlement = site.ok(&opera.key, &settlement, Null);
+    assert_eq!(settlement["payouts"][0]["owed"], 7_500 - 90 - 130 - 230);
+}
+
+#[test]
+fn connected_account_pays_the_fee_that_the_operator_sets() {
+    let (site, opera, club) = Site::start(1, &[]);
+    let env = add_platform(&site);
     site.fails(
         &opera.key,
         SAVE_ACCOUNT,

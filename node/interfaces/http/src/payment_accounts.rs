@@ -43,8 +43,8 @@ async fn list(call: Call) -> Response {
 async fn put(call: Call) -> Response {
     let name = call.param("account").to_owned();
     let form = call.json()?;
-    let caller = call.caller()?;
-    call.reply(move |admin| async move { accounts::put(&admin, &name, form, &caller).await })
+    let caller = crate::till::cluster_caller(&call)?;
+    call.reply(move |_| async move { accounts::save(&caller, &name, form).await })
         .await
 }
 

@@ -103,18 +103,57 @@ pub fn list(admin: &Admin, filter: Option<String>, caller: &Operator) -> Answer<
     })
 }
 
+/// Creates or changes an account. Earlier payments keep their fee.
+pub async fn save(caller: &Caller, name: &str, form: PaymentAccountForm) -> Answer<PaymentAccount> {
+    let admin = &*caller.admin;
+    let mut account = validate(admin, name, form, &caller.by).await?;
+    let old = admin.map().payment_accounts.get(&account.name).cloned();
+    // Nothing is recorded, and no change has a time, until the cluster's upgrade is finished.
+    if account.changed_at_ms != 0 && old.is_some_and(|old| fee(&old) != fee(&account)) {
+        // Only the events remember former fees. Each records the current one when it reports its usage.
+        let usage = events::usage(caller, &account).await?;
+        if let Some(event_id) = usage.unavailable_events.first() {
+            let reason = format!(
+                "the fee cannot change while event {event_id} is unavailable. Try again when it is back"
+            );
+            return Err(Problem::new(Reason::Conflict, reason).into());
+        }
+        account.changed_at_ms = admin.now_ms();
+    }
+    store(admin, &account).await?;
+    Ok(show(admin, &account))
+}
+
+#[deprecated = "use `save`, with which earlier payments keep their fee"]
 pub async fn put(
     admin: &Admin,
     name: &str,
     form: PaymentAccountForm,
     caller: &Operator,
 ) -> Answer<PaymentAccount> {
+    let account = validate(admin, name, form, caller).await?;
+    store(admin, &account).await?;
+    Ok(show(admin, &account))
+}
+
+/// Returns the account with the form's changes, if its settings are valid.
+async fn validate(
+    admin: &Admin,
+    name: &str,
+    form: PaymentAccountForm,
+    caller: &Operator,
+) -> Result<PutPaymentAccount, Problem> {
     let master = master_key(admin).await?;
     let account = form.into_stored(admin, name, caller, &master)?;
     let provider = admin.providers().open_stored(&account, &master);
-    provider.map_err(Problem::bad_request)?; // Opened only to validate the settings.
-    store(admin, &account).await?;
-    Ok(show(admin, &account))
+    provider.map_err(Problem::bad_request)?;
+    Ok(account)
+}
+
+/// Returns the settings of the platform's fee as they were typed.
+fn fee(account: &PutPaymentAccount) -> [Option<String>; 2] {
+    let mut settings = stored::settings(account);
+    ["fee_percent", "fee_fixed"].map(|name| settings.remove(name))
 }
 
 /// Tests an account's credentials at its provider, with the form's changes applied. Stores nothing.
