@@ -13,6 +13,7 @@ use crate::ids::OrderId;
 use crate::ledger::Cause;
 use crate::orders::{Charge, ChargeDisposition, ChargeName, Dispute, DisputeStage};
 use crate::price::sum;
+use crate::purchase::SourceStatus;
 use crate::sale::{Repricing, Sale};
 
 impl Sale {
@@ -42,6 +43,7 @@ impl Sale {
         }
         // A charge may also pay for nothing, for example if it is unmatched or owed back.
         let pays = charge.lot == ChargeDisposition::Pays;
+        let is_fully_owed = charge.lot == ChargeDisposition::Owed;
         let owed_before = charge.owed();
         let record = self.orders.get(order);
         let is_orders_payment = record.is_some_and(|it| it.payment == name.reference);
@@ -76,14 +78,18 @@ impl Sale {
             ended_premium = holder.map_or(0, |holder| self.premium(*holder));
         }
         let (mut lent, mut replaced_for_borrowers) = (0, 0);
+        let source = FundSource::Payment { order };
         if pays {
             if dispute.stage == DisputeStage::Lost {
-                let source = FundSource::Payment { order };
                 replaced_for_borrowers =
                     self.replace_borrowers_refunds(source, &related, owed_before);
             }
             self.dispute_season(order, dispute.stage);
             lent = self.dispute_loans(order, dispute.stage);
+        } else if settles_loss && is_fully_owed && self.lent(source) == 0 {
+            // The charge pays for nothing any more, but other events still count their parts of it as refunded.
+            replaced_for_borrowers = self.replace_borrowers_refunds(source, &related, owed_before);
+            self.announce_source(source, SourceStatus::Lost);
         }
         let now_ms = self.now_ms;
         let season_loss = if pays && dispute.stage == DisputeStage::Lost {

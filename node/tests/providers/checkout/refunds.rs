@@ -82,6 +82,26 @@ fn refused_refund_is_paid_partly_by_bank_and_then_retried() {
 }
 
 #[test]
+fn charge_has_no_refund_due_once_a_lost_dispute_has_replaced_it() {
+    let node = TestNode::open();
+    let (env, event) = (&node.envs["stripe"], node.event);
+    let (_, order) = buy(&node, env);
+    env.server.store().refusal = Some((400, "balance_insufficient"));
+    node.run(env, &format!("ctl orders cancel {order} --event {event}"));
+    {
+        let mut store = env.server.store();
+        store.quirk = "dispute lost";
+        let dispute = json!({ "object": "dispute", "charge": "ch_000000" });
+        let webhook = crate::providers::mock_apis::stripe::event(&store, dispute);
+        store.webhooks.push(webhook);
+    }
+    node.deliver(env);
+    let shown = node.run(env, &format!("ctl --json payments show {event} {order}"));
+    let shown: Value = serde_json::from_str(&shown).unwrap();
+    assert_eq!(shown["charges"][0]["state"], "refunded", "{shown}");
+}
+
+#[test]
 fn tickets_check_fails_for_an_invalid_code() {
     let node = TestNode::open();
     buy(&node, &node.envs["stripe"]);

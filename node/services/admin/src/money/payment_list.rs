@@ -62,8 +62,11 @@ fn charge(payment: &Payment, charge: &Charge) -> responses::Charge {
         _ if charge.stopped_refunds().next().is_some() => "refund stopped",
         ChargeDisposition::Pays if charge.owed() > 0 => "part due back",
         ChargeDisposition::Pays if charge.refunded() < charge.money.amount => "pays",
-        ChargeDisposition::Owed => "refund due",
-        ChargeDisposition::Pays | ChargeDisposition::Refunded => "refunded",
+        // A lost dispute may have replaced the refund.
+        ChargeDisposition::Owed if charge.owed() > 0 => "refund due",
+        ChargeDisposition::Pays | ChargeDisposition::Owed | ChargeDisposition::Refunded => {
+            "refunded"
+        }
         ChargeDisposition::Unmatched => "unmatched",
     };
     let refused = |is_temporary: bool| {

@@ -181,6 +181,43 @@ fn chargeback_replaces_an_unpaid_refund_however_far_it_has_travelled() {
 }
 
 #[test]
+fn chargeback_replaces_an_unpaid_refund_of_the_whole_charge() {
+    let policy = "returns.exchange = { before = '1 h' }";
+    for last in [NEW, 2] {
+        for (is_opened, rest) in [(true, 0), (false, 0), (true, 1_500)] {
+            let mut shops = vec![Shop::at_level(NEWEST_LEVEL, PRICES, policy); 3];
+            let paid = shops[OLD].buy(1, "");
+            let mut dates = Dates::new(shops);
+            let orders = [paid, NEW_ORDER, LAST_ORDER];
+            for new in NEW..=last {
+                dates.begin(new - 1, orders[new - 1], new, 0);
+                dates.settle();
+            }
+            cancel(&mut dates, last);
+            let payment = dates.shops[OLD].sale.payment(paid).unwrap();
+            assert!(payment.paying_charge().is_none());
+
+            let lost = payment.money.amount - rest;
+            if is_opened {
+                dates.run(OLD, dispute_of(paid, DisputeStage::Open, lost));
+                dates.settle();
+            }
+            dates.run(OLD, dispute_of(paid, DisputeStage::Lost, lost));
+            dates.settle();
+            let refunded = [OLD, NEW, 2].map(|at| {
+                let case = dates.shops[at].sale.case(orders[at]);
+                case.map_or(0, |it| it.returned)
+            });
+            assert_eq!(
+                (refunded, dates.shops[OLD].owed(paid), dates.money()),
+                ([rest, 0, 0], rest, [0, 0]),
+                "{last} {is_opened} {rest}"
+            );
+        }
+    }
+}
+
+#[test]
 fn refund_is_made_once_whichever_event_loses_it() {
     for lost in 0..3 {
         let (mut dates, paid) = moving_on();
