@@ -325,18 +325,28 @@ fn payments_keep_their_fees_through_changes_in_quick_succession() {
     let env = add_platform(&site);
     site.ok(&site.operator, SAVE_ACCOUNT, connected("Opera"));
     // While a payment is open, an event looks at its accounts only once a second.
-    site.start_payment(opera.event, "").unwrap();
-    for next_percent in [4, 8, 0] {
-        let payment = site.start_payment(opera.event, "").unwrap();
-        site.pay(&env, &payment);
+    let unopened = site.start_payment(opera.event, "").unwrap();
+    let pay = |payment: &Payment| {
+        site.pay(&env, payment);
         site.deliver(&env, &["platform"]);
-        assert_eq!(site.state(opera.event, &payment), PaymentState::Paid);
+        assert_eq!(site.state(opera.event, payment), PaymentState::Paid);
+    };
+    for next_percent in [4, 8, 0] {
+        pay(&site.start_payment(opera.event, "").unwrap());
         let change = json!({ "settings": { "fee_percent": next_percent } });
         site.ok(&site.operator, SAVE_ACCOUNT, change);
     }
+    pay(&unopened);
+
+    let fees = Vec::from_iter(env.server.store().trades.iter().map(|trade| {
+        let mut fields = trade.request.split('&');
+        let found = fields.find_map(|it| it.split_once("application_fee_amount%5D="));
+        found.unwrap().1.to_owned()
+    }));
+    assert_eq!(fees, ["90", "130", "230", "90"]);
     let settlement = format!("GET /v1/events/{}/ledger/settlement", opera.event);
     let settlement = site.ok(&opera.key, &settlement, Null);
-    assert_eq!(settlement["payouts"][0]["owed"], 7_500 - 90 - 130 - 230);
+    assert_eq!(settlement["payouts"][0]["owed"], 10_000 - 540);
 }
 
 #[test]

@@ -76,14 +76,17 @@ pub fn agent_account(PartnerId(id): PartnerId) -> ShortString {
 }
 
 impl PlatformFee {
-    /// Returns what the platform keeps of a charge. Only the refunds that Onsale requests return a part of the fee.
-    fn kept(self, charge: &Charge) -> i64 {
-        let amount = charge.money.amount;
+    fn of(self, amount: i64) -> i64 {
         let share = amount
             .saturating_mul(self.basis_points.into())
             .saturating_div(10_000);
         let fee = share.saturating_add(self.fixed).min(amount).max(0);
-        let fee = fee.saturating_sub(fee.checked_rem(self.step).unwrap_or(0));
+        fee.saturating_sub(fee.checked_rem(self.step).unwrap_or(0))
+    }
+
+    /// Returns what the platform keeps of a charge. Only the refunds that Onsale requests return a part of the fee.
+    fn kept(self, charge: &Charge) -> i64 {
+        let (amount, fee) = (charge.money.amount, self.of(charge.money.amount));
         let refunds = charge.refunds().filter(|refund| refund.is_done);
         let refunded = sum(refunds.map(|refund| refund.amount));
         fee.saturating_sub(prorate(fee, refunded, amount))
@@ -117,6 +120,12 @@ impl Holders {
                 && it.is_override == is_override
                 && it.from_ms <= at_ms
         })
+    }
+
+    /// Returns the platform's fee for a payment, or `None` if its account is not recorded yet.
+    pub fn fee(&self, payment: &Payment) -> Option<i64> {
+        let holding = self.find(payment.provider, "", false, payment.asked_at_ms)?;
+        Some(holding.fee.map_or(0, |fee| fee.of(payment.money.amount)))
     }
 
     /// Returns whether a holding would change anything. Only an operator changes the holder of an IBAN.

@@ -61,6 +61,18 @@ pub trait Account: Send + Sync {
         compat::begin_once(self, terms, until_s)
     }
 
+    /// Like [`Account::begin_for`], but with the platform's fee in minor units instead of the account's current one.
+    #[doc(hidden)]
+    fn begin_with_fee(
+        &self,
+        terms: &PaymentTerms,
+        until_s: u64,
+        purchase: &Purchase,
+        _fee: i64,
+    ) -> Result<NextAction, Failure> {
+        self.begin_for(terms, until_s, purchase)
+    }
+
     /// Checks the credentials, permissions and payee, and moves no money. The default fails: it has checked nothing.
     fn test(&self) -> Result<(), Failure> {
         Err(Failure::Refused(

@@ -50,8 +50,18 @@ impl Account for Stripe {
     fn begin_for(
         &self,
         terms: &PaymentTerms,
+        until_s: u64,
+        purchase: &Purchase,
+    ) -> Result<NextAction, Failure> {
+        self.begin_with_fee(terms, until_s, purchase, self.current_fee(terms))
+    }
+
+    fn begin_with_fee(
+        &self,
+        terms: &PaymentTerms,
         _until_s: u64,
         purchase: &Purchase,
+        fee: i64,
     ) -> Result<NextAction, Failure> {
         // A session lasts at least 30 minutes, so we set no expiry and expire it explicitly when its hold ends.
         if self.is_key_expired(terms) {
@@ -60,7 +70,7 @@ impl Account for Stripe {
         let session = match self.cached_session(terms)? {
             Some(session) => session,
             None => self
-                .create_session(terms, purchase)?
+                .create_session(terms, purchase, fee)?
                 .map_err(Failure::Refused)?,
         };
         self.note_mode(&session);
@@ -272,9 +282,15 @@ impl Stripe {
     ) -> Result<Result<Value, String>, Failure> {
         match lookup {
             Ok(Some(session)) => Ok(Ok(session)),
-            Ok(None) | Err(Failure::Refused(_)) => self.create_session(terms, &Purchase::default()),
+            Ok(None) | Err(Failure::Refused(_)) => {
+                self.create_session(terms, &Purchase::default(), self.current_fee(terms))
+            }
             Err(error) => Err(error),
         }
+    }
+
+    fn current_fee(&self, terms: &PaymentTerms) -> i64 {
+        self.connect.as_ref().map_or(0, |it| it.fee(terms))
     }
 
     fn list(

@@ -4,10 +4,10 @@
 use std::sync::Arc;
 
 use domain::ids::{OrderId, SaleId};
-use domain::{Payment, Stage};
+use domain::{Payment, Sale, Stage};
 use onsale_api::problem::{Problem, Reason};
 use onsale_engine::providers::unsettled::Work;
-use onsale_engine::providers::{self, LiveAccount, Provider, Providers};
+use onsale_engine::providers::{self, LiveAccount, Provider, Providers, stored};
 use payments::PaymentId;
 use payments::account::wire::Message;
 use payments::account::{Failure, NextAction, PaymentTerms, WebhookEvent, is_signature_test};
@@ -63,9 +63,10 @@ impl Admin {
         if !link.code.is_empty() {
             return Ok(NextAction::Code(link.code.clone()));
         }
+        let fee = self.former_fee(checkout, &link.terms).await?;
         let result = checkout
             .real
-            .begin_for(link.terms.clone(), link.until_s, link.purchase.clone())
+            .begin_with_fee(link.terms.clone(), link.until_s, link.purchase.clone(), fee)
             .await;
         // The link may be older than the account's key, and the response may be the first sign of test mode.
         if self
@@ -103,6 +104,39 @@ impl Admin {
             Failure::Blocked(_) => Err(Problem::new(Reason::Conflict, problem.detail)),
             _ => Err(problem),
         }
+    }
+
+    /// Returns the platform's fee that the ledger will post, if the account has changed since the payment started.
+    async fn former_fee(
+        &self,
+        checkout: &Checkout,
+        terms: &PaymentTerms,
+    ) -> Result<Option<i64>, Problem> {
+        let changed_ms = (self.map().payment_accounts)
+            .get(checkout.provider.name.as_str())
+            .filter(|it| it.kind == stored::CONNECTED)
+            .map_or(0, |it| it.changed_at_ms);
+        if changed_ms == 0 || changed_ms / 1_000 < terms.started_s {
+            return Ok(None);
+        }
+        let order = OrderId(terms.id.order);
+        let fee = move |sale: &Sale| match sale.payment(order)? {
+            payment if payment.asked_at_ms >= changed_ms => Some(None),
+            payment => sale.extensions().holders.fee(payment).map(Some),
+        };
+        let read = async {
+            let replica = self.router().sales.get(SaleId(terms.id.event))?;
+            loop {
+                match replica.read(fee).await.ok()? {
+                    Some(fee) => return Some(fee),
+                    None => tokio::time::sleep(CATCH_UP_DELAY).await,
+                }
+            }
+        };
+        let fee = tokio::time::timeout(READ_TIMEOUT, read).await;
+        // The buyer's page reloads, and may then reach another node.
+        let reason = "this node does not know the payment's fee. Try again, or try another node";
+        (fee.ok().flatten()).ok_or_else(|| Problem::new(Reason::Busy, reason))
     }
 
     /// Ends a payment that the provider refuses. Its hold stays, so the buyer can choose another method.
@@ -269,6 +303,7 @@ impl Admin {
 }
 
 const READ_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(2);
+const CATCH_UP_DELAY: std::time::Duration = std::time::Duration::from_millis(20);
 
 impl Checkout {
     fn to_problem(&self, failure: &Failure) -> Problem {

@@ -109,7 +109,9 @@ pub async fn save(caller: &Caller, name: &str, form: PaymentAccountForm) -> Answ
     let mut account = validate(admin, name, form, &caller.by).await?;
     let old = admin.map().payment_accounts.get(&account.name).cloned();
     // Nothing is recorded, and no change has a time, until the cluster's upgrade is finished.
-    if account.changed_at_ms != 0 && old.is_some_and(|old| fee(&old) != fee(&account)) {
+    let changes_fee =
+        account.changed_at_ms != 0 && old.is_some_and(|old| fee(&old) != fee(&account));
+    if changes_fee {
         // Only the events remember former fees. Each records the current one when it reports its usage.
         let usage = events::usage(caller, &account).await?;
         if let Some(event_id) = usage.unavailable_events.first() {
@@ -121,6 +123,10 @@ pub async fn save(caller: &Caller, name: &str, form: PaymentAccountForm) -> Answ
         account.changed_at_ms = admin.now_ms();
     }
     store(admin, &account).await?;
+    if changes_fee {
+        // An event that misses this records the new fee within a second of its next payment, and corrects its ledger.
+        let _usage = events::usage(caller, &account).await;
+    }
     Ok(show(admin, &account))
 }
 

@@ -155,7 +155,22 @@ impl LiveAccount {
         until_s: u64,
         purchase: Purchase,
     ) -> Result<NextAction, Failure> {
-        let begin = move |account: &dyn Account| account.begin_for(&terms, until_s, &purchase);
+        self.begin_with_fee(terms, until_s, purchase, None).await
+    }
+
+    /// Like [`LiveAccount::begin_for`]. A `fee` replaces the platform's current fee.
+    #[doc(hidden)]
+    pub async fn begin_with_fee(
+        &self,
+        terms: PaymentTerms,
+        until_s: u64,
+        purchase: Purchase,
+        fee: Option<i64>,
+    ) -> Result<NextAction, Failure> {
+        let begin = move |account: &dyn Account| match fee {
+            Some(fee) => account.begin_with_fee(&terms, until_s, &purchase, fee),
+            None => account.begin_for(&terms, until_s, &purchase),
+        };
         let result = self.step(Priority::Buyer, begin).await;
         let failure = result.as_ref().err();
         self.failed_starts.record(failure, Instant::now());

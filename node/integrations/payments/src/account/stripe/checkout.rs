@@ -18,6 +18,7 @@ pub fn fields(
     stripe: &Stripe,
     terms: &PaymentTerms,
     purchase: &Purchase,
+    fee: i64,
 ) -> Result<Fields, Failure> {
     let (payment, return_url) = (terms.id.to_string(), (stripe.context.back)(terms));
     let amount = chargeable(terms.amount, &terms.currency)?.to_string();
@@ -53,7 +54,6 @@ pub fn fields(
             add(&format!("{EXCLUDED}[{at}]"), method);
         }
     }
-    let fee = stripe.connect.as_ref().map_or(0, |it| it.fee(terms));
     if fee > 0 {
         let fee = to_stripe(fee, &terms.currency)?.to_string();
         add("payment_intent_data[application_fee_amount]", &fee);

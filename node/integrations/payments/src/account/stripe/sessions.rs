@@ -156,8 +156,9 @@ impl Stripe {
         &self,
         terms: &PaymentTerms,
         purchase: &Purchase,
+        fee: i64,
     ) -> Result<Result<Value, String>, Failure> {
-        let mut fields = match checkout::fields(self, terms, purchase) {
+        let mut fields = match checkout::fields(self, terms, purchase, fee) {
             Err(Failure::Refused(reason)) => return Ok(Err(reason)),
             fields => fields?,
         };
