@@ -98,7 +98,9 @@ fn charge_has_no_refund_due_once_a_lost_dispute_has_replaced_it() {
     node.deliver(env);
     let shown = node.run(env, &format!("ctl --json payments show {event} {order}"));
     let shown: Value = serde_json::from_str(&shown).unwrap();
-    assert_eq!(shown["charges"][0]["state"], "refunded", "{shown}");
+    let charge = &shown["charges"][0];
+    assert_eq!(charge["state"], "pays", "{shown}");
+    assert_eq!(charge["refund_due"], 0, "{shown}");
 }
 
 #[test]

@@ -61,9 +61,13 @@ fn charge(payment: &Payment, charge: &Charge) -> responses::Charge {
     let state = match charge.lot {
         _ if charge.stopped_refunds().next().is_some() => "refund stopped",
         ChargeDisposition::Pays if charge.owed() > 0 => "part due back",
-        ChargeDisposition::Pays if charge.refunded() < charge.money.amount => "pays",
-        // A lost dispute may have replaced the refund.
         ChargeDisposition::Owed if charge.owed() > 0 => "refund due",
+        // If a lost dispute has replaced a full refund, the charge is like any other that was charged back.
+        ChargeDisposition::Pays | ChargeDisposition::Owed
+            if charge.refunded() < charge.money.amount =>
+        {
+            "pays"
+        }
         ChargeDisposition::Pays | ChargeDisposition::Owed | ChargeDisposition::Refunded => {
             "refunded"
         }
