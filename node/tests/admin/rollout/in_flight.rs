@@ -251,16 +251,17 @@ impl Theatre {
             key: text(&operator.call("POST", "/v1/keys", access)["key"]),
         };
         let prices = format!("{PRICES}\n# Visit {visit}");
-        operator.call(
+        let changed = operator.call(
             "PATCH",
             &format!("/v1/events/{}/series", self.dates[0]),
             json!({ "prices": prices }),
         );
+        // Prices are read from the node's own replica, which may lag behind the leader that has reported the change.
         for date in &self.dates {
-            assert_eq!(
-                operator.get(&format!("/v1/events/{date}/prices"))["file"],
-                prices
-            );
+            until(&format!("{date} has the prices of {changed}"), || {
+                let shown = operator.get(&format!("/v1/events/{date}/prices"));
+                (shown["file"] == prices).then_some(())
+            });
         }
 
         let (till, hall) = (manager.open_till(), format!("/v1/halls/{}", id_text(&id())));
