@@ -257,6 +257,7 @@ impl Running {
         admin.manage_backup(&shipping);
         tokio::spawn(Arc::clone(&admin).run_retention());
         tokio::spawn(Arc::clone(&admin).run_redone_exchanges());
+        tokio::spawn(Arc::clone(&admin).run_earlier_holders());
         tokio::spawn(Arc::clone(&admin).maintain_organisers());
         Arc::clone(&admin).watch_master_key(&registry)?;
         tokio::spawn(Arc::clone(&admin).run_offer_sync());

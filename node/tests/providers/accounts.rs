@@ -3,6 +3,7 @@
 //! `Site::start(nodes, allowed_private_hosts)` returns a cluster and two organisers, Opera and Club, with one event
 //! each. A `TestEnv` is one merchant's account at a mock provider, which calls its payments *trades*.
 
+mod connect;
 mod site;
 
 use std::io::Read as _;
@@ -297,117 +298,4 @@ fn stored_account_reads_no_file_and_keeps_to_allowed_addresses() {
     );
     site.ok(&opera.key, SAVE_ACCOUNT, form(&env));
     site.ok(&opera.key, TEST_ACCOUNT, json!({}));
-}
-
-/// Stores a Stripe Connect platform whose mock has one connected account.
-fn add_platform(site: &Site) -> TestEnv {
-    let env = TestEnv::new("stripe");
-    env.server.store().connected = "acct_1";
-    let mut platform = form(&env);
-    platform["kind"] = json!("stripe_platform");
-    site.ok(
-        &site.operator,
-        "PUT /v1/payment-accounts/platform",
-        platform,
-    );
-    env
-}
-
-/// Returns the form of the connected account, with a fee of 2.4% plus 0.30.
-fn connected(organiser: &str) -> Value {
-    let settings = json!({ "platform": "platform", "account_id": "acct_1", "fee_percent": 2.4, "fee_fixed": 30 });
-    json!({ "kind": "stripe_connect", "organiser": organiser, "public_url": PUBLIC_URL, "settings": settings })
-}
-
-#[test]
-fn payments_keep_their_fees_through_changes_in_quick_succession() {
-    let (site, opera, _) = Site::start(1, &[]);
-    let env = add_platform(&site);
-    site.ok(&site.operator, SAVE_ACCOUNT, connected("Opera"));
-    // While a payment is open, an event looks at its accounts only once a second.
-    let unopened = site.start_payment(opera.event, "").unwrap();
-    let pay = |payment: &Payment| {
-        site.pay(&env, payment);
-        site.deliver(&env, &["platform"]);
-        assert_eq!(site.state(opera.event, payment), PaymentState::Paid);
-    };
-    for next_percent in [4, 8, 0] {
-        pay(&site.start_payment(opera.event, "").unwrap());
-        let change = json!({ "settings": { "fee_percent": next_percent } });
-        site.ok(&site.operator, SAVE_ACCOUNT, change);
-    }
-    pay(&unopened);
-
-    let fees = Vec::from_iter(env.server.store().trades.iter().map(|trade| {
-        let mut fields = trade.request.split('&');
-        let found = fields.find_map(|it| it.split_once("application_fee_amount%5D="));
-        found.unwrap().1.to_owned()
-    }));
-    assert_eq!(fees, ["90", "130", "230", "90"]);
-    let settlement = format!("GET /v1/events/{}/ledger/settlement", opera.event);
-    let settlement = site.ok(&opera.key, &settlement, Null);
-    assert_eq!(settlement["payouts"][0]["owed"], 10_000 - 540);
-}
-
-#[test]
-fn connected_account_pays_the_fee_that_the_operator_sets() {
-    let (site, opera, club) = Site::start(1, &[]);
-    let env = add_platform(&site);
-    site.fails(
-        &opera.key,
-        SAVE_ACCOUNT,
-        connected("Opera"),
-        "only an operator",
-    );
-    let account = site.ok(&site.operator, SAVE_ACCOUNT, connected("Opera"));
-    assert_eq!(
-        account["webhook_url"],
-        format!("{PUBLIC_URL}/payments/platform/webhook")
-    );
-    site.fails(
-        &opera.key,
-        SAVE_ACCOUNT,
-        json!({ "settings": { "fee_percent": 0 } }),
-        "only an operator",
-    );
-    site.fails(
-        &site.operator,
-        "PUT /v1/payment-accounts/club",
-        connected("Club"),
-        "already connected",
-    );
-    site.fails(
-        &site.operator,
-        "DELETE /v1/payment-accounts/platform",
-        Null,
-        "connected accounts",
-    );
-    site.ok(&opera.key, TEST_ACCOUNT, json!({}));
-    assert!(site.start_payment(club.event, "platform").is_err());
-
-    let payment = site.start_payment(opera.event, "").unwrap();
-    site.pay(&env, &payment);
-    site.deliver(&env, &["platform"]);
-    assert_eq!(site.state(opera.event, &payment), PaymentState::Paid);
-    // The fee is 2.4% of 25.00, plus 0.30.
-    let request = env.server.store().trades[0].request.clone();
-    assert!(
-        request.contains("application_fee_amount%5D=90"),
-        "{request}"
-    );
-
-    // The fee is posted, and the money stays the organiser's when the account is changed and deleted.
-    let no_fee = json!({ "settings": { "fee_percent": 0 } });
-    site.ok(&site.operator, SAVE_ACCOUNT, no_fee);
-    let delete = "DELETE /v1/payment-accounts/opera?force=true";
-    assert_eq!(site.ok(&site.operator, delete, Null)["is_deleted"], true);
-    let ledger = format!("/v1/events/{}/ledger", opera.event);
-    let payout = || {
-        let settlement = site.ok(&opera.key, &format!("GET {ledger}/settlement"), Null);
-        ["owed", "in_own_accounts", "net"].map(|field| settlement["payouts"][0][field].clone())
-    };
-    assert_eq!(payout(), [2_410, 2_410, 0]);
-    let holder = json!({ "account": "Opera", "holder": "platform" });
-    site.ok(&site.operator, &format!("POST {ledger}/holders"), holder);
-    assert_eq!(payout(), [2_410, 0, 2_410]);
 }

@@ -7,6 +7,7 @@ use crate::ids::OrderId;
 use crate::ledger::Cause;
 use crate::ledger::holders::Holding;
 use crate::orders::Payments;
+use crate::price::ShortString;
 use crate::sale::Sale;
 
 const RECORDS_MAX: usize = 1_000;
@@ -59,6 +60,15 @@ impl Sale {
             self.reconcile_holders();
         }
         no_seats()
+    }
+
+    /// Returns the ledger's accounts whose holder and fee are not recorded. Releases before 0.4 recorded none.
+    #[doc(hidden)]
+    pub fn accounts_without_holder(&self) -> Vec<ShortString> {
+        let holders = &self.extensions.holders;
+        let mut names = self.ledger().providers().to_vec();
+        names.retain(|it| holders.find(*it, "", false, u64::MAX).is_none());
+        names
     }
 
     /// Posts whatever the ledger lacks to agree with the holders.

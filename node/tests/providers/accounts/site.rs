@@ -38,7 +38,10 @@ impl Site {
         let (mut base, sandbox) = (Config::default(), TestEnv::new("sandbox"));
         base.payment.providers = vec![sandbox.config.clone()];
         base.post.inside = allow_private.iter().map(|it| (*it).into()).collect();
-        let local = crate::support::nodes::start(nodes, base);
+        Site::on(crate::support::nodes::start(nodes, base), sandbox)
+    }
+
+    pub fn on(local: LocalCluster, sandbox: TestEnv) -> (Site, Organiser, Organiser) {
         let site = Site {
             operator: local.operator_key().into(),
             partner: local.api().create_partner("A shop").unwrap().key,
@@ -50,7 +53,7 @@ impl Site {
         (site, opera, club)
     }
 
-    fn organiser(&self, name: &str) -> Organiser {
+    pub fn organiser(&self, name: &str) -> Organiser {
         let body = json!({ "role": "organiser", "organiser": name });
         let new_key = self.ok(&self.operator, "POST /v1/keys", body);
         let plan = serde_json::from_str(include_str!("../../plans/hall.json")).unwrap();

@@ -2,6 +2,7 @@
 //! the sale's actor.
 
 mod debts;
+mod earlier_holders;
 mod holders;
 mod movements;
 

@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use domain::Sale;
 use domain::ids::PartnerId;
 use domain::ledger::Account;
+use domain::price::ShortString;
 
 use super::order_filter::OrderFilter;
 
@@ -14,6 +15,7 @@ pub struct Business {
     /// The partners that still owe money or are owed some.
     pub unsettled: Vec<PartnerId>,
     pub orders: OrderFilter,
+    pub accounts_without_holder: Vec<ShortString>,
 }
 
 impl Business {
@@ -34,6 +36,7 @@ impl Business {
             period_ms: first_ms..=last_ms,
             unsettled: unsettled.collect(),
             orders,
+            accounts_without_holder: sale.accounts_without_holder(),
         }
     }
 }

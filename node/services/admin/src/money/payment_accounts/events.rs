@@ -46,8 +46,10 @@ pub struct BindAccounts {
 pub async fn show(admin: &Admin, event_id: u64, caller: &Operator) -> Answer<EventAccounts> {
     // `|_| false` leaves an archived event unread.
     let usage = read(admin, event_id, |_| false, |sale, _| usage_by_account(sale)).await?;
-    // An account is deleted only after this has run for its events.
-    if !usage.is_empty() {
+    // An account is deleted, or its fee changed, only after this has run for its events.
+    if usage.is_empty() {
+        admin.record_earlier_holders(event_id).await?;
+    } else {
         admin.record_holders(event_id).await?;
     }
     let organiser = admin.event_entry(event_id)?.organiser;

@@ -1,0 +1,197 @@
+//! Tests the fee that a platform takes through Stripe Connect.
+
+use onsale::config::Config;
+use proto::channel::v1::{Payment, PaymentState};
+use serde_json::Value::Null;
+use serde_json::{Value, json};
+
+use super::site::{Organiser, Site};
+use super::{SAVE_ACCOUNT, TEST_ACCOUNT, form};
+use crate::providers::mock_apis::PUBLIC_URL;
+use crate::providers::test_env::{TestEnv, wait_for};
+use crate::released::fixture::Fixture;
+use crate::released::release::D47903F1;
+
+/// Stores a Stripe Connect platform whose mock has one connected account.
+fn add_platform(site: &Site) -> TestEnv {
+    let env = TestEnv::new("stripe");
+    env.server.store().connected = "acct_1";
+    let mut platform = form(&env);
+    platform["kind"] = json!("stripe_platform");
+    site.ok(
+        &site.operator,
+        "PUT /v1/payment-accounts/platform",
+        platform,
+    );
+    env
+}
+
+/// Returns the form of the connected account, with a fee of 2.4% plus 0.30.
+fn connected(organiser: &str) -> Value {
+    let settings = json!({ "platform": "platform", "account_id": "acct_1", "fee_percent": 2.4, "fee_fixed": 30 });
+    json!({ "kind": "stripe_connect", "organiser": organiser, "public_url": PUBLIC_URL, "settings": settings })
+}
+
+#[test]
+fn payments_keep_their_fees_through_changes_in_quick_succession() {
+    let (site, opera, _) = Site::start(1, &[]);
+    let env = add_platform(&site);
+    site.ok(&site.operator, SAVE_ACCOUNT, connected("Opera"));
+    // While a payment is open, an event looks at its accounts only once a second.
+    let unopened = site.start_payment(opera.event, "").unwrap();
+    let pay = |payment: &Payment| {
+        site.pay(&env, payment);
+        site.deliver(&env, &["platform"]);
+        assert_eq!(site.state(opera.event, payment), PaymentState::Paid);
+    };
+    for next_percent in [4, 8, 0] {
+        pay(&site.start_payment(opera.event, "").unwrap());
+        let change = json!({ "settings": { "fee_percent": next_percent } });
+        site.ok(&site.operator, SAVE_ACCOUNT, change);
+    }
+    pay(&unopened);
+
+    let fees = Vec::from_iter(env.server.store().trades.iter().map(|trade| {
+        let mut fields = trade.request.split('&');
+        let found = fields.find_map(|it| it.split_once("application_fee_amount%5D="));
+        found.unwrap().1.to_owned()
+    }));
+    assert_eq!(fees, ["90", "130", "230", "90"]);
+    let settlement = format!("GET /v1/events/{}/ledger/settlement", opera.event);
+    let settlement = site.ok(&opera.key, &settlement, Null);
+    assert_eq!(settlement["payouts"][0]["owed"], 10_000 - 540);
+}
+
+#[test]
+fn connected_account_pays_the_fee_that_the_operator_sets() {
+    let (site, opera, club) = Site::start(1, &[]);
+    let env = add_platform(&site);
+    site.fails(
+        &opera.key,
+        SAVE_ACCOUNT,
+        connected("Opera"),
+        "only an operator",
+    );
+    let account = site.ok(&site.operator, SAVE_ACCOUNT, connected("Opera"));
+    assert_eq!(
+        account["webhook_url"],
+        format!("{PUBLIC_URL}/payments/platform/webhook")
+    );
+    site.fails(
+        &opera.key,
+        SAVE_ACCOUNT,
+        json!({ "settings": { "fee_percent": 0 } }),
+        "only an operator",
+    );
+    site.fails(
+        &site.operator,
+        "PUT /v1/payment-accounts/club",
+        connected("Club"),
+        "already connected",
+    );
+    site.fails(
+        &site.operator,
+        "DELETE /v1/payment-accounts/platform",
+        Null,
+        "connected accounts",
+    );
+    site.ok(&opera.key, TEST_ACCOUNT, json!({}));
+    assert!(site.start_payment(club.event, "platform").is_err());
+
+    let payment = site.start_payment(opera.event, "").unwrap();
+    site.pay(&env, &payment);
+    site.deliver(&env, &["platform"]);
+    assert_eq!(site.state(opera.event, &payment), PaymentState::Paid);
+    // The fee is 2.4% of 25.00, plus 0.30.
+    let request = env.server.store().trades[0].request.clone();
+    assert!(
+        request.contains("application_fee_amount%5D=90"),
+        "{request}"
+    );
+
+    // The fee is posted, and the money stays the organiser's when the account is changed and deleted.
+    let no_fee = json!({ "settings": { "fee_percent": 0 } });
+    site.ok(&site.operator, SAVE_ACCOUNT, no_fee);
+    let delete = "DELETE /v1/payment-accounts/opera?force=true";
+    assert_eq!(site.ok(&site.operator, delete, Null)["is_deleted"], true);
+    let ledger = format!("/v1/events/{}/ledger", opera.event);
+    let payout = || {
+        let settlement = site.ok(&opera.key, &format!("GET {ledger}/settlement"), Null);
+        ["owed", "in_own_accounts", "net"].map(|field| settlement["payouts"][0][field].clone())
+    };
+    assert_eq!(payout(), [2_410, 2_410, 0]);
+    let holder = json!({ "account": "Opera", "holder": "platform" });
+    site.ok(&site.operator, &format!("POST {ledger}/holders"), holder);
+    assert_eq!(payout(), [2_410, 0, 2_410]);
+}
+
+#[test]
+fn fee_cannot_change_while_an_event_is_unavailable() {
+    let mut base = Config::default();
+    base.cluster.replicas = 1;
+    let local = crate::support::nodes::start(3, base);
+    let (mut site, ..) = Site::on(local, TestEnv::new("sandbox"));
+    let _env = add_platform(&site);
+    site.ok(&site.operator, SAVE_ACCOUNT, connected("Opera"));
+    let host = wait_for("another node hosts an event", || {
+        let event = format!("GET /v1/events/{}", site.organiser("Opera").event);
+        let leader = site.ok(&site.operator, &event, Null)["leader"].as_u64()?;
+        site.local.index_of(leader).filter(|it| *it != 0)
+    });
+    site.local.kill(host);
+    let change = json!({ "settings": { "fee_percent": 8 } });
+    let reason = "the fee cannot change while event";
+    site.fails(&site.operator, SAVE_ACCOUNT, change.clone(), reason);
+    let list = site.ok(&site.operator, "GET /v1/payment-accounts", Null);
+    assert_eq!(list["accounts"][0]["settings"]["fee_percent"], "2.4");
+
+    site.local.restart(host).unwrap();
+    wait_for("the fee changes", || {
+        (site.call(&site.operator, SAVE_ACCOUNT, change.clone()).0 == 200).then_some(())
+    });
+}
+
+/// Sells a ticket for 25.00 under the rules of release 0.3, which records no fee. Finishes the upgrade when the event is
+/// archived, and then runs the test.
+fn after_upgrade(test: impl FnOnce(&Site, &Organiser)) {
+    let mut fixture = Fixture::start(D47903F1, "one-node");
+    let archive_soon = |config: &mut Config| config.sale.rest_after_s = 1;
+    fixture.local().reconfigure(0, archive_soon).unwrap();
+    fixture.restart();
+    let (site, opera, _) = Site::on(fixture.player.local, TestEnv::new("sandbox"));
+    let env = add_platform(&site);
+    site.ok(&site.operator, SAVE_ACCOUNT, connected("Opera"));
+    site.pay(&env, &site.start_payment(opera.event, "opera").unwrap());
+    site.deliver(&env, &["platform"]);
+    site.local.api().command(opera.event, "close").unwrap();
+    let accounts = format!("GET /v1/events/{}/payment-accounts", opera.event);
+    // A read would keep the event in memory, but this one does not.
+    wait_for("the event is archived", || {
+        (site.ok(&opera.key, &accounts, Null)["usage"] == json!({})).then_some(())
+    });
+    site.local.api().finish_upgrade().unwrap();
+    test(&site, &opera);
+}
+
+#[test]
+fn archived_event_keeps_its_fee_through_a_change_right_after_the_upgrade() {
+    after_upgrade(|site, opera| {
+        let change = json!({ "settings": { "fee_percent": 8 } });
+        site.ok(&site.operator, SAVE_ACCOUNT, change);
+        let settlement = format!("GET /v1/events/{}/ledger/settlement", opera.event);
+        let settlement = site.ok(&opera.key, &settlement, Null);
+        assert_eq!(settlement["payouts"][0]["owed"], 2_500 - 90);
+    });
+}
+
+/// An operator can change the fee of an account in the configuration file at any time, without an API call.
+#[test]
+fn archived_event_records_its_fee_after_the_upgrade_without_being_asked() {
+    after_upgrade(|site, opera| {
+        let postings = format!("GET /v1/events/{}/ledger/postings", opera.event);
+        wait_for("the fee is posted", || {
+            let postings = site.ok(&opera.key, &postings, Null).to_string();
+            postings.contains("fee_income").then_some(())
+        });
+    });
+}
