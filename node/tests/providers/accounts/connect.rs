@@ -1,6 +1,7 @@
 //! Tests the fee that a platform takes through Stripe Connect.
 
 use onsale::config::Config;
+use payments::account::{AccountConfig, Connect};
 use proto::channel::v1::{Payment, PaymentState};
 use serde_json::Value::Null;
 use serde_json::{Value, json};
@@ -8,7 +9,7 @@ use serde_json::{Value, json};
 use super::site::{Organiser, Site};
 use super::{SAVE_ACCOUNT, TEST_ACCOUNT, form};
 use crate::providers::mock_apis::PUBLIC_URL;
-use crate::providers::test_env::{TestEnv, wait_for};
+use crate::providers::test_env::{TIMEOUT, TestEnv, wait_for};
 use crate::released::fixture::Fixture;
 use crate::released::release::D47903F1;
 
@@ -32,6 +33,56 @@ fn connected(organiser: &str) -> Value {
     json!({ "kind": "stripe_connect", "organiser": organiser, "public_url": PUBLIC_URL, "settings": settings })
 }
 
+fn fees_sent(env: &TestEnv) -> Vec<String> {
+    Vec::from_iter(env.server.store().trades.iter().map(|trade| {
+        let mut fields = trade.request.split('&');
+        let found = fields.find_map(|it| it.split_once("application_fee_amount%5D="));
+        found.unwrap().1.to_owned()
+    }))
+}
+
+#[test]
+fn open_payments_keep_their_fees_through_a_change_in_the_configuration() {
+    let env = TestEnv::new("stripe");
+    env.server.store().connected = "acct_1";
+    let set_fee = |config: &mut Config, fee_fixed| {
+        let mut provider = env.config.clone();
+        provider.organiser = Some("Opera".into());
+        if let Some(AccountConfig::Stripe { connect, .. }) = &mut provider.account {
+            *connect = Some(Connect {
+                account: "acct_1".into(),
+                fee_basis_points: 0,
+                fee_fixed,
+            });
+        }
+        config.payment.providers = vec![provider];
+    };
+    let mut base = Config::default();
+    set_fee(&mut base, 100);
+    let local = crate::support::nodes::start(1, base);
+    let (mut site, opera, _) = Site::on(local, TestEnv::new("sandbox"));
+    let start = |site: &Site| site.start_payment(opera.event, "").unwrap();
+    let older = start(&site);
+    site.buy(opera.event, &env, "stripe");
+    let (newer, unreported) = (start(&site), start(&site));
+    site.pay(&env, &unreported);
+    // The event has recorded the first fee when it answers this.
+    let settlement = format!("GET /v1/events/{}/ledger/settlement", opera.event);
+    site.ok(&opera.key, &settlement, Null);
+
+    site.local.kill(0);
+    site.local.reconfigure(0, |it| set_fee(it, 300)).unwrap();
+    site.local.restart(0).unwrap();
+    site.local.wait_ready(0, TIMEOUT).unwrap();
+    for payment in [older, newer, start(&site)] {
+        site.pay(&env, &payment);
+    }
+    site.deliver(&env, &["stripe"]);
+    assert_eq!(fees_sent(&env), ["100", "100", "100", "100", "300"]);
+    let settlement = site.ok(&opera.key, &settlement, Null);
+    assert_eq!(settlement["payouts"][0]["owed"], 12_500 - 700);
+}
+
 #[test]
 fn payments_keep_their_fees_through_changes_in_quick_succession() {
     let (site, opera, _) = Site::start(1, &[]);
@@ -51,12 +102,7 @@ fn payments_keep_their_fees_through_changes_in_quick_succession() {
     }
     pay(&unopened);
 
-    let fees = Vec::from_iter(env.server.store().trades.iter().map(|trade| {
-        let mut fields = trade.request.split('&');
-        let found = fields.find_map(|it| it.split_once("application_fee_amount%5D="));
-        found.unwrap().1.to_owned()
-    }));
-    assert_eq!(fees, ["90", "130", "230", "90"]);
+    assert_eq!(fees_sent(&env), ["90", "130", "230", "90"]);
     let settlement = format!("GET /v1/events/{}/ledger/settlement", opera.event);
     let settlement = site.ok(&opera.key, &settlement, Null);
     assert_eq!(settlement["payouts"][0]["owed"], 10_000 - 540);

@@ -4,10 +4,10 @@
 use std::sync::Arc;
 
 use domain::ids::{OrderId, SaleId};
-use domain::{Payment, Sale, Stage};
+use domain::{Feature, Payment, Sale, Stage};
 use onsale_api::problem::{Problem, Reason};
 use onsale_engine::providers::unsettled::Work;
-use onsale_engine::providers::{self, LiveAccount, Provider, Providers, stored};
+use onsale_engine::providers::{self, LiveAccount, Provider, Providers};
 use payments::PaymentId;
 use payments::account::wire::Message;
 use payments::account::{Failure, NextAction, PaymentTerms, WebhookEvent, is_signature_test};
@@ -112,10 +112,14 @@ impl Admin {
         checkout: &Checkout,
         terms: &PaymentTerms,
     ) -> Result<Option<i64>, Problem> {
-        let changed_ms = (self.map().payment_accounts)
+        if checkout.real.connect().is_none() || !self.has_feature(Feature::AccountHolders) {
+            return Ok(None);
+        }
+        let stored_ms = (self.map().payment_accounts)
             .get(checkout.provider.name.as_str())
-            .filter(|it| it.kind == stored::CONNECTED)
-            .map_or(0, |it| it.changed_at_ms);
+            .map(|it| it.changed_at_ms);
+        let changed_ms =
+            stored_ms.unwrap_or_else(|| self.providers().configured_at_ms(self.now_ms()));
         if changed_ms == 0 || changed_ms / 1_000 < terms.started_s {
             return Ok(None);
         }
@@ -134,9 +138,11 @@ impl Admin {
             }
         };
         let fee = tokio::time::timeout(READ_TIMEOUT, read).await;
+        // Few restarts change a fee, so they must not keep buyers from paying.
+        let fee = fee.ok().flatten().or(stored_ms.is_none().then_some(None));
         // The buyer's page reloads, and may then reach another node.
         let reason = "this node does not know the payment's fee. Try again, or try another node";
-        (fee.ok().flatten()).ok_or_else(|| Problem::new(Reason::Busy, reason))
+        fee.ok_or_else(|| Problem::new(Reason::Busy, reason))
     }
 
     /// Ends a payment that the provider refuses. Its hold stays, so the buyer can choose another method.

@@ -69,7 +69,8 @@ impl LiveAccount {
         })
     }
 
-    pub(super) fn connect(&self) -> Option<&payments::account::Connect> {
+    #[doc(hidden)]
+    pub fn connect(&self) -> Option<&payments::account::Connect> {
         match &self.settings {
             AccountConfig::Stripe { connect, .. } => connect.as_ref(),
             _ => None,
