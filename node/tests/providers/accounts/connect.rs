@@ -197,6 +197,24 @@ fn fee_cannot_change_while_an_event_is_unavailable() {
     });
 }
 
+#[test]
+fn first_payment_of_an_event_keeps_its_fee_while_it_is_open_through_the_upgrade() {
+    let fixture = Fixture::start(D47903F1, "one-node");
+    let (site, opera, _) = Site::on(fixture.player.local, TestEnv::new("sandbox"));
+    let env = add_platform(&site);
+    site.ok(&site.operator, SAVE_ACCOUNT, connected("Opera"));
+    let payment = site.start_payment(opera.event, "opera").unwrap();
+    site.local.api().finish_upgrade().unwrap();
+    let change = json!({ "settings": { "fee_percent": 8 } });
+    site.ok(&site.operator, SAVE_ACCOUNT, change);
+    site.pay(&env, &payment);
+    site.deliver(&env, &["platform"]);
+    assert_eq!(fees_sent(&env), ["90"]);
+    let settlement = format!("GET /v1/events/{}/ledger/settlement", opera.event);
+    let settlement = site.ok(&opera.key, &settlement, Null);
+    assert_eq!(settlement["payouts"][0]["owed"], 2_500 - 90);
+}
+
 /// Sells a ticket for 25.00 under the rules of release 0.3, which records no fee. Finishes the upgrade when the event is
 /// archived, and then runs the test.
 fn after_upgrade(test: impl FnOnce(&Site, &Organiser)) {

@@ -9,6 +9,7 @@ use onsale_api::operation::Answer;
 use onsale_engine::archive::ArchiveSummary;
 use tokio::time::{sleep, timeout};
 
+use super::holders::accounts_awaiting_first_money;
 use crate::Admin;
 
 const INTERVAL: Duration = Duration::from_secs(5);
@@ -44,7 +45,10 @@ impl Admin {
     pub(crate) async fn record_earlier_holders(&self, event_id: u64) -> Answer<()> {
         let replica = self.replica(event_id)?;
         let read = replica.read_or_cached(
-            |sale: &Sale, _| sale.accounts_without_holder(),
+            |sale: &Sale, _| {
+                let awaiting = accounts_awaiting_first_money(sale);
+                [sale.accounts_without_holder(), awaiting].concat()
+            },
             |it: &ArchiveSummary| Some(it.business()?.accounts_without_holder.clone()),
         );
         let names = read.await.map_err(|failure| self.read_failed(failure))?;

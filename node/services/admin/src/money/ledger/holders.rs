@@ -32,6 +32,7 @@ impl Accounts {
         let ibans =
             BTreeSet::from_iter(payments.filter_map(|it| Some(&it.transfer()?.account.iban)));
         let mut providers = sale.ledger().providers().to_vec();
+        providers.extend(accounts_awaiting_first_money(sale));
         // Only the ledger's own names have these characters.
         providers.retain(|it| !it.as_str().contains(['_', '#']) && !it.is(Payment::TEST_PROVIDER));
         let terms = sale.policy().bank_transfer.as_ref();
@@ -43,6 +44,18 @@ impl Accounts {
             next_iban: terms.map(|it| it.account.iban.clone()),
         }
     }
+}
+
+/// Returns the accounts that have open payments, but are not in the ledger yet.
+pub(super) fn accounts_awaiting_first_money(sale: &Sale) -> Vec<ShortString> {
+    let payments = (0..sale.payment_slot_count()).filter_map(|index| sale.payment_at(index));
+    let mut names = Vec::new();
+    for name in payments.filter(|it| it.is_open).map(|it| it.provider) {
+        if !names.contains(&name) && !sale.ledger().providers().contains(&name) {
+            names.push(name);
+        }
+    }
+    names
 }
 
 fn bank_account(iban: String, organiser: &str) -> Holding {
