@@ -43,9 +43,12 @@ function watchErrors() {
   if (window.isWatched) return;
   window.isWatched = true;
   for (const type of ["error", "unhandledrejection", "securitypolicyviolation"]) {
-    addEventListener(type, (event) =>
-      sessionStorage.setItem("test-error", event.message ?? event.reason ?? event.violatedDirective),
-    );
+    addEventListener(type, (event) => {
+      // WebKit asks for this by itself on a page without an icon, such as the sandbox provider's.
+      if (event.blockedURI === `${location.origin}/favicon.ico`) return;
+      const violation = `${event.violatedDirective} blocks ${event.blockedURI}`;
+      sessionStorage.setItem("test-error", event.message ?? event.reason ?? violation);
+    });
   }
 }
 
