@@ -75,6 +75,9 @@ fn cluster_is_restored_from_a_bucket() {
     assert_err(set(from, secret), "Choose an empty location");
     set("s3://tickets/2", secret).unwrap();
     ctl(&new, &["backup", "test"]).unwrap();
+    until("the new location has a restore point", || {
+        onsale(&["backup-drill", "--config", path_str(&spare.file)]).ok()
+    });
     let recovery = old.folder().join("recovery.json");
     ctl(&new, &["backup", "recovery-file", path_str(&recovery)]).unwrap();
     for (flag, file) in [("--recovery-file", &recovery), ("--config", &spare.file)] {
