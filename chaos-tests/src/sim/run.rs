@@ -302,10 +302,19 @@ impl Runner {
         } else {
             ADMISSION_TIMEOUT
         };
-        let is_live = sim.run_until(plan.election_limit() + timeout, |sim| {
+        // All buyers may be sitting out their holds, so the time limit starts with the first call.
+        let limit = plan.election_limit() + timeout;
+        let longest_wait = Duration::from_millis(u64::from(plan.hold_ttl_s) * 1_200);
+        let (calls, mut idle_until_ms, mut is_live) = (shop.history().calls, healed_ms, false);
+        sim.run_until(longest_wait + limit, |sim| {
             operator.tick(sim);
-            let acknowledged = shop.history().acknowledged_since(healed_ms);
-            acknowledged > 0 && sim.now.ms() > healed_ms + plan.healed_phase.as_millis() as u64
+            let (history, now_ms) = (shop.history(), sim.now.ms());
+            if history.calls == calls {
+                idle_until_ms = now_ms;
+            }
+            is_live = history.acknowledged_since(healed_ms) > 0
+                && now_ms > healed_ms + plan.healed_phase.as_millis() as u64;
+            is_live || now_ms > idle_until_ms + limit.as_millis() as u64
         })?;
         if !is_live {
             return Err("the healed cluster makes no progress".into());
