@@ -212,10 +212,12 @@ impl Part for BasketWork {
                 sale.recall_loans(order, part.event);
             }
         }
-        let removal = sale.check_take_back(order, &[]);
-        removal
-            .map(|removal| sale.refund(removal, cx.changes))
-            .is_ok()
+        let Ok(removal) = sale.check_take_back(order, &[]) else {
+            return false;
+        };
+        sale.refund(removal, cx.changes);
+        sale.recall_exchanged((cx.actor, order), (self.basket.first(), order), cx.changes);
+        true
     }
 }
 

@@ -50,6 +50,20 @@ impl Sale {
         self.has_share_status(FundSource::Season { order }, SourceStatus::Refunded)
     }
 
+    /// Ends the tickets for which a cancelled part of a basket was exchanged. The payer cannot if it has lost its loan.
+    pub(crate) fn recall_exchanged(&mut self, own: Link, payer: Link, changes: &mut Vec<Change>) {
+        let id = share_id(payer, own, 0);
+        let share = self.borrowed(FundSource::Season { order: id });
+        if share.is_some_and(|it| it.left > 0) {
+            let claim = Claim {
+                status: SourceStatus::Refunded,
+                limit: 0,
+                refunded: 0,
+            };
+            self.receive_claim(id, claim, changes);
+        }
+    }
+
     /// Returns the order that got a share, and those that it was exchanged for in this event.
     pub(super) fn share_holders(&self, source: FundSource) -> Vec<OrderId> {
         let mut holders = Vec::new();
