@@ -152,7 +152,17 @@ impl Simulation {
         }
         self.finish(true)?;
         if is_takeover {
-            let progress = |it: &Sale| (it.revision(), it.ledger().postings_len());
+            // A restated basket may prolong a hold, so the revisions cannot be compared.
+            let progress = |it: &Sale| {
+                let holds = Vec::from_iter(it.holds().map(|hold| hold.id));
+                let state = it.actor_state().sale;
+                (
+                    state.planes,
+                    holds,
+                    state.orders,
+                    it.ledger().postings_len(),
+                )
+            };
             let before = Vec::from_iter(self.actors.values().map(progress));
             self.resolve_offline()?;
             if self.actors.values().map(progress).ne(before) {
