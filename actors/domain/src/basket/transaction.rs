@@ -212,12 +212,11 @@ impl Part for BasketWork {
                 sale.recall_loans(order, part.event);
             }
         }
-        let Ok(removal) = sale.check_take_back(order, &[]) else {
-            return false;
-        };
-        sale.refund(removal, cx.changes);
-        sale.recall_exchanged((cx.actor, order), (self.basket.first(), order), cx.changes);
-        true
+        let removal = sale.check_take_back(order, &[]);
+        let is_cancelled = removal.map(|it| sale.refund(it, cx.changes)).is_ok();
+        // No ticket is left here if all were exchanged.
+        sale.recall_exchanged((cx.actor, order), (self.basket.first(), order), cx.changes)
+            || is_cancelled
     }
 }
 

@@ -51,10 +51,17 @@ impl Sale {
     }
 
     /// Ends the tickets for which a cancelled part of a basket was exchanged. The payer cannot if it has lost its loan.
-    pub(crate) fn recall_exchanged(&mut self, own: Link, payer: Link, changes: &mut Vec<Change>) {
+    /// Returns whether any of the part's money was left.
+    pub(crate) fn recall_exchanged(
+        &mut self,
+        own: Link,
+        payer: Link,
+        changes: &mut Vec<Change>,
+    ) -> bool {
         let id = share_id(payer, own, 0);
         let share = self.borrowed(FundSource::Season { order: id });
-        if share.is_some_and(|it| it.left > 0) {
+        let is_left = share.is_some_and(|it| it.left > 0);
+        if is_left {
             let claim = Claim {
                 status: SourceStatus::Refunded,
                 limit: 0,
@@ -62,6 +69,7 @@ impl Sale {
             };
             self.receive_claim(id, claim, changes);
         }
+        is_left
     }
 
     /// Returns the order that got a share, and those that it was exchanged for in this event.

@@ -1,8 +1,8 @@
 //! Tests the exchange between dates as a transaction. An event's ID is its index plus 1.
 
-mod sources;
-
+mod baskets;
 mod by_buyer;
+mod sources;
 
 use domain::check_in::Scan;
 use domain::command::Command;
@@ -63,14 +63,14 @@ impl Dates {
             .unwrap()
             .price
             .total;
-        let basis = self.shops[old].sale.exchange_basis(order, &[]).unwrap();
+        let basis = self.shops[old].sale.exchange_basis(order, &[0]).unwrap();
         let total = self.shops[new]
             .sale
             .exchange_cost(hold, PARTNER, &basis)
             .unwrap();
         let quote = self.shops[old]
             .sale
-            .quote_trade_in((order, &[]), total, false, 0)
+            .quote_trade_in((order, &[0]), total, false, 0)
             .unwrap();
         let terms = Exchange {
             old_event: id(old),
