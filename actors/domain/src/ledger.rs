@@ -6,6 +6,8 @@
 //! A *leg* is one account's amount in a posting.
 
 #[doc(hidden)]
+pub mod fee_query;
+#[doc(hidden)]
 pub mod holders;
 mod net_price;
 mod posted;

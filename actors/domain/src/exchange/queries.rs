@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::{Basis, Progress};
 use crate::ids::{HoldId, OrderId, PartnerId};
+use crate::ledger::fee_query::GetFee;
 use crate::orders::Money;
 use crate::organiser::bank::GetTransfers;
 use crate::policy::query::GetPolicy;
@@ -45,6 +46,7 @@ impl Sale {
             GetRenewal::NUMBER => self.answer_as::<GetRenewal>(query, now_ms),
             QuoteRefund::NUMBER => self.answer_as::<QuoteRefund>(query, now_ms),
             GetTransfers::NUMBER => self.answer_as::<GetTransfers>(query, now_ms),
+            GetFee::NUMBER => self.answer_as::<GetFee>(query, now_ms),
             GetPolicy::NUMBER => self.answer_as::<GetPolicy>(query, now_ms),
             GetReferralCodes::NUMBER => self.answer_as::<GetReferralCodes>(query, now_ms),
             SumReferrals::NUMBER => self.answer_as::<SumReferrals>(query, now_ms),

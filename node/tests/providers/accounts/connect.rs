@@ -41,24 +41,64 @@ fn fees_sent(env: &TestEnv) -> Vec<String> {
     }))
 }
 
+/// Puts the Opera's connected account into the configuration file.
+fn set_fee(config: &mut Config, env: &TestEnv, fee_fixed: i64) {
+    let mut provider = env.config.clone();
+    provider.organiser = Some("Opera".into());
+    if let Some(AccountConfig::Stripe { connect, .. }) = &mut provider.account {
+        *connect = Some(Connect {
+            account: "acct_1".into(),
+            fee_basis_points: 0,
+            fee_fixed,
+        });
+    }
+    config.payment.providers = vec![provider];
+}
+
+/// Creates an event of the Opera that the first node does not lead, and returns it with the index of its leader.
+fn event_elsewhere(site: &Site) -> (u64, usize) {
+    wait_for("another node hosts an event", || {
+        let event = site.organiser("Opera").event;
+        let route = format!("GET /v1/events/{event}");
+        let leader = site.ok(&site.operator, &route, Null)["leader"].as_u64()?;
+        Some((event, site.local.index_of(leader).filter(|it| *it != 0)?))
+    })
+}
+
+#[test]
+fn node_without_a_replica_sends_the_fee_of_an_open_payment() {
+    let env = TestEnv::new("stripe");
+    env.server.store().connected = "acct_1";
+    let mut base = Config::default();
+    base.cluster.replicas = 1;
+    set_fee(&mut base, &env, 100);
+    let local = crate::support::nodes::start(3, base);
+    let (mut site, opera, _) = Site::on(local, TestEnv::new("sandbox"));
+    let (event, _) = event_elsewhere(&site);
+    let open = site.start_payment(event, "").unwrap();
+    let settlement = format!("GET /v1/events/{event}/ledger/settlement");
+    site.ok(&opera.key, &settlement, Null);
+
+    for node in 0..3 {
+        site.local.kill(node);
+        let change = |it: &mut Config| set_fee(it, &env, 300);
+        site.local.reconfigure(node, change).unwrap();
+        site.local.restart(node).unwrap();
+    }
+    (0..3).for_each(|node| site.local.wait_ready(node, TIMEOUT).unwrap());
+    site.pay(&env, &open);
+    site.deliver(&env, &["stripe"]);
+    assert_eq!(fees_sent(&env), ["100"]);
+    let settlement = site.ok(&opera.key, &settlement, Null);
+    assert_eq!(settlement["payouts"][0]["owed"], 2_500 - 100);
+}
+
 #[test]
 fn open_payments_keep_their_fees_through_a_change_in_the_configuration() {
     let env = TestEnv::new("stripe");
     env.server.store().connected = "acct_1";
-    let set_fee = |config: &mut Config, fee_fixed| {
-        let mut provider = env.config.clone();
-        provider.organiser = Some("Opera".into());
-        if let Some(AccountConfig::Stripe { connect, .. }) = &mut provider.account {
-            *connect = Some(Connect {
-                account: "acct_1".into(),
-                fee_basis_points: 0,
-                fee_fixed,
-            });
-        }
-        config.payment.providers = vec![provider];
-    };
     let mut base = Config::default();
-    set_fee(&mut base, 100);
+    set_fee(&mut base, &env, 100);
     let local = crate::support::nodes::start(1, base);
     let (mut site, opera, _) = Site::on(local, TestEnv::new("sandbox"));
     let start = |site: &Site| site.start_payment(opera.event, "").unwrap();
@@ -71,7 +111,9 @@ fn open_payments_keep_their_fees_through_a_change_in_the_configuration() {
     site.ok(&opera.key, &settlement, Null);
 
     site.local.kill(0);
-    site.local.reconfigure(0, |it| set_fee(it, 300)).unwrap();
+    site.local
+        .reconfigure(0, |it| set_fee(it, &env, 300))
+        .unwrap();
     site.local.restart(0).unwrap();
     site.local.wait_ready(0, TIMEOUT).unwrap();
     for payment in [older, newer, start(&site)] {
@@ -179,11 +221,7 @@ fn fee_cannot_change_while_an_event_is_unavailable() {
     let (mut site, ..) = Site::on(local, TestEnv::new("sandbox"));
     let _env = add_platform(&site);
     site.ok(&site.operator, SAVE_ACCOUNT, connected("Opera"));
-    let host = wait_for("another node hosts an event", || {
-        let event = format!("GET /v1/events/{}", site.organiser("Opera").event);
-        let leader = site.ok(&site.operator, &event, Null)["leader"].as_u64()?;
-        site.local.index_of(leader).filter(|it| *it != 0)
-    });
+    let (_, host) = event_elsewhere(&site);
     site.local.kill(host);
     let change = json!({ "settings": { "fee_percent": 8 } });
     let reason = "the fee cannot change while event";

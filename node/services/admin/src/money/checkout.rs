@@ -3,8 +3,11 @@
 
 use std::sync::Arc;
 
+use domain::exchange::queries::EventQuery as _;
 use domain::ids::{OrderId, SaleId};
-use domain::{Feature, Payment, Sale, Stage};
+use domain::ledger::fee_query::{Fee, GetFee};
+use domain::rejection::Rejection;
+use domain::{Feature, Payment, Stage};
 use onsale_api::problem::{Problem, Reason};
 use onsale_engine::providers::unsettled::Work;
 use onsale_engine::providers::{self, LiveAccount, Provider, Providers};
@@ -123,26 +126,37 @@ impl Admin {
         if changed_ms == 0 || changed_ms / 1_000 < terms.started_s {
             return Ok(None);
         }
-        let order = OrderId(terms.id.order);
-        let fee = move |sale: &Sale| match sale.payment(order)? {
-            payment if payment.asked_at_ms >= changed_ms => Some(None),
-            payment => sale.extensions().holders.fee(payment).map(Some),
-        };
+        let (event, order) = (SaleId(terms.id.event), OrderId(terms.id.order));
+        let mut is_unrecorded = false;
         let read = async {
-            let replica = self.router().sales.get(SaleId(terms.id.event))?;
             loop {
-                match replica.read(fee).await.ok()? {
-                    Some(fee) => return Some(fee),
-                    None => tokio::time::sleep(CATCH_UP_DELAY).await,
+                match self.read_fee(event, GetFee { order, changed_ms }).await? {
+                    Ok(Fee::Recorded { amount }) => return Some(Some(amount)),
+                    Ok(Fee::Current) | Err(_) => return Some(None),
+                    Ok(Fee::Unrecorded) => is_unrecorded = true,
                 }
+                tokio::time::sleep(CATCH_UP_DELAY).await;
             }
         };
-        let fee = tokio::time::timeout(READ_TIMEOUT, read).await;
-        // Few restarts change a fee, so they must not keep buyers from paying.
-        let fee = fee.ok().flatten().or(stored_ms.is_none().then_some(None));
+        let fee = tokio::time::timeout(READ_TIMEOUT, read)
+            .await
+            .ok()
+            .flatten();
+        // An event's first record of a configured account has the fee that is in the file by then.
+        let fee = fee.or((is_unrecorded && stored_ms.is_none()).then_some(None));
         // The buyer's page reloads, and may then reach another node.
         let reason = "this node does not know the payment's fee. Try again, or try another node";
         fee.ok_or_else(|| Problem::new(Reason::Busy, reason))
+    }
+
+    /// Asks this node's replica, or the event's leader if no replica here knows the payment.
+    async fn read_fee(&self, event: SaleId, query: GetFee) -> Option<Result<Fee, Rejection>> {
+        if let Some(replica) = self.router().sales.get(event)
+            && let Ok(Ok(fee)) = replica.read(move |sale| query.run(sale, 0)).await
+        {
+            return Some(Ok(fee));
+        }
+        Box::pin(self.try_event_query(event.0, query)).await.ok()
     }
 
     /// Ends a payment that the provider refuses. Its hold stays, so the buyer can choose another method.

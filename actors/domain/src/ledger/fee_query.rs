@@ -1,0 +1,41 @@
+//! Reads the platform's fee for a payment, so that any node can send the provider what the ledger will post.
+
+use crate::exchange::queries::EventQuery;
+use crate::ids::OrderId;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+
+#[derive(Clone, Copy)]
+pub struct GetFee {
+    pub order: OrderId,
+    /// When the account last changed, or may have changed.
+    pub changed_ms: u64,
+}
+
+#[derive(Clone, Copy)]
+pub enum Fee {
+    /// The payment started after the change.
+    Current,
+    Recorded {
+        amount: i64,
+    },
+    /// The event has not recorded the account yet.
+    Unrecorded,
+}
+
+stored!(GetFee: order changed_ms);
+stored!(Fee: 1 Current, 2 Recorded { amount }, 3 Unrecorded);
+
+impl EventQuery for GetFee {
+    const NUMBER: u32 = 226;
+    type Output = Fee;
+
+    fn run(&self, sale: &Sale, _now_ms: u64) -> Result<Fee, Rejection> {
+        let payment = sale.payment(self.order).ok_or(Rejection::UnknownPayment)?;
+        if payment.asked_at_ms >= self.changed_ms {
+            return Ok(Fee::Current);
+        }
+        let amount = sale.extensions().holders.fee(payment);
+        Ok(amount.map_or(Fee::Unrecorded, |amount| Fee::Recorded { amount }))
+    }
+}
