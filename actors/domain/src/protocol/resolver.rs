@@ -59,6 +59,11 @@ impl Protocol {
         !self.is_idle() || self.reinstated_at_ms.is_some() || !self.discrepancies.is_empty()
     }
 
+    /// Returns whether a new order might settle a discrepancy. During a reinstatement, that is left to the resolver.
+    pub(crate) fn has_discrepancies_to_retry(&self) -> bool {
+        !self.discrepancies.is_empty() && self.reinstated_at_ms.is_none()
+    }
+
     /// Returns the open and the closed transactions.
     pub fn transactions(&self) -> impl Iterator<Item = (&TransactionId, &Transaction)> {
         self.open.iter().chain(&self.closed)

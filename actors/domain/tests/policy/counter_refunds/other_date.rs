@@ -416,6 +416,25 @@ fn buyer_keeps_the_new_ticket_if_the_old_order_is_lost() {
 }
 
 #[test]
+fn late_payment_does_not_bring_back_an_exchanged_ticket() {
+    let mut shops = vec![open(); 2];
+    let order = shops[OLD].check_out(1, "");
+    let mut dates = Dates::new(shops);
+    dates.shops[OLD].pay(order);
+    dates.begin(OLD, order, NEW, 0);
+    dates.settle();
+
+    // The old event loses the charge, and the provider reports it again after the resolver has finished.
+    dates.shops[OLD] = dates.history[OLD][0].clone();
+    dates.resolve(&[OLD, NEW]);
+    dates.shops[OLD].pay(order);
+    dates.settle();
+    assert_eq!(dates.sold(), [0, 1]);
+    assert_eq!(dates.findings(OLD), [Finding::Redone]);
+    assert_eq!(dates.money()[1], 0);
+}
+
+#[test]
 fn test_exchange_is_not_redone_in_a_live_event() {
     let (mut dates, _) = lose_half(NEW);
     dates.shops[NEW].run(Service::LeaveTestMode { secret: [1; 32] });
