@@ -1,6 +1,6 @@
 //! Tests that a replica whose state digest differs from the majority's stops until it is rebuilt.
 
-use cluster::disk::memory::MemoryDisk;
+use cluster::disk::memory::{Faults, MemoryDisk};
 use cluster::group::ProposalOutcome;
 use cluster::node::{AdminFailure, StartFailure};
 use cluster::types::{GroupId, NodeId, ROOT_GROUP};
@@ -229,12 +229,17 @@ fn a_root_replica_that_differs_stops_and_its_node_is_not_ready() {
     test.snapshot_and_wait(corrupted, ROOT_GROUP);
     let (log, snapshots) = test.kill(corrupted);
     forge_root(&snapshots, "forged");
-    test.start_on(corrupted, log, snapshots);
-    test.wait_until("it stops", |test| {
-        test.node(corrupted).cluster.stopped_groups() == [ROOT_GROUP]
+    // The node reports the stop first, then records it on this disk, and only then removes the replica.
+    snapshots.set_faults(Faults {
+        sync_ms: Some(50..60),
+        ..Faults::default()
     });
+    test.start_on(corrupted, log, snapshots);
     let cluster = test.node(corrupted).cluster.clone();
-    assert!(cluster.group(ROOT_GROUP).is_none() && !cluster.ready());
+    test.wait_until("it stops", |_| {
+        cluster.stopped_groups() == [ROOT_GROUP] && cluster.group(ROOT_GROUP).is_none()
+    });
+    assert!(!cluster.ready());
     assert_eq!(cluster.map().partners[&1].name, "forged");
     let result = test.run_on(corrupted, cluster.rebuild(ROOT_GROUP));
     assert!(
