@@ -1,7 +1,7 @@
 """The rows of the table that `compare.py` prints, and the limits that `.ci/full/speed` enforces.
 
 Limits catch regressions, and are not goals. A median of three rounds varies by about a tenth, and a percentile by more,
-so each limit is at least a quarter worse than the measured median.
+so each limit is at least a fifth worse than the measured median.
 """
 
 from dataclasses import dataclass
