@@ -167,7 +167,9 @@ fn node_halts_on_a_replaced_data_directory() {
 
     test.start_on(3, log, snapshots);
     test.wait_until("it halts", |test| test.has_halted(3));
-    assert_eq!(test.applied_numbers(1, GROUP), [1, 2]);
+    test.wait_until("the others have both entries", |test| {
+        (1..=2).all(|id| test.applied_numbers(id, GROUP) == [1, 2])
+    });
 }
 
 #[test]
