@@ -297,25 +297,38 @@ async fn reused_refund_number_is_not_settled_by_a_late_webhook() {
     }
 }
 
-/// This happens if an event without orders is deleted while one of its payment pages is still open.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn payment_for_an_unknown_event_is_listed_and_refundable() {
-    let shop = Shop::open();
-    let now_s = MachineClock.now_ms() / 1_000;
+async fn pay_for_unknown_order(shop: &Shop, event: u64) {
     let request = PaymentRequest {
-        payment: PaymentId {
-            event: 404,
-            order: 7,
-        }
-        .to_string(),
+        payment: PaymentId { event, order: 7 }.to_string(),
         amount: 2_500,
         currency: "EUR".into(),
-        until_s: now_s + 600,
+        until_s: MachineClock.now_ms() / 1_000 + 600,
         back: String::new(),
         options: String::new(),
     };
     let query = request.to_query(Key::read(SECRET).secret());
     pay(format!("http://{}{PAGE}?{query}", shop.provider)).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn payment_for_an_unknown_order_has_no_currency_of_its_own() {
+    let shop = Shop::open();
+    pay_for_unknown_order(&shop, shop.event).await;
+    let path = format!("/v1/events/{}/payments", shop.event);
+    let node = &shop.cluster.nodes()[0].http_address;
+    let payment = crate::admin::client::until("the money is listed", || {
+        let listed = ApiCall::new(&shop.cluster, "GET", &path).send_to(node);
+        listed.json()["payments"].get(0).cloned()
+    });
+    assert_eq!(payment["currency"], "");
+    assert_eq!(payment["charges"][0]["currency"], "EUR");
+}
+
+/// This happens if an event without orders is deleted while one of its payment pages is still open.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn payment_for_an_unknown_event_is_listed_and_refundable() {
+    let shop = Shop::open();
+    pay_for_unknown_order(&shop, 404).await;
 
     let node = |index: usize| shop.cluster.nodes()[index].http_address.clone();
     let listed =

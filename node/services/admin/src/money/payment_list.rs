@@ -50,7 +50,8 @@ pub fn row(payment: &Payment) -> responses::Payment {
         state: state.to_owned(),
         provider: payment.provider.as_str().to_owned(),
         amount: payment.money.amount,
-        currency: payment.money.currency().to_owned(),
+        // A payment that the event never started has no price.
+        currency: payment.money.currency().trim_matches('\0').to_owned(),
         is_open: payment.is_open,
         refusal: payment.refusal().to_owned(),
         charges: Vec::from_iter(payment.charges.iter().map(|it| charge(payment, it))),
