@@ -54,12 +54,6 @@ pub trait Providers: Send + Sync {
         Vec::new()
     }
 
-    /// Returns the last time at which an account without a time of change may have changed, or 0 if it is unknown.
-    #[doc(hidden)]
-    fn configured_at_ms(&self, _now_ms: u64) -> u64 {
-        0
-    }
-
     /// Returns whether any provider of this sale has a rate limit.
     fn has_limits(&self, _sale: SaleId) -> bool {
         false
@@ -177,34 +171,27 @@ pub(crate) async fn run(sale: SaleHandle, providers: ProvidersSlot) {
 
 /// Tells the sale who holds its accounts, if it does not know or that has changed. Returns `None` if it cannot tell.
 async fn record_holders(sale: &SaleHandle, providers: &ProvidersSlot) -> Option<()> {
-    let read = sale.read_as_leader(|sale, _| {
-        let currency = sale.price_list()?.1.list.currency.clone();
-        let is_active = Feature::AccountHolders.is_active_at(sale.level());
-        is_active.then(|| (currency, Arc::clone(&sale.extensions().holders)))
-    });
-    let (currency, holders) = read.await.ok()???;
-    let providers = providers.get()?;
-    let mut holdings = providers.holdings(sale.id(), &currency);
-    holdings.retain(|it| holders.is_new(it));
-    if holdings.is_empty() {
-        return Some(());
+    let (id, providers) = (sale.id(), Arc::clone(providers.get()?));
+    let read = sale.read_as_leader(move |sale, _| unrecorded_holdings(id, sale, &*providers));
+    let holdings = read.await.ok()??;
+    if !holdings.is_empty() {
+        propose(sale, Service::RecordHolders { holdings }.into()).await;
     }
-    let read = sale.read_as_leader(|sale, now_ms| {
-        let payments = (0..sale.payment_slot_count()).filter_map(|index| sale.payment_at(index));
-        let paid = payments.filter(|it| !it.charges.is_empty());
-        (paid.map(|it| it.asked_at_ms).max(), now_ms)
-    });
-    let (last_paid_ms, now_ms) = read.await.ok()??;
-    // A change in the file spares the payments that were open before the restart. If a former leader with another file
-    // has collected money since then, it applies only after that money.
-    let configured_at_ms = providers.configured_at_ms(now_ms);
-    if last_paid_ms < Some(configured_at_ms) {
-        for holding in holdings.iter_mut().filter(|it| it.from_ms == 0) {
-            holding.from_ms = configured_at_ms;
-        }
-    }
-    propose(sale, Service::RecordHolders { holdings }.into()).await;
     Some(())
+}
+
+/// Returns the holdings of a sale's accounts that differ from its records.
+pub(crate) fn unrecorded_holdings(
+    id: SaleId,
+    sale: &Sale,
+    providers: &dyn Providers,
+) -> Vec<Holding> {
+    let prices = (sale.price_list()).filter(|_| Feature::AccountHolders.is_active_at(sale.level()));
+    let mut holdings = prices.map_or(Vec::new(), |(_, it)| {
+        providers.holdings(id, &it.list.currency)
+    });
+    holdings.retain(|it| sale.extensions().holders.is_new(it));
+    holdings
 }
 
 /// Fills the lanes with what is due. Returns the schedule and the sale's log level, or `None` if there is nothing to wait for.

@@ -14,6 +14,7 @@ mod fence;
 mod future_keys;
 mod group_commit;
 mod handle;
+mod holders;
 mod in_flight;
 mod journal;
 mod load_meter;

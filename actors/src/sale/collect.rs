@@ -62,6 +62,7 @@ impl Owner {
             && self.may_propose()
         {
             self.sync_sellers();
+            self.sync_holders();
             if self.stalled.is_some() {
                 break;
             }

@@ -13,7 +13,7 @@ use crate::sale::Sale;
 const RECORDS_MAX: usize = 1_000;
 
 impl Sale {
-    /// A `from_ms` of 0 means after the last payment that the account has collected.
+    /// A `from_ms` of 0 means after the last payment that has started, whose fee its provider may already have.
     pub(super) fn record_holders(&mut self, holdings: &[Holding]) -> SeatsResult {
         let mut holders = self.extensions.holders.as_ref().clone();
         check_len(
@@ -29,10 +29,8 @@ impl Sale {
                 let from_ms = if is_first || new.is_override {
                     0
                 } else if new.from_ms == 0 {
-                    let paid = self
-                        .all_payments()
-                        .filter(|it| it.provider == new.provider && !it.charges.is_empty());
-                    let last_ms = paid
+                    let started = self.all_payments().filter(|it| it.provider == new.provider);
+                    let last_ms = started
                         .map(|it| it.asked_at_ms)
                         .chain(self.last_transfer_ms(new))
                         .max();

@@ -8,8 +8,8 @@ use crate::sale::Sale;
 #[derive(Clone, Copy)]
 pub struct GetFee {
     pub order: OrderId,
-    /// When the account last changed, or may have changed.
-    pub changed_ms: u64,
+    /// When the account last changed, if that is known.
+    pub changed_ms: Option<u64>,
 }
 
 #[derive(Clone, Copy)]
@@ -32,7 +32,10 @@ impl EventQuery for GetFee {
 
     fn run(&self, sale: &Sale, _now_ms: u64) -> Result<Fee, Rejection> {
         let payment = sale.payment(self.order).ok_or(Rejection::UnknownPayment)?;
-        if payment.asked_at_ms >= self.changed_ms {
+        if self
+            .changed_ms
+            .is_some_and(|at_ms| payment.asked_at_ms >= at_ms)
+        {
             return Ok(Fee::Current);
         }
         let amount = sale.extensions().holders.fee(payment);

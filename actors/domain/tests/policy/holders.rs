@@ -138,6 +138,16 @@ fn payment_keeps_its_holder_and_fee_until_an_operator_names_another_holder() {
 }
 
 #[test]
+fn open_payment_keeps_its_fee() {
+    let mut shop = open();
+    record(&mut shop, card("Opera", 5));
+    let order = shop.check_out(1, "");
+    record(&mut shop, card("Opera", 10));
+    shop.pay(order);
+    assert_eq!(balance(&shop, Account::FeeIncome), -500);
+}
+
+#[test]
 fn each_iban_keeps_its_first_holder() {
     let (mut shop, mut name) = (open(), charge());
     let provider = ShortString::new(Payment::BANK_TRANSFER).unwrap();

@@ -415,10 +415,6 @@ impl payment_worker::Providers for ProviderClient {
             .collect()
     }
 
-    fn configured_at_ms(&self, now_ms: u64) -> u64 {
-        self.providers.configured_at_ms(now_ms)
-    }
-
     fn has_limits(&self, sale: SaleId) -> bool {
         let providers = self.providers.of_event(sale);
         providers.iter().any(|it| it.budget.is_limited())

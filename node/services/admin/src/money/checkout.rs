@@ -66,7 +66,7 @@ impl Admin {
         if !link.code.is_empty() {
             return Ok(NextAction::Code(link.code.clone()));
         }
-        let fee = self.former_fee(checkout, &link.terms).await?;
+        let fee = self.recorded_fee(checkout, &link.terms).await?;
         let result = checkout
             .real
             .begin_with_fee(link.terms.clone(), link.until_s, link.purchase.clone(), fee)
@@ -109,8 +109,8 @@ impl Admin {
         }
     }
 
-    /// Returns the platform's fee that the ledger will post, if the account has changed since the payment started.
-    async fn former_fee(
+    /// Returns the platform's fee that the ledger will post, or `None` if that is certainly the account's current one.
+    async fn recorded_fee(
         &self,
         checkout: &Checkout,
         terms: &PaymentTerms,
@@ -118,32 +118,28 @@ impl Admin {
         if checkout.real.connect().is_none() || !self.has_feature(Feature::AccountHolders) {
             return Ok(None);
         }
-        let stored_ms = (self.map().payment_accounts)
+        // An account in the configuration file has no time of change, and may differ between nodes.
+        let changed_ms = (self.map().payment_accounts)
             .get(checkout.provider.name.as_str())
             .map(|it| it.changed_at_ms);
-        let changed_ms =
-            stored_ms.unwrap_or_else(|| self.providers().configured_at_ms(self.now_ms()));
-        if changed_ms == 0 || changed_ms / 1_000 < terms.started_s {
+        if changed_ms.is_some_and(|at_ms| at_ms == 0 || at_ms / 1_000 < terms.started_s) {
             return Ok(None);
         }
         let (event, order) = (SaleId(terms.id.event), OrderId(terms.id.order));
-        let mut is_unrecorded = false;
         let read = async {
             loop {
                 match self.read_fee(event, GetFee { order, changed_ms }).await? {
                     Ok(Fee::Recorded { amount }) => return Some(Some(amount)),
                     Ok(Fee::Current) | Err(_) => return Some(None),
-                    Ok(Fee::Unrecorded) => is_unrecorded = true,
+                    // The event's payment worker is about to record it.
+                    Ok(Fee::Unrecorded) => tokio::time::sleep(CATCH_UP_DELAY).await,
                 }
-                tokio::time::sleep(CATCH_UP_DELAY).await;
             }
         };
         let fee = tokio::time::timeout(READ_TIMEOUT, read)
             .await
             .ok()
             .flatten();
-        // An event's first record of a configured account has the fee that is in the file by then.
-        let fee = fee.or((is_unrecorded && stored_ms.is_none()).then_some(None));
         // The buyer's page reloads, and may then reach another node.
         let reason = "this node does not know the payment's fee. Try again, or try another node";
         fee.ok_or_else(|| Problem::new(Reason::Busy, reason))

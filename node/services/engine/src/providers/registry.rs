@@ -37,7 +37,6 @@ const UNMATCHED_MAX: usize = 100;
 pub struct Providers {
     /// In the order of the configuration, each with its organiser unless it is shared.
     configured: Vec<(Arc<Provider>, Option<String>)>,
-    configured_at: Option<Instant>,
     breakers: Breakers,
     allow_private: Vec<String>,
     router: Arc<OnceLock<Weak<ClusterRouter>>>,
@@ -82,16 +81,8 @@ impl Providers {
         });
         Providers {
             configured: configured.collect(),
-            configured_at: Some(Instant::now()),
             ..Providers::default()
         }
-    }
-
-    /// Returns when this node read its configuration, which is the last time that a configured account may have changed.
-    #[doc(hidden)]
-    pub fn configured_at_ms(&self, now_ms: u64) -> u64 {
-        let age = self.configured_at.map(|it| it.elapsed().as_millis() as u64);
-        age.map_or(0, |age_ms| now_ms.saturating_sub(age_ms))
     }
 
     /// Counts a webhook for an unknown account as rejected.
