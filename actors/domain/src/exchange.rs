@@ -11,12 +11,16 @@ mod cost;
 mod inherit;
 mod new_event;
 mod old_event;
+mod orphan;
 pub mod queries;
 mod requests;
 
 pub use cost::Basis;
 pub use inherit::Inheritance;
+pub use orphan::{OrphanWatch, WatchId};
 pub use requests::{ExchangeRequests, Progress};
+
+use std::sync::Arc;
 
 use crate::after_sale::{Rebooking, TradeIn};
 use crate::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, SaleId};
@@ -29,6 +33,7 @@ use crate::purchase::Link;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::season::Refusal;
+use crate::vault::Envelope;
 
 const SUBJECT: &str = "exchange";
 
@@ -162,7 +167,7 @@ impl Part for ExchangeWork {
             return;
         }
         let result = match note {
-            Some(note) => sale.accept_trade_in(self, note.as_ref(), cx.changes),
+            Some(note) => self.trade_in(sale, note.as_ref(), cx),
             None => sale.sell_cart(self, true, cx.changes),
         };
         // Only a reinstatement can have taken away what was prepared.
@@ -203,29 +208,54 @@ impl Part for ExchangeWork {
 
     fn redo(&self, sale: &mut Sale, cx: &mut Context<'_>) -> Result<(), Rejection> {
         if cx.is_coordinator() {
-            sale.accept_trade_in(self, None, cx.changes)
+            self.trade_in(sale, None, cx)
         } else {
             sale.sell_cart(self, false, cx.changes)
         }
     }
 
-    /// If the old order itself is lost, the new tickets are all that the buyer has for the money.
+    /// If the old order itself is lost, the exchange stands as an orphan.
     fn is_reversed_by(&self, reason: Rejection) -> bool {
         reason != Rejection::UnknownOrder
     }
 
-    fn undo(&self, sale: &mut Sale, cx: &mut Context<'_>) -> bool {
+    fn undo(&self, sale: &mut Sale, cx: &mut Context<'_>, refusal: Refusal) -> bool {
         if cx.is_coordinator() {
-            sale.refund_credit(&self.exchange)
-        } else {
-            sale.cancel_uncredited(&self.exchange, cx.changes)
+            return sale.refund_credit(&self.exchange);
         }
+        let ([old, new], shares) = (self.exchange.links(), self.inheritance.credits.len());
+        // Nothing pays for an orphan any more, so its tickets end even if they have been changed or exchanged again.
+        sale.cancel_uncredited(&self.exchange, cx.changes)
+            || refusal.why == Rejection::UnknownOrder
+                && sale.recall_shares((new, old), shares, cx.changes)
+    }
+}
+
+impl ExchangeWork {
+    /// Carries out the old event's part. If the old order is lost, that event waits for it.
+    fn trade_in(
+        &self,
+        sale: &mut Sale,
+        note: Option<&Arc<Envelope>>,
+        cx: &mut Context<'_>,
+    ) -> Result<(), Rejection> {
+        let result = sale.accept_trade_in(self, note, cx.changes);
+        if result == Err(Rejection::UnknownOrder) {
+            sale.watch_orphan((cx.id, 0), Arc::new(cx.plan.clone()));
+        }
+        result
     }
 }
 
 impl Transaction {
     fn exchange(&self) -> Option<&ExchangeWork> {
-        match &self.plan.work {
+        self.plan.exchange()
+    }
+}
+
+impl Plan {
+    fn exchange(&self) -> Option<&ExchangeWork> {
+        match &self.work {
             Work::Exchange(work) => Some(work),
             _ => None,
         }

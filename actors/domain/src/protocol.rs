@@ -25,6 +25,7 @@ pub(crate) use work::{Context, Part};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use crate::exchange::{OrphanWatch, WatchId};
 use crate::ids::SaleId;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -58,6 +59,8 @@ pub struct Protocol {
     pub closed: BTreeMap<TransactionId, Transaction>,
     /// What the resolver has found and no operator has dismissed, oldest first.
     pub discrepancies: Vec<Discrepancy>,
+    /// The orders that this actor watches, because a loss of data has left a later exchange without its old order.
+    pub orphans: BTreeMap<WatchId, OrphanWatch>,
     /// The Raft term of the last forced takeover that the resolver has dealt with.
     pub takeover_term: u64,
     /// Set from a reinstatement until the resolver has started.
@@ -65,7 +68,7 @@ pub struct Protocol {
 }
 
 stored!(Serial: epoch number);
-stored!(Protocol: serial outgoing incoming open closed discrepancies takeover_term reinstated_at_ms);
+stored!(Protocol: serial outgoing incoming open closed discrepancies orphans takeover_term reinstated_at_ms);
 
 impl Serial {
     /// Returns the log time at which it was issued.

@@ -49,6 +49,8 @@ pub struct Purchase {
     pub id: Option<Link>,
     /// The order that was exchanged for this one, or that has the basket's payment.
     pub parent: Option<Link>,
+    /// The orders from which the parent descends, nearest first.
+    pub earlier: Vec<Link>,
     /// The money that came from the parent.
     pub credit: i64,
     /// Some of that money was paid by bank transfer.
@@ -123,7 +125,7 @@ pub enum SourceStatus {
 }
 
 stored!(Purchases: orders shares early_claims);
-stored!(Purchase: id parent credit has_borrowed_transfer method terms children loans parked);
+stored!(Purchase: id parent earlier credit has_borrowed_transfer method terms children loans parked);
 stored!(Loan: id borrower source amount left claim on_hold);
 stored!(Share: lender order kind refund_due amount left status);
 stored!(Claim: status limit refunded);

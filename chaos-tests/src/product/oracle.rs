@@ -12,6 +12,7 @@ use domain::ids::{OrderId, SaleId};
 use domain::ledger::Account;
 use domain::order::OrderState;
 use domain::protocol::{Discrepancy, Finding};
+use domain::rejection::Rejection;
 use domain::season::{PINNED_MS, SeasonStatus};
 use domain::till::{Method, Purpose};
 
@@ -98,6 +99,11 @@ pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<St
         let difference = difference.filter(|_| !is_reported(order));
         violations.extend(difference.map(|it| format!("{it}: {intent:?}")));
     }
+    violations.extend(
+        found
+            .iter()
+            .filter_map(|it| check_orphan(actors, intents, it)),
+    );
     violations.extend(check_clearing(actors, intents, &found));
     violations.extend(check_loans(actors, &is_reported));
     violations.extend(
@@ -163,6 +169,27 @@ fn check_exchange(actors: &Actors, old: SaleId, trade_in: &TradeIn) -> Option<St
     });
     (given != taken)
         .then(|| format!("tickets and credit of {given:?} were exchanged for {taken:?}"))
+}
+
+/// Checks that the new tickets of an exchange whose old order is lost do not duplicate an order from which they descend.
+fn check_orphan(actors: &Actors, intents: &[Intent], lost: &Discrepancy) -> Option<String> {
+    let (&(event, new), why) = (lost.orders.last()?, Rejection::UnknownOrder);
+    let is_kept = discrepancies(actors)
+        .any(|it| it.orders == lost.orders && matches!(it.finding, Finding::Kept { .. }));
+    if lost.finding != (Finding::Lost { why }) || is_kept || actors[&event].tickets(new).is_err() {
+        return None;
+    }
+    let exchange_into = |order| {
+        intents.iter().find_map(|intent| match intent {
+            Intent::Exchange(old, it) if it.new_order == order => Some((&actors[old], it)),
+            _ => None,
+        })
+    };
+    let mut chain = successors(exchange_into(new), |(_, it)| exchange_into(it.order));
+    let (sale, trade_in) = chain.find(|(sale, it)| sale.order(it.order).is_some())?;
+    let decision = sale.rebooked(trade_in.order, trade_in.new_order);
+    (decision.and_then(|it| it.reversal).is_none())
+        .then(|| format!("{new:?} is valid beside {:?}: {lost:?}", trade_in.order))
 }
 
 fn check_all_or_none(actors: &Actors, order: OrderId, events: &[SaleId]) -> Option<String> {

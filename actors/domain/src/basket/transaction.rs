@@ -201,7 +201,7 @@ impl Part for BasketWork {
         self.sell(sale, cx, false)
     }
 
-    fn undo(&self, sale: &mut Sale, cx: &mut Context<'_>) -> bool {
+    fn undo(&self, sale: &mut Sale, cx: &mut Context<'_>, _refusal: Refusal) -> bool {
         let order = self.basket.order;
         let is_recalled = sale.is_recalled((cx.actor, order), (self.basket.first(), order));
         if !self.is_applied(sale, cx) || is_recalled {
@@ -215,8 +215,8 @@ impl Part for BasketWork {
         let removal = sale.check_take_back(order, &[]);
         let is_cancelled = removal.map(|it| sale.refund(it, cx.changes)).is_ok();
         // No ticket is left here if all were exchanged.
-        sale.recall_exchanged((cx.actor, order), (self.basket.first(), order), cx.changes)
-            || is_cancelled
+        let links = ((cx.actor, order), (self.basket.first(), order));
+        sale.recall_shares(links, 1, cx.changes) || is_cancelled
     }
 }
 

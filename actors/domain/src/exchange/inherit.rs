@@ -11,10 +11,15 @@ use crate::rejection::Rejection;
 use crate::sale::{Removal, Sale};
 use crate::till::Method;
 
+/// Ancestors matter only if a loss of data spans all the exchanges since.
+const ANCESTORS_MAX: usize = 32;
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Inheritance {
     /// The order of the checkout.
     pub purchase: Link,
+    /// The orders from which the old one descends, nearest first.
+    pub ancestors: Vec<Link>,
     pub seller: PartnerId,
     pub buyer: BuyerId,
     pub basis: Basis,
@@ -35,8 +40,8 @@ pub struct Inheritance {
     pub link_terms: Option<Referral>,
 }
 
-stored!(Inheritance: purchase seller buyer basis credits method returns starts_ms notice_ms referral email_changes
-    is_imported taken_elsewhere link_terms);
+stored!(Inheritance: purchase ancestors seller buyer basis credits method returns starts_ms notice_ms referral
+    email_changes is_imported taken_elsewhere link_terms);
 
 impl Sale {
     /// Collects, in the old event, what the new order inherits from the `old` tickets.
@@ -56,8 +61,15 @@ impl Sale {
         let first = (exchange.old_event, self.first_order(order));
         let starts_ms = tickets().map(|it| self.ticket_starts_ms(it)).min();
         let referral = self.case(order).map(|it| it.referral.clone());
+        let earlier = self.purchase(first.1).into_iter();
+        let earlier = earlier.flat_map(|it| it.parent.iter().chain(&it.earlier).copied());
+        let ancestors = (first.1 != order)
+            .then_some(first)
+            .into_iter()
+            .chain(earlier);
         Ok(Inheritance {
             purchase: self.purchase_id(order).unwrap_or(first),
+            ancestors: ancestors.take(ANCESTORS_MAX).collect(),
             seller: old.order.partner,
             buyer: old.order.buyer,
             basis: self.exchange_basis(order, &exchange.trade_in.places)?,
@@ -98,6 +110,7 @@ impl Sale {
         let old = &work.inheritance;
         let purchase = self.purchase_mut(order);
         (purchase.id, purchase.method) = (Some(old.purchase), old.method);
+        purchase.earlier.clone_from(&old.ancestors);
         purchase.terms = Some(Arc::new(Policy {
             returns: old.returns.clone(),
             ..Policy::default()

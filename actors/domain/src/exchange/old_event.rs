@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use super::{Exchange, ExchangeWork, SUBJECT};
+use super::{Exchange, ExchangeWork};
 use crate::after_sale::{Fund, OutboxTopic, RebookDecision, TradeIn};
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
 use crate::outcome::SeatRuns;
-use crate::protocol::{Discrepancy, Finding, Status, Transaction};
+use crate::protocol::Transaction;
 use crate::rejection::Rejection;
 use crate::sale::{CounterQuote, Removal, Sale};
 use crate::till::Purpose;
@@ -221,38 +221,5 @@ impl Sale {
         self.notify(order, OutboxTopic::PaymentChanged);
         self.refund_exchange_fee(order, new);
         cmd.credit > 0 || due > 0
-    }
-
-    /// Redoes the trade-ins whose orders were lost and have come back since. The resolver can hear of an exchange before
-    /// it hears of the transaction that made its old order.
-    pub(crate) fn retry_lost_trade_ins(&mut self, changes: &mut Vec<Change>) {
-        let why = Rejection::UnknownOrder;
-        let is_lost =
-            |it: &&Discrepancy| it.finding == Finding::Lost { why } && it.subject == SUBJECT;
-        for lost in Vec::from_iter(
-            self.protocol()
-                .discrepancies
-                .iter()
-                .filter(is_lost)
-                .cloned(),
-        ) {
-            if let [(_, order), (_, new_order)] = *lost.orders
-                && self.is_paid(order)
-                && let Some(record) = self.exchange_transaction(order, new_order)
-                && record.status == Status::Committed
-                && let Some(work) = record.exchange().cloned()
-                && self.accept_trade_in(&work, None, changes).is_ok()
-            {
-                // The new order may have been refunded meanwhile. Its event answers a claim with its balance.
-                for loan in self.loans(order).to_vec() {
-                    self.send_claim(loan);
-                }
-                let found = &mut self.protocol_mut().discrepancies;
-                found.retain(|it| {
-                    it.orders != lost.orders || !matches!(it.finding, Finding::Lost { .. })
-                });
-                self.report_discrepancy(SUBJECT, lost.orders, Finding::Redone);
-            }
-        }
     }
 }

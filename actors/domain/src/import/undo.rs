@@ -84,7 +84,7 @@ impl Part for Undo {
         false
     }
 
-    fn undo(&self, _sale: &mut Sale, _cx: &mut Context<'_>) -> bool {
+    fn undo(&self, _sale: &mut Sale, _cx: &mut Context<'_>, _refusal: Refusal) -> bool {
         false
     }
 }

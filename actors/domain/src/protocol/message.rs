@@ -36,6 +36,15 @@ pub enum Message {
         order: crate::ids::OrderId,
         why: crate::rejection::Rejection,
     },
+    /// From an event that lacks an order, to the event of the order before it.
+    WatchOrphan {
+        id: crate::exchange::WatchId,
+        plan: std::sync::Arc<super::Plan>,
+    },
+    /// The reply, to the orphan's old event, if the buyer has that order or its money.
+    ReverseOrphan {
+        id: TransactionId,
+    },
     /// To the first event of a basket: the sender's date needs the money by this time.
     PayBy {
         order: crate::ids::OrderId,
@@ -146,6 +155,8 @@ stored!(Message:
     70 ExchangeRequest { exchange email_changes },
     71 ExchangeRefusal { order why },
     72 PayBy { order until_ms },
+    73 WatchOrphan { id plan },
+    74 ReverseOrphan { id },
     165 BankShare { id currency share },
     166 BankShareRefused { id share },
     65 Basket { basket update },
@@ -190,6 +201,8 @@ impl Sale {
             Message::ExchangeRefusal { order, why } => {
                 self.receive_exchange_refusal(from, order, why)
             }
+            Message::WatchOrphan { id, plan } => self.watch_orphan(id, plan),
+            Message::ReverseOrphan { id } => self.reverse_orphan(id, changes),
             Message::PayBy { order, until_ms } => self.receive_pay_by(order, until_ms, changes),
             Message::SeasonShares { shares } => self.receive_season_shares(from, &shares),
             Message::SeasonDispute { order, status } => self.note_dispute(order, from, status),
@@ -219,6 +232,7 @@ impl Sale {
     /// `since_ms`. Every kind of message needs a line here.
     pub(crate) fn restate(&mut self, since_ms: u64, changes: &mut Vec<Change>) {
         self.retry_lost_trade_ins(changes);
+        self.restate_orphans();
         self.restate_series();
         self.restate_inherited_details();
         self.send_directory_entry();

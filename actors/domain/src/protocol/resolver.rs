@@ -59,11 +59,6 @@ impl Protocol {
         !self.is_idle() || self.reinstated_at_ms.is_some() || !self.discrepancies.is_empty()
     }
 
-    /// Returns whether a new order might settle a discrepancy. During a reinstatement, that is left to the resolver.
-    pub(crate) fn has_discrepancies_to_retry(&self) -> bool {
-        !self.discrepancies.is_empty() && self.reinstated_at_ms.is_none()
-    }
-
     /// Returns the open and the closed transactions.
     pub fn transactions(&self) -> impl Iterator<Item = (&TransactionId, &Transaction)> {
         self.open.iter().chain(&self.closed)
@@ -237,7 +232,7 @@ impl Sale {
             }
             (Status::Committed, Status::Reversed { refusal }) => {
                 let peer = refusal.event;
-                Some(if part.undo(self, &mut cx) {
+                Some(if part.undo(self, &mut cx, refusal) {
                     Finding::Compensated { peer }
                 } else {
                     Finding::Kept { peer }
@@ -264,11 +259,19 @@ impl Sale {
         if let Some(finding) = finding {
             self.report_discrepancy(part.name(), record.plan.orders(), finding);
         }
+        if matches!(status, Status::Reversed { .. }) {
+            self.abandon_watched_orders(&record.plan);
+        }
         record.status = status;
         self.recap(id, record, changes);
     }
 
-    fn recap(&mut self, id: TransactionId, record: Transaction, changes: &mut Vec<Change>) {
+    pub(crate) fn recap(
+        &mut self,
+        id: TransactionId,
+        record: Transaction,
+        changes: &mut Vec<Change>,
+    ) {
         let (plan, status) = (Arc::clone(&record.plan), record.status);
         self.announce_status(id, record, Update::Recap { plan, status }, changes);
     }

@@ -195,7 +195,7 @@ impl Sale {
         id
     }
 
-    pub(super) fn new_record(
+    pub(crate) fn new_record(
         &mut self,
         actor: SaleId,
         plan: Arc<Plan>,

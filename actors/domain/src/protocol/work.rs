@@ -126,5 +126,5 @@ pub(crate) trait Part {
     }
 
     /// Compensates for a committed part, because another cannot be redone. Returns `false` if the part stays in effect.
-    fn undo(&self, sale: &mut Sale, cx: &mut Context<'_>) -> bool;
+    fn undo(&self, sale: &mut Sale, cx: &mut Context<'_>, refusal: Refusal) -> bool;
 }

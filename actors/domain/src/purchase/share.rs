@@ -50,26 +50,26 @@ impl Sale {
         self.has_share_status(FundSource::Season { order }, SourceStatus::Refunded)
     }
 
-    /// Ends the tickets for which a cancelled part of a basket was exchanged. The payer cannot if it has lost its loan.
-    /// Returns whether any of the part's money was left.
-    pub(crate) fn recall_exchanged(
+    /// Ends the tickets that an order's first `count` shares pay for, also after exchanges. The lender cannot if it has
+    /// lost its loans. Returns whether any of that money was left.
+    pub(crate) fn recall_shares(
         &mut self,
-        own: Link,
-        payer: Link,
+        (own, lender): (Link, Link),
+        count: usize,
         changes: &mut Vec<Change>,
     ) -> bool {
-        let id = share_id(payer, own, 0);
-        let share = self.borrowed(FundSource::Season { order: id });
-        let is_left = share.is_some_and(|it| it.left > 0);
-        if is_left {
-            let claim = Claim {
-                status: SourceStatus::Refunded,
-                limit: 0,
-                refunded: 0,
-            };
+        let ids = (0..count as u32).map(|index| share_id(lender, own, index));
+        let shares = &self.extensions.purchases.shares;
+        let left = Vec::from_iter(ids.filter(|id| shares.get(id).is_some_and(|it| it.left > 0)));
+        let claim = Claim {
+            status: SourceStatus::Refunded,
+            limit: 0,
+            refunded: 0,
+        };
+        for &id in &left {
             self.receive_claim(id, claim, changes);
         }
-        is_left
+        !left.is_empty()
     }
 
     /// Returns the order that got a share, and those that it was exchanged for in this event.

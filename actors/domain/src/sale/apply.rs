@@ -44,11 +44,10 @@ impl Sale {
         if self.due_ms <= self.now_ms {
             self.run_timers(request, changes);
         }
-        let (first_change, orders) = (changes.len(), self.orders.len());
+        let first_change = changes.len();
         let outcome = decide(self, request, changes);
-        // A repeated payment can bring back an order whose tickets were exchanged before a loss of data.
-        if self.orders.len() > orders && self.protocol().has_discrepancies_to_retry() {
-            self.retry_lost_trade_ins(changes);
+        if !self.protocol().orphans.is_empty() {
+            self.settle_orphans(changes);
         }
         if self.extensions.references.is_some() {
             self.follow_references(request, changes.get(first_change..).unwrap_or_default());

@@ -207,7 +207,7 @@ impl Part for Round {
         self.is_purchase()
     }
 
-    fn undo(&self, sale: &mut Sale, cx: &mut Context<'_>) -> bool {
+    fn undo(&self, sale: &mut Sale, cx: &mut Context<'_>, _refusal: Refusal) -> bool {
         let is_sold = |it: &&Season| self.is_purchase() && it.standing == SeasonStatus::Sold;
         if let Some(mut season) = self.record(sale).filter(is_sold).cloned() {
             sale.cancel_part(

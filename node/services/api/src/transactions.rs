@@ -184,6 +184,12 @@ fn describe_finding(actor: SaleId, sale: &Sale, found: &Discrepancy) -> String {
         } => "is lost, but other events may have kept their rows. \
             Import the same file again, which adds only the missing rows"
             .into(),
+        Finding::Lost {
+            why: Rejection::UnknownOrder,
+        } if found.subject == "exchange" => "is lost with its order. The new tickets stay valid, and are cancelled if \
+            that order's payment is refunded or the buyer has an earlier order again. Check with the buyer before you \
+            refund it"
+            .into(),
         Finding::Lost { why } => {
             let reason = match why {
                 Rejection::SeatTaken { .. } => "one of its seats is now held or sold".into(),

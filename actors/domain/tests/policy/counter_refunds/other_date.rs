@@ -2,6 +2,7 @@
 
 mod baskets;
 mod by_buyer;
+mod orphans;
 mod sources;
 
 use domain::check_in::Scan;
@@ -413,25 +414,6 @@ fn buyer_keeps_the_new_ticket_if_the_old_order_is_lost() {
     let why = Rejection::UnknownOrder;
     assert_eq!(dates.findings(OLD), [Finding::Lost { why }]);
     assert_eq!(dates.sold(), [0, 1, 0]);
-}
-
-#[test]
-fn late_payment_does_not_bring_back_an_exchanged_ticket() {
-    let mut shops = vec![open(); 2];
-    let order = shops[OLD].check_out(1, "");
-    let mut dates = Dates::new(shops);
-    dates.shops[OLD].pay(order);
-    dates.begin(OLD, order, NEW, 0);
-    dates.settle();
-
-    // The old event loses the charge, and the provider reports it again after the resolver has finished.
-    dates.shops[OLD] = dates.history[OLD][0].clone();
-    dates.resolve(&[OLD, NEW]);
-    dates.shops[OLD].pay(order);
-    dates.settle();
-    assert_eq!(dates.sold(), [0, 1]);
-    assert_eq!(dates.findings(OLD), [Finding::Redone]);
-    assert_eq!(dates.money()[1], 0);
 }
 
 #[test]

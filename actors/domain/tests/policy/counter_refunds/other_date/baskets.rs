@@ -67,3 +67,15 @@ fn reversed_basket_ends_the_tickets_from_its_exchanges() {
         }
     }
 }
+
+#[test]
+fn reversed_basket_ends_the_tickets_for_which_a_lost_part_was_exchanged() {
+    for turns in [[0, 1, 2], [2, 1, 0]] {
+        let mut dates = bought(1);
+        dates.begin(0, ORDER, 2, 0);
+        dates.settle();
+        dates.shops[0] = open();
+        dates.resolve(&turns);
+        assert_eq!((dates.sold(), dates.money()[1]), (vec![0, 0, 0], 0));
+    }
+}
