@@ -184,7 +184,7 @@ pub(crate) async fn spawn(
         scratch: Default::default(),
         normalizer: Default::default(),
         sellers: Default::default(),
-        holders_term: None,
+        holders_compared: None,
         changes: Vec::new(),
     };
     owner.publish_residence(Some(&owner.state));

@@ -1,27 +1,38 @@
-//! Records a change to the payment accounts in the configuration file, ahead of a term's first batch of calls.
+//! Records the payment accounts of the configuration file, ahead of the calls that can start payments.
 //!
-//! Such a change has no time, so its record applies only to the payments that follow it in the log. The payment worker
-//! would be too late for the first of them.
+//! A change to that file has no time, so its record applies only to the payments that follow it in the log. The payment
+//! worker would be too late for the first of them.
 
+use cluster::types::Term;
 use domain::command::Service;
 
 use super::owner::Owner;
 use crate::payment_worker::unrecorded_holdings;
 
+/// A leader's term, and the number of the sale's records, which a reset lowers.
+pub(super) type Comparison = (Term, usize);
+
 impl Owner {
     pub(super) fn sync_holders(&mut self) {
-        if self.holders_term != self.term
-            && self.stalled.is_none()
-            && let (Some(providers), Ok(sale)) = (self.context.providers.get(), self.live())
+        let (Some(providers), Ok(sale)) = (self.context.providers.get(), self.live()) else {
+            return;
+        };
+        let holders = &sale.extensions().holders;
+        let comparison = self.term.map(|term| (term, holders.records.len()));
+        if comparison == self.holders_compared
+            || self.stalled.is_some()
+            || sale.price_list().is_none()
         {
-            let mut holdings = unrecorded_holdings(self.id, sale, &**providers);
-            // An account's first record, and a change with a time, also apply to earlier payments.
-            let holders = &sale.extensions().holders;
-            holdings.retain(|it| it.from_ms == 0 && holders.holder(it.provider).is_some());
-            self.holders_term = self.term;
-            if !holdings.is_empty() {
-                self.propose_internal(Service::RecordHolders { holdings }.into());
-            }
+            return;
+        }
+        let mut holdings = unrecorded_holdings(self.id, sale, &**providers);
+        // A stored account has the time of its change. A first record without a fee can wait for a payment.
+        holdings.retain(|it| {
+            it.from_ms == 0 && (it.fee.is_some() || holders.holder(it.provider).is_some())
+        });
+        self.holders_compared = comparison;
+        if !holdings.is_empty() {
+            self.propose_internal(Service::RecordHolders { holdings }.into());
         }
     }
 }

@@ -121,8 +121,8 @@ pub(crate) struct Owner {
     /// Replaces the names and codes that callers typed with the sale's own spelling.
     pub(super) normalizer: NameNormaliser,
     pub(super) sellers: super::sellers::SellerSync,
-    /// The last term in which the sale's payment accounts were compared with this node's.
-    pub(super) holders_term: Option<Term>,
+    /// When the sale's payment accounts were last compared with this node's.
+    pub(super) holders_compared: Option<super::holders::Comparison>,
     /// This round's unpublished changes, in a thread-local buffer that is borrowed for the round.
     pub(super) changes: Vec<Change>,
 }

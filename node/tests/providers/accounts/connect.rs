@@ -76,8 +76,6 @@ fn node_without_a_replica_sends_the_fee_of_an_open_payment() {
     let (mut site, opera, _) = Site::on(local, TestEnv::new("sandbox"));
     let (event, _) = event_elsewhere(&site);
     let open = site.start_payment(event, "").unwrap();
-    let settlement = format!("GET /v1/events/{event}/ledger/settlement");
-    site.ok(&opera.key, &settlement, Null);
 
     for node in 0..3 {
         site.local.kill(node);
@@ -89,6 +87,7 @@ fn node_without_a_replica_sends_the_fee_of_an_open_payment() {
     site.pay(&env, &open);
     site.deliver(&env, &["stripe"]);
     assert_eq!(fees_sent(&env), ["100"]);
+    let settlement = format!("GET /v1/events/{event}/ledger/settlement");
     let settlement = site.ok(&opera.key, &settlement, Null);
     assert_eq!(settlement["payouts"][0]["owed"], 2_500 - 100);
 }
@@ -106,9 +105,6 @@ fn open_payments_keep_their_fees_through_a_change_in_the_configuration() {
     site.buy(opera.event, &env, "stripe");
     let (newer, unreported) = (start(&site), start(&site));
     site.pay(&env, &unreported);
-    // The event has recorded the first fee when it answers this.
-    let settlement = format!("GET /v1/events/{}/ledger/settlement", opera.event);
-    site.ok(&opera.key, &settlement, Null);
 
     site.local.kill(0);
     site.local
@@ -121,6 +117,7 @@ fn open_payments_keep_their_fees_through_a_change_in_the_configuration() {
     }
     site.deliver(&env, &["stripe"]);
     assert_eq!(fees_sent(&env), ["100", "100", "100", "100", "300"]);
+    let settlement = format!("GET /v1/events/{}/ledger/settlement", opera.event);
     let settlement = site.ok(&opera.key, &settlement, Null);
     assert_eq!(settlement["payouts"][0]["owed"], 12_500 - 700);
 }
