@@ -29,7 +29,7 @@ use crate::outcome::SeatRun;
 use crate::payment_reference::PaymentReference;
 use crate::price::{AppliedDiscount, Price, PricedTicket};
 use crate::protocol::{Context, Finding, Part, Plan, Status, Transaction, Work};
-use crate::purchase::Link;
+use crate::purchase::{Link, SourceKind};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::season::Refusal;
@@ -223,11 +223,17 @@ impl Part for ExchangeWork {
         if cx.is_coordinator() {
             return sale.refund_credit(&self.exchange);
         }
-        let ([old, new], shares) = (self.exchange.links(), self.inheritance.credits.len());
+        if sale.cancel_uncredited(&self.exchange, cx.changes) {
+            return true;
+        }
+        if refusal.why != Rejection::UnknownOrder {
+            return false;
+        }
         // Nothing pays for an orphan any more, so its tickets end even if they have been changed or exchanged again.
-        sale.cancel_uncredited(&self.exchange, cx.changes)
-            || refusal.why == Rejection::UnknownOrder
-                && sale.recall_shares((new, old), shares, cx.changes)
+        let ([old, new], credits) = (self.exchange.links(), &self.inheritance.credits);
+        let has_shares = credits.iter().any(|it| it.0 != SourceKind::Seller);
+        sale.recall_shares((new, old), credits.len(), cx.changes)
+            || has_shares && !sale.is_paid(new.1)
     }
 }
 

@@ -186,10 +186,7 @@ fn describe_finding(actor: SaleId, sale: &Sale, found: &Discrepancy) -> String {
             .into(),
         Finding::Lost {
             why: Rejection::UnknownOrder,
-        } if found.subject == "exchange" => "is lost with its order. The new tickets stay valid, and are cancelled if \
-            that order's payment is refunded or the buyer has an earlier order again. Check with the buyer before you \
-            refund it"
-            .into(),
+        } if found.subject == "exchange" => describe_orphan(sale, found),
         Finding::Lost { why } => {
             let reason = match why {
                 Rejection::SeatTaken { .. } => "one of its seats is now held or sold".into(),
@@ -215,6 +212,32 @@ fn describe_finding(actor: SaleId, sale: &Sale, found: &Discrepancy) -> String {
         Finding::Overspent { excess } => format!(
             "exceeds a shared limit by {excess} uses, or minor units of a budget. The orders keep their prices"
         ),
+    }
+}
+
+/// Says what has become of an exchange whose old order is lost.
+fn describe_orphan(sale: &Sale, found: &Discrepancy) -> String {
+    let reversed =
+        sale.protocol()
+            .transactions()
+            .find_map(|(_, it)| match (&it.plan.work, it.status) {
+                (Work::Exchange(work), Status::Reversed { .. })
+                    if it.plan.orders() == found.orders =>
+                {
+                    Some(work)
+                }
+                _ => None,
+            });
+    match reversed.map(|it| it.inheritance.purchase) {
+        Some((event, order)) => format!(
+            "is lost with its order. The exchange is reversed, because the buyer has an earlier order or a refund. \
+             The purchase began with order {} of event {}: run `onsale ctl money reconcile` to find its lost refunds",
+            id_text(order.0),
+            event.0
+        ),
+        None => "is lost with its order. The new tickets stay valid until that order's payment is refunded, or the \
+            buyer has an earlier order again. Check with the buyer before you refund it"
+            .into(),
     }
 }
 

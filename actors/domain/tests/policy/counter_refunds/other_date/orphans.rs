@@ -131,6 +131,36 @@ fn refund_of_the_lost_order_ends_the_new_tickets() {
 }
 
 #[test]
+fn only_a_full_refund_at_the_provider_ends_the_new_tickets() {
+    for (amount, sold) in [(1_000, 1), (PRICE, 0)] {
+        let (mut dates, order) = paid();
+        exchange(&mut dates, OLD, order, NEW);
+        dates.shops[OLD] = open();
+        dates.resolve(&TURNS[0]);
+        report_charge(&mut dates, order);
+        dates.run(OLD, super::sources::dashboard_refund(order, amount));
+        dates.settle();
+        assert_eq!(dates.sold(), [0, sold, 0]);
+    }
+}
+
+#[test]
+fn cancelled_new_order_is_not_reported_as_kept() {
+    let (mut dates, order) = paid();
+    exchange(&mut dates, OLD, order, NEW);
+    dates.shops[NEW].run(Service::CancelEvent);
+    dates.run(NEW, Service::SweepOrders);
+    dates.settle();
+    dates.shops[OLD] = open();
+    dates.resolve(&TURNS[0]);
+    report_charge(&mut dates, order);
+    dates.run(OLD, super::sources::dashboard_refund(order, PRICE));
+    dates.settle();
+    let peer = id(OLD);
+    assert_eq!(dates.findings(NEW), [Finding::Compensated { peer }]);
+}
+
+#[test]
 fn chain_with_two_lost_ends_leaves_one_ticket_wherever_the_logs_end() {
     let (mut whole, order) = paid();
     exchange(&mut whole, OLD, order, NEW);

@@ -27,7 +27,7 @@ fn dispute_of(order: OrderId, stage: DisputeStage, amount: i64) -> Service {
     }
 }
 
-fn dashboard_refund(order: OrderId, amount: i64) -> Service {
+pub(super) fn dashboard_refund(order: OrderId, amount: i64) -> Service {
     let refund = OutsideRefund {
         reference: amount.to_string(),
         amount,
