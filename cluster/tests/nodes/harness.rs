@@ -299,7 +299,7 @@ impl Harness {
         leader.get().unwrap()
     }
 
-    /// Commits a number, retrying if the leader has changed. Returns its log index.
+    /// Commits a number once, retrying if the leader has changed. Returns a log index that covers it.
     pub fn commit(&self, group: GroupId, number: u64) -> u64 {
         let started_at = Instant::now();
         loop {
@@ -307,10 +307,31 @@ impl Harness {
             match self.propose(leader, group, number) {
                 ProposalOutcome::Committed { index } => return index,
                 ProposalOutcome::NotLeader { .. } => {}
+                ProposalOutcome::Unknown => {
+                    let (leader, index) = self.settled_leader(group);
+                    if self.applied_numbers(leader, group).last() == Some(&number) {
+                        return index;
+                    }
+                }
                 other => panic!("unexpected outcome: {other:?}"),
             }
             assert!(started_at.elapsed() < TIMEOUT, "not committed in time");
         }
+    }
+
+    /// Waits until a leader has applied its whole log, which decides every earlier proposal. Returns it and that index.
+    fn settled_leader(&self, group: GroupId) -> (NodeId, u64) {
+        let settled = std::cell::Cell::new(None);
+        self.wait_until("a leader has applied its whole log", |test| {
+            let leader = test.leader(group);
+            let handle = test.node(leader).cluster.group(group);
+            let leads = handle.is_some_and(|it| test.run_on(leader, it.read_barrier()).is_ok());
+            let status = test.status(leader, group);
+            let status = status.filter(|it| leads && it.applied == it.last_log);
+            settled.set(status.map(|it| (leader, it.applied)));
+            settled.get().is_some()
+        });
+        settled.get().unwrap()
     }
 
     pub fn propose(&self, at: NodeId, group: GroupId, number: u64) -> ProposalOutcome {
