@@ -2,13 +2,13 @@
 //!
 //! The test state machine is a list of committed numbers. A node's *exclusion* is its reason for not participating.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use cluster::disk::memory::MemoryDisk;
-use cluster::node::Exclusion;
+use cluster::node::{AdminFailure, Exclusion};
 use cluster::types::{GroupId, NodeId, ROOT_GROUP};
 
-use crate::nodes::harness::{Harness, address};
+use crate::nodes::harness::{Harness, TIMEOUT, address};
 
 const GROUP: GroupId = 1;
 /// Long enough for several elections.
@@ -25,6 +25,18 @@ fn votes_everywhere(test: &Harness, node: NodeId) -> bool {
         status.is_some_and(|it| it.voters.contains(&node) && it.settled)
     };
     test.node(node).cluster.ready() && votes(ROOT_GROUP) && votes(GROUP)
+}
+
+/// Asks the node `via` to replace another, and asks again while the root group is still electing a leader.
+fn replace(test: &Harness, via: NodeId, node: NodeId) -> Result<(), AdminFailure> {
+    let started = Instant::now();
+    loop {
+        match test.run_on(via, test.node(via).cluster.replace(node, None)) {
+            Err(error)
+                if error.to_string().contains("has no leader") && started.elapsed() < TIMEOUT => {}
+            result => return result,
+        }
+    }
 }
 
 #[track_caller]
@@ -65,12 +77,11 @@ fn wiped_node_cannot_elect_a_leader_that_lacks_a_commit() {
         cluster.replaceable().contains(&wiped)
     });
     assert_eq!(cluster.replaceable(), [wiped].into());
-    let replaced = test.run_on(behind, cluster.replace(wiped, None));
-    replaced.expect("replaced");
+    replace(&test, behind, wiped).expect("replaced");
     test.wait_until("it votes again", |test| votes_everywhere(test, wiped));
     test.commit(GROUP, 3);
     test.until_all_have(GROUP, &[1, 2, 3]);
-    let again = test.run_on(behind, cluster.replace(wiped, None));
+    let again = replace(&test, behind, wiped);
     let error = again.expect_err("it is healthy").to_string();
     assert!(error.contains("nothing to replace"), "{error}");
 }
@@ -94,9 +105,7 @@ fn wiped_founder_does_not_bootstrap_again() {
     for (node, (log, snapshots)) in disks {
         test.start_on(node, log, snapshots);
     }
-    test.leader(ROOT_GROUP);
-    let cluster = test.node(2).cluster.clone();
-    test.run_on(2, cluster.replace(1, None)).expect("replaced");
+    replace(&test, 2, 1).expect("replaced");
     test.wait_until("it votes again", |test| votes_everywhere(test, 1));
     test.until_all_have(GROUP, &[1]);
 }
@@ -139,14 +148,13 @@ fn the_first_node_of_a_cluster_that_grew_is_replaced() {
         test.node(1).cluster.exclusion() == Some(Exclusion::OtherCluster { node: 1 })
     });
     assert!(!test.node(1).cluster.ready());
-    let cluster = test.node(2).cluster.clone();
-    let error = test.run_on(2, cluster.replace(1, None)).unwrap_err();
+    let error = replace(&test, 2, 1).unwrap_err();
     assert!(error.to_string().contains("empty it"));
 
     // Configured without founders, it waits to be replaced instead.
     test.founders = 0;
     test.lose_disks(1);
-    test.run_on(2, cluster.replace(1, None)).expect("replaced");
+    replace(&test, 2, 1).expect("replaced");
     test.wait_until("it has everything and votes", |test| {
         votes_everywhere(test, 1) && test.applied_numbers(1, GROUP) == numbers
     });
@@ -159,8 +167,7 @@ fn node_halts_on_a_replaced_data_directory() {
     test.until_all_have(GROUP, &[1]);
     let (log, snapshots) = test.kill(3);
     test.start(3);
-    let cluster = test.node(1).cluster.clone();
-    test.run_on(1, cluster.replace(3, None)).expect("replaced");
+    replace(&test, 1, 3).expect("replaced");
     test.wait_until("it votes again", |test| votes_everywhere(test, 3));
     test.kill(3);
     test.commit(GROUP, 2);
