@@ -133,10 +133,9 @@ fn the_first_node_of_a_cluster_that_grew_is_replaced() {
     for number in &numbers {
         test.commit(GROUP, *number);
     }
-    let cluster = test.node(1).cluster.clone();
     for node_id in 2..=3 {
         test.add_node(node_id, 1);
-        test.run_on(1, cluster.promote(node_id)).expect("promoted");
+        test.promote(node_id, 1);
     }
     test.wait_until("all three vote", |test| {
         (2..=3).all(|node| votes_everywhere(test, node))

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use cluster::components::{Components, Halt, WorkerSpawner};
 use cluster::disk::memory::MemoryDisk;
 use cluster::group::{Group, ProposalOutcome};
-use cluster::node::StartFailure;
+use cluster::node::{AdminFailure, MapFailure, StartFailure};
 use cluster::production::{NoScope, SystemWallClock};
 use cluster::seeded::SeededScope;
 use cluster::types::{GroupId, NodeId};
@@ -94,8 +94,29 @@ impl Harness {
             peer_address: address(node_id),
             ..PutNode::default()
         };
-        self.run_on(via, self.node(via).cluster.add_node(node))
-            .unwrap();
+        self.administer(via, |cluster| cluster.add_node(node.clone()));
+    }
+
+    pub fn promote(&self, node: NodeId, via: NodeId) {
+        self.administer(via, |cluster| cluster.promote(node));
+    }
+
+    pub fn drain(&self, node: NodeId, via: NodeId) {
+        self.administer(via, |cluster| cluster.drain(node));
+    }
+
+    /// Repeats an idempotent change until its outcome is known. An earlier one may be moving the root's leadership.
+    fn administer<'a, F>(&'a self, via: NodeId, change: impl Fn(&'a Cluster) -> F)
+    where
+        F: Future<Output = Result<(), AdminFailure>>,
+    {
+        self.wait_until("the map has changed", |_| {
+            match self.run_on(via, change(&self.node(via).cluster)) {
+                Ok(()) => true,
+                Err(AdminFailure::Map(MapFailure::Unknown | MapFailure::NoLeader)) => false,
+                Err(failure) => panic!("refused: {failure}"),
+            }
+        });
     }
 
     /// Stops a node abruptly, like a killed process. Returns its log and snapshot disks.

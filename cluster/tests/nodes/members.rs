@@ -25,13 +25,13 @@ fn a_node_joins_takes_over_and_another_leaves() {
     let state = test.node(4).cluster.map().nodes[&4].state;
     assert_eq!(state, NodeState::Learner);
 
-    test.run_on(2, cluster.promote(4)).expect("promoted");
+    test.promote(4, 2);
     test.wait_until("it votes in the root group", |test| {
         let root = test.status(4, ROOT_GROUP);
         root.is_some_and(|root| root.voters.contains(&4))
     });
 
-    test.run_on(2, cluster.drain(1)).expect("drained");
+    test.drain(1, 2);
     test.wait_until("the drained node has no replicas", |test| {
         let is_unplaced = cluster.map().groups_on(1).next().is_none();
         let has_only_root = test.node(1).cluster.status().len() == 1;
@@ -108,7 +108,7 @@ fn node_is_removed_only_when_no_group_depends_on_it() {
     let leaver = test.node(1).cluster.map().groups[&1].replicas[0];
     let via = (1..=4).find(|id| *id != leaver).expect("another node");
     let cluster = test.node(via).cluster.clone();
-    test.run_on(via, cluster.drain(leaver)).expect("drained");
+    test.drain(leaver, via);
     test.wait_until("it is removed", |test| {
         test.run_on(via, cluster.remove(leaver)).is_ok()
     });
@@ -143,18 +143,15 @@ fn group_without_a_majority_does_not_block_other_groups() {
                 .run_on(root, cluster.transfer_leader(ROOT_GROUP, leader))
                 .is_ok()
     });
-    let cluster = test.node(leader).cluster.clone();
     for id in &lost {
         test.kill(*id);
     }
     let status = |test: &Harness, group| test.status(leader, group).unwrap();
-    test.run_on(leader, cluster.drain(lost[0]))
-        .expect("drained");
+    test.drain(lost[0], leader);
     test.wait_until("the group without a majority takes a step", |test| {
         !status(test, 1).settled
     });
-    test.run_on(leader, cluster.drain(lost[1]))
-        .expect("drained");
+    test.drain(lost[1], leader);
     test.wait_until("the root group drops both voters", |test| {
         let voters = status(test, ROOT_GROUP).voters;
         lost.iter().all(|id| !voters.contains(id))
@@ -172,8 +169,7 @@ fn departing_replica_runs_until_its_group_removes_it() {
     let (leaver, lost) = (replicas[1], replicas[2]);
     test.net.isolate(&address(spare));
     let via = replicas[0];
-    let cluster = test.node(via).cluster.clone();
-    test.run_on(via, cluster.drain(leaver)).expect("drained");
+    test.drain(leaver, via);
     test.wait_until("its place is given to the spare node", |test| {
         let map = test.node(leaver).cluster.map();
         map.groups[&1].replicas.contains(&spare)

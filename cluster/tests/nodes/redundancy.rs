@@ -30,7 +30,7 @@ fn three_nodes_survive_a_lost_disk_after_a_drain() {
     let mut test = Harness::new(3, |_| {});
     test.commit(1, 1);
     let cluster = test.node(2).cluster.clone();
-    test.run_on(2, cluster.drain(3)).unwrap();
+    test.drain(3, 2);
     // Wait long enough that a wrong removal of its vote would have happened.
     std::thread::sleep(Duration::from_secs(2));
     test.lose_disks(1);
@@ -52,7 +52,7 @@ fn removing_one_of_three_needs_the_operators_consent() {
     let cluster = test.node(1).cluster.clone();
     let error = test.run_on(1, cluster.reduce_redundancy(3)).unwrap_err();
     assert!(error.to_string().contains("drain it first"), "{error}");
-    test.run_on(1, cluster.drain(3)).unwrap();
+    test.drain(3, 1);
     let error = test.run_on(1, cluster.remove(3)).unwrap_err();
     assert!(
         error.to_string().contains("--accept-reduced-redundancy"),
@@ -102,7 +102,7 @@ fn promoted_node_gets_no_vote_until_it_answers() {
     assert_eq!(cluster.underreplicated_groups(), []);
     join(&mut test, 2, 1);
     let (log, snapshots) = test.kill(2);
-    test.run_on(1, cluster.promote(2)).unwrap();
+    test.promote(2, 1);
     std::thread::sleep(Duration::from_secs(2));
     let root = cluster.status().remove(0);
     assert_eq!((root.group, root.voters), (ROOT_GROUP, [1].into()));

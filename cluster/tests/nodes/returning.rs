@@ -24,20 +24,18 @@ fn run_scenario(restarts: bool) {
     for number in 0..NUMBERS {
         test.commit(GROUP, number);
     }
-    let cluster = test.node(1).cluster.clone();
     for node_id in 2..=4 {
         test.add_node(node_id, 1);
-        test.run_on(1, cluster.promote(node_id)).expect("promoted");
+        test.promote(node_id, 1);
     }
     test.wait_until("three vote", |test| {
         status(test, 1).is_some_and(|it| it.voters.len() == 3)
     });
-    let cluster = test.node(3).cluster.clone();
-    test.run_on(3, cluster.drain(1)).expect("drained");
+    test.drain(1, 3);
     test.wait_until("it is gone", |test| status(test, 1).is_none());
     // Drain another node, so that a replica moves back to node 1.
-    test.run_on(3, cluster.drain(2)).expect("drained");
-    test.run_on(3, cluster.promote(1)).expect("promoted");
+    test.drain(2, 3);
+    test.promote(1, 3);
 
     // Isolate node 1 as soon as it replays the membership in which it was alone, and check that it never leads.
     let mut cut_at: Option<Instant> = None;

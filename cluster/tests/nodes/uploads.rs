@@ -149,8 +149,8 @@ fn node_with_the_only_copy_cannot_be_removed() {
     fill_disk(&test, 2);
     put(&test, 1, &upload).unwrap();
     let cluster = &test.node(2).cluster;
-    test.run_on(2, cluster.promote(2)).unwrap();
-    test.run_on(2, cluster.drain(1)).unwrap();
+    test.promote(2, 2);
+    test.drain(1, 2);
     test.wait_until("only node 2 votes", |test| all_vote(test, 2, &[2]));
     let error = test.run_on(2, cluster.remove(1)).unwrap_err().to_string();
     assert!(error.contains("have not copied all uploads"), "{error}");
