@@ -24,26 +24,37 @@ use std::time::Duration;
 use clap::CommandFactory as _;
 use onsale::config::Config;
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use record::{crash, data};
 use released::fixture::Fixture;
 use released::http::HttpClient;
 use released::player::Player;
-use released::release::{D47903F1, Release};
+use released::release::{Release, V0_4};
+use released::rpc::Partner;
 use released::step::{Outcome, Step};
-use released::{command_lines, configs, data_dirs, metrics, shape, unfinished};
+use released::{calls, command_lines, configs, data_dirs, metrics, shape, unfinished};
 
 /// The release that is recorded.
-const RELEASE: Release = D47903F1;
+const RELEASE: Release = V0_4;
 /// The calls are played several times, to find the parts of the responses that vary.
 const ROUNDS: usize = 3;
 
+/// The deprecated route and request fields that the release still promises: payment providers were given the route, and
+/// responses show the fields.
+const DEPRECATED_BUT_KEPT: [&str; 4] = [
+    "/payments/{provider}/news",
+    "at_the_desk",
+    "hold_life_max_s",
+    "pass_life_s",
+];
+
 /// Arguments select parts by name. The default is all of them.
-const PARTS: [(&str, fn()); 6] = [
+const PARTS: [(&str, fn()); 7] = [
     ("interfaces", record_interfaces),
     ("calls", record_calls),
     ("history", data::record_history),
+    ("not-upgraded", data::record_not_upgraded),
     ("links", record_links),
     ("unfinished", data::record_unfinished),
     ("outcomes", record_outcomes),
@@ -81,7 +92,9 @@ fn record_interfaces() {
     let local = support::nodes::start_program(&program(), 1, Config::default());
     let document =
         HttpClient::new(&local.nodes()[0].http_address).call("", "GET", "/v1/openapi.json", &[]);
-    write("openapi.json", String::from_utf8(document.body).unwrap());
+    let mut document = document.json();
+    remove_deprecated(&mut document);
+    write("openapi.json", format!("{document:#}\n"));
     let series = metrics::initial_series(&local).into_iter();
     write("series.txt", String::from_iter(series.map(|it| it + "\n")));
 
@@ -101,12 +114,27 @@ fn record_interfaces() {
     configs::start_all(RELEASE, &program());
 }
 
+/// Removes the operations and fields that a later version may drop from an OpenAPI document.
+fn remove_deprecated(value: &mut Value) {
+    let Value::Object(fields) = value else {
+        return;
+    };
+    fields.retain(|name, field| {
+        if DEPRECATED_BUT_KEPT.contains(&name.as_str()) {
+            return true;
+        }
+        remove_deprecated(field);
+        let is_empty_path = name.starts_with('/') && *field == json!({});
+        field["deprecated"] != true && !is_empty_path
+    });
+}
+
 /// Fills in the answers of `calls.jsonl`, and writes `metrics.txt`.
 fn record_calls() {
     check_coverage(&RELEASE.lines("calls.jsonl"));
     let mut rounds_metrics = Vec::new();
     for round in 0..ROUNDS {
-        let mut player = Player::start(RELEASE, &program());
+        let mut player = calls::start(RELEASE, &program());
         record_answers(&mut player, "calls.jsonl", round);
         // Only the metrics that appear in every round are recorded.
         let lines = metrics::summarise(&player.metrics());
@@ -196,7 +224,7 @@ fn play_all(player: &mut Player, steps: &mut [Step], inspect: impl Fn(&mut Step,
     assert!(failed.is_empty(), "these steps failed: {failed:#?}");
 }
 
-/// Checks that the steps call every operation of the OpenAPI document and every verb of `onsale ctl`.
+/// Checks that the steps call every operation of the OpenAPI document, every verb of `onsale ctl` and every rpc.
 fn check_coverage(steps: &[Step]) {
     let mut missing = Vec::new();
     let document: Value = RELEASE.json("openapi.json");
@@ -224,6 +252,8 @@ fn check_coverage(steps: &[Step]) {
             missing.push(verb);
         }
     }
+    let rpcs = Partner::new(RELEASE).rpcs.into_iter();
+    missing.extend(rpcs.filter(|rpc| steps.iter().all(|step| step.rpc != *rpc)));
     assert!(missing.is_empty(), "calls.jsonl lacks {missing:#?}");
 }
 

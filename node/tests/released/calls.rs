@@ -5,9 +5,11 @@ use std::path::Path;
 use std::time::Instant;
 
 use onsale::config::Config;
+use serde_json::json;
 
 use super::player::{Player, TIMEOUT, back_off};
-use super::release::{D47903F1, DE4AF26, F52B6D6E, Release};
+use super::release::{LATEST, Release};
+use super::services::Services;
 use super::step::{Outcome, Step};
 use super::{metrics, shape};
 use crate::support::nodes::start_program;
@@ -17,37 +19,47 @@ use crate::support::program::ONSALE;
 const BROKEN_STEPS_MAX: usize = 3;
 
 #[test]
-fn calls_and_metrics_of_de4af26_are_compatible() {
-    replay_calls(DE4AF26);
+fn calls_webhooks_and_metrics_are_compatible() {
+    let mut player = start(LATEST, Path::new(ONSALE));
+    replay(&mut player, "calls.jsonl");
+    let missing = eventually(|| (metrics::missing(LATEST, &player.metrics()), true));
+    LATEST.assert_compatible(missing.as_slice());
 }
 
 #[test]
-fn calls_webhooks_and_metrics_of_f52b6d6e_are_compatible() {
-    replay_calls(F52B6D6E);
-}
-
-#[test]
-fn calls_webhooks_and_metrics_of_d47903f1_are_compatible() {
-    replay_calls(D47903F1);
-}
-
-#[test]
-fn initial_series_of_d47903f1_exist_on_a_new_node() {
+fn initial_series_exist_on_a_new_node() {
     let local = start_program(Path::new(ONSALE), 1, Config::default());
-    let released = D47903F1.text("series.txt");
+    let released = LATEST.text("series.txt");
     let missing = eventually(|| {
         let current = metrics::initial_series(&local);
         let lost = released.lines().filter(|it| !current.contains(*it));
         (lost.map(|it| format!("{it} is gone")).collect(), true)
     });
-    D47903F1.assert_compatible(missing.as_slice());
+    LATEST.assert_compatible(missing.as_slice());
 }
 
-fn replay_calls(release: Release) {
-    let mut player = Player::start(release, Path::new(ONSALE));
-    replay(&mut player, "calls.jsonl");
-    let missing = eventually(|| (metrics::missing(release, &player.metrics()), true));
-    release.assert_compatible(missing.as_slice());
+/// Starts the new node on which `calls.jsonl` is played. The script itself sets up the backup in `{backup_dir}`, and
+/// adds keys to `master.key`.
+pub fn start(release: Release, program: &Path) -> Player {
+    let directory = tempfile::tempdir().unwrap();
+    let services = Services::start(mocks::listen());
+    let mut base = Config::default();
+    services.provider.configure(&mut base);
+    services.configure_notifications(&mut base);
+    base.privacy.master_key = directory.path().join("master.key");
+    std::fs::write(&base.privacy.master_key, "01".repeat(32)).unwrap();
+    // Otherwise the second node could not be drained.
+    base.cluster.replicas = 1;
+    base.node.site = "west".into();
+    // Send emails at normal priority, because parallel tests leave no idle CPU time.
+    base.node.background_niceness = 0;
+    base.sale.move_pause_max_ms = 20_000;
+    base.sale.move_keep_s = 1;
+    let local = start_program(program, 1, base);
+    let backup_dir = json!(directory.path().join("backup"));
+    let mut player = Player::new(release, program, local, services, directory);
+    player.vars.insert("backup_dir".to_owned(), backup_dir);
+    player
 }
 
 /// Plays a script, and compares the answers with those of the release.

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use clap::{Arg, ArgAction, Command, CommandFactory as _};
 use serde::{Deserialize, Serialize};
 
-use super::release::{D47903F1, F52B6D6E};
+use super::release::LATEST;
 
 /// A line of `commands.jsonl`.
 #[derive(Serialize, Deserialize)]
@@ -46,15 +46,9 @@ pub struct Argument {
 }
 
 #[test]
-fn command_lines_of_f52b6d6e_are_accepted() {
-    let released = F52B6D6E.lines("commands.jsonl");
-    F52B6D6E.assert_compatible(&differences(&released, cli::Cli::command()));
-}
-
-#[test]
-fn command_lines_of_d47903f1_are_accepted() {
-    let released = D47903F1.lines("commands.jsonl");
-    D47903F1.assert_compatible(&differences(&released, cli::Cli::command()));
+fn released_command_lines_are_accepted() {
+    let released = LATEST.lines("commands.jsonl");
+    LATEST.assert_compatible(&differences(&released, cli::Cli::command()));
 }
 
 /// Lists a command and all its subcommands.
@@ -172,15 +166,11 @@ fn losses(old: &Argument, arg: &Arg) -> Vec<String> {
     let shorts = arg.get_all_short_aliases().unwrap_or_default();
     let is_short = |short| new.short == Some(short) || shorts.contains(&short);
     let max = |argument: &Argument| argument.takes.1.unwrap_or(usize::MAX);
-    // clap allows only one environment variable per argument, so the commands read the old name themselves. `edge::cli`
-    // tests that.
-    let is_env_renamed = old.env.as_deref() == Some("ONSALE_AUTHORITY")
-        && new.env.as_deref() == Some("ONSALE_CA_CERT");
     // Each row has a condition for compatibility, and the message to report if it is false.
     #[rustfmt::skip] // A table.
     let checks = [
         (old.short.is_none_or(is_short), "has lost its short name"),
-        (old.env.is_none() || old.env == new.env || is_env_renamed, "has lost its environment variable"),
+        (old.env.is_none() || old.env == new.env, "has lost its environment variable"),
         (old.delimiter.is_none() || old.delimiter == new.delimiter, "has lost its delimiter"),
         (new.takes.0 <= old.takes.0 && max(&new) >= max(old), "takes another number of values"),
         (new.values.is_empty() || !old.values.is_empty(), "now accepts only listed values"),

@@ -15,6 +15,11 @@ pub const DE4AF26: Release = Release("de4af26");
 pub const F52B6D6E: Release = Release("f52b6d6e");
 /// Version 0.3.0, with data format and log level 3.
 pub const D47903F1: Release = Release("d47903f1");
+/// Version 0.4.0, with data format and log level 4.
+pub const V0_4: Release = Release("300094dd");
+
+/// The release whose interfaces must keep working. Of the earlier ones, only the data must.
+pub const LATEST: Release = V0_4;
 
 impl Release {
     pub fn path(self, name: &str) -> PathBuf {

@@ -12,8 +12,8 @@ use onsale::evidence::hex;
 use prost::Message;
 use prost::encoding::{decode_varint, encode_varint};
 use serde_json::{Value, json};
-use tonic::Status;
 use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
+use tonic::{Request, Response, Status};
 use tools::load::TicketClient;
 
 use super::release::Release;
@@ -34,6 +34,22 @@ struct ProtoFile {
     package: String,
     #[prost(message, repeated, tag = "4")]
     messages: Vec<MessageType>,
+    #[prost(message, repeated, tag = "6")]
+    services: Vec<Service>,
+}
+
+#[derive(Message)]
+struct Service {
+    #[prost(string, tag = "1")]
+    name: String,
+    #[prost(message, repeated, tag = "2")]
+    methods: Vec<Method>,
+}
+
+#[derive(Message)]
+struct Method {
+    #[prost(string, tag = "1")]
+    name: String,
 }
 
 #[derive(Message)]
@@ -62,7 +78,10 @@ struct Field {
 
 // Values of `Field::label` (the first) and `Field::kind` (the others).
 const REPEATED: i32 = 3;
+const DOUBLE: i32 = 1;
+const FLOAT: i32 = 2;
 const INT64: i32 = 3;
+const FIXED_UINT64: i32 = 6;
 const BOOL: i32 = 8;
 const STRING: i32 = 9;
 const MESSAGE: i32 = 11;
@@ -74,6 +93,8 @@ const FIXED64: u64 = 1;
 const DELIMITED: u64 = 2;
 
 pub struct Partner {
+    /// Every rpc of the partners' API, as `SERVICE/METHOD`.
+    pub rpcs: Vec<String>,
     /// The fields of each message, by its full name.
     messages: BTreeMap<String, Vec<Field>>,
     runtime: tokio::runtime::Runtime,
@@ -87,8 +108,12 @@ impl Partner {
         let mut unpacked = flate2::read::GzDecoder::new(file.expect("the release has an image"));
         unpacked.read_to_end(&mut image).unwrap();
         let files = Image::decode(&image[..]).unwrap().files;
-        let mut messages = BTreeMap::new();
+        let (mut rpcs, mut messages) = (Vec::new(), BTreeMap::new());
         for file in files {
+            for service in file.services.iter().filter(|_| file.package == PACKAGE) {
+                let methods = service.methods.iter();
+                rpcs.extend(methods.map(|method| format!("{}/{}", service.name, method.name)));
+            }
             for message in file.messages {
                 let name = format!(".{}.{}", file.package, message.name);
                 for map_entry in message.nested {
@@ -98,13 +123,14 @@ impl Partner {
             }
         }
         Partner {
+            rpcs,
             messages,
             runtime: new_runtime(),
         }
     }
 
-    /// Calls a unary rpc such as `SalesService/GetOrder`, retrying until it has a definite result. The error is the
-    /// rejection's reason.
+    /// Calls an rpc such as `SalesService/GetOrder`, retrying until it has a definite result. The error is the
+    /// rejection's reason. On a stream, it sends one message and returns the first that arrives.
     pub fn call(&self, node: &str, key: &str, rpc: &str, request: &Value) -> Result<Value, String> {
         let (_, method) = rpc.split_once('/').expect("SERVICE/METHOD");
         let request = self.encode(&format!(".{PACKAGE}.{method}Request"), request);
@@ -117,7 +143,10 @@ impl Partner {
                 let ready = client.ready().await;
                 ready.map_err(|error| Status::unavailable(error.to_string()))?;
                 let path = path.try_into().unwrap();
-                client.unary(tonic::Request::new(request), path, Raw).await
+                let requests = Request::new(futures::stream::iter([request]));
+                let mut responses = client.streaming(requests, path, Raw).await?.into_inner();
+                let first = responses.message().await?.map(Response::new);
+                first.ok_or_else(|| Status::failed_precondition("the stream is empty"))
             });
             response.await
         });
@@ -161,6 +190,7 @@ impl Partner {
                 (REPEATED, _) => json!([]),
                 (_, MESSAGE) => Value::Null,
                 (_, STRING | BYTES) => json!(""),
+                (_, DOUBLE | FLOAT) => json!(0.0),
                 _ => scalar(field, 0),
             };
         }
@@ -183,9 +213,14 @@ impl Partner {
                 STRING => values.push(String::from_utf8_lossy(content).into()),
                 BYTES => values.push(hex(content).into()),
                 _ => {
-                    // A packed repeated field holds several varints.
+                    // A packed repeated field holds several numbers.
                     while !content.is_empty() {
-                        values.push(scalar(field, varint(&mut content)));
+                        values.push(match field.kind {
+                            DOUBLE => json!(content.get_f64_le()),
+                            FLOAT => json!(content.get_f32_le()),
+                            FIXED_UINT64 => json!(content.get_u64_le()),
+                            _ => scalar(field, varint(&mut content)),
+                        });
                     }
                 }
             }

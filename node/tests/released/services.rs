@@ -69,16 +69,18 @@ impl Services {
     pub fn configure_notifications(&self, config: &mut Config) {
         let (receiver, secret) = (self.receiver.address, STANDARD.encode(SIGNING_KEY));
         let destinations = DESTINATIONS.map(|name| {
+            let carries = if name == "mail" { "email" } else { name };
             format!(
-                "{{ name = '{name}', carries = '{name}', to = 'http://{receiver}/{name}', secret = 'whsec_{secret}' }}"
+                "{{ name = '{name}', carries = '{carries}', to = 'http://{receiver}/{name}', secret = 'whsec_{secret}' }}"
             )
         });
-        // `post` is the notification configuration, and `inside` lists the private addresses that it may reach.
-        let post = format!(
-            "inside = ['127.0.0.1']\ndestinations = [{}]",
+        let text = format!(
+            "[notifications]\nallow_private = ['127.0.0.1']\ndestinations = [{}]",
             destinations.join(", ")
         );
-        config.post = toml::from_str(&post).unwrap();
+        config.post = Config::parse(&text, Path::new("notifications.toml"))
+            .unwrap()
+            .post;
     }
 
     /// Removes and returns the oldest webhook of a type that a destination has received.

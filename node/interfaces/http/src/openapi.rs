@@ -263,17 +263,12 @@ mod tests {
     }
 
     #[test]
-    fn document_is_compatible_with_every_release() {
-        let releases =
-            fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/released")).unwrap();
-        for release in releases.map(|entry| entry.unwrap().path()) {
-            // The first release had no document. Its recorded calls are tested instead.
-            if release.is_dir() && !release.ends_with("de4af26") {
-                assert_compatible_with(
-                    &fs::read_to_string(release.join("openapi.json")).expect("has a document"),
-                );
-            }
-        }
+    fn document_is_compatible_with_the_latest_release() {
+        let released = concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/../../tests/released/300094dd/openapi.json"
+        );
+        assert_compatible_with(&fs::read_to_string(released).unwrap());
     }
 
     #[test]
