@@ -50,11 +50,12 @@ const DEPRECATED_BUT_KEPT: [&str; 4] = [
 ];
 
 /// Arguments select parts by name. The default is all of them.
-const PARTS: [(&str, fn()); 7] = [
+const PARTS: [(&str, fn()); 8] = [
     ("interfaces", record_interfaces),
     ("calls", record_calls),
     ("history", data::record_history),
     ("not-upgraded", data::record_not_upgraded),
+    ("upgraded", data::record_upgraded),
     ("links", record_links),
     ("unfinished", data::record_unfinished),
     ("outcomes", record_outcomes),

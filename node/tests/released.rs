@@ -6,6 +6,7 @@ pub mod calls;
 pub mod command_lines;
 pub mod configs;
 pub mod data_dirs;
+pub mod earlier_names;
 pub mod fixture;
 pub mod http;
 pub mod metrics;

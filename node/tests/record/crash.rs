@@ -1,6 +1,6 @@
 //! Kills a single node in the middle of a call, to record work that a crash has interrupted.
 
-use std::io::Write as _;
+use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::Path;
 use std::process::Command;
@@ -11,35 +11,42 @@ use crate::released::player::{Player, TIMEOUT};
 use crate::released::step::Step;
 
 const ATTEMPTS: usize = 60;
-/// More than the number of times that a call writes to the log.
-const WRITES_MAX: usize = 4;
+/// More than the number of log writes after which all calls have begun.
+const WRITES_MAX: usize = 12;
 
-/// Kills the node after the call's first log write, then after its second, and so on, until the checks in `crash_at`
-/// get their expected responses. Each attempt starts from the same data.
+/// Kills the node after the calls' first log write, then after their second, and so on, until the checks in `crash_at`
+/// get their expected responses after a restart. Each attempt starts from the same data. The node stays down, with its
+/// data as the crash left it, because a restart completes the work.
 pub fn interrupt(player: &mut Player, step: &Step) {
     let data = player.local.folder().join("node-1");
-    let saved = tempfile::tempdir().unwrap();
+    let [saved, crashed] = [(); 2].map(|()| tempfile::tempdir().unwrap());
     player.local.kill(0);
     replace(saved.path(), &data);
     for writes in (1..=WRITES_MAX).cycle().take(ATTEMPTS) {
         start(player);
         let mut log = read_log(&data);
-        let _unanswered = send(player, step);
+        let calls = std::iter::once(step).chain(&step.together_with);
+        let calls = Vec::from_iter(calls.map(|call| send(player, call)));
         let (started, mut observed) = (Instant::now(), 0);
         while observed < writes && started.elapsed() < Duration::from_secs(1) {
             let before = std::mem::replace(&mut log, read_log(&data));
             observed += usize::from(before != log);
         }
         player.local.kill(0);
+        let is_unanswered = |mut call: &TcpStream| call.read(&mut [0]).unwrap_or(0) == 0;
+        let was_interrupted = calls.iter().any(is_unanswered);
+        replace(crashed.path(), &data);
         start(player);
-        if step.crash_at.iter().all(|check| {
+        let has_recovered = step.crash_at.iter().all(|check| {
             player
                 .attempt(check)
                 .is_some_and(|answer| player.is_expected(check, &answer))
-        }) {
-            return;
-        }
+        });
         player.local.kill(0);
+        if was_interrupted && has_recovered {
+            eprintln!("killed after {writes} log writes: {}", step.name());
+            return replace(&data, crashed.path());
+        }
         replace(&data, saved.path());
     }
     panic!("no crash interrupts {} at the wanted point", step.name());
@@ -48,8 +55,8 @@ pub fn interrupt(player: &mut Player, step: &Step) {
 fn start(player: &mut Player) {
     player.local.restart(0).expect("the node starts");
     player.local.wait_ready(0, TIMEOUT).unwrap();
-    // New leaders write entries of their own.
-    std::thread::sleep(Duration::from_secs(1));
+    // New leaders write entries of their own, and complete interrupted work.
+    std::thread::sleep(Duration::from_secs(2));
 }
 
 fn send(player: &Player, step: &Step) -> TcpStream {

@@ -3,7 +3,8 @@
 //!
 //! The events that are named here come from `scenario.rs` and `history.jsonl`. A release is named by its commit hash.
 //! In its JSON *recording*, `answers` maps each query to the response, `keys` has the API keys, and `known` has the
-//! script's variables. A *digest* is a hash of a sale's state, and the *log level* is the version of the log's rules.
+//! script's variables. `links` names another script than `links.jsonl` to check them with. A *digest* is a hash of a
+//! sale's state, and the *log level* is the version of the log's rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -18,11 +19,10 @@ use tools::load::{Call, Line, Run};
 use tools::local::{LocalCluster, Node};
 
 use super::calls;
-use super::fixture::Fixture;
+use super::fixture::{Fixture, unpack};
 use super::http::HttpClient;
-use super::pack::unpack_temp;
 use super::player::{Player, TIMEOUT, back_off};
-use super::release::{D47903F1, DE4AF26, F52B6D6E, Release};
+use super::release::{D47903F1, DE4AF26, F52B6D6E, Release, V0_4};
 use super::scenario::{PIT, STALLS};
 use super::shop::{self, Shop};
 use crate::support::partner::{AfterSale, new_runtime};
@@ -30,6 +30,12 @@ use crate::support::program::{ONSALE, as_operator};
 
 /// The recording whose node wrote `backup.tar.zst`.
 pub const BACKED_UP: &str = "one-node-snapshots";
+/// The recording of a cluster that runs a release, but is still at the previous release's log level.
+pub const NOT_UPGRADED: &str = "not-upgraded";
+/// The recording of that cluster after `upgrade finish`.
+pub const UPGRADED: &str = "upgraded";
+/// The venue of events that need more than a call for the best seat, such as memberships. `links.jsonl` sells those.
+const SPECIAL_VENUE: &str = "Grounds";
 
 /// Fields that change over time, as holds expire, visitors are admitted and leaders change.
 const VOLATILE: [&str; 25] = [
@@ -116,6 +122,32 @@ fn three_nodes_of_d47903f1_open_with_snapshots() {
     assert_opens(D47903F1, "three-nodes-snapshots");
 }
 
+#[test]
+fn one_node_of_300094dd_opens() {
+    assert_opens(V0_4, "one-node");
+}
+
+#[test]
+fn one_node_of_300094dd_opens_with_snapshots() {
+    assert_opens(V0_4, "one-node-snapshots");
+}
+
+#[test]
+fn three_nodes_of_300094dd_open_with_snapshots() {
+    assert_opens(V0_4, "three-nodes-snapshots");
+}
+
+/// An operator need never finish an upgrade, so a release can write entries and snapshots of an earlier level.
+#[test]
+fn one_node_of_300094dd_opens_at_level_3() {
+    assert_opens(V0_4, NOT_UPGRADED);
+}
+
+#[test]
+fn one_node_of_300094dd_opens_after_an_upgrade_from_level_3() {
+    assert_opens(V0_4, UPGRADED);
+}
+
 /// An event adopts the new log level only with its next command, which a sold-out one may never get.
 #[test]
 fn idle_event_of_d47903f1_offers_date_exchanges_after_the_upgrade() {
@@ -163,31 +195,61 @@ fn names_stored_by_f52b6d6e_are_found_in_other_spellings() {
 
 #[test]
 fn backup_of_f52b6d6e_is_restored() {
-    assert_restores(F52B6D6E);
+    assert_restores(F52B6D6E, "backup", BACKED_UP);
 }
 
 #[test]
 fn log_of_f52b6d6e_replays_to_the_same_digests() {
-    assert_same_digests(F52B6D6E);
+    assert_same_digests(F52B6D6E, "backup");
 }
 
 #[test]
 fn backup_of_d47903f1_is_restored() {
-    assert_restores(D47903F1);
+    assert_restores(D47903F1, "backup", BACKED_UP);
 }
 
 #[test]
 fn log_of_d47903f1_replays_to_the_same_digests() {
-    assert_same_digests(D47903F1);
+    assert_same_digests(D47903F1, "backup");
+}
+
+#[test]
+fn backup_of_300094dd_is_restored() {
+    assert_restores(V0_4, "backup", BACKED_UP);
+}
+
+#[test]
+fn log_of_300094dd_replays_to_the_same_digests() {
+    assert_same_digests(V0_4, "backup");
+}
+
+#[test]
+fn backup_of_300094dd_is_restored_at_level_3() {
+    assert_restores(V0_4, "not-upgraded-backup", NOT_UPGRADED);
+}
+
+#[test]
+fn log_of_300094dd_replays_to_the_same_digests_at_level_3() {
+    assert_same_digests(V0_4, "not-upgraded-backup");
+}
+
+#[test]
+fn backup_of_300094dd_is_restored_after_an_upgrade_from_level_3() {
+    assert_restores(V0_4, "upgraded-backup", UPGRADED);
+}
+
+#[test]
+fn log_of_300094dd_replays_to_the_same_digests_through_an_upgrade() {
+    assert_same_digests(V0_4, "upgraded-backup");
 }
 
 /// The backup has no snapshot, so the restore decides every command again. Unlike the digests below log level 4, the
 /// answers that are compared here include the ledger.
-fn assert_restores(release: Release) {
-    let directory = unpack_temp(&release.path("backup.tar.zst"));
+fn assert_restores(release: Release, backup: &str, recording: &str) {
+    let directory = unpack(&release.path(&format!("{backup}.tar.zst")));
     let restore = "restore --from backup --config node-1.toml node-1";
     run(release, Path::new(ONSALE), directory.path(), restore);
-    let mut recording: Value = release.json(&format!("{BACKED_UP}.json"));
+    let mut recording: Value = release.json(&format!("{recording}.json"));
     // A restore replaces the key that signs passes.
     let answers = recording["answers"].as_object_mut().unwrap();
     answers.remove("/v1/pass-keys");
@@ -199,9 +261,9 @@ fn assert_restores(release: Release) {
 
 /// The backup has the whole log, with the digests of the release's state. If this test fails, a command is now
 /// decided differently. Keep the old decision for old entries, and give the new one a new log level.
-fn assert_same_digests(release: Release) {
-    let directory = unpack_temp(&release.path("backup.tar.zst"));
-    let released: Vec<u64> = release.json("backup.json");
+fn assert_same_digests(release: Release, backup: &str) {
+    let directory = unpack(&release.path(&format!("{backup}.tar.zst")));
+    let released: Vec<u64> = release.json(&format!("{backup}.json"));
     let current = verify_backup(release, Path::new(ONSALE), directory.path());
     assert_eq!(
         current, released,
@@ -312,7 +374,7 @@ fn season_file_applies_during_an_upgrade_and_links_its_events_afterwards() {
 fn three_nodes_of_de4af26_open_with_a_sold_out_event() {
     let shared = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/released");
     let packed = shared.join(DE4AF26.0).join("three-nodes.tar.zst");
-    let directory = unpack_temp(&packed);
+    let directory = unpack(&packed);
     let fixture = Fixture::start_in(DE4AF26, directory, Value::Null, Path::new(ONSALE));
     let api = fixture.local().api();
     let caller = HttpClient::new(&fixture.local().nodes()[0].http_address);
@@ -358,9 +420,11 @@ fn assert_intact(mut fixture: Fixture) {
     let release = fixture.player.release;
     let follow_links = |fixture: &mut Fixture| {
         if fixture.recording.get("known").is_some() {
-            calls::replay(&mut fixture.player, "links.jsonl");
+            let script = fixture.recording["links"].as_str();
+            calls::replay(&mut fixture.player, script.unwrap_or("links.jsonl"));
         }
     };
+    fixture.confirm_clock();
     assert_recorded_responses(&fixture);
     follow_links(&mut fixture);
     let runtime = tokio::runtime::Runtime::new().unwrap();
@@ -395,6 +459,7 @@ fn assert_recorded_responses(fixture: &Fixture) {
         // A partner's key is recognised, but has no operator permissions.
         assert_eq!(status(key("box office")), 403);
         assert_eq!(status(key("revoked")), 401);
+        let mut broken = Vec::new();
         for (path, old) in recording["answers"].as_object().unwrap() {
             let started = Instant::now();
             loop {
@@ -405,16 +470,20 @@ fn assert_recorded_responses(fixture: &Fixture) {
                     break;
                 }
                 // An election may be in progress, or the index may be catching up.
-                assert!(
-                    started.elapsed() < TIMEOUT,
-                    "the data of release {release} reads differently on node {}:\n{}\n{}",
-                    node.id,
-                    diffs.join("\n"),
-                    new["detail"]
-                );
+                if started.elapsed() > TIMEOUT || !broken.is_empty() {
+                    broken.extend(diffs);
+                    broken.extend(new.get("detail").map(Value::to_string));
+                    break;
+                }
                 back_off(started);
             }
         }
+        assert!(
+            broken.is_empty(),
+            "the data of release {release} reads differently on node {}:\n{}",
+            node.id,
+            broken.join("\n")
+        );
     }
 }
 
@@ -483,6 +552,7 @@ async fn continue_sales(local: &LocalCluster, recording: &Value) -> BTreeMap<u64
             "Night" => check_admission(local, id, recording, &mut box_office, &mut web_shop).await,
             "Tomorrow" => check_lobby(id, recording, &mut box_office).await,
             "Closed" | "Archived" | "Cancelled" => {}
+            _ if event["venue"] == SPECIAL_VENUE => {}
             "Hall" => sell_out(local, id, recording, &mut box_office, &mut web_shop).await,
             name => {
                 match name {

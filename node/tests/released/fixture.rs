@@ -7,11 +7,11 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use onsale::config::Config;
-use serde::Deserialize;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tools::local::LocalCluster;
 
+use super::earlier_names;
 use super::http::HttpClient;
 use super::pack;
 use super::player::{Player, TIMEOUT, back_off};
@@ -35,7 +35,7 @@ impl Fixture {
     }
 
     pub fn start_program(release: Release, name: &str, program: &Path) -> Fixture {
-        let directory = pack::unpack_temp(&release.path(&format!("{name}.tar.zst")));
+        let directory = unpack(&release.path(&format!("{name}.tar.zst")));
         let recording = release.json(&format!("{name}.json"));
         Fixture::start_in(release, directory, recording, program)
     }
@@ -43,9 +43,10 @@ impl Fixture {
     pub fn start_in(
         release: Release,
         directory: TempDir,
-        recording: Value,
+        mut recording: Value,
         program: &Path,
     ) -> Fixture {
+        earlier_names::replace_in_queries(&mut recording);
         // Run one cluster at a time, because several at once are slow to elect leaders on a small machine.
         static LOCK: Mutex<()> = Mutex::new(());
         let guard = LOCK.lock().unwrap_or_else(PoisonError::into_inner);
@@ -68,11 +69,7 @@ impl Fixture {
             panic!("the data of release {release} does not open: {error:#}")
         });
         let mut player = Player::new(release, program, local, services, directory);
-        // `known` is the recorded name for the script's variables.
-        if let Some(vars) = recording.get("known") {
-            player.vars = Deserialize::deserialize(vars).unwrap();
-            player.browsers = Deserialize::deserialize(&recording["browsers"]).unwrap();
-        }
+        player.recall(&recording);
         Fixture {
             player,
             recording,
@@ -83,6 +80,19 @@ impl Fixture {
 
     pub fn local(&self) -> &LocalCluster {
         &self.player.local
+    }
+
+    /// Confirms the time, as an operator would after a long stop. Unless the kernel reports a synchronised clock, a
+    /// single node would otherwise continue from the time of the recording.
+    pub fn confirm_clock(&mut self) {
+        if self.files.len() == 1 {
+            self.player.play(&Step {
+                call: "POST /v1/nodes/1/clock/confirm".into(),
+                body: json!({ "time": "{+0}" }),
+                until: [("/state".into(), json!("confirmed"))].into(),
+                ..Step::default()
+            });
+        }
     }
 
     /// Kills the nodes and starts them again.
@@ -146,6 +156,19 @@ impl Fixture {
         }
         assert!(compared > 0, "the recording has no postings");
     }
+}
+
+/// Unpacks recorded data or a backup, and updates the keys of its configuration files.
+pub fn unpack(archive: &Path) -> TempDir {
+    let directory = pack::unpack_temp(archive);
+    for entry in directory.path().read_dir().unwrap() {
+        let file = entry.unwrap().path();
+        if file.extension().is_some_and(|it| it == "toml") {
+            let text = std::fs::read_to_string(&file).unwrap();
+            std::fs::write(file, earlier_names::replace(&text)).unwrap();
+        }
+    }
+    directory
 }
 
 fn is_subset(recorded: &Value, current: &Value) -> bool {

@@ -13,6 +13,7 @@ use cluster::components::WallClock as _;
 use mocks::smtp::Smtp;
 use onsale::config::Config;
 use onsale::evidence::hex;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use tools::load::connect::MachineClock;
 use tools::load::{Call, Line};
@@ -21,6 +22,7 @@ use tools::local::api::time_in;
 use tools::local::provider::{RunningProvider, pay_on_page};
 
 use super::browser::Browser;
+use super::fixture::take_snapshots;
 use super::http::{FORM, HttpClient, JSON};
 use super::pack;
 use super::release::Release;
@@ -28,7 +30,6 @@ use super::rpc::Partner;
 use super::services::Services;
 use super::shop::Shop;
 use super::step::{Outcome, Step};
-use crate::support::nodes::start_program;
 
 /// How long to wait for background work.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
@@ -54,23 +55,6 @@ pub struct Player {
 }
 
 impl Player {
-    /// Starts a new node to play on.
-    pub fn start(release: Release, program: &Path) -> Player {
-        let directory = tempfile::tempdir().unwrap();
-        let services = Services::start(mocks::listen());
-        let mut base = Config::default();
-        services.configure(&mut base, &directory.path().join("backup"));
-        // Otherwise the second node could not be drained.
-        base.cluster.replicas = 1;
-        base.node.site = "west".into();
-        // Send emails at normal priority, because parallel tests leave no idle CPU time.
-        base.node.background_niceness = 0;
-        base.sale.move_pause_max_ms = 20_000;
-        base.sale.move_keep_s = 1;
-        let local = start_program(program, 1, base);
-        Player::new(release, program, local, services, directory)
-    }
-
     /// Plays on nodes that were configured with these services.
     pub fn new(
         release: Release,
@@ -94,6 +78,14 @@ impl Player {
         }
     }
 
+    /// Takes over the variables (`known`) and the cookies of the script that created a recording, if it has any.
+    pub fn recall(&mut self, recording: &Value) {
+        if let Some(vars) = recording.get("known") {
+            self.vars = Deserialize::deserialize(vars).unwrap();
+            self.browsers = Deserialize::deserialize(&recording["browsers"]).unwrap();
+        }
+    }
+
     /// Repeats a step until its conditions hold, and saves the variables in its `keep`. Returns `None` for an `act`.
     pub fn play(&mut self, step: &Step) -> Option<Outcome> {
         if !step.act.is_empty() {
@@ -111,6 +103,8 @@ impl Player {
                     }
                     return Some(answer);
                 }
+                // The expected webhook may already wait behind this one.
+                Some(_) if !step.webhook.is_empty() => continue,
                 Some(answer) => last = Some(format!("{} {}", answer.status, answer.body)),
                 None => {}
             }
@@ -236,12 +230,10 @@ impl Player {
         browser.open(&config.shop.address, &path, &form)
     }
 
-    /// Replaces the `{name}` placeholders. Also moves the event date in the scripts of release `de4af26` from 2030 to
-    /// 2099, which later recordings use.
+    /// Replaces the `{name}` placeholders.
     pub fn fill_placeholders(&self, text: &str) -> String {
-        let text = text.replace("2030-05-01", "2099-05-01");
         let mut filled = String::new();
-        let mut rest = text.as_str();
+        let mut rest = text;
         while let Some((before, name)) = rest.split_once('{') {
             let (name, after) = name.split_once('}').expect("the placeholder is closed");
             filled.push_str(before);
@@ -286,6 +278,11 @@ impl Player {
             "mock_port" => json!(self.services.receiver.address.port()),
             "mail_server" => Smtp::start().settings(),
             "uuid" => uuid().into(),
+            "one_time_code" => {
+                let secret = self.vars["second_factor"].as_str().unwrap();
+                let key = data_encoding::BASE32.decode(secret.as_bytes()).unwrap();
+                tickets::rotating::password(&key, MachineClock.now_ms() / 30_000, 6).into()
+            }
             "now_ms" => MachineClock.now_ms().into(),
             name => {
                 self.vars.get(name).cloned().unwrap_or_else(|| {
@@ -304,6 +301,7 @@ impl Player {
             ["come", id] => self.add_visitors(event(id)),
             ["join"] => self.add_node("west"),
             ["join", site] => self.add_node(site),
+            ["snapshot"] => take_snapshots(&self.local),
             ["examples"] => self.unpack_examples(),
             ["write", file] => self.write(file, self.fill_value(body).as_str().unwrap()),
             ["provider"] => {
@@ -331,19 +329,9 @@ impl Player {
         std::fs::write(self.directory.path().join(file), text).unwrap();
     }
 
-    /// Unpacks the release's example files. Their dates move 60 years ahead, so that they stay in the future.
     fn unpack_examples(&self) {
         let examples = self.directory.path().join("examples");
         pack::unpack(&self.release.path("examples.tar.zst"), &examples);
-        for file in pack::entries(&examples) {
-            if file.extension().is_some_and(|it| it == "toml") {
-                let text = std::fs::read_to_string(&file).unwrap();
-                let text = (2027..2030).fold(text, |text, year| {
-                    text.replace(&format!("{year}-"), &format!("{}-", year + 60))
-                });
-                std::fs::write(file, text).unwrap();
-            }
-        }
     }
 
     fn add_node(&mut self, site: &str) {

@@ -16,6 +16,8 @@ use super::http::HttpClient;
 use super::shop::{self, Shop};
 
 const TIMEOUT: Duration = Duration::from_secs(30);
+/// The organiser of all events that the scenario creates.
+pub const ORGANISER: &str = "Onsale";
 /// The sections of the small hall in `plan.json`.
 pub const PIT: u16 = 0;
 pub const STALLS: u16 = 1;
@@ -31,8 +33,8 @@ struct Scenario<'a> {
     visitors: Vec<Value>,
 }
 
-/// Plays the scenario, and returns its keys, visitors and final responses. `midway` runs between its two halves, and
-/// may take snapshots.
+/// Plays the scenario, and returns its keys and visitors. `midway` runs between its two halves, and may take
+/// snapshots.
 pub async fn play(local: &LocalCluster, plan: Value, midway: impl Fn(&LocalCluster)) -> Value {
     let http = HttpClient::new(&local.nodes()[0].http_address);
     let key = local.operator_key();
@@ -71,7 +73,6 @@ pub async fn play(local: &LocalCluster, plan: Value, midway: impl Fn(&LocalClust
     json!({
         "keys": {"box office": office_key, "web shop": web_key, "operator": operator_key, "revoked": revoked["key"]},
         "visitors": scenario.visitors,
-        "answers": scenario.read_state(),
     })
 }
 
@@ -82,7 +83,7 @@ impl Scenario<'_> {
 
     fn create(&self, name: &str, rules: Value) -> u64 {
         let event = json!({
-            "name": name, "venue": "Hall", "organiser": "Onsale", "starts_at": "2099-05-01T19:30:00+02:00",
+            "name": name, "venue": "Hall", "organiser": ORGANISER, "starts_at": "2099-05-01T19:30:00+02:00",
             "rules": rules, "plan": self.plan,
         });
         let event = self.post("/v1/events", &event);
@@ -97,7 +98,7 @@ impl Scenario<'_> {
     /// seats.
     async fn add_open_event(&mut self) -> u64 {
         let rules = json!({
-            "hold_ttl_s": 1800, "hold_life_max_s": 7200, "buyer_limit": 6, "hold_seats_max": 4,
+            "hold_ttl_s": 1800, "hold_lifetime_max_s": 7200, "buyer_limit": 6, "hold_seats_max": 4,
             "channels": [{"channel": 7, "floor": 5, "cap": 40, "hold_ttl_s": 900}],
         });
         let event = self.create("Hall", rules);
@@ -148,10 +149,10 @@ impl Scenario<'_> {
     /// external waiting room, and many keep waiting.
     async fn add_shuffled_room(&mut self) {
         let event = self.create("Night", json!({}));
-        // `at_the_desk` limits how many admitted visitors may have an unused pass.
+        // `max_active` limits how many admitted visitors may have an unused pass.
         let room = json!({
             "lobby_at": time_in(Duration::ZERO), "opens_at": time_in(Duration::from_secs(3)),
-            "pass_life_s": 600, "pass_tickets": 4, "at_the_desk": 4, "hold_ms": 250,
+            "pass_ttl_s": 600, "pass_tickets": 4, "max_active": 4, "hold_ms": 250,
             "lanes": [{"class": 1, "weight": 2}, {"weight": 1}],
         });
         self.post(&format!("/v1/events/{event}/queue"), &room);
@@ -229,56 +230,57 @@ impl Scenario<'_> {
         }
         ids
     }
+}
 
-    /// Reads the resulting state as an operator, and returns the responses by path.
-    fn read_state(&self) -> Value {
-        let key = self.local.operator_key();
-        let read = |path: &str| self.http.read(key, path);
-        let orders = "/v1/orders?page_size=1000";
-        let count = |list: &Value| list["orders"].as_array().map_or(0, Vec::len);
-        let events = read("/v1/events");
-        let ids = events["events"].as_array().unwrap();
-        let ids: Vec<&Value> = ids.iter().map(|event| &event["event_id"]).collect();
-        let get_event = |id: &Value| read(&format!("/v1/events/{id}"));
-        let total: u64 = ids
-            .iter()
-            .map(|id| get_event(id)["orders"].as_u64().unwrap())
-            .sum();
-        // Orders are listed from an index that lags behind the sales, so wait for it to catch up.
-        let deadline = Instant::now() + TIMEOUT;
-        while count(&read(orders)) as u64 != total {
-            assert!(
-                Instant::now() < deadline,
-                "the index never has {total} orders"
-            );
-        }
-        let mut paths: Vec<String> = [
-            "/v1/partners",
-            "/v1/keys",
-            "/v1/pass-keys",
-            "/v1/nodes",
-            "/v1/events",
-            orders,
-        ]
-        .map(str::to_owned)
-        .into();
-        for id in &ids {
-            paths.push(format!("/v1/events/{id}"));
-            // Not every event has a waiting room, and a frozen sale cannot serve a linearizable read.
-            for part in ["seats?linearizable=true", "queue"] {
-                let path = format!("/v1/events/{id}/{part}");
-                if self.http.call(key, "GET", &path, &[]).status == 200 {
-                    paths.push(path);
-                }
+/// Reads the resulting state as an operator, and returns the responses by path.
+pub fn read_state(local: &LocalCluster) -> Value {
+    let http = HttpClient::new(&local.nodes()[0].http_address);
+    let key = local.operator_key();
+    let read = |path: &str| http.read(key, path);
+    let orders = "/v1/orders?page_size=1000";
+    let count = |list: &Value| list["orders"].as_array().map_or(0, Vec::len);
+    let events = read("/v1/events");
+    let ids = events["events"].as_array().unwrap();
+    let ids: Vec<&Value> = ids.iter().map(|event| &event["event_id"]).collect();
+    let get_event = |id: &Value| read(&format!("/v1/events/{id}"));
+    let total: u64 = ids
+        .iter()
+        .map(|id| get_event(id)["orders"].as_u64().unwrap())
+        .sum();
+    // Orders are listed from an index that lags behind the sales, so wait for it to catch up.
+    let deadline = Instant::now() + TIMEOUT;
+    while count(&read(orders)) as u64 != total {
+        assert!(
+            Instant::now() < deadline,
+            "the index never has {total} orders"
+        );
+    }
+    let mut paths: Vec<String> = [
+        "/v1/partners",
+        "/v1/keys",
+        "/v1/pass-keys",
+        "/v1/nodes",
+        "/v1/events",
+        orders,
+    ]
+    .map(str::to_owned)
+    .into();
+    for id in &ids {
+        paths.push(format!("/v1/events/{id}"));
+        // Not every event has a waiting room, and a frozen sale cannot serve a linearizable read.
+        for part in ["seats?linearizable=true", "queue"] {
+            let path = format!("/v1/events/{id}/{part}");
+            if http.call(key, "GET", &path, &[]).status == 200 {
+                paths.push(path);
             }
         }
-        paths.push(format!("/v1/events/{}/layout", ids[0]));
-        let answers = paths.into_iter().map(|path| {
-            let answer = read(&path);
-            (path, answer)
-        });
-        Value::Object(answers.collect())
     }
+    paths.push(format!("/v1/events/{}/layout", ids[0]));
+    let answers = paths.into_iter().map(|path| {
+        let answer = read(&path);
+        (path, answer)
+    });
+    Value::Object(answers.collect())
 }
 
 fn post(http: &HttpClient, key: &str, path: &str, body: &Value) -> Value {

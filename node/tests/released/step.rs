@@ -58,9 +58,13 @@ pub struct Step {
     /// The step is repeated until the response contains these strings.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub contains: Vec<String>,
-    /// The recorder kills the node during this call, at a point after which these steps get their expected responses.
+    /// The recorder kills the node during this call, at the first point from which it recovers so that these steps get
+    /// their expected responses. It keeps the data as the crash left it, so this must be the script's last step.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub crash_at: Vec<Step>,
+    /// Further HTTP calls that the same crash interrupts.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub together_with: Vec<Step>,
     /// Fields of the answer that depend on timing. The recorder leaves them out, at any depth.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub varies: Vec<String>,

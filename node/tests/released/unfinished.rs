@@ -11,7 +11,7 @@ use tools::load::connect::MachineClock;
 
 use super::calls;
 use super::fixture::Fixture;
-use super::release::{D47903F1, Release};
+use super::release::{D47903F1, Release, V0_4};
 use crate::support::program::ONSALE;
 
 /// 2098-12-01 12:00 UTC, five months before the recorded events.
@@ -24,34 +24,65 @@ pub const TIMED_SCRIPTS: [(&str, u64); 2] = [
 
 #[test]
 fn unfinished_work_of_d47903f1_is_completed_during_an_upgrade() {
-    let mut fixture = open(D47903F1, Path::new(ONSALE));
-    calls::replay(&mut fixture.player, "outcome.jsonl");
-    fixture.assert_postings_unchanged();
+    assert_completed_during_upgrade(D47903F1);
 }
 
 #[test]
 fn unfinished_work_of_d47903f1_is_completed_after_an_upgrade() {
-    let mut fixture = Fixture::start(D47903F1, "unfinished");
+    assert_completed_after_upgrade(D47903F1);
+}
+
+#[test]
+#[ignore = "upgrade: needs libfaketime"]
+fn sign_in_codes_and_deadlines_of_d47903f1_are_honoured() {
+    assert_deadlines_honoured(D47903F1);
+}
+
+#[test]
+fn unfinished_work_of_300094dd_is_completed_during_an_upgrade() {
+    assert_completed_during_upgrade(V0_4);
+}
+
+#[test]
+fn unfinished_work_of_300094dd_is_completed_after_an_upgrade() {
+    assert_completed_after_upgrade(V0_4);
+}
+
+#[test]
+#[ignore = "upgrade: needs libfaketime"]
+fn sign_in_codes_and_deadlines_of_300094dd_are_honoured() {
+    assert_deadlines_honoured(V0_4);
+}
+
+fn assert_completed_during_upgrade(release: Release) {
+    let mut fixture = open(release, Path::new(ONSALE));
+    calls::replay(&mut fixture.player, "outcome.jsonl");
+    fixture.assert_postings_unchanged();
+}
+
+fn assert_completed_after_upgrade(release: Release) {
+    let mut fixture = Fixture::start(release, "unfinished");
     fixture.finish_upgrade();
     fixture.resume_work();
     calls::replay(&mut fixture.player, "outcome.jsonl");
     fixture.assert_postings_unchanged();
 }
 
-#[test]
-#[ignore = "upgrade: needs libfaketime"]
-fn sign_in_codes_and_deadlines_of_d47903f1_are_honoured() {
+fn assert_deadlines_honoured(release: Release) {
     for (script, delay_s) in TIMED_SCRIPTS {
         let (_directory, program) = with_clock(Path::new(ONSALE), RECORDED_AT_S + delay_s);
-        let mut fixture = open(D47903F1, &program);
-        // A single node accepts a clock jump of two months only when an operator confirms it.
-        let time = onsale_api::text::time_text((RECORDED_AT_S + delay_s) * 1000);
-        fixture.player.play(&super::step::Step {
-            call: "POST /v1/nodes/1/clock/confirm".into(),
-            body: serde_json::json!({ "time": time }),
-            until: [("/state".into(), "confirmed".into())].into(),
-            ..Default::default()
-        });
+        let mut fixture = open(release, &program);
+        // A single node accepts a clock jump of two months only when an operator confirms it. The scripts of later
+        // releases do that themselves.
+        if release == D47903F1 {
+            let time = onsale_api::text::time_text((RECORDED_AT_S + delay_s) * 1000);
+            fixture.player.play(&super::step::Step {
+                call: "POST /v1/nodes/1/clock/confirm".into(),
+                body: serde_json::json!({ "time": time }),
+                until: [("/state".into(), "confirmed".into())].into(),
+                ..Default::default()
+            });
+        }
         calls::replay(&mut fixture.player, script);
         fixture.assert_postings_unchanged();
     }
