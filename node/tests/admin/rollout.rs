@@ -219,7 +219,17 @@ fn released_program(release: &str) -> PathBuf {
 #[test]
 #[ignore = "upgrade: needs the programs of the releases"]
 fn rollout_upgrades_f52b6d6e_and_rolls_back() {
-    let released = released_program("f52b6d6e");
+    upgrade_and_roll_back("f52b6d6e");
+}
+
+#[test]
+#[ignore = "upgrade: needs the programs of the releases"]
+fn rollout_upgrades_300094dd_and_rolls_back() {
+    upgrade_and_roll_back("300094dd");
+}
+
+fn upgrade_and_roll_back(commit: &str) {
+    let released = released_program(commit);
     let mut cluster = Deployment::start(&released);
     let shop = Shop::open(&cluster.local);
     for program in [Path::new(ONSALE), &released, Path::new(ONSALE)] {
