@@ -29,9 +29,6 @@ use crate::metrics::SaleMetrics;
 use crate::payment_worker::ProvidersSlot;
 use crate::sale::{RoomSample, RoomView, SaleHandle};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{AdmissionRates as Flow, HaltSwitch as Halt};
-
 const TICK_INTERVAL: Duration = Duration::from_millis(250);
 /// How long to wait for the outcome of `ReleaseVisitors`. The next tick recomputes the number to admit.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -144,16 +141,6 @@ impl AdmissionRates {
             gauge.store(0, Ordering::Relaxed);
         }
         self.reset_ticks();
-    }
-
-    #[deprecated = "renamed to `is_controller_running`"]
-    pub fn is_steered(&self) -> bool {
-        self.is_controller_running()
-    }
-
-    #[deprecated = "renamed to `pending_ticks`"]
-    pub fn looks_due(&self) -> u64 {
-        self.pending_ticks()
     }
 }
 

@@ -9,9 +9,6 @@ use cluster::changed_ids::ChangedIds;
 use domain::Sale;
 use domain::ids::SaleId;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::CachedSummary as Note;
-
 pub trait Archive: std::fmt::Debug + Send + Sync {
     /// Stores the bytes until the returned value is dropped. Blocks.
     fn put(&self, bytes: Vec<u8>) -> io::Result<Box<dyn ArchivedBytes>>;
@@ -20,7 +17,6 @@ pub trait Archive: std::fmt::Debug + Send + Sync {
     fn note(&self, sale: &Sale, now_ms: u64) -> CachedSummary;
 
     /// Like `note`, with the sale's ID and its encoded seating plan.
-    #[doc(hidden)]
     fn summarise(&self, _id: SaleId, sale: &Sale, _layout: &[u8], now_ms: u64) -> CachedSummary {
         self.note(sale, now_ms)
     }

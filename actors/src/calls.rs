@@ -9,9 +9,6 @@ use tokio::time::{Instant, timeout_at};
 use crate::codec::answer::{self, Answer, AnswerDetail};
 use crate::trace::{CallTrace, Stage};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{AnswerReceiver as Answers, reply_channel as one_answer};
-
 /// A sink for answers: a session stream, a waiting unary call, or a peer's forwarding stream.
 pub trait AnswerReceiver: Send + Sync + 'static {
     /// Accepts packed answers (`onsale.channel.v1.SessionResponse.packed`), each with its call ID. The sale actor calls
@@ -133,16 +130,6 @@ impl Reply {
             Ok(Err(_)) | Err(_) => (Answer::Unknown, None),
         }
     }
-
-    #[deprecated = "renamed to `detailed_by`"]
-    pub async fn told_by(self, deadline: Instant) -> (Answer, Option<AnswerDetail>) {
-        self.wait_detailed_until(deadline).await
-    }
-
-    #[deprecated = "renamed to `wait_until`"]
-    pub async fn by(self, deadline: Instant) -> Answer {
-        self.wait_until(deadline).await
-    }
 }
 
 impl Calls {
@@ -164,10 +151,5 @@ impl Calls {
         if let Some(traced) = &self.trace {
             traced.record_stage(stage);
         }
-    }
-
-    #[deprecated = "renamed to `record_stage`"]
-    pub fn reach(&self, stage: Stage) {
-        self.record_stage(stage)
     }
 }

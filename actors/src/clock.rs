@@ -28,24 +28,20 @@ pub trait Clock: Send + Sync + 'static {
     }
 
     /// Returns whether the real time may be later than `latest_ms`. If so, no key may be rejected as too new.
-    #[doc(hidden)]
     fn may_be_slow(&self) -> bool {
         false
     }
 
     /// Offers a caller's time as confirmation of a provisional one. A sale does so if it must otherwise refuse the call.
-    #[doc(hidden)]
     fn observe_caller_time(&self, _caller_ms: u64) {}
 
     /// Returns the last confirmed gap, if `at_ms` lies in the provisional time before it.
-    #[doc(hidden)]
     fn gap_after(&self, _at_ms: u64) -> Option<Gap> {
         None
     }
 }
 
 /// A step forward that ended a provisional time. All times are Unix milliseconds.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Gap {
     /// The start of the provisional time.
@@ -56,7 +52,6 @@ pub struct Gap {
 }
 
 /// Returns whether a mutation test has switched on (*planted*) the deliberate bug of trusting this node's wall clock.
-#[doc(hidden)]
 pub fn believes_own_clock() -> bool {
     planted(Bug::WallClockStamps)
 }
@@ -91,7 +86,6 @@ impl DisciplinedClock {
     }
 
     /// Moves the clock at once, in either direction. A clock that was not set stays so.
-    #[doc(hidden)]
     pub fn step(&self, to_ms: u64) {
         if let Ok(mut state) = self.state.lock() {
             state.step(self.elapsed_ms(), to_ms);
@@ -108,16 +102,6 @@ impl DisciplinedClock {
 
     fn elapsed_ms(&self) -> u64 {
         u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX)
-    }
-
-    #[deprecated = "renamed to `steer_towards`"]
-    pub fn follow(&self, median_ms: u64) {
-        self.steer_towards(median_ms)
-    }
-
-    #[deprecated = "renamed to `observe_latest`"]
-    pub fn hear(&self, latest_ms: u64) {
-        self.observe_latest(latest_ms)
     }
 }
 

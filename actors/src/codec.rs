@@ -14,9 +14,6 @@ pub mod snapshot;
 pub mod venue;
 pub mod waiting_room;
 
-#[doc(hidden)]
-pub use crate::compat::in_codec::*;
-
 /// Reads little-endian fields off the front of a slice; `None` once it is too short.
 pub(crate) struct FieldReader<'a>(pub &'a [u8]);
 

@@ -1,18 +1,12 @@
 //! Streams the changes of all sales on a node to its search index. It never blocks a sale: if the reader falls behind,
 //! changes are dropped, and the reader gets a gap marker and reloads that sale.
 
-#[doc(hidden)]
-pub use crate::compat::in_feed::*;
-
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use domain::change::{Change, Fact};
 use domain::ids::SaleId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{DroppedHoldEndings as Missed, Reservation as Room};
 
 #[derive(Clone, Debug)]
 pub enum FeedItem {

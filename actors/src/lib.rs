@@ -31,7 +31,6 @@ mod bugs;
 pub mod calls;
 pub mod clock;
 pub mod codec;
-mod compat;
 pub mod config;
 pub mod faults;
 pub mod feed;
@@ -47,17 +46,10 @@ pub mod peak_load;
 pub mod relay;
 pub mod sale;
 pub mod sales;
-pub mod season_coordinator;
-#[doc(hidden)]
 pub mod series_worker;
 pub mod size;
 pub mod trace;
 
-#[doc(hidden)]
-pub use compat::*;
 pub use config::Config;
 pub use sale::SaleHandle;
 pub use sales::{SaleMachines, Sales};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{normalization as spelling, peak_load as rush};

@@ -36,12 +36,7 @@ use proto::log::v1::{ExtendTrail, MoveStep};
 use tokio::time::{sleep, timeout};
 
 use crate::Sales;
-#[doc(hidden)]
-pub use crate::compat::in_moves::*;
 pub use relist::RelistFailure;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::MoveStats as Moved;
 
 /// Access to the cluster map and to the leader of any group.
 #[async_trait]

@@ -234,7 +234,6 @@ fn respell_service(
 }
 
 /// Returns the position of the referral code that `typed` means.
-#[doc(hidden)]
 pub fn find_referral(codes: &[String], typed: &str) -> Option<usize> {
     let exact = codes.iter().position(|it| it.eq_ignore_ascii_case(typed));
     exact.or_else(|| Names::of_codes(codes).find(typed))

@@ -19,9 +19,6 @@ use crate::leader_task::LeaderTask;
 pub use crate::payment_worker::propose_with_key;
 use crate::sale::SaleHandle;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{DeliveryRound as Round, propose as record, propose_with_key as record_with_key};
-
 /// The destinations that a node is configured with.
 #[async_trait]
 pub trait Destinations: Send + Sync {
@@ -64,7 +61,6 @@ fn deliveries(sale: &SaleHandle) -> MutexGuard<'_, Deliveries> {
 }
 
 /// Allows new messages, unless leadership is about to move. Keep the result until they are recorded.
-#[doc(hidden)]
 pub fn permit(sale: &SaleHandle) -> Option<Arc<()>> {
     let state = deliveries(sale);
     state

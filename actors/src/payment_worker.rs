@@ -33,9 +33,6 @@ use crate::codec::record;
 use crate::leader_task::LeaderTask;
 use crate::sale::SaleHandle;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{PaymentLookup as Terms, propose_with_key as record_with_key};
-
 /// The payment providers that a node is configured with.
 #[async_trait]
 pub trait Providers: Send + Sync {
@@ -49,7 +46,6 @@ pub trait Providers: Send + Sync {
     ) -> Option<Vec<Command<'static>>>;
 
     /// Returns the holders of the accounts that a sale offers.
-    #[doc(hidden)]
     fn holdings(&self, _sale: SaleId, _currency: &str) -> Vec<Holding> {
         Vec::new()
     }

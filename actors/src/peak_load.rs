@@ -7,9 +7,6 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use tokio::time::{Duration, Instant};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::PeakLoad as Rush;
-
 /// The rate at which a rush begins: some 20,000 purchases a second.
 const CHANGES_PER_S: u128 = 80_000;
 /// The shortest time over which a rate is computed. Over no time, a single change would exceed any rate.

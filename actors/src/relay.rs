@@ -25,7 +25,6 @@ use crate::sale::SaleHandle;
 #[async_trait]
 pub trait SaleClient: Send + Sync {
     /// Works like `ask`, and also returns the number of seats in the answer, if the client knows it.
-    #[doc(hidden)]
     async fn ask_for_seats(&self, event: SaleId, command: &Service) -> (StepReply, Option<u32>) {
         (self.ask(event, command).await, None)
     }
@@ -34,7 +33,6 @@ pub trait SaleClient: Send + Sync {
     async fn ask(&self, event: SaleId, command: &Service) -> StepReply;
 
     /// Returns the Raft term of the last forced takeover that has started, or 0.
-    #[doc(hidden)]
     fn takeover_term(&self) -> u64 {
         0
     }
@@ -76,7 +74,6 @@ pub(crate) fn is_needed(sale: &Sale) -> bool {
 }
 
 /// Delivers a batch and acknowledges it. Returns whether both succeeded.
-#[doc(hidden)]
 pub async fn deliver(actors: &dyn SaleClient, batch: &Batch) -> bool {
     let is_gone = match actors.ask(batch.to, &batch.delivery()).await {
         StepReply::Done => false,

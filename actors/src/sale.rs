@@ -34,8 +34,6 @@ mod time;
 mod view;
 mod waiting_room;
 
-#[doc(hidden)]
-pub use crate::compat::in_sale::*;
 pub(crate) use active::ActiveSales;
 pub(crate) use actor::{Origin, SpawnArgs, spawn};
 pub(crate) use apply::apply_part;
@@ -55,10 +53,4 @@ pub use view::{
 };
 pub use waiting_room::{
     Proof, PublishedEvidence, QueuePositions, RoomReport, RoomSample, RoomView,
-};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    LoadSample as Passed, PublishedEvidence as Published, QueuePositions as Places,
-    RoomSample as RoomLook,
 };

@@ -8,7 +8,6 @@ mod machine;
 mod registry;
 mod snapshot;
 mod supervisor;
-#[doc(hidden)]
 pub mod sweep;
 
 use std::collections::BTreeMap;
@@ -32,8 +31,6 @@ use tokio::time::Instant;
 use crate::background::Background;
 use crate::clock::Clock;
 use crate::codec::{rules, venue};
-#[doc(hidden)]
-pub use crate::compat::in_sales::*;
 use crate::config::Config;
 use crate::faults::Faults;
 use crate::feed::{DroppedHoldEndings, FeedItem, FeedSender};
@@ -151,7 +148,6 @@ impl Sales {
     }
 
     /// Like `get`, but also finds an organiser.
-    #[doc(hidden)]
     pub fn actor(&self, id: SaleId) -> Option<SaleHandle> {
         self.registry.read().ok()?.get(id).cloned()
     }
@@ -171,7 +167,6 @@ impl Sales {
     }
 
     /// All sales and organisers of this node.
-    #[doc(hidden)]
     pub fn actors(&self) -> Vec<SaleHandle> {
         self.registry
             .read()
@@ -180,7 +175,6 @@ impl Sales {
     }
 
     /// The sales and organisers of this node that are not archived, in order. Only these can have pending work.
-    #[doc(hidden)]
     pub fn in_memory(&self) -> Vec<SaleHandle> {
         let ids = self.context.in_memory.ids();
         ids.into_iter().filter_map(|id| self.actor(id)).collect()
@@ -197,7 +191,6 @@ impl Sales {
     }
 
     /// Returns the sales that were archived, loaded, added or removed, as `ChangedIds::read` does.
-    #[doc(hidden)]
     pub fn archive_changes(&self, position: &mut u64) -> Option<Vec<u64>> {
         self.context.archivings.lock().read(position)
     }
@@ -207,12 +200,10 @@ impl Sales {
         let _already_set = self.context.providers.set(providers);
     }
 
-    #[doc(hidden)]
     pub fn set_series_editor(&self, editor: Arc<dyn crate::series_worker::SeriesEditor>) {
         let _already_set = self.context.series_editor.set(editor);
     }
 
-    #[doc(hidden)]
     pub fn set_seller_source(&self, source: crate::sale::sellers::SellerSource) {
         let _already_set = self.context.sellers.set(source);
     }
@@ -223,7 +214,7 @@ impl Sales {
     }
 
     /// Sets the client with which a sale reaches the other events of a season ticket.
-    pub fn set_events_client(&self, events: Arc<dyn crate::season_coordinator::SaleClient>) {
+    pub fn set_events_client(&self, events: Arc<dyn crate::relay::SaleClient>) {
         let _already_set = self.context.events.set(events);
     }
 
@@ -340,7 +331,6 @@ impl Sales {
     }
 
     /// Like `create`, for an organiser.
-    #[doc(hidden)]
     pub async fn create_organiser(
         &self,
         group: &dyn Group,
@@ -492,71 +482,6 @@ impl Sales {
     fn remove(&self, handle: &SaleHandle) {
         self.unregister(handle);
         handle.stop();
-    }
-
-    #[deprecated = "renamed to `set_archive`"]
-    pub fn rest_on(&self, archive: Arc<dyn crate::archive::Archive>) {
-        self.set_archive(archive)
-    }
-
-    #[deprecated = "renamed to `archive_all_finished`"]
-    pub async fn put_to_rest(&self, starts_at_ms: impl Fn(SaleId) -> u64) {
-        self.archive_all_finished(starts_at_ms).await
-    }
-
-    #[deprecated = "renamed to `set_payment_providers`"]
-    pub fn pay_through(&self, providers: Arc<dyn Providers>) {
-        self.set_payment_providers(providers)
-    }
-
-    #[deprecated = "renamed to `set_destinations`"]
-    pub fn post_through(&self, destinations: Arc<dyn crate::outbox_worker::Destinations>) {
-        self.set_destinations(destinations)
-    }
-
-    #[deprecated = "renamed to `set_events_client`"]
-    pub fn reach_through(&self, events: Arc<dyn crate::season_coordinator::SaleClient>) {
-        self.set_events_client(events)
-    }
-
-    #[deprecated = "renamed to `set_background_threads`"]
-    pub fn work_in(&self, lanes: Arc<dyn WorkerSpawner>) {
-        self.set_background_threads(lanes)
-    }
-
-    #[deprecated = "renamed to `dropped_hold_endings`"]
-    pub fn missed(&self) -> DroppedHoldEndings {
-        self.dropped_hold_endings()
-    }
-
-    #[deprecated = "renamed to `halt_switch`"]
-    pub fn halt(&self) -> crate::admission::HaltSwitch {
-        self.halt_switch()
-    }
-
-    #[deprecated = "renamed to `peak_load`"]
-    pub fn rush(&self) -> PeakLoad {
-        self.peak_load()
-    }
-
-    #[deprecated = "renamed to `unfreeze`"]
-    pub async fn release(&self, sale: &SaleHandle) -> ProposalOutcome {
-        self.unfreeze(sale).await
-    }
-
-    #[deprecated = "renamed to `audit_logs`"]
-    pub async fn trails(
-        &self,
-        group: GroupId,
-        scope: AuditScope,
-        wanted: impl Fn(SaleId) -> bool,
-    ) -> Result<Vec<(SaleId, Arc<domain::audit_log::AuditLog>)>, crate::sale::ReadFailure> {
-        self.audit_logs(group, scope, wanted).await
-    }
-
-    #[deprecated = "renamed to `set_cluster_level`"]
-    pub fn follow_level(&self, cluster_level: Level) {
-        self.set_cluster_level(cluster_level)
     }
 }
 

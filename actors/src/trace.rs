@@ -7,9 +7,6 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use tokio::time::Instant;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::CallTrace as Traced;
-
 /// A W3C Trace Context.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Context {
@@ -113,16 +110,6 @@ impl CallTrace {
     /// Returns the number of commands in the proposal.
     pub fn batch_commands(&self) -> Option<u64> {
         Some(self.commands.load(Ordering::Relaxed)).filter(|commands| *commands > 0)
-    }
-
-    #[deprecated = "renamed to `record_stage`"]
-    pub fn reach(&self, stage: Stage) {
-        self.record_stage(stage)
-    }
-
-    #[deprecated = "renamed to `reached_at`"]
-    pub fn reached(&self, stage: Stage) -> Option<Instant> {
-        self.reached_at(stage)
     }
 }
 

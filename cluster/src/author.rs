@@ -10,9 +10,6 @@ use proto::log::v1::Byline;
 
 use crate::level::{self, Level};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{audit_record as byline, scope as within, with_organiser as concerning};
-
 /// The first log level at which entries may name their author.
 pub const LEVEL: Level = level::AUDIT_LOG;
 
@@ -71,7 +68,6 @@ pub async fn with_organiser<F: Future>(organiser: &str, proposal: F) -> F::Outpu
 
 /// Returns the current author, with old and new values that the organiser can find. Earlier releases would hash the
 /// record without them, so they are omitted until the upgrade is finished.
-#[doc(hidden)]
 pub fn with_values(organiser: &str, values: String, cluster_level: Level) -> Option<Arc<Author>> {
     let mut record = Byline::decode(audit_record(LEVEL)?).unwrap_or_default();
     record.organiser = organiser.into();

@@ -16,12 +16,6 @@ use crate::types::NodeId;
 
 pub use crate::production::production;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    ClientIdentity as Certified, InboundConnection as Accepted, RaftScope as Scope,
-    WorkerSpawner as Lanes,
-};
-
 /// A bidirectional byte stream.
 pub trait Io: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Io for T {}
@@ -117,19 +111,16 @@ pub trait WallClock: Send + Sync + 'static {
 
     /// Returns the time to use for stored values and irreversible actions. Unlike `now_ms`, it ignores a jump of the
     /// system clock until the new time has been confirmed.
-    #[doc(hidden)]
     fn confirmed_ms(&self) -> u64 {
         self.now_ms()
     }
 
     /// Returns whether `confirmed_ms` is known to be the present.
-    #[doc(hidden)]
     fn is_confirmed(&self) -> bool {
         true
     }
 
     /// Returns the uncorrected system time, which peers compare with theirs.
-    #[doc(hidden)]
     fn system_ms(&self) -> u64 {
         self.now_ms()
     }

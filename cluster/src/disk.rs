@@ -46,7 +46,6 @@ pub trait File: Send + Sync {
     }
 
     /// Returns the offset from which the file has only reserved space, if the file system reports that.
-    #[doc(hidden)]
     fn data_end(&self) -> Option<u64> {
         None
     }
@@ -69,13 +68,11 @@ pub trait Disk: Send + Sync + 'static {
     async fn sync_dir(&self) -> io::Result<()>;
 
     /// Opens the directory for uploads that belongs to this snapshot directory. Without one, they share this one.
-    #[doc(hidden)]
     fn uploads(&self) -> io::Result<Option<Arc<dyn Disk>>> {
         Ok(None)
     }
 
     /// Returns the free space, if it is known.
-    #[doc(hidden)]
     fn available_bytes(&self) -> Option<u64> {
         None
     }

@@ -7,9 +7,6 @@ use bytes::Bytes;
 
 use crate::types::{GroupId, NodeId, Term};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::ProposalOutcome as Proposed;
-
 /// The outcome of a proposal. Its result is not reported here, but follows from applying the entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProposalOutcome {

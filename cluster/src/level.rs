@@ -10,11 +10,6 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use proto::log::v1::LogLevel;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    UnsupportedLevel as LaterLevel, first_release as release, from_proto as read, to_proto as write,
-};
-
 /// A log level. A cluster's level never decreases.
 pub type Level = u32;
 
@@ -25,32 +20,19 @@ pub const FIRST: Level = 1;
 pub const HIGHEST: Level = 4;
 
 // The levels of the features that this crate implements. `actors` asserts that they match `domain::Feature`.
-#[doc(hidden)]
 pub const AUDIT_LOG: Level = 2;
-#[doc(hidden)]
 pub const MOVES: Level = 2;
-#[doc(hidden)]
 pub const SITES: Level = 2;
-#[doc(hidden)]
 pub const SCHEDULES: Level = 3;
-#[doc(hidden)]
 pub const OPEN_ENDED_EVENTS: Level = 4;
-#[doc(hidden)]
 pub const UPLOAD_FILES: Level = 4;
-#[doc(hidden)]
 pub const ORGANISERS: Level = 4;
 /// A stored mail server can log in with OAuth.
-#[doc(hidden)]
 pub const MAIL_OAUTH: Level = 4;
-#[doc(hidden)]
 pub const REHEARSALS: Level = 4;
-#[doc(hidden)]
 pub const OWNER_EMAILS: Level = 4;
-#[doc(hidden)]
 pub const REFERENCE_SALT: Level = 4;
-#[doc(hidden)]
 pub const PARTNER_WEBHOOKS: Level = 4;
-#[doc(hidden)]
 pub const AUDITED_VALUES: Level = 4;
 /// A backup stores a large snapshot as several objects.
 pub const SNAPSHOT_PARTS: Level = 4;

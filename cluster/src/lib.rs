@@ -19,7 +19,6 @@ pub mod author;
 pub mod bugs;
 #[cfg(not(feature = "bugs"))]
 mod bugs;
-#[doc(hidden)]
 pub mod changed_ids;
 pub mod components;
 mod config;
@@ -44,7 +43,6 @@ pub mod seeded;
 mod snapshot;
 pub mod socket;
 pub mod types;
-#[doc(hidden)]
 pub mod uploads;
 mod wire;
 
@@ -55,8 +53,3 @@ pub use network::date::DateLayer;
 pub use network::peers::PeerChannel;
 pub use node::{Cluster, DigestStatus, Levels, RaiseFailure, StartCluster};
 pub use replica::{GroupStatus, ReplicaStartFailure, ReplicaState, TransferRefused};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    DataDirError as BadFolder, DigestStatus as Standing, TransferRefused as HandOverRefused,
-};

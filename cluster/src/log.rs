@@ -45,9 +45,6 @@ mod writer;
 pub use metrics::LogMetrics;
 pub use store::GroupLog;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::OpenError as OpenFault;
-
 const WRITE_QUEUE_LEN: usize = 4096;
 const READ_QUEUE_LEN: usize = 64;
 const WORKERS: usize = 3;
@@ -374,21 +371,6 @@ impl Log {
     fn failure(&self) -> io::Error {
         let failure = self.inner.shared.lock().failure.clone();
         failure.unwrap_or_else(state::Failure::closed).error()
-    }
-
-    #[deprecated = "renamed to `groups_pinning_oldest_segment`"]
-    pub fn pinning(&self) -> Vec<(GroupId, u64)> {
-        self.groups_pinning_oldest_segment()
-    }
-
-    #[deprecated = "renamed to `write_elapsed`"]
-    pub fn writing_for(&self) -> Option<Duration> {
-        self.write_elapsed()
-    }
-
-    #[deprecated = "renamed to `remove_group`"]
-    pub async fn forget(&self, group: GroupId, vote: Option<Vote>) -> io::Result<()> {
-        self.remove_group(group, vote).await
     }
 }
 

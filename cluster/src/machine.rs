@@ -12,9 +12,6 @@ use proto::cluster::v1::Inventory;
 
 use crate::types::{GroupId, Term};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::MachineError as MachineFault;
-
 /// A committed entry. A replica receives each entry exactly once per process, in log order.
 #[derive(Clone, Debug)]
 pub struct Committed {
@@ -40,11 +37,9 @@ pub type Encode = Box<dyn FnOnce() -> Bytes + Send>;
 
 /// A captured state. It serialises the piece with a given number, or returns `None` after the last one. The pieces
 /// form the snapshot, and can be read again after a failed write. It blocks like [`Encode`].
-#[doc(hidden)]
 pub type Captured = Arc<dyn Fn(usize) -> Option<Result<Bytes, MachineError>> + Send + Sync>;
 
 /// A file or a serialised state, split at arbitrary positions.
-#[doc(hidden)]
 pub type ByteStream = BoxStream<'static, io::Result<Bytes>>;
 
 pub(crate) fn in_one_piece(encode: impl FnOnce() -> Bytes + Send + 'static) -> Captured {
@@ -53,7 +48,6 @@ pub(crate) fn in_one_piece(encode: impl FnOnce() -> Bytes + Send + 'static) -> C
 }
 
 /// Reads a stream into one buffer.
-#[doc(hidden)]
 pub async fn read_to_end(mut stream: ByteStream) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     while let Some(chunk) = stream.try_next().await? {
@@ -81,7 +75,6 @@ pub trait Machine: Send + Sync + 'static {
     async fn restore(&self, snapshot: Bytes) -> Result<(), MachineError>;
 
     /// Like `snapshot`, for a state that need not fit in memory. Replicas call this one.
-    #[doc(hidden)]
     async fn capture(
         &self,
     ) -> Result<BoxFuture<'static, Result<Captured, MachineError>>, MachineError> {
@@ -91,7 +84,6 @@ pub trait Machine: Send + Sync + 'static {
 
     /// Like `restore`, for a state that need not fit in memory. Nothing may change before the stream has ended, because
     /// its checksum is verified last. An error is the stream's, or wraps a [`MachineError`].
-    #[doc(hidden)]
     async fn restore_from(&self, state: ByteStream) -> io::Result<()> {
         let state = read_to_end(state).await?;
         self.restore(state.into()).await.map_err(io::Error::other)
@@ -120,7 +112,6 @@ pub trait Machine: Send + Sync + 'static {
 
     /// Finishes work that the next leader would repeat. It is cancelled after a second, and the transfer of leadership
     /// that follows may fail.
-    #[doc(hidden)]
     async fn prepare_transfer(&self) {}
 
     /// Reports a leadership change. `Some(term)` means that this replica leads in that term and has applied all earlier

@@ -66,12 +66,9 @@ pub use partner::Partner;
 pub use pass_key::PassKey;
 pub use profile::Profile;
 pub use rejection::MapRejection;
-#[doc(hidden)]
 pub use rewind::{RewindReport, UndoneChanges};
 pub use sale::{SaleEntry, SaleState};
-#[doc(hidden)]
 pub use second_factor::differs_only_by_attempts;
-#[doc(hidden)]
 pub use sellers::Sellers;
 pub use sites::{ExpelledDir, Fencing, NodeDescription};
 pub use snapshot::BadMapSnapshot;
@@ -79,16 +76,7 @@ pub use till::CashSessions;
 pub use trust::{TrustPurpose, TrustedKey};
 pub use unmatched_payment::{UNMATCHED_PAYMENTS_MAX, UnmatchedId, UnmatchedPayment};
 pub use upload::Uploads;
-#[doc(hidden)]
 pub use webhook::{WEBHOOKS_MAX, WEBHOOKS_PER_ACCOUNT_MAX};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    Assignment as Stay, CashSessions as Tills, ExpelledDir as Expelled,
-    FEATURE_FLAGS_MAX as RELEASES_MAX, Fencing as Seizure, NodeDescription as Description,
-    RootAuditLog as Trail, TrustedKey as Trust, UNMATCHED_PAYMENTS_MAX as STRAYS_MAX,
-    UnmatchedId as StrayId, UnmatchedPayment as Stray,
-};
 
 /// One version of the map. Readers may hold it indefinitely.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -101,7 +89,6 @@ pub struct Map {
     pub groups: BTreeMap<GroupId, Placement>,
     pub sales: BTreeMap<u64, SaleEntry>,
     /// The organisers' actors, by ID.
-    #[doc(hidden)]
     pub organisers: BTreeMap<u64, SaleEntry>,
     /// The group assignments of sales that have started a move between groups.
     pub stays: BTreeMap<u64, Assignment>,
@@ -132,32 +119,23 @@ pub struct Map {
     /// By organiser.
     pub identity_providers: BTreeMap<String, PutIdentityProvider>,
     /// The organisers whose members must have a second factor.
-    #[doc(hidden)]
     pub second_factor_teams: BTreeSet<String>,
     /// Makes the IDs that are derived from partners' references unpredictable. It is set once, at their first use.
-    #[doc(hidden)]
     pub reference_salt: bytes::Bytes,
-    #[doc(hidden)]
     pub sellers: Arc<Sellers>,
     /// By name.
     pub payment_accounts: BTreeMap<String, Arc<PutPaymentAccount>>,
     /// The accounts that each sale offers instead of its organiser's default.
     pub payment_bindings: BTreeMap<u64, Vec<String>>,
     /// The emails about changes to where money or email goes, by ID.
-    #[doc(hidden)]
     pub owner_emails: BTreeMap<u64, Arc<proto::log::v1::OwnerEmails>>,
     /// The partners' own webhooks, by ID.
-    #[doc(hidden)]
     pub webhooks: BTreeMap<String, Arc<proto::log::v1::PartnerWebhook>>,
     /// The latest rehearsals, by sale.
-    #[doc(hidden)]
     pub rehearsals: BTreeMap<u64, Arc<proto::log::v1::PutRehearsal>>,
-    #[doc(hidden)]
     pub keyring: Option<proto::log::v1::Keyring>,
-    #[doc(hidden)]
     pub backup: Option<proto::log::v1::PutBackup>,
     /// Distinguishes two restores of one backup, which use the same log indices. It is random, or 0.
-    #[doc(hidden)]
     pub restore_id: u64,
     /// The number of accepted changes.
     pub version: u64,

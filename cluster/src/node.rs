@@ -72,12 +72,6 @@ pub use takeover::{
 
 pub use crate::machine::Machines;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    AcceptedLoss as Loss, DigestStatus as Standing, Exclusion as Stranger,
-    ForcedTakeover as Seized, SiteProgress as Survey,
-};
-
 /// A cheaply cloneable handle to the node, which runs until `shutdown`.
 #[derive(Clone)]
 pub struct Cluster {
@@ -151,7 +145,6 @@ impl Cluster {
     }
 
     /// Returns the map, and the sales whose entries have changed, as `ChangedIds::read` does.
-    #[doc(hidden)]
     pub fn map_with_changes(&self, position: &mut u64) -> (Arc<Map>, Option<Vec<u64>>) {
         let changed = self.inner.shared_map.changed_sales();
         (self.map(), changed.read(position))
@@ -212,7 +205,6 @@ impl Cluster {
     }
 
     /// Returns whether the groups that this node leads refuse commands for lack of disk space.
-    #[doc(hidden)]
     pub fn is_disk_full(&self) -> bool {
         self.inner.log.is_full()
     }
@@ -297,26 +289,6 @@ impl Cluster {
         // A new cluster is not ready until its sale groups have been placed.
         let placed = !map.groups.is_empty() || inner.config.sale_groups == 0;
         placed && map.replicated_groups(inner.config.node_id).all(ready)
-    }
-
-    #[deprecated = "renamed to `audit_log`"]
-    pub fn trail(&self) -> crate::map::RootAuditLog {
-        self.audit_log()
-    }
-
-    #[deprecated = "renamed to `exclusion`"]
-    pub fn stranger(&self) -> Option<Exclusion> {
-        self.exclusion()
-    }
-
-    #[deprecated = "renamed to `digest_statuses`"]
-    pub fn standings(&self) -> BTreeMap<GroupId, DigestStatus> {
-        self.digest_statuses()
-    }
-
-    #[deprecated = "renamed to `is_member`"]
-    pub fn takes_part(&self) -> bool {
-        self.is_member()
     }
 }
 

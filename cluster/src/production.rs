@@ -18,9 +18,6 @@ use crate::components::{
 };
 use crate::disk::folder::DirectoryDisk;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::SystemWallClock as SystemWall;
-
 /// Creates the production components, which store their data in `log` and `snapshots` under `data_dir`.
 pub fn production(data_dir: &Path) -> io::Result<Components> {
     let log = data_dir.join("log");

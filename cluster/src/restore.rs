@@ -24,11 +24,7 @@ use crate::types::{
     StoredMembership, Vote,
 };
 
-#[doc(hidden)]
 pub use crate::snapshot::format::unpack as stream_snapshot;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{StandaloneRoot as LoneRoot, write_data_dir as make_folder};
 
 /// The file that distinguishes a restored data directory from one that has founded a cluster.
 pub(crate) const RESTORED_FILE: MetadataFile = MetadataFile::Restored;

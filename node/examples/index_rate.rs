@@ -12,9 +12,11 @@ use std::time::Instant;
 use actors::feed::{Fed, Reservation};
 use actors::sale::Bookings;
 use async_trait::async_trait;
-use domain::change::{Change, Fact};
-use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, Revision, SaleId};
-use index::{Config, Index, IndexMetrics, Query, SledOpener, Source};
+use onsale_actors::feed::{FeedItem, Reservation};
+use onsale_actors::sale::Bookings;
+use onsale_domain::change::{Change, Fact};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, Revision, SaleId};
+use onsale_index::{Config, Index, IndexMetrics, Query, SledOpener, Source};
 use tokio::sync::mpsc;
 
 const SALES: u64 = 100;
@@ -130,7 +132,7 @@ async fn run(orders: u64, directory: &Path) -> Result<f64, Box<dyn std::error::E
         let revision = sales[number as usize].revision;
         source.0[number as usize].store(revision, Ordering::Release);
         let sale = SaleId(number);
-        feed.send(Fed::Changes {
+        feed.send(FeedItem::Changes {
             sale,
             changes,
             room: Reservation::default(),

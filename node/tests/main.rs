@@ -17,5 +17,4 @@ mod providers;
 mod queue;
 // Public, because parts of it are used only by `record.rs`.
 pub mod released;
-mod rust_paths;
 mod support;

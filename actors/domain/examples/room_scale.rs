@@ -14,10 +14,10 @@ use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
 
-use domain::ids::{ChannelId, PartnerId, VisitorId};
-use domain::room::pace::AdmissionLimits;
-use domain::room::shuffle::{Seed, verify};
-use domain::room::{Arrival, LaneRules, Plan, Room};
+use onsale_domain::ids::{ChannelId, PartnerId, VisitorId};
+use onsale_domain::waiting_room::pace::AdmissionLimits;
+use onsale_domain::waiting_room::shuffle::{Seed, verify};
+use onsale_domain::waiting_room::{Arrival, LaneRules, Plan, WaitingRoom};
 
 struct CountingAllocator;
 
@@ -90,7 +90,7 @@ fn main() {
         lanes: vec![public_lane],
     };
     let before = ALLOCATED.load(Ordering::Relaxed);
-    let mut room = Room::new(1, plan).expect("a valid plan");
+    let mut room = WaitingRoom::new(1, plan).expect("a valid plan");
     measure("joins", visitors, |visitor| {
         let arrival = Arrival {
             visitor: id(visitor),

@@ -36,7 +36,6 @@ fn sections(tickets: &[Ticket]) -> Vec<u16> {
 impl Sale {
     /// Returns each add-on's section, and how many more the tickets of an order allow, whether or not any are left.
     /// Holds are not counted.
-    #[doc(hidden)]
     pub fn add_ons_allowed(&self, order: OrderId) -> Vec<(u16, u32)> {
         if self.inventory().additions.is_empty()
             || self.level < CommandKind::HoldAddOns.about().level
@@ -50,7 +49,6 @@ impl Sale {
     }
 
     /// Returns the other paid orders of an order's party, oldest first.
-    #[doc(hidden)]
     pub fn party_orders(&self, order: OrderId) -> Vec<OrderId> {
         let all = self.party_of(order).into_iter().flat_map(|it| &it.orders);
         all.copied().filter(|it| *it != order).collect()
@@ -332,7 +330,6 @@ impl Sale {
     }
 
     /// Links reinstated orders and holds again. The next command ends the add-ons whose tickets are gone.
-    #[doc(hidden)]
     pub fn reinstate_add_ons(&mut self, recorded: Option<&AddOnLinks>) {
         self.recheck_add_ons();
         for party in recorded.into_iter().flat_map(|it| it.parties.values()) {

@@ -49,13 +49,6 @@ use crate::policy::Policy;
 use crate::recent::RecentCache;
 use crate::schedule::{Schedule, Timetable};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    FlaggedOrder as Unusual, FundSource as Source, GroupMembership as Gathering,
-    OutboxCursor as Position, RebookDecision as Rebooked, SlowPaymentStage as SlowStage,
-    TicketCounts as Tally, TicketIndexKey as Mark, hash_key as key_of,
-};
-
 /// The most rows in a table that is not bounded by the event's orders.
 pub(crate) const ROWS_MAX: usize = 1 << 20;
 /// The longest name, address or reference, in bytes.

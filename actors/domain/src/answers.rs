@@ -22,7 +22,6 @@ pub fn position_of(place: u16) -> u16 {
 }
 
 impl Envelope {
-    #[doc(hidden)]
     pub fn has_answers(&self) -> bool {
         self.tags.invoice_to >= MARKER
     }
@@ -30,7 +29,6 @@ impl Envelope {
 
 impl VaultEntry {
     /// Returns the order and the position, if the entry has the answers of a placed order.
-    #[doc(hidden)]
     pub fn answered(&self) -> Option<(OrderId, u16)> {
         match self.origin {
             Origin::Note { order } if self.envelope.has_answers() => {
@@ -41,7 +39,6 @@ impl VaultEntry {
     }
 }
 
-#[doc(hidden)]
 impl Sale {
     pub fn answers_at(&self, order: OrderId, position: u16) -> Option<&Arc<Envelope>> {
         self.vault

@@ -54,7 +54,6 @@ impl AuditLog {
     }
 
     /// Returns the earliest and the latest time of the records and postings, or zeros if there are none.
-    #[doc(hidden)]
     pub fn period_ms(&self) -> (u64, u64) {
         let times = || {
             let records = self.records.iter().map(|it| it.at_ms);

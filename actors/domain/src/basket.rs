@@ -69,7 +69,6 @@ stored!(Record: basket own shares_email);
 
 impl Baskets {
     /// Returns the future order of each hold that waits for a bank transfer to another event. A hold may have ended.
-    #[doc(hidden)]
     pub fn waiting(&self) -> &BTreeMap<HoldId, OrderId> {
         &self.waiting
     }
@@ -108,20 +107,17 @@ impl Basket {
 
 impl Sale {
     /// Returns the basket of an order, a payment or a waiting hold.
-    #[doc(hidden)]
     pub fn basket(&self, order: OrderId) -> Option<&Arc<Basket>> {
         self.basket_record(order).map(|record| &record.basket)
     }
 
     /// Returns the basket if this is its first event.
-    #[doc(hidden)]
     pub fn coordinated_basket(&self, order: OrderId) -> Option<&Arc<Basket>> {
         let record = self.basket_record(order)?;
         (record.own.event == record.basket.first()).then_some(&record.basket)
     }
 
     /// Returns the basket for whose payment or decision a hold waits.
-    #[doc(hidden)]
     pub fn basket_of_hold(&self, hold: HoldId) -> Option<&Arc<Basket>> {
         let waiting = self.extensions.baskets.waiting.get(&hold).copied();
         match waiting.or_else(|| self.orders.payments()?.awaited_by(hold)) {
@@ -131,13 +127,11 @@ impl Sale {
     }
 
     /// Returns whether an order's confirmation is part of the email of its basket's first event.
-    #[doc(hidden)]
     pub fn shares_basket_email(&self, order: OrderId) -> bool {
         self.basket_record(order).is_some_and(|it| it.shares_email)
     }
 
     /// Brings back the records of the orders, payments and holds that a reinstatement has brought back.
-    #[doc(hidden)]
     pub fn reinstate_baskets(
         &mut self,
         recorded: &Baskets,

@@ -21,7 +21,6 @@ macro_rules! bugs {
 }
 
 // A module of its own, because the released `Bug` cannot take new variants.
-#[doc(hidden)]
 pub mod protocol;
 
 bugs! {

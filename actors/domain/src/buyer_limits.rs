@@ -64,7 +64,6 @@ impl CheckoutLimits {
 
 impl Sale {
     /// Returns whether a rule of the current price list is limited per buyer.
-    #[doc(hidden)]
     pub fn has_discounts_per_buyer(&self) -> bool {
         self.price_list().is_some_and(|(_, it)| {
             it.list

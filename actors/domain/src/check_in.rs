@@ -6,9 +6,6 @@
 
 use crate::bugs::{Bug, planted};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{EntryViolation as Obstacle, TicketClass as Bearer, normalize_name as folded};
-
 const DAY_MS: i64 = 86_400_000;
 
 /// The most tickets that one command checks out.
@@ -166,11 +163,6 @@ impl Scan {
     pub fn is_same(&self, other: &Scan) -> bool {
         self.id == other.id && self.gate == other.gate
     }
-
-    #[deprecated = "renamed to `used_valid_code`"]
-    pub fn counts(&self) -> bool {
-        self.used_valid_code()
-    }
 }
 
 impl CheckInPolicy {
@@ -295,16 +287,6 @@ impl CheckInPolicy {
                 })
             });
         conflicts.collect()
-    }
-
-    #[deprecated = "renamed to `evaluate`"]
-    pub fn judge(
-        &self,
-        class: TicketClass<'_>,
-        before: &[Scan],
-        scan: &Scan,
-    ) -> Result<(), EntryViolation> {
-        self.evaluate(class, before, scan)
     }
 }
 

@@ -200,7 +200,6 @@ mod write_bookings;
 pub use crate::hold_request::{CategoryChoice, HoldLine, PlaceHold};
 pub use crate::payment_reference::PaymentReference;
 pub use change_hold::ChangeHold;
-#[doc(hidden)]
 pub use correct_contact::Correction;
 pub use exchange_at_counter::CounterExchange;
 pub use hold_at_counter::CounterCart;
@@ -230,11 +229,6 @@ use crate::rules::SaleRules;
 use crate::sale::Sale;
 use crate::waiting_room::Plan;
 use crate::waiting_room::merkle::Hash;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    CallerKind as AskedBy, CommandInfo as About, MetricCategory as Load, SeatEffect as Seats,
-};
 
 /// A command with its caller and its idempotency key.
 #[derive(Clone, Debug, PartialEq)]

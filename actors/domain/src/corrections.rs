@@ -17,7 +17,6 @@ pub struct Corrections {
 
 stored!(Corrections: unpaid disowned);
 
-#[doc(hidden)]
 impl Sale {
     /// Returns how often an order's email address has changed. Links that were sent before a change are invalid.
     pub fn email_changes(&self, order: OrderId) -> u32 {

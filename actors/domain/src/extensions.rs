@@ -84,7 +84,6 @@ stored!(Extensions:
 );
 
 impl Sale {
-    #[doc(hidden)]
     pub fn extensions(&self) -> &Extensions {
         &self.extensions
     }

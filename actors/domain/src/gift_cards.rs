@@ -190,7 +190,6 @@ impl GiftCards {
     }
 }
 
-#[doc(hidden)]
 impl Sale {
     #[inline]
     pub fn sells_gift_cards(&self) -> bool {

@@ -151,13 +151,11 @@ impl SaleImage {
         payments
     }
 
-    #[doc(hidden)]
     pub fn extensions(&self) -> &Extensions {
         &self.extensions
     }
 
     /// Exports the complete state.
-    #[doc(hidden)]
     pub fn actor_state(&self) -> ActorState {
         ActorState {
             sale: self.state(),

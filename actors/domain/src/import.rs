@@ -15,11 +15,8 @@ mod history;
 mod transaction;
 mod undo;
 
-#[doc(hidden)]
 pub use history::{History, Record};
-#[doc(hidden)]
 pub use transaction::{Manifest, StagedPart};
-#[doc(hidden)]
 pub use undo::Undo;
 
 use std::sync::Arc;
@@ -31,7 +28,6 @@ use crate::payment_reference::PaymentReference;
 use crate::vault::Envelope;
 
 /// The `home` of an import that a transaction decides. Before log level 4, the *home* event recorded the decision.
-#[doc(hidden)]
 pub const NO_HOME: SaleId = SaleId(0);
 /// An import is aborted if it has been silent for this long before the vote.
 pub const ABORT_AFTER_MS: u64 = 20_000;

@@ -9,9 +9,6 @@ use crate::check_in::normalize_name;
 use crate::ids::ChannelId;
 use crate::price::{ID_MAX, ShortString};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{AddOn as Addition, CorporateChannel as Corporate};
-
 /// The most time slots of an event before `Feature::LongCalendars`. With it, every section can be one.
 pub const SLOTS_MAX: usize = 1_000;
 /// The most stops of a line.

@@ -153,7 +153,6 @@ pub fn customer_digest(order: OrderId, contact: &Envelope) -> u32 {
     hash_key((order, (contact.tags.name, contact.tags.invoice_to)).to_bytes()) as u32
 }
 
-#[doc(hidden)]
 impl Sale {
     pub fn filed_invoices(&self, order: OrderId) -> &[Arc<Document>] {
         self.extensions

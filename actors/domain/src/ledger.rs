@@ -5,9 +5,7 @@
 //!
 //! A *leg* is one account's amount in a posting.
 
-#[doc(hidden)]
 pub mod fee_query;
-#[doc(hidden)]
 pub mod holders;
 mod net_price;
 mod posted;
@@ -26,9 +24,6 @@ use crate::digest::mix;
 use crate::ids::{OrderId, PartnerId};
 use crate::orders::{Charge, ChargeDisposition, DisputeStage, Payment};
 use crate::price::{ShortString, sum};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::PostedShares as Posted;
 
 /// An ISO 4217 code.
 pub type Currency = [u8; 3];
@@ -188,11 +183,6 @@ impl Cause {
 impl Posting {
     pub fn is_balanced(&self) -> bool {
         totals(&self.legs).all(|total| total == 0)
-    }
-
-    #[deprecated = "renamed to `is_balanced`"]
-    pub fn is_even(&self) -> bool {
-        self.is_balanced()
     }
 }
 

@@ -48,13 +48,10 @@
 #[macro_use]
 pub mod stored;
 
-#[doc(hidden)]
 pub mod add_ons;
 pub mod after_sale;
-#[doc(hidden)]
 pub mod answers;
 pub mod audit_log;
-#[doc(hidden)]
 pub mod basket;
 mod bits;
 mod bounds;
@@ -62,26 +59,19 @@ mod bounds;
 pub mod bugs;
 #[cfg(not(feature = "bugs"))]
 mod bugs;
-#[doc(hidden)]
 pub mod buyer_limits;
 pub mod change;
 pub mod check_in;
 mod chunked_set;
 mod chunked_vec;
 pub mod command;
-mod compat;
-#[doc(hidden)]
 pub mod corrections;
 mod digest;
 mod digest_words;
-#[doc(hidden)]
 pub mod directory;
-#[doc(hidden)]
 pub mod exchange;
-#[doc(hidden)]
 pub mod extensions;
 mod features;
-#[doc(hidden)]
 pub mod gift_cards;
 pub mod hold;
 mod hold_request;
@@ -92,52 +82,37 @@ mod image;
 pub mod import;
 pub mod invariants;
 pub mod inventory;
-#[doc(hidden)]
 pub mod invoicing;
 pub mod ledger;
 mod legacy;
-#[doc(hidden)]
 pub mod memberships;
-#[doc(hidden)]
 pub mod options;
 pub mod order;
 mod orders;
-#[doc(hidden)]
 pub mod organiser;
 pub mod outcome;
 mod payment_reference;
-#[doc(hidden)]
 pub mod plan;
 pub mod policy;
 mod prefetch;
 pub mod price;
-#[doc(hidden)]
 pub mod product;
 pub mod promo_codes;
-#[doc(hidden)]
 pub mod protocol;
-#[doc(hidden)]
 pub mod purchase;
-#[doc(hidden)]
 pub mod questions;
 mod recent;
-#[doc(hidden)]
 pub mod references;
-#[doc(hidden)]
 pub mod referrals;
 pub mod rejection;
-#[doc(hidden)]
 pub mod reseating;
 pub mod rules;
 pub mod sale;
 pub mod schedule;
 pub mod season;
 mod seating;
-#[doc(hidden)]
 pub mod sellers;
-#[doc(hidden)]
 pub mod series_inbox;
-#[doc(hidden)]
 pub mod shared_codes;
 mod sizes;
 mod sorted_table;
@@ -149,13 +124,9 @@ pub mod vault;
 pub mod venue;
 mod violation;
 pub mod waiting_room;
-#[doc(hidden)]
 pub mod waitlist;
 
 pub use command::PaymentNote;
-#[doc(hidden)]
-pub use compat::*;
-#[doc(hidden)]
 pub use features::Feature;
 pub use image::{Earnings, EarningsLine, SaleImage};
 pub use orders::{BankTransfer, PaymentDetails, WaitStage, mod_97};
@@ -167,9 +138,3 @@ pub use orders::{
 pub use sale::Sale;
 pub use seating::{Availability, Purpose, SectionPlanes};
 pub use ticket::{Reissued, Ticket, TicketCodes, TicketNumber};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    EarningsLine as Earned, ExpiredHold as Lapsed, OrderCursor as OrderMark,
-    OutsideRefunds as Outside, WaitStage as Wait,
-};

@@ -133,7 +133,6 @@ impl Query for ListPlans {
     }
 }
 
-#[doc(hidden)]
 impl Sale {
     pub fn membership_plan(&self) -> Option<&Arc<Plan>> {
         self.memberships()?.plan.as_ref()

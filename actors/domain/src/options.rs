@@ -37,7 +37,6 @@ impl EventOptions {
 }
 
 impl Sale {
-    #[doc(hidden)]
     pub fn options(&self) -> &EventOptions {
         &self.extensions.options
     }

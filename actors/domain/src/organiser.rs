@@ -224,13 +224,11 @@ impl CommandKind {
 
 impl SaleId {
     /// Returns the ID of an organiser's actor. Only shard 0 is in use.
-    #[doc(hidden)]
     pub fn of_organiser(name: &str, shard: u16) -> SaleId {
         let hash = hash_key((name.to_owned(), shard).to_bytes()) as u64;
         SaleId(FIRST_ID | (hash & HASH_BITS))
     }
 
-    #[doc(hidden)]
     pub const fn is_organiser(self) -> bool {
         self.0 & !HASH_BITS == FIRST_ID
     }
@@ -238,7 +236,6 @@ impl SaleId {
 
 impl Sale {
     /// Creates the actor of an organiser.
-    #[doc(hidden)]
     pub fn named_organiser(name: &str, hash_seed: u64) -> Result<Sale, VenueError> {
         let mut host = Sale::new(&Venue::default(), SaleRules::default(), hash_seed)?;
         host.raise_level(Feature::Organisers.level());
@@ -246,7 +243,6 @@ impl Sale {
         Ok(host)
     }
 
-    #[doc(hidden)]
     pub fn organiser(&self) -> Option<&Organiser> {
         self.extensions.organiser.as_deref()
     }

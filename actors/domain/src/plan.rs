@@ -150,7 +150,6 @@ impl PlanState {
     }
 }
 
-#[doc(hidden)]
 impl Sale {
     pub fn plan_version(&self) -> u32 {
         self.extensions.plan.revisions.len() as u32

@@ -3,12 +3,9 @@
 //! An order keeps the rules about money and transfers that applied when it was placed. Inventory, check-in,
 //! notifications and the event's start always follow the newest policy.
 
-#[doc(hidden)]
 pub mod query;
 
 pub use crate::bounds::ROWS_MAX;
-#[doc(hidden)]
-pub use crate::compat::in_policy::*;
 
 use std::sync::Arc;
 
@@ -16,9 +13,6 @@ use crate::check_in::CheckInPolicy;
 use crate::ids::PartnerId;
 use crate::inventory::Inventory;
 use crate::price::{AMOUNT_MAX, TYPES_MAX, WHOLE_PPM};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{AnomalyThresholds as Watch, GroupBuyingPolicy as Groups, ReturnPolicy as Returns};
 
 /// The most sellers and referral codes of one policy.
 pub const PARTNERS_MAX: usize = 1_000;

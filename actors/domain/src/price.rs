@@ -23,8 +23,6 @@ mod share;
 mod solver;
 mod tax;
 
-#[doc(hidden)]
-pub use crate::compat::in_price::*;
 pub(crate) use carry::{PriceWithSections, UnearnedDiscounts};
 pub use fee::{Fee, FeeLine, FeePer};
 pub use list::{
@@ -37,13 +35,6 @@ pub use order_price::{AppliedDiscount, Basket, Price, PriceLocation, PricedTicke
 pub(crate) use plain::{prorate, sum};
 pub(crate) use share::share;
 pub use tax::{TaxRounding, TaxRoundingLevel, Taxes};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    AppliedDiscount as Off, Audience as Who, PriceLocation as Spot, PricedTicket as Paid,
-    PricingError as Unpriced, RuleInputs as Given, RuleStock as Stock, ShortString as Word,
-    TaxRounding as Round, TaxRoundingLevel as Per, TermsError as Fault, TicketFlags as Marks,
-};
 
 /// The largest amount in a price list. Thousands of them can be added without overflowing an `i64`.
 pub const AMOUNT_MAX: i64 = 1_000_000_000_000_000;

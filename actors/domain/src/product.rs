@@ -48,24 +48,20 @@ impl Product<'_> {
 
 impl Sale {
     /// Describes a section, with the entry periods of all ticket types.
-    #[doc(hidden)]
     pub fn product(&self, section: u16) -> Product<'_> {
         self.describe_product(section, None)
     }
 
-    #[doc(hidden)]
     pub fn product_of_type(&self, section: u16, ticket_type: &str) -> Product<'_> {
         self.describe_product(section, Some(ticket_type))
     }
 
-    #[doc(hidden)]
     pub fn product_kind(&self, section: u16) -> ProductKind {
         self.product_role(section).0
     }
 
     /// Returns whether a product says nothing about when its buyer comes: an add-on, or a ticket without any times in an
     /// event with timed entry.
-    #[doc(hidden)]
     pub fn is_undated(&self, product: &Product<'_>) -> bool {
         let mut slots = self.inventory().slots.iter();
         product.starts_ms.is_none()
@@ -78,7 +74,6 @@ impl Sale {
     }
 
     /// Counts a section's places that are not sold, held or blocked.
-    #[doc(hidden)]
     pub fn available_places(&self, section: u16) -> u32 {
         self.seating.available_places(section)
     }

@@ -79,11 +79,6 @@ impl Target {
             .iter()
             .all(|rule| rule.reopens || !self.matches(TargetKind::Rule, &rule.id))
     }
-
-    #[deprecated = "renamed to `audience_in`"]
-    pub fn who_in<'a>(&self, list: &'a List) -> Option<&'a Audience> {
-        self.audience_in(list)
-    }
 }
 
 impl AddedCodes {
@@ -128,7 +123,6 @@ impl Sale {
     }
 
     /// Returns the added codes together with those that the event shares with others.
-    #[doc(hidden)]
     pub fn added_and_shared_codes(&self) -> AddedCodes {
         let mut all = self.added_codes();
         for (target, shared) in self

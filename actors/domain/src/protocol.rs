@@ -90,7 +90,6 @@ impl Protocol {
 }
 
 impl Sale {
-    #[doc(hidden)]
     #[inline]
     pub fn protocol(&self) -> &Protocol {
         &self.extensions.protocol

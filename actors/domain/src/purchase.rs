@@ -146,7 +146,6 @@ fn share_id(lender: Link, borrower: Link, index: u32) -> ShareId {
 }
 
 impl Sale {
-    #[doc(hidden)]
     pub fn purchase(&self, order: OrderId) -> Option<&Purchase> {
         self.extensions
             .purchases
@@ -156,13 +155,11 @@ impl Sale {
     }
 
     /// Returns the order of the checkout, if the purchase came to this order from another event.
-    #[doc(hidden)]
     pub fn purchase_id(&self, order: OrderId) -> Option<Link> {
         self.purchase(self.first_order(order))?.id
     }
 
     /// Returns the orders in other events that are directly connected to this one, in either direction.
-    #[doc(hidden)]
     pub fn linked_orders(&self, order: OrderId) -> Vec<Link> {
         // An exchange from before log level 4 has only its decision.
         let decisions = self.case(order).into_iter().flat_map(|it| &it.rebooked);
@@ -183,14 +180,12 @@ impl Sale {
     }
 
     /// Returns the old order and the credit, if this order came of an exchange from another event.
-    #[doc(hidden)]
     pub fn exchanged_from(&self, order: OrderId) -> Option<(Link, i64)> {
         let purchase = self.purchase(order).filter(|it| it.terms.is_some())?;
         Some((purchase.parent?, purchase.credit))
     }
 
     /// Returns how the buyer last paid at a counter, for this order or the purchase that it descends from.
-    #[doc(hidden)]
     pub fn counter_method(&self, order: OrderId) -> Option<Method> {
         let first = self.first_order(order);
         let mut entries = self.till_entries(first).chain(self.till_entries(order));

@@ -94,7 +94,6 @@ fn subject_of(partner: PartnerId, command: &Command<'_>) -> Option<(Subject, boo
     }
 }
 
-#[doc(hidden)]
 impl Sale {
     /// Works like `apply` for a call with a reference.
     pub fn apply_referenced(

@@ -90,7 +90,6 @@ impl HoldReferrals {
 }
 
 impl Sale {
-    #[doc(hidden)]
     pub fn referral_of_hold(&self, hold: HoldId) -> Option<&str> {
         Some(self.extensions.referrals.as_ref()?.get(hold)?.code.as_str())
     }
@@ -151,7 +150,6 @@ impl Sale {
     }
 
     /// Gives reinstated payments and orders the terms that they had.
-    #[doc(hidden)]
     pub fn reinstate_referrals(&mut self, recorded: &HoldReferrals, changed: &BTreeSet<OrderId>) {
         let own = Arc::make_mut(self.extensions.referrals.get_or_insert_default());
         for (hold, (_, at_ms)) in recorded.claims.iter() {

@@ -14,9 +14,6 @@ pub use table::{Class, DetailValue, RejectionInfo, Retry};
 
 use crate::ids::SeatRef;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{DetailValue as Fact, RejectionInfo as About};
-
 /// The phase a sale is in.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Phase {

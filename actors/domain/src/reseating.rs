@@ -100,7 +100,6 @@ impl Party {
 
 impl Sale {
     /// Decides where everybody goes. Orders come first, oldest first, and then holds by ID.
-    #[doc(hidden)]
     pub fn plan_move(&self, revision: &PlanRevision) -> Result<Vec<Party>, Rejection> {
         let Some(moves) = &revision.moves else {
             return Ok(Vec::new());

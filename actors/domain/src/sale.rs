@@ -22,9 +22,7 @@ mod lineage;
 mod on_sale;
 mod order_history;
 mod ownership;
-#[doc(hidden)]
 pub mod partner_feed;
-#[doc(hidden)]
 pub mod partner_money;
 mod payments;
 mod postings;
@@ -43,12 +41,9 @@ mod waiting_room;
 mod warm;
 
 pub use crate::bounds::{FIRST_LEVEL, TIME_MAX_MS};
-#[doc(hidden)]
-pub use crate::compat::in_sale::*;
 pub use crate::seating::{ChannelLimits, Supply};
 pub use after_sale::AfterSaleCounts;
 pub use basket::{HeldTicket, HoldDetails};
-#[doc(hidden)]
 pub use gifts::Gift;
 pub use groups::BuyingGroupView;
 pub(crate) use groups::group_key;
@@ -86,13 +81,6 @@ use crate::ticket::TicketCodes;
 use crate::vault::Vault;
 use crate::venue::{Venue, VenueError};
 use crate::waiting_room::WaitingRoom;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    BuyingGroupView as GroupNow, HoldLookup as HoldNow, PaymentTask as Due,
-    PrefetchHint as Upcoming, PrefetchIds as Touches, PriceWithList as Priced,
-    QuoteQuery as Enquiry,
-};
 
 #[derive(Clone, Debug)]
 pub struct Sale {
@@ -167,7 +155,6 @@ impl Sale {
     }
 
     /// Returns whether the sale's log level has a feature.
-    #[doc(hidden)]
     #[inline(always)]
     pub fn has(&self, feature: Feature) -> bool {
         feature.is_active_at(self.level)

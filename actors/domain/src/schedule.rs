@@ -31,7 +31,6 @@ stored!(Schedule: starts_at_ms ends_at_ms sale_opens_at_ms sale_closes_at_ms mov
 
 impl Schedule {
     /// The `ends_at_ms` of an event without the default end: see `Feature::OpenEndedEvents`.
-    #[doc(hidden)]
     pub const NO_END: u64 = u64::MAX;
 
     /// Returns the end that the organiser has set.

@@ -10,7 +10,6 @@
 //! A pinned part can no longer refuse: its hold has no deadline, and `guard` rejects other commands on it. `money`
 //! tracks a single provider payment for all parts, `card` gives them one code, and `renewal` offers their seats again.
 
-#[doc(hidden)]
 pub mod card;
 mod dispute;
 mod guard;
@@ -18,17 +17,12 @@ mod invariants;
 mod messages;
 mod money;
 mod part;
-#[doc(hidden)]
 pub mod queries;
-#[doc(hidden)]
 pub mod renewal;
-#[doc(hidden)]
 pub mod round;
 mod table;
 
 pub use crate::bounds::PINNED_MS;
-#[doc(hidden)]
-pub use crate::compat::in_season::*;
 pub use crate::legacy::seasons::step::{DECIDE_WITHIN_MS, SeasonStep};
 pub use dispute::{DisputeStatus, SeasonDispute};
 pub use money::Share;
@@ -40,13 +34,9 @@ use crate::rejection::{Packed, Rejection};
 use crate::sale::Sale;
 use crate::stored::Stored;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{PURCHASE_ROUND as PURCHASE, SeasonStatus as Standing};
-
 /// The maximum number of events in a season ticket.
 pub const EVENTS_MAX: usize = 64;
 /// The member class for which a price list has its season prices.
-#[doc(hidden)]
 pub const MEMBER: &str = "season";
 /// The number of the purchase round.
 pub const PURCHASE_ROUND: u32 = 0;
@@ -209,16 +199,6 @@ impl Season {
         Rejection::PartOfSeason {
             first_event_id: self.terms.first.0,
         }
-    }
-
-    #[deprecated = "renamed to `is_coordinator`"]
-    pub fn is_first(&self) -> bool {
-        self.is_coordinator()
-    }
-
-    #[deprecated = "renamed to `is_idle`"]
-    pub fn is_at_rest(&self) -> bool {
-        self.is_idle()
     }
 }
 

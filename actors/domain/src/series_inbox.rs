@@ -64,7 +64,6 @@ impl SeriesInbox {
 
 impl Sale {
     /// Returns the update that is due, with its number.
-    #[doc(hidden)]
     #[inline]
     pub fn next_series_update(&self) -> Option<(u64, &SeriesUpdate)> {
         let inbox = &self.extensions.series;
@@ -72,7 +71,6 @@ impl Sale {
     }
 
     /// Returns an edit that can overtake the updates before it, because they only change details and it changes none.
-    #[doc(hidden)]
     pub fn overtaking_series_update(
         &self,
         only_inherits: impl Fn(&SeriesUpdate) -> bool,

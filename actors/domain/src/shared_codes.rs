@@ -221,7 +221,6 @@ impl Allowance {
 
 impl List {
     /// Returns the rules and ticket types that list a code for one use, which a copy of the list would multiply.
-    #[doc(hidden)]
     pub fn single_use_targets(&self) -> impl Iterator<Item = Target> {
         self.code_targets().filter_map(|(kind, id, audience)| {
             let has_one_use = kind == TargetKind::Rule

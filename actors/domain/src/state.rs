@@ -9,7 +9,6 @@ mod restore;
 
 pub use crate::idempotency::{RememberedRejection, RememberedSuccess, Watermark};
 pub use crate::seating::{EndedHold, Ending};
-#[doc(hidden)]
 pub use actor::ActorState;
 pub use restore::StateError;
 
@@ -27,9 +26,6 @@ use crate::ticket::TicketCodes;
 use crate::vault::VaultState;
 use crate::venue::Venue;
 use crate::waiting_room::state::RoomState;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::StateError as StateFault;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SaleState {

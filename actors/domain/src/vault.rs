@@ -9,8 +9,6 @@
 mod envelope;
 mod terms;
 
-#[doc(hidden)]
-pub use crate::compat::in_vault::*;
 pub use envelope::{Envelope, Tag, Tags, WORDS_MAX};
 pub use terms::{KEEP_DAYS_MAX, Purpose, Term, Terms};
 
@@ -21,11 +19,6 @@ use std::sync::Arc;
 use crate::chunked_vec::ChunkedVec;
 use crate::ids::{ChannelId, HoldId, OrderId, PartnerId};
 use crate::rejection::Rejection;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    DisclosureKind as Reading, ENVELOPES_PER_COMMAND_MAX as AT_ONCE_MAX, VaultEntry as Kept,
-};
 
 /// The maximum number of envelopes over an event's lifetime.
 const ENVELOPES_MAX: u32 = 1 << 22;
@@ -164,7 +157,6 @@ stored!(Origin: 1 Order { order }, 2 Ticket { order place }, 3 Reminder { row },
 stored!(DisclosureKind: 1 Export, 2 List, 3 Order, 4 Kit);
 
 impl Origin {
-    #[doc(hidden)]
     pub fn order(self) -> Option<OrderId> {
         match self {
             Origin::Order { order }
@@ -250,7 +242,6 @@ impl Vault {
     }
 
     /// Returns the numbers of the envelopes that were stored for an order, paid or not.
-    #[doc(hidden)]
     pub fn of_order(&self, order: OrderId) -> impl DoubleEndedIterator<Item = u32> {
         [&self.checkouts, &self.by_order]
             .into_iter()
@@ -347,7 +338,6 @@ impl Vault {
         found.filter_map(|(order, number)| Some((*order, *number, self.get(*number)?)))
     }
 
-    #[doc(hidden)]
     pub fn has_answers(&self) -> bool {
         !self.answers.is_empty()
     }
@@ -465,7 +455,6 @@ impl Vault {
         Some(entry)
     }
 
-    #[doc(hidden)]
     pub fn counts_by_master_key(&self) -> &BTreeMap<u64, u32> {
         &self.by_key
     }
@@ -533,26 +522,6 @@ impl Vault {
             vault.push(entry);
         }
         is_valid.then_some(vault)
-    }
-
-    #[deprecated = "renamed to `header`"]
-    pub fn ledger(&self) -> &VaultHeader {
-        self.header()
-    }
-
-    #[deprecated = "renamed to `total_stored`"]
-    pub fn taken(&self) -> u32 {
-        self.total_stored()
-    }
-
-    #[deprecated = "renamed to `live_count`"]
-    pub fn held(&self) -> u32 {
-        self.live_count()
-    }
-
-    #[deprecated = "renamed to `retained_until_ms`"]
-    pub fn until_ms(&self, entry: &VaultEntry, ends_ms: u64) -> u64 {
-        self.retained_until_ms(entry, ends_ms)
     }
 }
 

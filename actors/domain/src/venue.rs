@@ -90,9 +90,6 @@ pub enum VenueError {
     RulesInvalid,
 }
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::VenueError as VenueFault;
-
 impl core::fmt::Display for VenueError {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         match self {

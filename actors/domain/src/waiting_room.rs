@@ -47,11 +47,6 @@ pub use status::{QueueState, Status};
 pub use visitors::VisitorPhase;
 use visitors::{Visitor, Visitors};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    QueueState as Turn, TOKEN_TTL_MAX_MS as TOKEN_LIFE_MAX_MS, VisitorCounts as Census,
-};
-
 pub const LANES_MAX: usize = 64;
 
 /// The maximum number of visitors that one command skips, which bounds its run time. The next command continues.
@@ -529,41 +524,6 @@ impl WaitingRoom {
             Some(Reason::Rule(reason)) => Refusal::Removed { reason },
             Some(Reason::Left) | None => Refusal::UnknownVisitor,
         }
-    }
-
-    #[deprecated = "renamed to `with_partner_scoped_keys`"]
-    pub fn with_own_keys(self, own_keys: bool) -> WaitingRoom {
-        self.with_partner_scoped_keys(own_keys)
-    }
-
-    #[deprecated = "renamed to `visitor_counts`"]
-    pub fn census(&self) -> VisitorCounts {
-        self.visitor_counts()
-    }
-
-    #[deprecated = "renamed to `admitted_visitors`"]
-    pub fn released(&self) -> &[u32] {
-        self.admitted_visitors()
-    }
-
-    #[deprecated = "renamed to `reschedule`"]
-    pub fn move_times(&mut self, lobby_at_ms: u64, open_at_ms: u64) -> Result<(), Refusal> {
-        self.reschedule(lobby_at_ms, open_at_ms)
-    }
-
-    #[deprecated = "renamed to `run_timers`"]
-    pub fn pass_time(&mut self, now_ms: u64) {
-        self.run_timers(now_ms)
-    }
-
-    #[deprecated = "renamed to `can_admit`"]
-    pub fn may_let_in(&self, left: u32) -> bool {
-        self.can_admit(left)
-    }
-
-    #[deprecated = "renamed to `admit_up_to`"]
-    pub fn release(&mut self, up_to: u64, left: u32, now_ms: u64, on_admit: impl FnMut(u32)) {
-        self.admit_up_to(up_to, left, now_ms, on_admit)
     }
 }
 

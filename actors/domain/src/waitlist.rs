@@ -80,7 +80,6 @@ pub struct Place<'a> {
 
 impl Sale {
     /// Returns the parties that have a reservation, and then the others in their order.
-    #[doc(hidden)]
     pub fn waitlist_places(&self) -> impl Iterator<Item = Place<'_>> {
         let list = &self.extensions.waitlist;
         let reserved = list
@@ -99,7 +98,6 @@ impl Sale {
     }
 
     /// Returns the hold that is reserved for the party with this visitor number.
-    #[doc(hidden)]
     pub fn waitlist_reservation(&self, visitor: u32) -> Option<&Hold> {
         let mut parties = self.extensions.waitlist.reserved.iter();
         self.seating

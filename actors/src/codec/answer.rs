@@ -1,8 +1,6 @@
 //! Encodes and decodes packed answers (`onsale.channel.v1.SessionResponse.packed`). The sale actor writes this format
 //! directly, and it reaches the caller without conversion.
 
-#[doc(hidden)]
-pub use crate::compat::in_codec_answer::*;
 use domain::ids::Revision;
 use domain::outcome::{Done, Outcome, SeatRun, SeatRuns};
 use domain::price::Price;
@@ -12,9 +10,6 @@ pub use proto::channel::v1::FailureReason;
 use proto::channel::v1::Payment;
 
 use super::FieldReader;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::DecidedAt as At;
 
 /// Extra data that follows a successful answer.
 #[derive(Clone, Debug, PartialEq)]

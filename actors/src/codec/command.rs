@@ -8,9 +8,6 @@ pub mod place_hold;
 
 pub(super) use payments::{flag, money, put_money, put_reference, reference};
 
-#[doc(hidden)]
-pub use crate::compat::in_codec_command::*;
-
 use std::sync::Arc;
 
 use domain::Feature;
@@ -26,9 +23,6 @@ use domain::waiting_room::pace::AdmissionLimits;
 use prost::Message as _;
 
 use super::{FieldReader, prices, rules, waiting_room};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::OPTIONS_LEVEL as SAYS_MORE;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("malformed command record")]

@@ -11,9 +11,6 @@ use domain::season::{PURCHASE_ROUND, Season, SeasonStatus};
 use domain::{Charge, Sale, Stage};
 use proto::channel::v1::{BankTransfer, BasketHold, GetBasketResponse, Payment, PaymentState};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::status as told;
-
 /// The payment page closes this long before the hold expires, or a quarter of the hold's lifetime if that is less, so
 /// that a buyer who pays at the last second still gets the seats.
 const MARGIN_MS: u64 = 30_000;
@@ -146,7 +143,6 @@ fn basket_state(sale: &Sale, id: OrderId) -> PaymentState {
 }
 
 /// Lists the parts of a basket.
-#[doc(hidden)]
 pub fn basket(sale: &Sale, basket: &Basket) -> GetBasketResponse {
     let parts = basket.parts.iter().map(|part| BasketHold {
         event_id: part.event.0,

@@ -7,8 +7,6 @@
 mod spelling;
 
 pub use self::spelling::{NORMALIZATION_LEVEL, NormalizationTrailer, with_normalized_request};
-#[doc(hidden)]
-pub use crate::compat::in_codec_record::*;
 
 use std::ops::Range;
 
@@ -22,13 +20,6 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::FieldReader;
 use super::command::{Malformed, Scratch, decode_body, encode_body};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    NORMALIZATION_LEVEL as SPELLING_LEVEL, NormalizationTrailer as Spelling,
-    mark_pass_verified as note_pass, min_level_of as says_from, prefetch_hint as upcoming,
-    set_default_ttl as give_ttl, with_normalized_request as respelled,
-};
 
 /// Bytes before the body.
 pub const HEADER_LEN: usize = 26;
@@ -194,7 +185,6 @@ pub fn with_principal(record: &[u8], principal: &[u8]) -> Option<Vec<u8>> {
 }
 
 /// Returns a copy of the record with a partner's reference in place of a principal, or `None` if it would be too long.
-#[doc(hidden)]
 pub fn with_reference(record: &[u8], reference: &str) -> Option<Vec<u8>> {
     let marked = [&[domain::references::MARKER], reference.as_bytes()].concat();
     let mut out = with_principal(record, &marked)?;
@@ -204,7 +194,6 @@ pub fn with_reference(record: &[u8], reference: &str) -> Option<Vec<u8>> {
 }
 
 /// Returns the partner's reference, if the record has one.
-#[doc(hidden)]
 #[inline]
 pub fn reference(record: &[u8]) -> Option<&str> {
     domain::references::parse(principal(record))

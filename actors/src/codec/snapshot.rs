@@ -26,9 +26,6 @@ use proto::log::v1 as log;
 
 use super::FieldReader;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::SnapshotDecodeError as Unreadable;
-
 /// An error in decoding a sale's snapshot.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SnapshotDecodeError {
@@ -61,7 +58,6 @@ pub fn write(state: &SaleState, level: Level) -> log::SaleSnapshot {
 }
 
 /// Works like [`write()`], but includes the state that log level 4 has added.
-#[doc(hidden)]
 pub fn encode(state: &ActorState, level: Level) -> log::SaleSnapshot {
     let mut snapshot = write(&state.sale, level);
     snapshot.chapters.extend(chapters::encode_extensions(state));

@@ -288,20 +288,17 @@ impl SaleHandle {
     }
 
     /// Returns whether the sale is archived, and has no unmatched money.
-    #[doc(hidden)]
     pub fn is_archived_and_settled(&self) -> bool {
         self.settled_archive()
             .is_some_and(|it| it.stats.payments.unmatched == 0)
     }
 
     /// Returns the period that the sale's audit log covers, if the sale is archived.
-    #[doc(hidden)]
     pub async fn archived_audit_period_ms(&self) -> Option<(u64, u64)> {
         Some(self.settled_archive()?.audit_period_ms)
     }
 
     /// Returns `None` unless the sale is archived.
-    #[doc(hidden)]
     pub async fn archived_partners(&self) -> Option<Arc<PartnerSummary>> {
         Some(Arc::clone(&self.settled_archive()?.partners))
     }
@@ -310,7 +307,6 @@ impl SaleHandle {
     /// nothing of it can concern the partner. It leaves an archived sale archived.
     ///
     /// A fenced sale is read too, because its move may be undone. A frozen one is not, and restarts its feed later.
-    #[doc(hidden)]
     pub async fn read_feed<T: Send + 'static>(
         &self,
         partner: PartnerId,
@@ -362,15 +358,6 @@ impl SaleHandle {
                 return Ok((index, image));
             }
         }
-    }
-
-    #[deprecated = "renamed to `read_or_cached`"]
-    pub async fn read_or_note<N: 'static, T: Send + 'static>(
-        &self,
-        read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
-        read_note: impl FnOnce(&N) -> Option<T> + Send + 'static,
-    ) -> Result<T, ReadFailure> {
-        self.read_or_cached(read, read_note).await
     }
 }
 

@@ -133,7 +133,6 @@ impl SaleHandle {
     }
 
     /// Returns the number of log entries that this replica has applied since it started. It does not wake the sale.
-    #[doc(hidden)]
     pub fn applied_entries(&self) -> u64 {
         self.shared.applied.load(Ordering::Relaxed)
     }
@@ -253,15 +252,5 @@ impl SaleHandle {
     async fn send(&self, message: Message) -> Result<(), ReadFailure> {
         let result = self.shared.mailbox.send(message).await;
         result.map_err(|_| ReadFailure::Stopped)
-    }
-
-    #[deprecated = "renamed to `admission_rates`"]
-    pub fn flow(&self) -> &AdmissionRates {
-        self.admission_rates()
-    }
-
-    #[deprecated = "renamed to `read_barrier`"]
-    pub async fn prove(&self) -> Result<u64, ReadFailure> {
-        self.read_barrier().await
     }
 }

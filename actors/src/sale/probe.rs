@@ -10,7 +10,6 @@ use super::owner::Owner;
 
 impl SaleHandle {
     /// Returns why this replica would reject a new key. An archived sale is not loaded, and rejects none.
-    #[doc(hidden)]
     pub async fn key_rejection(
         &self,
         partner: PartnerId,

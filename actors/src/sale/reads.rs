@@ -121,7 +121,6 @@ impl SaleHandle {
     }
 
     /// Returns the revision after the entries delivered so far. It does not wake an archived sale.
-    #[doc(hidden)]
     pub async fn revision(&self) -> Result<Revision, ReadFailure> {
         match self.settled_archive() {
             Some(archived) => Ok(archived.summary.revision),
@@ -230,24 +229,6 @@ impl SaleHandle {
             changes => changes,
         });
         changes.await.map_err(|_| WatchFailure::Stopped)?
-    }
-
-    #[deprecated = "renamed to `leader_stats`"]
-    pub async fn figures(&self) -> Result<Option<SaleStats>, ReadFailure> {
-        self.leader_stats().await
-    }
-
-    #[deprecated = "renamed to `queue_positions`"]
-    pub async fn places(
-        &self,
-        visitors: Vec<(VisitorId, PartnerId)>,
-    ) -> Result<Option<QueuePositions>, ReadFailure> {
-        self.queue_positions(visitors).await
-    }
-
-    #[deprecated = "renamed to `room_evidence`"]
-    pub async fn published(&self) -> Result<Option<PublishedEvidence>, ReadFailure> {
-        self.room_evidence().await
     }
 }
 

@@ -85,7 +85,6 @@ impl Owner {
 
 impl SaleHandle {
     /// Returns false if no order in the entries delivered so far has a reference with this fingerprint.
-    #[doc(hidden)]
     pub async fn may_have_reference(&self, print: u32) -> Result<bool, ReadFailure> {
         if self.unapplied_entries() > 0 {
             self.inspect(|_| ()).await?;

@@ -63,13 +63,11 @@ impl Owner {
 
 impl SaleHandle {
     /// Returns whether the sale is archived. An unapplied log entry may be about to load it.
-    #[doc(hidden)]
     pub fn is_archived(&self) -> bool {
         self.shared.residence().archived.is_some()
     }
 
     /// Reads the summary of an archived sale, unless it can still change with time.
-    #[doc(hidden)]
     pub fn archived_summary<N: 'static, T>(&self, read: impl FnOnce(&N) -> T) -> Option<T> {
         self.settled_archive()?
             .read_cached(u64::MAX - 1, |summary: &N| Some(read(summary)))

@@ -46,11 +46,6 @@ impl RoomView {
     pub fn is_admitting(&self) -> bool {
         self.phase == RoomPhase::Open && self.sale_phase == Phase::Open
     }
-
-    #[deprecated = "renamed to `is_admitting`"]
-    pub fn lets_in(&self) -> bool {
-        self.is_admitting()
-    }
 }
 
 /// The queue status of some visitors, in the order of the request.

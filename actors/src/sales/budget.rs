@@ -48,7 +48,6 @@ pub(crate) fn weight(sale: &Sale) -> usize {
 impl Sales {
     /// Runs one round, which archives the finished sales that exceed the budget, longest idle first. It wakes no sale
     /// that has had a command since the last round. `starts_at_ms` returns an event's start in the cluster map, or 0.
-    #[doc(hidden)]
     pub async fn archive_excess(&self, starts_at_ms: impl Fn(SaleId) -> u64) {
         if self.context.archive.get().is_none() {
             return;

@@ -14,9 +14,6 @@ use rustix::fs::{Advice, FallocateFlags, FlockOperation};
 use super::direct::Appender;
 use super::{Disk, File};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::DirectoryDisk as FolderDisk;
-
 const LOCK: &str = "lock";
 
 /// An exclusively locked directory. No other process can open it until this one releases it.

@@ -18,9 +18,6 @@ use rand::{RngExt, SeedableRng};
 use super::{Disk, File};
 use inode::{Inode, SECTOR};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::FaultCounts as Happened;
-
 mod inode;
 
 /// How soon a hung sync notices that the disk works again.
@@ -223,11 +220,6 @@ impl MemoryDisk {
 
     fn lock(&self) -> MutexGuard<'_, Medium> {
         lock(&self.medium)
-    }
-
-    #[deprecated = "renamed to `fault_counts`"]
-    pub fn happened(&self) -> FaultCounts {
-        self.fault_counts()
     }
 }
 

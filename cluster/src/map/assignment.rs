@@ -55,7 +55,6 @@ pub fn sale_index(move_number: u32, group_index: u64) -> u64 {
 }
 
 /// Returns the index in the group's log that a [`sale_index`] contains.
-#[doc(hidden)]
 #[inline]
 pub fn index_in_group(sale_index: u64) -> u64 {
     sale_index % (1 << INDEX_BITS)
@@ -149,11 +148,6 @@ impl Assignment {
         });
         matches_stage && self.came_by <= self.moves && (1..=MOVES_MAX).contains(&self.moves)
     }
-
-    #[deprecated = "renamed to `change_to`"]
-    pub fn replace(&self, sale_id: u64, next: &Assignment) -> pb::map_change::Change {
-        self.change_to(sale_id, next)
-    }
 }
 
 impl Map {
@@ -218,10 +212,5 @@ impl Map {
         sale.ok_or(MapRejection::BadSaleState)?.group = next.group;
         self.stays.insert(change.sale_id, next);
         Ok(())
-    }
-
-    #[deprecated = "renamed to `assignment`"]
-    pub fn stay(&self, sale_id: u64) -> Option<Assignment> {
-        self.assignment(sale_id)
     }
 }

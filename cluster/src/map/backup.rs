@@ -5,7 +5,6 @@ use proto::log::v1::PutBackup;
 use super::{Map, MapRejection};
 
 impl Map {
-    #[doc(hidden)]
     pub fn active_backup(&self) -> Option<&PutBackup> {
         self.backup.as_ref().filter(|it| it.is_on)
     }

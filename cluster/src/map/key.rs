@@ -55,7 +55,6 @@ impl ApiKey {
     }
 
     /// Returns the value that a token is bound to. It changes with the secret, the password or the second factor.
-    #[doc(hidden)]
     pub fn fingerprint(&self) -> Vec<u8> {
         match self.access.as_ref().filter(|_| self.hash.is_empty()) {
             None => self.hash.clone(),
@@ -101,11 +100,6 @@ impl ApiKey {
             operator: *operator,
             access: access.clone(),
         })
-    }
-
-    #[deprecated = "renamed to `to_proto`"]
-    pub fn put(&self) -> pb::PutKey {
-        self.to_proto()
     }
 }
 

@@ -75,11 +75,6 @@ impl NodeEntry {
             },
         })
     }
-
-    #[deprecated = "renamed to `to_proto`"]
-    pub fn put(&self) -> pb::PutNode {
-        self.to_proto()
-    }
 }
 
 impl Map {
@@ -112,10 +107,5 @@ impl Map {
         self.nodes.remove(&remove.node_id);
         self.descriptions.remove(&remove.node_id);
         Ok(())
-    }
-
-    #[deprecated = "renamed to `groups_on`"]
-    pub fn carries(&self, node: NodeId) -> impl Iterator<Item = u32> + '_ {
-        self.groups_on(node)
     }
 }

@@ -11,7 +11,6 @@ use crate::types::GroupId;
 
 impl SaleEntry {
     /// Returns the entry of an organiser whose actor exists.
-    #[doc(hidden)]
     pub fn of_organiser(id: u64, group: GroupId, name: &str) -> SaleEntry {
         let reserve = pb::ReserveSale {
             sale_id: id,
@@ -23,7 +22,6 @@ impl SaleEntry {
     }
 }
 
-#[doc(hidden)]
 impl Map {
     pub const ORGANISER_IDS: Range<u64> = 1 << 52..1 << 53;
 

@@ -38,11 +38,6 @@ impl Partner {
             channel,
         })
     }
-
-    #[deprecated = "renamed to `to_proto`"]
-    pub fn put(&self) -> pb::PutPartner {
-        self.to_proto()
-    }
 }
 
 impl Map {

@@ -63,11 +63,6 @@ impl PassKey {
             made_at_ms: *made_at_ms,
         })
     }
-
-    #[deprecated = "renamed to `to_proto`"]
-    pub fn put(&self) -> pb::PutPassKey {
-        self.to_proto()
-    }
 }
 
 impl Map {

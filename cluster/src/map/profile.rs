@@ -20,7 +20,6 @@ impl Map {
     }
 
     /// Returns the languages that an organiser has chosen to offer, with its default first.
-    #[doc(hidden)]
     pub fn offered_languages(&self, organiser: &str) -> Vec<String> {
         self.profile(organiser)
             .map_or_else(Vec::new, |profile| profile.languages.clone())

@@ -42,17 +42,11 @@ impl UndoneChanges {
         self.record_if_changed(name, is_changed);
         self.needs_pause |= is_changed;
     }
-
-    #[deprecated = "renamed to `record_if_changed`"]
-    pub fn list(&mut self, name: &str, is_changed: bool) {
-        self.record_if_changed(name, is_changed)
-    }
 }
 
 impl Map {
     /// Turns the map of a restore point into the restored one. `later` is the backup's last map. The `adopted` events
     /// are restored into the given groups with their state from `later`.
-    #[doc(hidden)]
     pub fn rewind(&mut self, later: &Map, adopted: &BTreeMap<u64, GroupId>) -> RewindReport {
         let mut report = RewindReport::default();
         self.adopt(later, adopted);
@@ -229,7 +223,6 @@ impl Map {
     }
 
     /// Makes an event a draft, if the log level has drafts.
-    #[doc(hidden)]
     pub fn unpublish(&mut self, sale_id: u64) {
         if self.log_level() > level::FIRST && self.sales.contains_key(&sale_id) {
             let listing = self

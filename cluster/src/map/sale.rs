@@ -65,19 +65,16 @@ impl SaleEntry {
     }
 
     /// Returns the organiser to which the money of a given log time belongs.
-    #[doc(hidden)]
     pub fn organiser_at(&self, at_ms: u64) -> &str {
         let period = self.details.past.iter().find(|it| at_ms < it.until_ms);
         period.map_or(&self.organiser, |it| &it.organiser)
     }
 
-    #[doc(hidden)]
     pub fn has_belonged_to(&self, organiser: &str) -> bool {
         self.organiser == organiser || self.details.past.iter().any(|it| it.organiser == organiser)
     }
 
     /// Returns the time until which the organiser and the time zone are fixed.
-    #[doc(hidden)]
     pub fn past_until_ms(&self) -> u64 {
         self.details.past.last().map_or(0, |it| it.until_ms)
     }
@@ -118,16 +115,6 @@ impl SaleEntry {
             state,
             details: details.clone().unwrap_or_default(),
         }
-    }
-
-    #[deprecated = "renamed to `to_reserve_change`"]
-    pub fn reserve(&self) -> pb::ReserveSale {
-        self.to_reserve_change()
-    }
-
-    #[deprecated = "renamed to `to_describe_change`"]
-    pub fn describe(&self) -> pb::DescribeSale {
-        self.to_describe_change()
     }
 }
 
@@ -210,7 +197,6 @@ impl Map {
     }
 
     /// Stores the date and place that a sale has decided, unless the map has a later version.
-    #[doc(hidden)]
     pub fn schedule_sale(&mut self, schedule: &pb::ScheduleSale) -> Result<(), MapRejection> {
         let sale = self.sales.get_mut(&schedule.sale_id);
         let sale = sale.ok_or(MapRejection::UnknownSale)?;

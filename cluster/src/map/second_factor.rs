@@ -5,7 +5,6 @@ use proto::log::v1 as pb;
 use super::{ApiKey, Map, MapRejection};
 
 impl ApiKey {
-    #[doc(hidden)]
     pub fn second_factor(&self) -> Option<&pb::SecondFactor> {
         self.access.as_ref()?.second_factor.as_deref()
     }
@@ -36,7 +35,6 @@ impl Map {
     }
 
     /// Returns whether a team member may do nothing but set up a second factor.
-    #[doc(hidden)]
     pub fn lacks_second_factor(&self, key: &ApiKey) -> bool {
         key.access.as_ref().is_some_and(|access| {
             !access.password_hash.is_empty()

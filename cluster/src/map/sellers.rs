@@ -90,7 +90,6 @@ impl Sellers {
 
 impl Map {
     /// Returns a partner's invitations that cover an event, including withdrawn ones.
-    #[doc(hidden)]
     pub fn grants(&self, event: &SaleEntry, partner: u32) -> impl Iterator<Item = &AgentGrant> {
         // A series takes the ID of its first event.
         let (id, series) = (

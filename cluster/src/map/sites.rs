@@ -56,11 +56,6 @@ impl NodeDescription {
             is_absent: self.is_absent,
         }
     }
-
-    #[deprecated = "renamed to `to_proto`"]
-    pub fn put(&self, node_id: NodeId) -> pb::DescribeNode {
-        self.to_proto(node_id)
-    }
 }
 
 impl ExpelledDir {
@@ -124,11 +119,6 @@ impl Fencing {
     /// Returns whether a node ID can never be reused, because a new directory would look like the expelled one.
     pub(crate) fn bans_id(&self, node: NodeId) -> bool {
         self.is_expelled(node, 0)
-    }
-
-    #[deprecated = "renamed to `with_expelled`"]
-    pub fn with(&self, predecessors: &[ExpelledDir]) -> Fencing {
-        self.with_expelled(predecessors)
     }
 }
 
@@ -259,15 +249,5 @@ impl Map {
         }
         *self = next;
         Ok(())
-    }
-
-    #[deprecated = "renamed to `counts_towards_majority`"]
-    pub fn counts_on(&self, node: NodeId) -> bool {
-        self.counts_towards_majority(node)
-    }
-
-    #[deprecated = "renamed to `replicated_groups`"]
-    pub fn holds(&self, node: NodeId) -> impl Iterator<Item = GroupId> + '_ {
-        self.replicated_groups(node)
     }
 }

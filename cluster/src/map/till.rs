@@ -147,11 +147,6 @@ impl CashSessions {
             xxh3_64_with_seed(&stored.checksum.to_le_bytes(), digest)
         })
     }
-
-    #[deprecated = "renamed to `open_sessions`"]
-    pub fn open(&self) -> impl Iterator<Item = &Till> {
-        self.open_sessions()
-    }
 }
 
 #[cfg(test)]

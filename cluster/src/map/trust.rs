@@ -56,16 +56,6 @@ impl TrustedKey {
             ..pb::PutTrust::default()
         }
     }
-
-    #[deprecated = "renamed to `to_proto`"]
-    pub fn put(&self, sale_id: u64, partner_id: u32) -> pb::PutTrust {
-        self.to_proto(sale_id, partner_id)
-    }
-
-    #[deprecated = "renamed to `revocation`"]
-    pub fn end(sale_id: u64, partner_id: u32) -> pb::PutTrust {
-        Self::revocation(sale_id, partner_id)
-    }
 }
 
 impl Map {

@@ -53,11 +53,6 @@ impl UnmatchedPayment {
             is_refunded: false,
         }
     }
-
-    #[deprecated = "renamed to `to_proto`"]
-    pub fn put(&self, id: &UnmatchedId) -> pb::PutStray {
-        self.to_proto(id)
-    }
 }
 
 impl Map {

@@ -95,13 +95,11 @@ impl Uploads {
     }
 
     /// Returns the uploads without reading their files.
-    #[doc(hidden)]
     pub fn entries(&self) -> impl Iterator<Item = &PutUpload> {
         self.entries.values().map(|stored| &*stored.upload)
     }
 
     /// Returns the uploads whose pictures are in files.
-    #[doc(hidden)]
     pub fn files(&self) -> impl Iterator<Item = &PutUpload> {
         self.entries().filter(|upload| is_file(upload))
     }
@@ -178,7 +176,6 @@ impl Map {
     }
 
     /// Returns an upload without reading its file. `Cluster::read_upload` returns the picture.
-    #[doc(hidden)]
     pub fn upload_entry(&self, id: &str) -> Option<&PutUpload> {
         self.uploads.entries.get(id).map(|stored| &*stored.upload)
     }
@@ -187,7 +184,6 @@ impl Map {
         self.log_level() >= level::UPLOAD_FILES
     }
 
-    #[doc(hidden)]
     pub fn upload_settings(&self) -> UploadSettings {
         if self.has_upload_files() {
             return self.uploads.settings.unwrap_or(Uploads::DEFAULT_SETTINGS);
@@ -200,7 +196,6 @@ impl Map {
     }
 
     /// Returns the quota of an organiser, or of the whole cluster for `None`.
-    #[doc(hidden)]
     pub fn upload_quota_bytes(&self, organiser: Option<&str>) -> usize {
         let settings = self.upload_settings();
         (organiser.map_or(settings.cluster_mib, |_| settings.organiser_mib) as usize) << 20
@@ -208,7 +203,6 @@ impl Map {
 
     /// Checks that an upload is valid and fits the quotas. Returns the organiser's replaced pictures that have to be
     /// freed early to make room for it.
-    #[doc(hidden)]
     pub fn check_upload(&self, put: &PutUpload) -> Result<Vec<String>, MapRejection> {
         let mut freed = Vec::new();
         if self.upload_entry(&put.id).is_some() {

@@ -17,7 +17,6 @@ const BYTES_MAX: usize = 32 << 10;
 
 impl ApiKey {
     /// Returns a value that changes with the key's credential, partner or organiser.
-    #[doc(hidden)]
     pub fn access_digest(&self) -> u64 {
         let organiser = self.access.as_ref().map_or("", |it| &it.organiser);
         let reach = xxh3_64_with_seed(organiser.as_bytes(), self.partner.into());

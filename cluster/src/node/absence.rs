@@ -70,11 +70,6 @@ impl Cluster {
         }
         exposed
     }
-
-    #[deprecated = "renamed to `groups_by_critical_zone`"]
-    pub fn exposed_groups(&self) -> BTreeMap<(String, String), Vec<GroupId>> {
-        self.groups_by_critical_zone()
-    }
 }
 
 impl Node {

@@ -12,7 +12,6 @@ use crate::components::WallClock;
 
 const NOTE: crate::restore::MetadataFile = crate::restore::MetadataFile::Clock;
 
-#[doc(hidden)]
 impl Cluster {
     pub fn clock(&self) -> &Arc<dyn WallClock> {
         &self.inner.components.wall

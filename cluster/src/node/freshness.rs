@@ -12,14 +12,12 @@ const CHECK_EVERY: Duration = Duration::from_secs(1);
 
 impl Cluster {
     /// Returns when the local replica was last known to have everything that its group had committed.
-    #[doc(hidden)]
     pub fn current_at(&self, group: GroupId) -> Option<Instant> {
         Some(self.inner.replicas.get(group)?.freshness().current_at())
     }
 
     /// Returns whether this node has a replica of the group that has been cut off, far behind or without a leader for
     /// longer than an election takes.
-    #[doc(hidden)]
     pub fn is_stale(&self, group: GroupId) -> bool {
         let limit = STALE_AFTER.max(self.inner.config.election_max() * STALE_AFTER_ELECTIONS);
         self.current_at(group)
@@ -27,7 +25,6 @@ impl Cluster {
             && self.inner.leader(group) != Some(self.node_id())
     }
 
-    #[doc(hidden)]
     pub async fn until_stale(self, group: GroupId) {
         while !self.is_stale(group) {
             sleep(CHECK_EVERY).await;

@@ -84,7 +84,6 @@ impl Cluster {
     }
 
     /// Like `snapshot_file`, but reads the file on demand, in parts of at most `bytes_max`.
-    #[doc(hidden)]
     pub async fn snapshot_parts(
         &self,
         group: GroupId,
@@ -103,7 +102,6 @@ impl Cluster {
 
     /// Returns the index at which the last restore began the logs, and the takeover term. One of them changes whenever
     /// acknowledged entries may have been lost. Returns `None` until this node has loaded the root group.
-    #[doc(hidden)]
     pub fn history(&self) -> Option<(u64, Term)> {
         let applied = self.inner.replicas.get(ROOT_GROUP)?.status().applied;
         (applied > 0).then(|| (crate::restore::first_index(applied), self.takeover_term()))
@@ -129,26 +127,6 @@ impl Cluster {
         }
         ids.retain(|(_, incarnation)| *incarnation != 0);
         ids
-    }
-
-    #[deprecated = "renamed to `takeover_term`"]
-    pub fn seizure_term(&self) -> Term {
-        self.takeover_term()
-    }
-
-    #[deprecated = "renamed to `incarnations`"]
-    pub async fn folders(&self) -> BTreeSet<(NodeId, u64)> {
-        self.incarnations().await
-    }
-
-    #[deprecated = "renamed to `read_committed`"]
-    pub async fn committed(
-        &self,
-        group: GroupId,
-        from: u64,
-        bytes_max: usize,
-    ) -> io::Result<LogPiece> {
-        self.read_committed(group, from, bytes_max).await
     }
 }
 

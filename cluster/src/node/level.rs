@@ -50,11 +50,6 @@ impl Levels {
         missing.retain(|_, level| level.is_none_or(|level| level < highest));
         missing
     }
-
-    #[deprecated = "renamed to `blocking_nodes`"]
-    pub fn missing(&self) -> BTreeMap<NodeId, Option<Level>> {
-        self.blocking_nodes()
-    }
 }
 
 fn missing_text(wanted: Level, missing: &BTreeMap<NodeId, Option<Level>>) -> String {

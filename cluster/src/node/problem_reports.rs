@@ -10,7 +10,6 @@ use crate::types::NodeId;
 
 impl Cluster {
     /// Changes the report that this node gives its peers.
-    #[doc(hidden)]
     pub fn update_problem_report(&self, update: impl FnOnce(&mut ProblemReport)) {
         let report = self.inner.problems.lock();
         let mut report = report.unwrap_or_else(PoisonError::into_inner);
@@ -18,7 +17,6 @@ impl Cluster {
     }
 
     /// Returns the reports of this node and of the peers heard recently. Versions before 0.4 send none.
-    #[doc(hidden)]
     pub fn problem_reports(&self) -> BTreeMap<NodeId, ProblemReport> {
         let own = self.inner.problems.lock().ok().and_then(|it| it.clone());
         let alive = self.inner.alive();

@@ -141,11 +141,6 @@ impl Cluster {
         check_can_stand_by(&map, node).map_err(AdminFailure::Refused)?;
         self.set_node_state(node, NodeState::Standby).await
     }
-
-    #[deprecated = "renamed to `make_standby`"]
-    pub async fn stand_by(&self, node: NodeId) -> Result<(), AdminFailure> {
-        self.make_standby(node).await
-    }
 }
 
 fn check_can_stand_by(map: &Map, node: NodeId) -> Result<(), String> {

@@ -112,26 +112,6 @@ impl Cluster {
         self.change_map(switch).await?;
         Ok(())
     }
-
-    #[deprecated = "renamed to `force_takeover`"]
-    pub async fn seize(
-        &self,
-        site: &str,
-        loss: &AcceptedLoss,
-        without: &BTreeSet<NodeId>,
-    ) -> Result<Option<ForcedTakeover>, AdminFailure> {
-        self.force_takeover(site, loss, without).await
-    }
-
-    #[deprecated = "renamed to `finish_takeover`"]
-    pub async fn finish_seizure(&self, takeover: &ForcedTakeover) -> Result<(), AdminFailure> {
-        self.finish_takeover(takeover).await
-    }
-
-    #[deprecated = "renamed to `site_progress`"]
-    pub async fn survey(&self, site: Option<&str>) -> SiteProgress {
-        self.site_progress(site).await
-    }
 }
 
 impl Node {

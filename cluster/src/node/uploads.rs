@@ -55,7 +55,6 @@ impl UploadState {
 
 impl Cluster {
     /// Stores an upload that has its `content`. Repeating it replaces lost files.
-    #[doc(hidden)]
     pub async fn put_upload(&self, upload: PutUpload) -> Result<(), UploadFailure> {
         // The map enforces the quota, but checking it first keeps a refused picture off the disks.
         self.map()
@@ -88,7 +87,6 @@ impl Cluster {
     }
 
     /// Works like `read_upload`, but blocks and asks no other node.
-    #[doc(hidden)]
     pub fn read_local_upload(&self, upload: &PutUpload) -> Option<Bytes> {
         if is_file(upload) {
             self.inner.uploads.files.read_blocking(upload)
@@ -98,20 +96,17 @@ impl Cluster {
     }
 
     /// Returns whether this node has an upload's file, as far as it knows.
-    #[doc(hidden)]
     pub fn has_upload_file(&self, id: &str) -> bool {
         self.inner.uploads.files.has(id)
     }
 
     /// Verifies a picture, and replaces this node's file with it.
-    #[doc(hidden)]
     pub async fn repair_upload(&self, upload: &PutUpload, content: Bytes) -> io::Result<()> {
         self.inner.write_upload(upload, content).await
     }
 
     /// Returns whether this node has copied the uploads that it lacked when it started, as far as it could get them.
     /// Until then, the next node must not be replaced.
-    #[doc(hidden)]
     pub fn has_copied_uploads(&self) -> bool {
         self.inner.has_copied_uploads()
     }

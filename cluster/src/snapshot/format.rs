@@ -271,7 +271,6 @@ impl Decoder {
 
 /// Returns the state in a file, whose last entry must be `index`. Damage ends it with an error of the kind
 /// `InvalidData`, at the latest after the last chunk. `file` is not read beyond the length that its header declares.
-#[doc(hidden)]
 pub fn unpack(group: GroupId, index: u64, file: ByteStream) -> io::Result<ByteStream> {
     let next = move |(mut decoder, mut file): (Decoder, ByteStream)| async move {
         loop {

@@ -13,11 +13,8 @@ use std::path::PathBuf;
 use clap::{Args as ClapArgs, Subcommand};
 
 pub use self::access::{Keys, Partners};
-#[doc(hidden)]
 pub use self::events::Relocate;
-#[doc(hidden)]
 pub use self::events::Revise;
-#[doc(hidden)]
 pub use self::events::Sections;
 pub use self::events::{
     Apply, Change, ChannelChange, Create, EditListing, Events, RuleChanges, Seats, SetRules,

@@ -16,7 +16,6 @@ mod catalogue;
 pub mod check_in;
 mod client;
 mod clock;
-mod compat;
 mod customers;
 mod errors;
 mod event_names;
@@ -69,9 +68,6 @@ mod waiting_room;
 
 #[cfg(test)]
 mod tests;
-
-#[doc(hidden)]
-pub use compat::*;
 
 use onsale_auth::trust::Trust;
 use serde::Serialize;

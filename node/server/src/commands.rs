@@ -3,14 +3,11 @@
 pub mod backup_drill;
 pub mod backup_source;
 pub mod certs;
-#[doc(hidden)]
 pub mod key_test;
-#[doc(hidden)]
 pub mod languages;
 mod recovery;
 pub mod restore;
 pub mod serve;
-#[doc(hidden)]
 pub mod setup;
 pub mod shop;
 pub mod try_provider;

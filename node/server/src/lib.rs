@@ -10,7 +10,6 @@
 
 mod allocator;
 pub mod commands;
-mod compat;
 pub mod config;
 mod https;
 mod joining;
@@ -18,6 +17,3 @@ pub mod services;
 mod shop;
 mod shutdown;
 mod startup;
-
-#[doc(hidden)]
-pub use compat::*;

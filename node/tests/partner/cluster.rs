@@ -461,7 +461,7 @@ async fn calls_succeed_during_leader_transfers() {
 /// result (`Nothing`). Only one that the root group's cluster map lacks is reported as deleted (`Gone`).
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_event_of_a_season_is_gone_only_if_the_root_group_says_so() {
-    use actors::season_coordinator::SaleClient as _;
+    use actors::relay::SaleClient as _;
     use domain::season::StepReply;
     use onsale_engine::season::{OtherEvents, SaleAccess};
 

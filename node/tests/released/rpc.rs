@@ -8,7 +8,8 @@ use std::io::Read as _;
 use std::path::Path;
 
 use bytes::{Buf as _, BufMut as _};
-use onsale::evidence::hex;
+use onsale_audit::waiting_room::hex;
+use onsale_tools::load::TicketClient;
 use prost::Message;
 use prost::encoding::{decode_varint, encode_varint};
 use serde_json::{Value, json};

@@ -5,7 +5,11 @@
 
 use std::time::{Duration, Instant};
 
-use onsale::evidence::hex;
+use onsale_audit::waiting_room::hex;
+use onsale_tools::load::call::Id;
+use onsale_tools::load::{Call, Line};
+use onsale_tools::local::LocalCluster;
+use onsale_tools::local::api::time_in;
 use serde_json::{Value, json};
 use tools::load::call::Id;
 use tools::load::{Call, Line};

@@ -8,12 +8,13 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use cluster::components::{Net, WallClock};
 use ed25519_dalek::{Signer as _, SigningKey};
-use onsale::evidence::hex;
-use proto::channel::v1::{RejectionReason, VisitorPhase};
-use tools::load::call::Id;
-use tools::load::connect::{Bearer, MachineClock, Tcp};
-use tools::load::keys::IdGenerator;
-use tools::load::{Answer, Call, Client, Line, Run, WaitingRoomClient};
+use onsale_audit::waiting_room::hex;
+use onsale_cluster::components::{Net, WallClock};
+use onsale_proto::channel::v1::{RejectionReason, VisitorPhase};
+use onsale_tools::load::call::Id;
+use onsale_tools::load::connect::{Bearer, MachineClock, Tcp};
+use onsale_tools::load::keys::IdGenerator;
+use onsale_tools::load::{Answer, Call, Client, Line, Run, WaitingRoomClient};
 
 use crate::support::partner::confirm_call;
 

@@ -36,9 +36,3 @@ pub use payment_stream::PaymentStream;
 pub use payments::Payments;
 pub use trips::TripClient;
 pub use visitors::{Pass, WaitingRoomClient};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    ClientTransport as Seller, TicketClient as Counter, TripClient as Trips,
-    WaitingRoomClient as Visitors,
-};

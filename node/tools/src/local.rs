@@ -24,9 +24,6 @@ pub use api::Api;
 use process::Process;
 pub use process::Usage;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::LocalCluster as Local;
-
 /// How quickly the cluster notices that a leader is gone.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum Profile {
@@ -72,11 +69,6 @@ impl Settings {
             data: None,
             base: Config::default(),
         })
-    }
-
-    #[deprecated = "renamed to `for_current_exe`"]
-    pub fn of_this_program(nodes: usize, profile: Profile) -> anyhow::Result<Settings> {
-        Self::for_current_exe(nodes, profile)
     }
 }
 
@@ -483,11 +475,6 @@ impl LocalCluster {
             tail.push_str(line);
         }
         tail
-    }
-
-    #[deprecated = "renamed to `start_async`"]
-    pub async fn started(settings: Settings) -> anyhow::Result<LocalCluster> {
-        Self::start_async(settings).await
     }
 }
 

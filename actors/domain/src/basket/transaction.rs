@@ -66,7 +66,6 @@ impl Sale {
     }
 
     /// Returns whether this event still waits for another in the purchase of a basket.
-    #[doc(hidden)]
     pub fn is_basket_settling(&self, order: OrderId) -> bool {
         self.open_baskets().any(|(_, basket)| basket.order == order)
     }

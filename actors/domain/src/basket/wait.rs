@@ -33,7 +33,6 @@ stored!(BasketUpdate: 1 Paying { until_ms }, 2 Awaited { until_ms }, 3 Ended);
 
 impl Sale {
     /// Returns the holds that wait for a bank transfer to another event, each with its future order.
-    #[doc(hidden)]
     pub fn awaited_basket_parts(&self) -> impl Iterator<Item = (OrderId, HoldId)> {
         let holds = self.extensions.baskets.waiting.keys();
         holds.filter_map(|hold| Some((self.awaited_basket(*hold)?, *hold)))

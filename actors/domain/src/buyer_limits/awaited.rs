@@ -19,7 +19,6 @@ const PERCENT: u32 = 20;
 
 impl Sale {
     /// Returns the number of awaited places if they are so close to the cap that buyers are refused, and otherwise 0.
-    #[doc(hidden)]
     pub fn awaited_places_at_cap(&self) -> u32 {
         let (awaited, max) = (self.awaited_places(), self.awaited_places_max());
         let large_order = self.awaited_per_buyer().min(max.div_ceil(2));

@@ -16,7 +16,6 @@ const ADVANCE_MAX: usize = 128;
 
 impl Sale {
     /// Returns whether `AdvanceSeasons` has anything to do.
-    #[doc(hidden)]
     pub fn can_advance_seasons(&self) -> bool {
         self.has(Feature::Protocol)
             && self.has_seasons_due()

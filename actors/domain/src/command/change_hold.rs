@@ -60,11 +60,6 @@ impl<'a> ChangeHold<'a> {
             wishes: self.wishes,
         }
     }
-
-    #[deprecated = "renamed to `to_place_hold`"]
-    pub fn ask(&self, buyer: BuyerId) -> PlaceHold<'a> {
-        self.to_place_hold(buyer)
-    }
 }
 
 impl Sale {

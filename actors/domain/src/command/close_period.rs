@@ -8,7 +8,6 @@ const PERIODS_MAX: usize = 10_000;
 
 impl Sale {
     /// Returns whether deleting the event would lose a real balance, or the figures of a closed period.
-    #[doc(hidden)]
     pub fn has_financial_records(&self) -> bool {
         let closed_ms = self.after_sale_header().closed_ms.last();
         let first = self.ledger().posting(0).zip(closed_ms);

@@ -77,7 +77,6 @@ impl Sale {
         own.filter(|_| self.check_document(ticket, holder).is_ok())
     }
 
-    #[doc(hidden)]
     pub fn check_end_gift(
         &self,
         partner: PartnerId,

@@ -39,7 +39,6 @@ stored!(CounterExchange: order places new_order seats takes_house_seats is_overr
 
 impl Sale {
     /// Returns `CounterExchange::seats` for the tickets whose first places are `heads`.
-    #[doc(hidden)]
     pub fn complete_places(&self, heads: &[SeatRun], trip: Option<Trip>) -> Vec<SeatRun> {
         self.seating.complete_places(heads, trip)
     }

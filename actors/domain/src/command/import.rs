@@ -147,12 +147,4 @@ impl Sale {
             self.retry_lost_trade_ins(changes);
         }
     }
-
-    #[deprecated = "renamed to `dry_run_import`"]
-    pub fn rehearse_import<'a>(
-        self,
-        items: impl Iterator<Item = &'a Item>,
-    ) -> Vec<(usize, Rejection)> {
-        self.dry_run_import(items)
-    }
 }

@@ -8,7 +8,6 @@ use crate::sale::Sale;
 
 impl Sale {
     /// Returns whether the event's tickets are gift cards, or can become them.
-    #[doc(hidden)]
     pub fn can_sell_gift_cards(&self) -> bool {
         self.sells_gift_cards()
             || self.orders_placed() == 0

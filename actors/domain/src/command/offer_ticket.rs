@@ -194,9 +194,4 @@ impl Sale {
         }
         Ok(())
     }
-
-    #[deprecated = "renamed to `has_pending_resale`"]
-    pub fn is_taken(&self, ticket: TicketNumber, now_ms: u64) -> bool {
-        self.has_pending_resale(ticket, now_ms)
-    }
 }

@@ -61,7 +61,6 @@ impl Sale {
     }
 
     /// Returns the ledger's accounts whose holder and fee are not recorded. Releases before 0.4 recorded none.
-    #[doc(hidden)]
     pub fn accounts_without_holder(&self) -> Vec<ShortString> {
         let holders = &self.extensions.holders;
         let mut names = self.ledger().providers().to_vec();
@@ -70,7 +69,6 @@ impl Sale {
     }
 
     /// Posts whatever the ledger lacks to agree with the holders.
-    #[doc(hidden)]
     pub fn reconcile_holders(&mut self) {
         self.derive_all();
         self.post(Cause::Transfer, OrderId(0));

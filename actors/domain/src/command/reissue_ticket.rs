@@ -35,7 +35,6 @@ impl Sale {
     }
 
     /// Returns the generation from which the letters of a ticket's number are computed.
-    #[doc(hidden)]
     pub fn number_generation(&self, ticket: TicketNumber) -> u16 {
         let generation = self.ticket_codes.generation(ticket);
         let is_kept = !self.has(Feature::NewTicketNumbers)
@@ -44,7 +43,6 @@ impl Sale {
     }
 
     /// Gives the tickets of reinstated orders the numbers that their holders know.
-    #[doc(hidden)]
     pub fn reinstate_kept_numbers(&mut self, recorded: &ActorState, orders: &BTreeSet<OrderId>) {
         let keeps_all = !Feature::NewTicketNumbers.is_active_at(recorded.sale.level);
         for (ticket, generation) in recorded.sale.gate.generations() {

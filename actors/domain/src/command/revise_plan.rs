@@ -20,7 +20,6 @@ use crate::venue::{RowPlan, SectionPlan};
 
 impl Sale {
     /// Returns the orders and holds because of which `RevisePlan` would be refused.
-    #[doc(hidden)]
     pub fn check_revision(&self, revision: &PlanRevision) -> Result<Conflicts, Rejection> {
         let (seating, _) = self.prepare_revision(revision)?;
         let mut conflicts = Conflicts {

@@ -28,7 +28,6 @@ impl Sale {
 
     /// Counts the envelopes by the master key that opens them. Those of an unfinished exchange or import count too,
     /// although they can be rewrapped only once they are in the vault.
-    #[doc(hidden)]
     pub fn envelopes_by_key(&self) -> BTreeMap<u64, u32> {
         let mut counts = self.vault.counts_by_master_key().clone();
         let mut count = |envelope: Option<&Arc<Envelope>>| {

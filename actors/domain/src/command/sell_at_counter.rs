@@ -34,7 +34,6 @@ impl Sale {
 
     /// Returns the number of group-buying tickets in a counter's cart, and how many it needs, if it has any. Its buyer
     /// is anonymous and cannot join a group later, so the group must buy together. Free tickets need no group.
-    #[doc(hidden)]
     pub fn group_in_cart(&self, hold: &Hold) -> Option<(usize, usize)> {
         let groups = self
             .policy()

@@ -11,7 +11,6 @@ use crate::sale::Sale;
 
 impl Service {
     /// Returns the command for a policy file. Without options it is `SetPolicy`, which every release can read.
-    #[doc(hidden)]
     pub fn for_policy(policy: Arc<Policy>, options: EventOptions) -> Service {
         if options == EventOptions::default() {
             Service::SetPolicy { policy }

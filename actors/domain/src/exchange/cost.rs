@@ -37,7 +37,6 @@ pub(super) struct Cost {
 }
 
 impl Sale {
-    #[doc(hidden)]
     pub fn exchange_basis(&self, order: OrderId, places: &[u16]) -> Result<Basis, Rejection> {
         let old = self.check_removal(order, places, Repricing::Keep)?;
         let price = self.price_of_returned(&old).unwrap_or_default().price;
@@ -58,7 +57,6 @@ impl Sale {
     }
 
     /// Returns the amount that has to fund a cart which replaces the tickets of `basis`.
-    #[doc(hidden)]
     pub fn exchange_cost(
         &self,
         hold: HoldId,

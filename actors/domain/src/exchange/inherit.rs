@@ -87,7 +87,6 @@ impl Sale {
     }
 
     /// Returns the new orders that were redone without their contacts, each with its partner and its old order.
-    #[doc(hidden)]
     pub fn exchanges_without_contact(&self) -> Vec<(OrderId, PartnerId, Link)> {
         let found = self.protocol().discrepancies.iter();
         let redone = found.filter(|it| it.finding == Finding::Redone && it.subject == SUBJECT);

@@ -34,7 +34,6 @@ impl Sale {
     }
 
     /// Returns the latest transaction that exchanges tickets of `order` for `new_order`.
-    #[doc(hidden)]
     pub fn exchange_transaction(&self, order: OrderId, new_order: OrderId) -> Option<&Transaction> {
         let protocol = self.protocol();
         let records = protocol.closed.values().chain(protocol.open.values());

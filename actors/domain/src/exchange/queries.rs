@@ -35,7 +35,6 @@ pub trait EventQuery: Stored {
 
 impl Sale {
     /// Runs an encoded query of an event or an organiser. Returns `None` if it is unknown or malformed.
-    #[doc(hidden)]
     pub fn answer(&self, number: u32, query: &[u8], now_ms: u64) -> Option<Vec<u8>> {
         match number {
             GetOldTickets::NUMBER => self.answer_as::<GetOldTickets>(query, now_ms),

@@ -103,7 +103,6 @@ impl Deal {
 
 impl Payment {
     /// Returns whether it pays the difference of an exchange between dates.
-    #[doc(hidden)]
     pub fn is_for_exchange(&self) -> bool {
         self.deal.as_deref() == Some(&Deal::date_exchange())
     }
@@ -136,7 +135,6 @@ impl Sale {
     }
 
     /// Returns whether the old event has been asked, and this one does not know the outcome yet.
-    #[doc(hidden)]
     pub fn is_exchange_deciding(&self, order: OrderId) -> bool {
         let request = self.exchange_requests().get(&order);
         request.is_some_and(|it| it.progress == Some(Progress::Deciding))
@@ -287,7 +285,6 @@ impl Sale {
     }
 
     /// Brings back the requests whose payments a reinstatement has brought back.
-    #[doc(hidden)]
     pub fn reinstate_exchange_requests(&mut self, recorded: &ExchangeRequests) {
         for (order, request) in &recorded.by_order {
             let own = self

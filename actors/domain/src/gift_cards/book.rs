@@ -270,7 +270,6 @@ fn granted_entry(packet: &Packet) -> Option<EntryId> {
 
 impl Batch {
     /// Returns whether it lets an event spend a gift card. After a forced takeover, that must wait for the resolver.
-    #[doc(hidden)]
     pub fn grants_gift_card(&self) -> bool {
         self.packets.iter().any(|it| granted_entry(it).is_some())
     }

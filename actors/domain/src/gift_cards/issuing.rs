@@ -32,7 +32,6 @@ fn spell(hash: u128) -> String {
 
 impl List {
     /// Tax is due when a card is spent, not when it is sold.
-    #[doc(hidden)]
     pub fn suits_gift_cards(&self) -> bool {
         self.types.iter().all(|it| it.tax_ppm == 0)
     }
@@ -44,7 +43,6 @@ impl Entry {
     }
 }
 
-#[doc(hidden)]
 impl Sale {
     /// Returns the code of the card that a ticket is, and its value when it was sold.
     pub fn sold_gift_card(&self, ticket: &Ticket) -> Option<(String, i64)> {

@@ -26,7 +26,6 @@ impl Reservation {
 impl Sale {
     /// Returns what a card with this much `available` pays for a hold. A card cannot buy another one, which would
     /// escape a chargeback.
-    #[doc(hidden)]
     pub fn gift_card_credit(&self, hold: HoldId, available: i64) -> i64 {
         match self
             .price_of_hold(hold)
@@ -39,7 +38,6 @@ impl Sale {
     }
 
     /// Works like `gift_card_credit` for a hold that the partner can check out.
-    #[doc(hidden)]
     pub fn quote_gift_card(
         &self,
         hold: HoldId,

@@ -32,7 +32,6 @@ pub struct Record {
 
 stored!(Record: id at_ms events orders tickets vouchers card_issuer blocks undone_at_ms);
 
-#[doc(hidden)]
 impl Sale {
     pub fn import_record(&self, id: u128) -> Option<&Arc<Record>> {
         self.extensions.imports.iter().find(|it| it.id == id)

@@ -119,7 +119,6 @@ impl Sale {
     }
 
     /// Returns the command that this event's relay has to send to the event itself.
-    #[doc(hidden)]
     pub fn import_command_due(&self, now_ms: u64) -> Option<Service> {
         let import = self.after_sale_header().imports.current.as_ref()?;
         let (id, step) = (import.id, Step::Apply);

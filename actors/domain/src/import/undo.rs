@@ -89,7 +89,6 @@ impl Part for Undo {
     }
 }
 
-#[doc(hidden)]
 impl Sale {
     /// Returns whether an order ended because its import was undone. Every other ending records a reversal.
     pub fn is_undone_order(&self, order: OrderId) -> bool {

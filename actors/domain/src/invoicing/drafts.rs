@@ -62,7 +62,6 @@ impl Draft {
     }
 }
 
-#[doc(hidden)]
 impl Sale {
     /// Returns the orders to file, and advances the cursor. If the organiser `may_have_lost` documents, each new epoch
     /// also returns the orders that are filed already.

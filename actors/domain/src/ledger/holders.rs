@@ -158,7 +158,6 @@ impl Holders {
 
 impl Ledger {
     /// Returns the name of the provider to which an account belongs.
-    #[doc(hidden)]
     pub fn provider_name(&self, account: Account) -> Option<ShortString> {
         self.providers.get(account.provider()? as usize).copied()
     }

@@ -19,7 +19,6 @@ impl Sale {
 
     /// Returns the counter that pays an order's owed refunds in place of its partner, because it took money for it.
     /// Refunding a ticket does not make a counter the payer, because the partner may have been asked already.
-    #[doc(hidden)]
     pub fn refunding_counter(&self, order: OrderId) -> Option<PartnerId> {
         let collector = |order| {
             let last = self.other_till_entries(order).rfind(|it| it.amount > 0)?;
@@ -36,7 +35,6 @@ impl Sale {
     }
 
     /// Returns the refund that a seller's till is offered. It excludes one that another partner is asked to pay.
-    #[doc(hidden)]
     pub fn payable_at_till(&self, order: OrderId, seller: PartnerId) -> i64 {
         let own = self.orders.get(order).map(|it| counter_of(it.partner));
         let is_asked_of_another = self.has(Feature::PartnerFeed)
@@ -51,7 +49,6 @@ impl Sale {
     }
 
     /// Returns the total of an order's refunds that its partner pays itself.
-    #[doc(hidden)]
     pub fn refunded_by_partner(&self, order: OrderId) -> i64 {
         let flows = self.partner_cash_flows(order).into_iter();
         let refunds = paid_out(flows.map(|(_, amount)| amount));
@@ -66,7 +63,6 @@ impl Sale {
     }
 
     /// Returns the part of a reversal's `by_partner` that another counter pays.
-    #[doc(hidden)]
     pub fn refunded_by_counter(&self, order: OrderId, reversal: &Reversal) -> i64 {
         let has_counter = self.refunding_counter(order).is_some();
         let not_paid_at_once = |it: &Reversal| {
@@ -97,20 +93,17 @@ impl Sale {
     }
 
     /// Returns the payments with a refund that is due or stopped.
-    #[doc(hidden)]
     pub fn owing_payments(&self) -> impl Iterator<Item = &Payment> {
         self.orders.payments().into_iter().flat_map(Payments::owing)
     }
 
     /// Returns the shares in other events' bank transfers.
-    #[doc(hidden)]
     pub fn borrowed_transfers(&self) -> impl Iterator<Item = &Share> {
         let shares = self.extensions.purchases.shares.values();
         shares.filter(|it| it.kind == SourceKind::BankTransfer)
     }
 
     /// Returns whether an order, or the purchase that it descends from, was paid by bank transfer to any event.
-    #[doc(hidden)]
     pub fn is_paid_by_transfer(&self, order: OrderId) -> bool {
         let first = self.first_order(order);
         let is_transfer = |source| self.source_kind(source) == SourceKind::BankTransfer;

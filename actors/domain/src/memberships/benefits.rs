@@ -97,7 +97,6 @@ impl Memberships {
     }
 }
 
-#[doc(hidden)]
 impl Sale {
     fn member_claim(&self, hold: HoldId) -> Option<Claim> {
         self.memberships()?.claims.get(hold)

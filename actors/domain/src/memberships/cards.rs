@@ -118,7 +118,6 @@ impl Memberships {
     }
 }
 
-#[doc(hidden)]
 impl Sale {
     /// An exchange or a resale does not start a new period.
     fn card_record(&self, order: OrderId, place: u16) -> Option<Record> {

@@ -198,16 +198,6 @@ impl Payment {
     fn find(&self, name: &ChargeName) -> Option<&Charge> {
         self.charges.get(self.index_of(name)?)
     }
-
-    #[deprecated = "renamed to `is_closed_and_repaid`"]
-    pub fn is_at_rest(&self) -> bool {
-        self.is_closed_and_repaid()
-    }
-
-    #[deprecated = "renamed to `provider_of`"]
-    pub fn taker(&self, charge: &Charge) -> ShortString {
-        self.provider_of(charge)
-    }
 }
 
 /// The most payments that are kept after ending unpaid, so that their status can still be reported.

@@ -37,7 +37,6 @@ pub struct CancelledOrder {
 /// Selects sections.
 type Filter<'a> = &'a dyn Fn(u16) -> bool;
 
-#[doc(hidden)]
 impl Sale {
     pub fn preview_section_status(
         &self,

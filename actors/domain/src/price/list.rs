@@ -150,11 +150,6 @@ impl Audience {
             && self.codes.is_sorted_by(|a, b| a < b)
             && self.codes.iter().chain(&self.members).all(|id| is_id(id))
     }
-
-    #[deprecated = "renamed to `contains_code`"]
-    pub fn knows(&self, code: &ShortString) -> bool {
-        self.contains_code(code)
-    }
 }
 
 /// Returns whether no two items are the same. It takes quadratic time.
@@ -371,10 +366,5 @@ impl List {
         } else {
             sum.saturating_add(price.tax)
         };
-    }
-
-    #[deprecated = "renamed to `list_price`"]
-    pub fn listed(&self, category: u16, kind: u16) -> Option<i64> {
-        self.list_price(category, kind)
     }
 }

@@ -123,16 +123,6 @@ impl Price {
         self.off.sort_by_key(|off| (off.rule, off.ticket));
         self.tickets = tickets;
     }
-
-    #[deprecated = "renamed to `list_prices`"]
-    pub fn listed(&self) -> Vec<i64> {
-        self.list_prices()
-    }
-
-    #[deprecated = "renamed to `discounts_by_ticket`"]
-    pub fn off_by_ticket(&self) -> Vec<Vec<AppliedDiscount>> {
-        self.discounts_by_ticket()
-    }
 }
 
 impl List {

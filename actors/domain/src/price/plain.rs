@@ -89,7 +89,6 @@ impl List {
     }
 
     /// Returns whether a fixed fee, the minimum price or a rule's amount is not a multiple of the rounding step.
-    #[doc(hidden)]
     pub fn has_off_step_amount(&self) -> bool {
         let rule_amounts = self.terms.rules().iter().map(|rule| rule.kind.amount());
         let fees = self.fees.iter().map(|fee| fee.amount);

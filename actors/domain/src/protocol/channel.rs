@@ -112,13 +112,11 @@ impl Sale {
     }
 
     /// Returns the next batch for each peer that has messages waiting. `from` is this actor's ID.
-    #[doc(hidden)]
     pub fn deliveries(&self, from: SaleId) -> impl Iterator<Item = Batch> {
         let peers = self.protocol().outgoing.keys();
         peers.map(move |to| self.next_batch(from, *to))
     }
 
-    #[doc(hidden)]
     pub fn next_batch(&self, from: SaleId, to: SaleId) -> Batch {
         let queue = self.protocol().outgoing.get(&to).into_iter().flatten();
         let mut size = 0_usize;

@@ -75,7 +75,6 @@ impl Pending {
 
 impl Sale {
     /// Returns everything that this actor, whose ID is `actor`, waits for.
-    #[doc(hidden)]
     pub fn pending_work(&self, actor: SaleId) -> impl Iterator<Item = Pending> {
         let protocol = self.protocol();
         let messages = protocol.outgoing.iter().map(|(peer, queue)| {

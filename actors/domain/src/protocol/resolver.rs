@@ -67,7 +67,6 @@ impl Protocol {
 
 impl Sale {
     /// Returns the command that starts the resolver, if that is due. `term` is that of the last forced takeover.
-    #[doc(hidden)]
     pub fn due_resolution(&self, term: u64, now_ms: u64) -> Option<Service> {
         let protocol = self.protocol();
         let is_due = match protocol.reinstated_at_ms {
@@ -84,7 +83,6 @@ impl Sale {
 
     /// Brings back the transactions whose parts a reinstatement has brought back, and what was reported about its
     /// orders. If only a peer's part has come back, that peer's recap leads to a redo here.
-    #[doc(hidden)]
     pub fn reinstate_transactions(
         &mut self,
         recorded: &Protocol,
@@ -121,7 +119,6 @@ impl Sale {
 
     /// Ends a transaction that was open at a restore point as this actor's `later` record shows. Running it again could
     /// give another result, and the orders that followed could then not be reinstated.
-    #[doc(hidden)]
     pub fn repeat_outcome(&mut self, id: TransactionId, later: &Transaction) {
         let changes = &mut Vec::new();
         if later.status == Status::Committed && self.protocol().transaction(id).is_none() {

@@ -20,7 +20,6 @@ impl Loan {
 
 impl Sale {
     /// Returns the money that an order has passed to other events.
-    #[doc(hidden)]
     pub fn loans(&self, order: OrderId) -> &[Loan] {
         self.purchase(order).map_or(&[], |it| &it.loans)
     }
@@ -37,7 +36,6 @@ impl Sale {
     }
 
     /// Returns how much of a payment or a share is in other events.
-    #[doc(hidden)]
     pub fn lent(&self, source: FundSource) -> i64 {
         sum(self.loans_from(source).iter().map(|(_, loan)| loan.left))
     }

@@ -69,7 +69,6 @@ impl Sale {
     }
 
     /// Brings back the records of reinstated orders.
-    #[doc(hidden)]
     pub fn reinstate_purchases(
         &mut self,
         recorded: &Extensions,

@@ -13,7 +13,6 @@ use crate::sale::Sale;
 
 impl Sale {
     /// Returns what another event has yet to pay out for an order's refunds.
-    #[doc(hidden)]
     pub fn refund_due_elsewhere(&self, order: OrderId) -> i64 {
         let returned = self.case(order).map_or(0, |it| it.returned);
         if returned == 0 || self.purchase_id(order).is_none() {
@@ -30,7 +29,6 @@ impl Sale {
     }
 
     /// Counts the shares with a refund that another event has yet to pay out.
-    #[doc(hidden)]
     pub fn refunds_due_elsewhere(&self) -> u32 {
         let shares = self.extensions.purchases.shares.values();
         shares.filter(|it| it.refund_due > 0).count() as u32

@@ -16,7 +16,6 @@ use crate::seating::CheckedHold;
 
 impl Sale {
     /// Returns what is left of a payment that waits for a transaction's decision.
-    #[doc(hidden)]
     pub fn parked(&self, order: OrderId) -> Option<i64> {
         self.purchase(order)?.parked
     }

@@ -15,7 +15,6 @@ const SHARES_MAX: usize = 256;
 
 impl Sale {
     /// Returns the share behind a fund, if its money is in another event. A season ticket keeps its own record.
-    #[doc(hidden)]
     pub fn borrowed(&self, source: FundSource) -> Option<&Share> {
         match source {
             FundSource::Season { order } => self.extensions.purchases.shares.get(&order),
@@ -24,7 +23,6 @@ impl Sale {
     }
 
     /// Returns where a refund of this source ends up.
-    #[doc(hidden)]
     pub fn source_kind(&self, source: FundSource) -> SourceKind {
         match source {
             FundSource::Partner => SourceKind::Seller,

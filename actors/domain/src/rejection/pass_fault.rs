@@ -75,9 +75,4 @@ impl PassFault {
             PassFault::AnotherPassUsed => "the visitor has used another pass for this event",
         }
     }
-
-    #[deprecated = "renamed to `description`"]
-    pub const fn sentence(self) -> &'static str {
-        self.description()
-    }
 }

@@ -45,13 +45,11 @@ impl MovedOrder {
 
 impl Sale {
     /// Returns the numbers of a moved order's tickets in seat order, including those returned since.
-    #[doc(hidden)]
     pub fn moved_ticket_numbers(&self, order: OrderId) -> Option<&[u16]> {
         Some(&self.extensions.moved.orders.get(&order)?.numbers)
     }
 
     /// Returns a ticket's place before any move. The order's price list, policy and invoice refer to that place.
-    #[doc(hidden)]
     pub fn bought_place(&self, ticket: &Ticket) -> SeatRef {
         let moved = self.extensions.moved.orders.get(&ticket.order);
         moved

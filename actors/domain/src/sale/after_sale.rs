@@ -86,7 +86,6 @@ impl Sale {
     }
 
     /// Returns whether an outbox entry was made with `Feature::StableMessageIds`.
-    #[doc(hidden)]
     pub fn has_stable_message_id(&self, number: u32) -> bool {
         let entry = self.after_sale.outbox.get(number as usize);
         entry.is_some_and(OutboxEntry::has_stable_id)
@@ -199,55 +198,5 @@ impl Sale {
             set_aside: failed_counts.fold(0, u32::saturating_add),
             post_behind_ms: ages_ms.max().unwrap_or(0),
         }
-    }
-
-    #[deprecated = "renamed to `after_sale_header`"]
-    pub fn desk(&self) -> &AfterSaleHeader {
-        self.after_sale_header()
-    }
-
-    #[deprecated = "renamed to `ledger`"]
-    pub fn books(&self) -> &Ledger {
-        self.ledger()
-    }
-
-    #[deprecated = "renamed to `reset_count`"]
-    pub fn trials(&self) -> u32 {
-        self.reset_count()
-    }
-
-    #[deprecated = "renamed to `outbox_entry`"]
-    pub fn news(&self, number: u32) -> Option<OutboxEntry> {
-        self.outbox_entry(number)
-    }
-
-    #[deprecated = "renamed to `outbox_len`"]
-    pub fn news_len(&self) -> u32 {
-        self.outbox_len()
-    }
-
-    #[deprecated = "renamed to `pending_destinations`"]
-    pub fn post_due(&self) -> impl Iterator<Item = &OutboxCursor> {
-        self.pending_destinations()
-    }
-
-    #[deprecated = "renamed to `has_background_work`"]
-    pub fn has_errands(&self) -> bool {
-        self.has_background_work()
-    }
-
-    #[deprecated = "renamed to `after_sale_counts`"]
-    pub fn office_counts(&self, now_ms: u64) -> AfterSaleCounts {
-        self.after_sale_counts(now_ms)
-    }
-
-    #[deprecated = "renamed to `flagged_order`"]
-    pub fn unusual(&self, number: u32) -> Option<FlaggedOrder> {
-        self.flagged_order(number)
-    }
-
-    #[deprecated = "renamed to `orders_to_sweep`"]
-    pub fn unswept(&self) -> u32 {
-        self.orders_to_sweep()
     }
 }

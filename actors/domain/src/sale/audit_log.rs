@@ -70,25 +70,4 @@ impl Sale {
         }
         log
     }
-
-    #[deprecated = "renamed to `audit_log`"]
-    pub fn trails(&self) -> AuditLog {
-        self.audit_log()
-    }
-
-    #[deprecated = "renamed to `final_audit_log`"]
-    pub fn last_trails(&self, at_ms: u64, principal: Vec<u8>) -> AuditLog {
-        self.final_audit_log(at_ms, principal)
-    }
-
-    #[deprecated = "renamed to `apply_audited`"]
-    pub fn apply_by(
-        &mut self,
-        at_ms: u64,
-        request: &Request<'_>,
-        principal: &[u8],
-        changes: &mut Vec<Change>,
-    ) -> Outcome {
-        self.apply_audited(at_ms, request, principal, changes)
-    }
 }

@@ -94,7 +94,6 @@ impl Sale {
     }
 
     /// Gives reinstated orders the terms that they had.
-    #[doc(hidden)]
     pub fn reinstate_checkout_terms(
         &mut self,
         recorded: &CheckoutTerms,

@@ -21,7 +21,6 @@ impl Gift {
 }
 
 impl Sale {
-    #[doc(hidden)]
     pub fn gift(&self, ticket: TicketNumber) -> Option<Gift> {
         let record = self.ticket_record(ticket)?;
         let gift = Gift {
@@ -33,7 +32,6 @@ impl Sale {
     }
 
     /// Returns the contact of the person who may accept a ticket. They must not get its code.
-    #[doc(hidden)]
     pub fn invitee(&self, ticket: TicketNumber) -> Option<&VaultEntry> {
         let gift = self.gift(ticket).filter(|gift| gift.is_pending)?;
         self.vault.get(gift.id.checked_sub(1)?)

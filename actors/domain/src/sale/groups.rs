@@ -158,9 +158,4 @@ impl Sale {
         }
         is_waiting
     }
-
-    #[deprecated = "renamed to `group_membership`"]
-    pub fn gathering(&self, order: OrderId) -> Option<&GroupMembership> {
-        self.group_membership(order)
-    }
 }

@@ -84,9 +84,4 @@ impl Sale {
             Err(_) => None,
         }
     }
-
-    #[deprecated = "renamed to `early_rejection`"]
-    pub fn hopeless(&mut self, request: &Request<'_>, now_ms: u64) -> Option<Rejection> {
-        self.early_rejection(request, now_ms)
-    }
 }

@@ -46,7 +46,6 @@ impl Sale {
     }
 
     /// Works like `availability` for some sections. A `channel` of `None` stands for any.
-    #[doc(hidden)]
     pub fn availability_of(
         &self,
         sections: &[u16],
@@ -193,15 +192,5 @@ impl Sale {
             None => line.fare(trip),
         };
         spots.iter().map(fare).collect()
-    }
-
-    #[deprecated = "renamed to `available_admissions`"]
-    pub fn free_to_admit(&self) -> u32 {
-        self.available_admissions()
-    }
-
-    #[deprecated = "renamed to `primary_places`"]
-    pub fn heads(&self, places: &SeatRuns) -> SeatRuns {
-        self.primary_places(places)
     }
 }

@@ -13,7 +13,6 @@ use crate::ticket::TicketNumber;
 use crate::till::HOUSE_BOX_OFFICE;
 use crate::vault::{Origin, VaultEntry};
 
-#[doc(hidden)]
 impl Sale {
     /// Returns the number of the current contact that an envelope belongs to, which is its own if there is no other.
     /// Returns `None` if either has been erased.

@@ -33,7 +33,6 @@ fn scan_hash(id: u64, gate: &str) -> u32 {
 
 impl Sale {
     /// Returns the cursor after everything that has happened.
-    #[doc(hidden)]
     #[inline]
     pub fn feed_end(&self) -> OrderCursor {
         self.orders.feed_end()
@@ -41,7 +40,6 @@ impl Sale {
 
     /// Takes one step towards `end`, through new orders first. Returns the next cursor, and the update if it concerns
     /// the partner. Returns `None` at the end.
-    #[doc(hidden)]
     pub fn step_feed(
         &self,
         partner: PartnerId,
@@ -122,7 +120,6 @@ impl Sale {
     }
 
     /// Announces the refunds and scans of a reinstated order. Those that the feed already has keep their IDs.
-    #[doc(hidden)]
     pub fn feed_reinstated(&mut self, id: OrderId, places: impl Iterator<Item = u16>) {
         let Some(order) = self.orders.get(id).map(|it| it.sold.index()) else {
             return;
@@ -148,7 +145,6 @@ impl Sale {
         }
     }
 
-    #[doc(hidden)]
     pub fn feed_date_change(&mut self, moves: u32) {
         if let Some(newest) = self.orders_placed().checked_sub(1) {
             self.feed_words(FeedTag::DateChange, newest, &[moves]);

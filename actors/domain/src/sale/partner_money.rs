@@ -51,7 +51,6 @@ fn buyer_item(item: RevenueItem, amount: i64) -> Option<(PartnerItem, i64)> {
 
 impl Sale {
     /// Reports the items of a posting. They are meaningful only together with those of all orders.
-    #[doc(hidden)]
     pub fn partner_items_of_posting(&self, number: u32, add: AddItem<'_>) {
         let Some(posting) = self.ledger().posting(number) else {
             return;
@@ -92,7 +91,6 @@ impl Sale {
     }
 
     /// Reports the money that an order's partner collected, which the postings have deducted from its commission.
-    #[doc(hidden)]
     pub fn partner_items_of_order(&self, number: u32, add: AddItem<'_>) {
         if let Some(id) = self.nth_order(number)
             && let Some(order) = self.orders.get(id)
@@ -112,7 +110,6 @@ impl Sale {
         }
     }
 
-    #[doc(hidden)]
     pub fn partner_summary(&self) -> PartnerSummary {
         let legs = self.ledger().postings().flat_map(|it| it.legs.iter());
         let mut partners = BTreeSet::new();

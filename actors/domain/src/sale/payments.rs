@@ -201,16 +201,6 @@ impl Sale {
             unmatched,
         }
     }
-
-    #[deprecated = "renamed to `payment_slot_count`"]
-    pub fn payment_places(&self) -> u32 {
-        self.payment_slot_count()
-    }
-
-    #[deprecated = "renamed to `unsettled_payments`"]
-    pub fn busy_payments(&self) -> impl Iterator<Item = &Payment> {
-        self.unsettled_payments()
-    }
 }
 
 /// Counts a payment's partial and withdrawn refunds. The count is part of `Step::Refund`, so a new refund does not wait

@@ -308,11 +308,6 @@ impl Sale {
                 .notify(self.level, self.now_ms, record.sold.index(), topic);
         }
     }
-
-    #[deprecated = "renamed to `partner_cash_flows`"]
-    pub fn at_partner(&self, order: OrderId) -> Vec<(u64, i64)> {
-        self.partner_cash_flows(order)
-    }
 }
 
 /// Withdraws up to `amount` from `funds`, starting with the last fund. Returns the parts withdrawn.

@@ -224,7 +224,6 @@ impl Sale {
     }
 
     /// Works like `quote`, within what is left of the limits that the event shares with others.
-    #[doc(hidden)]
     pub fn quote_within(
         &self,
         enquiry: &QuoteQuery<'_>,
@@ -281,15 +280,5 @@ impl Sale {
         }
         let price = Arc::new(price);
         self.priced(&price).ok_or(Rejection::NoPrices)
-    }
-
-    #[deprecated = "renamed to `reported_price`"]
-    pub fn price_told(
-        &self,
-        id: HoldId,
-        partner: PartnerId,
-        places: &SeatRuns,
-    ) -> Option<PriceWithList> {
-        self.reported_price(id, partner, places)
     }
 }

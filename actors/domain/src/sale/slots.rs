@@ -8,19 +8,16 @@ use crate::sale::Sale;
 use crate::venue::SectionPlan;
 
 impl Sale {
-    #[doc(hidden)]
     pub fn slot(&self, section: u16) -> Option<&Slot> {
         self.after_sale.timetable.slot(section)
     }
 
     /// Returns all slots, by start.
-    #[doc(hidden)]
     pub fn slots(&self) -> &[Slot] {
         &self.after_sale.timetable.by_start
     }
 
     /// Returns the slots that start at or after `from_ms` and before `until_ms`, by start.
-    #[doc(hidden)]
     pub fn slots_between(&self, from_ms: u64, until_ms: u64) -> &[Slot] {
         let position = |at_ms| self.slots().partition_point(|slot| slot.starts_ms < at_ms);
         self.slots()
@@ -29,7 +26,6 @@ impl Sale {
     }
 
     /// Returns the slots whose sale has not ended, by start.
-    #[doc(hidden)]
     pub fn upcoming_slots(&self, now_ms: u64) -> &[Slot] {
         let next_ms = now_ms.max(self.now_ms).saturating_add(1);
         self.slots_between(
@@ -39,7 +35,6 @@ impl Sale {
     }
 
     /// Returns the sections that are neither slots nor retired, in order.
-    #[doc(hidden)]
     pub fn untimed_sections(&self) -> impl Iterator<Item = u16> {
         let all = self
             .after_sale
@@ -54,7 +49,6 @@ impl Sale {
     }
 
     /// Returns the entry rules of a section, for all ticket types.
-    #[doc(hidden)]
     pub fn entry_rules(&self, section: u16) -> impl Iterator<Item = &EntryRule> {
         self.after_sale.timetable.rules_in(self.policy(), section)
     }

@@ -12,13 +12,11 @@ impl Sale {
     }
 
     /// Works like `supply` for some sections of an event that has time slots.
-    #[doc(hidden)]
     pub fn supply_of(&self, sections: &[u16]) -> Vec<Supply> {
         self.seating.supply_of(&self.venue, sections)
     }
 
     /// Returns the available, the held and the sold places of a time slot.
-    #[doc(hidden)]
     pub fn slot_tally(&self, section: u16) -> [u32; 3] {
         self.seating.slot_tally(section)
     }

@@ -142,7 +142,6 @@ impl Sale {
     }
 
     /// Returns the keys under which any ticket is indexed, with repeats.
-    #[doc(hidden)]
     pub fn ticket_index_keys(&self) -> impl Iterator<Item = &TicketIndexKey> {
         self.after_sale.ticket_records.indexed_keys()
     }
@@ -226,39 +225,5 @@ impl Sale {
         // The type of a returned ticket is no longer known, so ignore conflicts about it.
         conflicts.retain(|conflict| ticket.is_some() || conflict.reason != Reason::Product);
         conflicts
-    }
-
-    #[deprecated = "renamed to `ticket_record`"]
-    pub fn stub(&self, ticket: TicketNumber) -> Option<&TicketRecord> {
-        self.ticket_record(ticket)
-    }
-
-    #[deprecated = "renamed to `issued_ticket_count`"]
-    pub fn issued(&self, order: OrderId) -> u32 {
-        self.issued_ticket_count(order)
-    }
-
-    #[deprecated = "renamed to `ticket_class`"]
-    pub fn bearer(&self, ticket: &Ticket) -> TicketClass<'_> {
-        self.ticket_class(ticket)
-    }
-
-    #[deprecated = "renamed to `tickets_indexed_under`"]
-    pub fn marked(
-        &self,
-        mark: TicketIndexKey,
-        from: TicketNumber,
-    ) -> impl Iterator<Item = TicketNumber> {
-        self.tickets_indexed_under(mark, from)
-    }
-
-    #[deprecated = "renamed to `entry_block_reason`"]
-    pub fn barred(&self, ticket: &Ticket) -> Option<Reason> {
-        self.entry_block_reason(ticket)
-    }
-
-    #[deprecated = "renamed to `valid_ticket`"]
-    pub fn good_ticket(&self, number: TicketNumber, generation: u16) -> Result<Ticket, Reason> {
-        self.valid_ticket(number, generation)
     }
 }

@@ -117,9 +117,4 @@ impl Sale {
     pub fn collected_by_other_counters(&self, order: OrderId) -> i64 {
         self.case(order).map_or(0, |case| case.taken_elsewhere)
     }
-
-    #[deprecated = "renamed to `collected_by_other_counters`"]
-    pub fn taken_elsewhere(&self, order: OrderId) -> i64 {
-        self.collected_by_other_counters(order)
-    }
 }

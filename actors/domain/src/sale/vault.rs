@@ -85,14 +85,4 @@ impl Sale {
             missed_ms: 0,
         }))
     }
-
-    #[deprecated = "renamed to `tickets_by_holder`"]
-    pub fn held_by(&self, tag: Tag) -> impl Iterator<Item = TicketNumber> {
-        self.tickets_by_holder(tag)
-    }
-
-    #[deprecated = "renamed to `retention_starts_ms`"]
-    pub fn ends_ms(&self, starts_at_ms: u64) -> u64 {
-        self.retention_starts_ms(starts_at_ms)
-    }
 }

@@ -158,7 +158,6 @@ impl Sale {
     }
 
     /// Returns why a new idempotency key would be rejected at `now_ms`.
-    #[doc(hidden)]
     pub fn key_rejection(
         &self,
         partner: PartnerId,
@@ -201,15 +200,5 @@ impl Sale {
     /// Returns a channel's remaining quota, regardless of whether that many seats are available.
     pub fn channel_left(&self, channel: ChannelId) -> u32 {
         self.seating.quota_left(channel)
-    }
-
-    #[deprecated = "renamed to `look_up_hold`"]
-    pub fn hold_now(&self, id: HoldId) -> HoldLookup {
-        self.look_up_hold(id)
-    }
-
-    #[deprecated = "renamed to `has_cached_outcome`"]
-    pub fn remembers(&self, partner: PartnerId, key: IdempotencyKey) -> bool {
-        self.has_cached_outcome(partner, key)
     }
 }

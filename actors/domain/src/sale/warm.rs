@@ -88,19 +88,4 @@ impl Sale {
             }
         }
     }
-
-    #[deprecated = "renamed to `prefetch`"]
-    pub fn warm(&self) {
-        self.prefetch()
-    }
-
-    #[deprecated = "renamed to `prefetch_for`"]
-    pub fn warm_for(&self, commands: &[Option<PrefetchHint>]) {
-        self.prefetch_for(commands)
-    }
-
-    #[deprecated = "renamed to `prefetch_seats`"]
-    pub fn warm_seats(&self, seats: &[SeatRef]) {
-        self.prefetch_seats(seats)
-    }
 }

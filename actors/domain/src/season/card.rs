@@ -82,7 +82,6 @@ impl Card {
 
 impl Sale {
     /// Returns the code that admits to all events of a season ticket. A ticket that was given away has none.
-    #[doc(hidden)]
     pub fn season_code(&self, ticket: &Ticket) -> Option<String> {
         let first = self
             .card_issuer(ticket)
@@ -97,7 +96,6 @@ impl Sale {
     }
 
     /// Returns the season code if the buyer gets it in place of this event's own. Doors accept it either way.
-    #[doc(hidden)]
     pub fn shown_season_code(&self, ticket: &Ticket) -> Option<String> {
         self.options()
             .shows_season_code
@@ -105,7 +103,6 @@ impl Sale {
     }
 
     /// Returns the ticket that a season code names, and whether it is that ticket's current code.
-    #[doc(hidden)]
     pub fn read_season_code(&self, code: &str) -> Option<(TicketNumber, bool)> {
         let code = Some(code.trim()).filter(|it| is_code(it))?;
         let order = OrderId(u128::from_str_radix(code.get(1..33)?, 16).ok()?);
@@ -126,7 +123,6 @@ impl Sale {
     }
 
     /// Returns the events that may have a part of a season ticket, perhaps without this one.
-    #[doc(hidden)]
     pub fn season_events(&self, order: OrderId) -> BTreeSet<SaleId> {
         let Some(season) = self
             .season(order)
@@ -376,7 +372,6 @@ impl Sale {
     }
 
     /// Merges the changes of a recording. The resolver then applies and sends them.
-    #[doc(hidden)]
     pub fn reinstate_season_cards(&mut self, recorded: &SeasonCards) {
         let issuers = &mut Arc::make_mut(&mut self.extensions.season_cards).issuers;
         for (first, recorded) in &recorded.issuers {

@@ -110,7 +110,6 @@ impl Offers {
 
 impl Sale {
     /// Returns the invitation to renew a season ticket of this event, until its deadline.
-    #[doc(hidden)]
     pub fn renewal_invitation(&self, order: OrderId, now_ms: u64) -> Option<&Arc<Invitation>> {
         let invitation = self.extensions.renewals.invitation.as_ref()?;
         let is_sold = self.season(order)?.standing == SeasonStatus::Sold;
@@ -204,7 +203,6 @@ impl Sale {
     }
 
     /// Marks the offers that reinstated orders have accepted.
-    #[doc(hidden)]
     pub fn reinstate_renewals(&mut self, recorded: &Renewals, changed: &BTreeSet<OrderId>) {
         let offers = Arc::make_mut(&mut self.extensions.renewals.offers);
         for (code, hold) in &recorded.offers.holds {

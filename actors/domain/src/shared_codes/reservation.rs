@@ -44,7 +44,6 @@ stored!(Reservation: since_ms heard_ms request need is_granted left);
 
 impl Rejection {
     /// Returns whether the command waits for a reservation, and should be sent again with the same idempotency key.
-    #[doc(hidden)]
     #[inline]
     pub fn is_pending(self) -> bool {
         matches!(self, Rejection::CodeUnconfirmed { wait_ms: 1.. })
@@ -89,7 +88,6 @@ impl Sale {
     }
 
     /// Returns what to ask which organiser, to learn whether a quoted price is still available.
-    #[doc(hidden)]
     pub fn allowance_queries(&self, price: &Price) -> Vec<(SaleId, GetAllowance)> {
         let shares = self.extensions.shares.all.iter();
         Vec::from_iter(shares.filter_map(|((organiser, offer), share)| {

@@ -203,7 +203,6 @@ impl Sale {
     }
 
     /// Returns whether codes from other events may unlock a target. They must not raise what the platform pays here.
-    #[doc(hidden)]
     pub fn takes_shared_codes(&self, target: &Target) -> bool {
         let mut funded = self.policy().platform_pays.iter();
         !funded
@@ -211,7 +210,6 @@ impl Sale {
     }
 
     /// Returns the organiser, ID and terms of each offer that covers this event.
-    #[doc(hidden)]
     pub fn shared_offers(&self) -> impl Iterator<Item = (SaleId, Serial, &Terms)> {
         let shares = self.extensions.shares.all.iter();
         shares.map(|((organiser, id), share)| (*organiser, *id, &share.current.terms))

@@ -11,7 +11,6 @@ impl Sale {
     }
 
     /// Returns the complete state.
-    #[doc(hidden)]
     pub fn actor_state(&self) -> ActorState {
         self.image().actor_state()
     }

@@ -191,16 +191,6 @@ impl SaleState {
         words.flush();
         words.hasher.digest()
     }
-
-    #[deprecated = "renamed to `legacy_ended_holds`"]
-    pub fn released_endings(&self) -> Vec<EndedHold> {
-        self.legacy_ended_holds()
-    }
-
-    #[deprecated = "renamed to `legacy_hash`"]
-    pub fn released_hash(&self) -> u64 {
-        self.legacy_hash()
-    }
 }
 
 /// Hashes a list, prefixed with its length so that different states cannot produce the same input.

@@ -98,7 +98,6 @@ impl Sale {
     }
 
     /// Works like [`Sale::restore`], but includes the state that log level 4 has added.
-    #[doc(hidden)]
     pub fn from_state(state: ActorState) -> Result<Sale, StateError> {
         let SaleState {
             venue,

@@ -44,11 +44,9 @@ stored!(Tags: subject name mail mailbox phone paper_to invoice_to document words
 
 impl Envelope {
     /// The length of a wrapped key with its nonce and authentication tag.
-    #[doc(hidden)]
     pub const WRAPPED_BYTES: usize = 60;
 
     /// Returns the ID of the master key that opens the envelope.
-    #[doc(hidden)]
     pub fn key_id(&self) -> u64 {
         let suffix = self.key.get(Self::WRAPPED_BYTES..);
         let id = suffix.and_then(|id| id.try_into().ok());
@@ -56,7 +54,6 @@ impl Envelope {
     }
 
     /// Identifies the ciphertext, and reveals nothing about the texts.
-    #[doc(hidden)]
     pub fn fingerprint(&self) -> u128 {
         crate::after_sale::hash_key(&self.sealed)
     }

@@ -18,9 +18,6 @@ mod presence;
 
 use presence::{ONE, ShowUpEstimator};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{AdmissionLimits as Ceilings, AdmissionPacer as Pace, LoadSample as Look};
-
 /// The fixed-point unit. Rates and fractions in this file are in thousandths.
 const WHOLE: u64 = 1000;
 
@@ -171,7 +168,6 @@ impl AdmissionPacer {
     }
 
     /// Passes on `WaitingRoom::unwanted_tickets`.
-    #[doc(hidden)]
     pub fn set_unwanted_tickets(&mut self, tickets: u64) {
         self.unwanted_tickets = tickets;
     }
@@ -366,21 +362,6 @@ impl AdmissionPacer {
     /// Returns the share of visitors who use their pass, in millionths. Assumes all of them until there is an estimate.
     fn turnout(&self) -> u64 {
         self.show_ups.share().unwrap_or(ONE)
-    }
-
-    #[deprecated = "renamed to `sample`"]
-    pub fn look(&mut self, sample: &LoadSample<'_>) -> u64 {
-        self.sample(sample)
-    }
-
-    #[deprecated = "renamed to `effective_rate`"]
-    pub fn aim(&self) -> u64 {
-        self.effective_rate()
-    }
-
-    #[deprecated = "renamed to `sample_while_paused`"]
-    pub fn stand_still(&mut self, sample: &LoadSample<'_>) {
-        self.sample_while_paused(sample)
     }
 }
 

@@ -44,7 +44,6 @@ impl WaitingRoom {
     }
 
     /// Returns the rate at which a new leader resumes: `recent_rate`, without the time before the first active pass.
-    #[doc(hidden)]
     pub fn resume_rate(&self, now_ms: u64) -> u64 {
         let ends_ms = now_ms.saturating_add(self.plan.pass_life_ms.into());
         let first = self.expiries.front();
@@ -59,7 +58,6 @@ impl WaitingRoom {
     ///
     /// They are expected to exceed their party size as much as earlier visitors did. The estimate is 0 until most passes
     /// have been used, because the first buyers may all be bots.
-    #[doc(hidden)]
     pub fn unwanted_tickets(&self, now_ms: u64) -> u64 {
         let unused = self.visitor_counts.at_the_desk;
         if (self.passes.len() as u64).saturating_sub(unused) < unused.max(PARTIES_MIN) {
@@ -220,48 +218,5 @@ impl WaitingRoom {
             }
         };
         self.visitors.set_phase(number, phase);
-    }
-
-    #[deprecated = "renamed to `recently_admitted`"]
-    pub fn let_in_lately(&self, now_ms: u64) -> u64 {
-        self.recently_admitted(now_ms)
-    }
-
-    #[deprecated = "renamed to `check_pass`"]
-    pub fn may_spend(
-        &self,
-        visitor: VisitorId,
-        partner: PartnerId,
-        tickets: u32,
-    ) -> Result<(), Refusal> {
-        self.check_pass(visitor, partner, tickets)
-    }
-
-    #[deprecated = "renamed to `check_external_token`"]
-    pub fn may_take_outside(
-        &self,
-        visitor: VisitorId,
-        partner: PartnerId,
-        token: Token,
-        tickets: u32,
-        now_ms: u64,
-    ) -> Result<(), Refusal> {
-        self.check_external_token(visitor, partner, token, tickets, now_ms)
-    }
-
-    #[deprecated = "renamed to `spend_external_token`"]
-    pub fn take_outside(
-        &mut self,
-        visitor: VisitorId,
-        partner: PartnerId,
-        token: Token,
-        tickets: u32,
-    ) {
-        self.spend_external_token(visitor, partner, token, tickets)
-    }
-
-    #[deprecated = "renamed to `credit_tickets`"]
-    pub fn give_back(&mut self, visitor: VisitorId, partner: PartnerId, tickets: u32) {
-        self.credit_tickets(visitor, partner, tickets)
     }
 }

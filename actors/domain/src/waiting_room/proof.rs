@@ -62,9 +62,4 @@ impl WaitingRoom {
             shuffle::leaf(number, id, visitor.lane, visitor.party)
         })
     }
-
-    #[deprecated = "renamed to `inclusion_proof`"]
-    pub fn path(&self, visitor: VisitorId, partner: PartnerId) -> Option<(u32, Vec<Hash>)> {
-        self.inclusion_proof(visitor, partner)
-    }
 }

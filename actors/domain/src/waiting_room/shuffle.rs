@@ -20,9 +20,6 @@ use crate::waiting_room::merkle::{self, Hash};
 use crate::waiting_room::permutation::{Key, Permutation};
 use crate::waiting_room::{Reason, Removal};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{EvidenceEntry as Line, Mismatch as Misfit, published_id as listed_as};
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Seed(pub Hash);
 

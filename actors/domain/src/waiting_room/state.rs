@@ -17,9 +17,6 @@ use crate::waiting_room::{
     is_valid,
 };
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{RoomError as RoomFault, TokenUsageState as OutsideState};
-
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RoomState {
     pub plan: Plan,

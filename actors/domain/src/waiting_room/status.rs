@@ -137,9 +137,4 @@ impl WaitingRoom {
             })
             .collect()
     }
-
-    #[deprecated = "renamed to `evidence_entries`"]
-    pub fn lines(&self) -> Vec<super::shuffle::EvidenceEntry> {
-        self.evidence_entries()
-    }
 }

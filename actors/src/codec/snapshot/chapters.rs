@@ -26,9 +26,6 @@ use super::{
 use crate::codec::prices::put_price;
 use crate::codec::{FieldReader, prices, rules, venue, waiting_room};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::encode_prices as of_prices;
-
 /// Chapter kinds. These numbers are stored and must not change.
 const SALE: u32 = 1;
 const SEATS: u32 = 2;
@@ -164,7 +161,6 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
 }
 
 /// Works like [`write()`], but includes the state that log level 4 has added.
-#[doc(hidden)]
 pub fn encode(state: &ActorState) -> Vec<log::Chapter> {
     let mut chapters = write(&state.sale);
     chapters.extend(encode_extensions(state));
@@ -177,7 +173,6 @@ pub(super) fn encode_extensions(state: &ActorState) -> Option<log::Chapter> {
 }
 
 /// Reads the extensions alone, which is much cheaper than reading a large sale.
-#[doc(hidden)]
 pub fn decode_extensions(chapters: &[log::Chapter]) -> Result<Extensions, SnapshotDecodeError> {
     let mut stored = None;
     for chapter in chapters.iter().filter(|it| it.kind == EXTENSIONS) {
@@ -190,7 +185,6 @@ pub fn decode_extensions(chapters: &[log::Chapter]) -> Result<Extensions, Snapsh
 }
 
 /// Works like [`read`], but includes the state that log level 4 has added.
-#[doc(hidden)]
 pub fn decode(chapters: &[log::Chapter]) -> Result<ActorState, SnapshotDecodeError> {
     Ok(ActorState {
         sale: read(chapters)?,

@@ -55,7 +55,6 @@ impl Recency {
 
 impl Sales {
     /// Returns a group's frozen events, whose changes cannot be read. It wakes no actor.
-    #[doc(hidden)]
     pub async fn frozen_events(&self, group: GroupId) -> Result<Vec<u64>, ReadFailure> {
         let machine = self.machine(group).ok_or(ReadFailure::Stopped)?;
         let registry = machine.registry.lock().await;
@@ -67,7 +66,6 @@ impl Sales {
     }
 
     /// Returns a group's events that have had an entry after a log index, by ID. This includes fenced ones.
-    #[doc(hidden)]
     pub async fn changed_after(
         &self,
         group: GroupId,

@@ -7,7 +7,8 @@ use std::sync::{Arc, Mutex};
 use actors::codec::command::Scratch;
 use actors::codec::record;
 use actors::codec::snapshot::chapters;
-use actors::season_coordinator::{SaleClient, take_step};
+use actors::relay::SaleClient;
+use actors::relay::legacy::take_season_step;
 use async_trait::async_trait;
 use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, Service};
 use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
@@ -248,7 +249,7 @@ impl Simulation {
             sender: step.home.0 as usize,
         };
         // The step completes at once, unless its sender crashes. It is then dropped half-way.
-        let _has_ended = take_step(&network, &step, now_ms).now_or_never();
+        let _has_ended = take_season_step(&network, &step, now_ms).now_or_never();
     }
 
     pub fn finish(&mut self) {

@@ -16,7 +16,6 @@ enum Step {
 
 impl Map {
     /// Returns the IDs of the uploads that anything refers to.
-    #[doc(hidden)]
     pub fn uploads_in_use(&self) -> BTreeSet<&str> {
         let media = self.listings.values().flat_map(|listing| &listing.0.media);
         let logos = self.profiles.values().map(|profile| &profile.0.logo_id);
@@ -72,7 +71,6 @@ impl Map {
         Ok(())
     }
 
-    #[doc(hidden)]
     pub fn pinned_uploads(&self, series_id: u64) -> BTreeSet<String> {
         let pin = self.uploads.pins.get(&series_id);
         pin.into_iter().flat_map(|pin| pin.ids.clone()).collect()
@@ -91,7 +89,6 @@ impl Map {
     }
 
     /// Returns when an upload will be freed, if it is waiting for that.
-    #[doc(hidden)]
     pub fn upload_freed_at_ms(&self, upload: &PutUpload) -> Option<u64> {
         let keep_ms = u64::from(self.upload_settings().keep_unused_hours) * 3_600_000;
         (upload.unused_since_ms > 0).then(|| upload.unused_since_ms.saturating_add(keep_ms))

@@ -35,7 +35,6 @@ pub struct Catalogue {
 }
 
 impl Catalogue {
-    #[doc(hidden)]
     pub const fn new(prefix: &'static str, directory: &'static Dir<'static>) -> Catalogue {
         Catalogue {
             prefix,

@@ -219,7 +219,6 @@ impl Language {
     }
 
     /// Returns a phrase that only TOML files have, such as `names.months`.
-    #[doc(hidden)]
     pub fn toml_phrase(&self, key: &str) -> Option<&str> {
         match key {
             "layout.direction" => Some(self.direction()),

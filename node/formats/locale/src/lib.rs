@@ -25,11 +25,9 @@ mod translations;
 
 pub use catalogue::{COMMON, Catalogue};
 pub use formats::DateStyle;
-#[doc(hidden)]
 pub use include_dir;
 pub use language::Language;
 pub use languages::Languages;
-#[doc(hidden)]
 pub use memo::Memo;
 pub use tag::{canonical_tag, weighted};
 pub use translations::Translations;

@@ -33,7 +33,6 @@ pub mod encoding;
 mod error;
 mod export;
 mod identity;
-#[doc(hidden)]
 pub mod labels;
 mod layout;
 mod model;
@@ -41,11 +40,9 @@ pub mod names;
 mod normalise;
 mod parse;
 mod report;
-#[doc(hidden)]
 pub mod revision;
 pub mod seat_list;
 mod sketch;
-#[doc(hidden)]
 pub mod slots;
 mod stage;
 mod theatre;
@@ -65,9 +62,6 @@ pub use report::{Duplicate, Renamed, Report};
 pub use sketch::{non_empty, to_plan_json};
 pub use stage::{Stage, StageChoice};
 pub use theatre::theatre;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{LayoutError as LayoutFault, PlanError as PlanFault, to_plan_json as drawn};
 
 /// The size limit of a plan file.
 pub const BYTES_MAX: usize = 64 << 20;

@@ -10,11 +10,6 @@ use proto::channel::v1::{Row, Seat, SeatMap, Section};
 
 use crate::revision;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    SeatRange as Numbered, resolve as numbered, resolve_all as all_numbered, seat_names as named,
-};
-
 /// Consecutive seats of one section, identified by index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SeatRange {
@@ -194,7 +189,6 @@ pub fn resolve(map: &SeatMap, name: &str) -> Result<SeatRange, NameFault> {
 }
 
 /// Like [`resolve`], but also accepts a row that is stored in several parts, as it is after a revision has added seats.
-#[doc(hidden)]
 pub fn resolve_parts(map: &SeatMap, name: &str) -> Result<Vec<SeatRange>, NameFault> {
     let error = match resolve(map, name) {
         Ok(range) => return Ok(vec![range]),

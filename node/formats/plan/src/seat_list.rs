@@ -13,9 +13,6 @@ use crate::bands::PriceBands;
 use crate::model::{Plan, Row, Seat, Zone};
 use crate::{Options, PlanError, normalise};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::to_plan as draw;
-
 /// The key of each column, and other headings that mean it.
 #[rustfmt::skip] // A table.
 pub const COLUMNS: [(&str, &[&str]); 10] = [

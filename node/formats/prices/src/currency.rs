@@ -45,14 +45,4 @@ impl Currency {
             )
         })
     }
-
-    #[deprecated = "renamed to `from_code`"]
-    pub fn of(code: &str) -> Option<Currency> {
-        Self::from_code(code)
-    }
-
-    #[deprecated = "renamed to `format_amount`"]
-    pub fn show(&self, amount: i64) -> String {
-        self.format_amount(amount)
-    }
 }

@@ -35,7 +35,6 @@ pub fn shift(source: &str, parse_time: TimeParser, shifted: impl Fn(i64) -> Stri
 }
 
 /// The local starts in the names of sections, such as `2027-03-02 10:00`, each with its replacement.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 pub struct MovedSlots(BTreeMap<String, String>);
 

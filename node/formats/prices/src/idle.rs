@@ -19,7 +19,6 @@ impl PriceList {
     }
 
     /// Works like `rule_warnings`, given the time slot of each section.
-    #[doc(hidden)]
     pub fn warnings_for_plan(
         &self,
         event: Option<&Event<'_>>,
@@ -44,11 +43,6 @@ impl PriceList {
             format!("{id:?} has a single promo code with spaces in it. For several codes, write a list, like [\"X\", \"Y\"]")
         }));
         warnings
-    }
-
-    #[deprecated = "renamed to `rule_warnings`"]
-    pub fn idle_rules(&self, event: Option<&Event<'_>>) -> Vec<String> {
-        self.rule_warnings(event)
     }
 }
 

@@ -35,13 +35,6 @@ pub use quote::{
 pub use redact::{is_redacted, redact};
 pub use section::Section;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    ChangeError as Unchanged, Diagnostic as Fault, ParseErrors as Faults, QuoteError as NoPrice,
-    QuoteRequest as Ask, TicketRequest as Asked, TimeParser as Moment,
-    lowercase_non_ascii as lower, skip_message as said,
-};
-
 /// The size limit of a price list.
 pub const BYTES_MAX: usize = 1 << 20;
 
@@ -84,7 +77,6 @@ impl PriceList {
     }
 
     /// Works like `read`, but also refuses likely mistakes. It is for forms.
-    #[doc(hidden)]
     pub fn read_strictly(text: &str, parse_time: TimeParser) -> Result<PriceList, ParseErrors> {
         read::read(text, fields::Reader::strict(text, parse_time))
     }

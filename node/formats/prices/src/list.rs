@@ -48,7 +48,6 @@ pub struct Unmatched {
 impl PriceList {
     /// Chooses between the current ("corrected") price arithmetic and that of release 0.2. The current one is used only
     /// if it is allowed and the parser found the list suitable for it.
-    #[doc(hidden)]
     pub fn allow_corrected(&mut self, is_allowed: bool) {
         let terms = &mut self.list.terms;
         terms.set_corrected(is_allowed && terms.is_corrected());
@@ -74,7 +73,6 @@ impl PriceList {
     }
 
     /// Works like `for_event`, given the time slot of each section.
-    #[doc(hidden)]
     pub fn for_plan(&self, event: &Event<'_>, slots: &[Option<SlotStart>]) -> (List, Unmatched) {
         let mut unmatched = Unmatched::default();
         let mut list = self.list.clone();
@@ -258,10 +256,5 @@ impl Unmatched {
             )
         });
         errors.collect()
-    }
-
-    #[deprecated = "renamed to `section_errors`"]
-    pub fn told_sections(&self, event: &Event<'_>) -> Vec<String> {
-        self.section_errors(event)
     }
 }

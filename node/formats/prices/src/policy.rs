@@ -22,9 +22,6 @@ pub use self::reschedule::{missed_rules, named_zone, reschedule, shift, suits_st
 use crate::fields::{Fields, Reader, Value};
 use crate::{Currency, ParseErrors, TimeParser};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::PolicyContext as Known;
-
 /// The size limit of a policy. It is small because a sale stores every version under which it sold tickets.
 pub const BYTES_MAX: usize = 128 << 10;
 
@@ -61,7 +58,6 @@ pub fn read(text: &str, cx: &PolicyContext, parse_time: TimeParser) -> Result<Po
 }
 
 /// Works like `read`, and also returns the likely mistakes, each with its line.
-#[doc(hidden)]
 pub fn read_with_warnings(
     text: &str,
     cx: &PolicyContext,
@@ -71,7 +67,6 @@ pub fn read_with_warnings(
 }
 
 /// Works like `read_with_warnings`, and also returns the settings that `Policy` has no fields for.
-#[doc(hidden)]
 pub fn read_with_options(
     text: &str,
     cx: &PolicyContext,
@@ -81,7 +76,6 @@ pub fn read_with_options(
 }
 
 /// Works like `read_with_options`, given the time slot of each section.
-#[doc(hidden)]
 pub fn read_for_plan(
     text: &str,
     cx: &PolicyContext,
@@ -92,7 +86,6 @@ pub fn read_for_plan(
 }
 
 /// Works like `read_for_plan`, but also refuses likely mistakes. It is for forms.
-#[doc(hidden)]
 pub fn read_strictly(
     text: &str,
     cx: &PolicyContext,

@@ -186,7 +186,6 @@ impl PriceList {
 
 impl Preview {
     /// Makes every ticket a trip that costs this multiple of its list price.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_fare(mut self, fare: u16) -> Preview {
         self.fares = vec![fare; self.locations.len()];

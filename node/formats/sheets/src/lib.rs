@@ -6,7 +6,6 @@ mod archive;
 mod csv;
 mod currency;
 mod dates;
-#[doc(hidden)]
 pub mod mapping;
 mod merged;
 mod ods;
@@ -67,7 +66,6 @@ pub fn read_rounded(file: &[u8], step_s: i64) -> io::Result<Vec<Sheet>> {
 
 /// Works like [`read`] for a list of payments. It keeps seconds, and repeats a merged date or text in each row that has
 /// an amount of its own. A merged amount counts once.
-#[doc(hidden)]
 pub fn read_bookings(file: &[u8]) -> io::Result<Vec<Sheet>> {
     let is_amount = |cell: &Cell| {
         let number = cell.text.trim_matches(|it: char| !it.is_ascii_digit());
@@ -94,7 +92,6 @@ pub fn read_bookings(file: &[u8]) -> io::Result<Vec<Sheet>> {
 }
 
 /// Returns whether a member of this name makes a ZIP archive a workbook.
-#[doc(hidden)]
 pub fn is_workbook_part(name: &str) -> bool {
     ["_rels/.rels", "xl/workbook.xml", "mimetype"].contains(&archive::part_key(name).as_str())
 }

@@ -139,14 +139,12 @@ impl Table {
     }
 
     /// Gives a column to a field, in place of the field's earlier column, or leaves it out.
-    #[doc(hidden)]
     pub fn assign(&mut self, column: u32, field: Option<&'static str>) {
         self.columns.retain(|_, it| *it != column);
         self.columns.extend(field.map(|field| (field, column)));
     }
 
     /// Works like `assign`, but the column also keeps its other fields.
-    #[doc(hidden)]
     pub fn share(&mut self, column: u32, field: &'static str) {
         self.columns.insert(field, column);
     }
@@ -230,16 +228,6 @@ impl<'a> Row<'a> {
                 None
             }
         })
-    }
-
-    #[deprecated = "renamed to `error`"]
-    pub fn fault(&self) -> Option<String> {
-        self.error()
-    }
-
-    #[deprecated = "renamed to `error_with_dates`"]
-    pub fn fault_with_dates(&self, dates: &[&str]) -> Option<String> {
-        self.error_with_dates(dates)
     }
 }
 

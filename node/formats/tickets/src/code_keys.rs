@@ -54,7 +54,6 @@ impl CodeKeys {
     }
 
     /// Returns the tickets that a text may be a code of. It verifies nothing, so it can only narrow a search.
-    #[doc(hidden)]
     pub fn claimed_tickets(text: &str) -> Vec<crate::TicketId> {
         let claimed = |code: String| match rotating::parse(&code) {
             Some((ticket, _)) => Some(ticket),
@@ -90,15 +89,5 @@ impl CodeKeys {
             kind: u16::try_from(payload.item.saturating_sub(1)).unwrap_or(0),
             is_rotating: false,
         })
-    }
-
-    #[deprecated = "renamed to `to_bundle`"]
-    pub fn kit(&self) -> Kit {
-        self.to_bundle()
-    }
-
-    #[deprecated = "renamed to `verify`"]
-    pub fn read(&self, code: &str, now_ms: u64, slack_s: u64) -> Result<VerifiedCode, CodeError> {
-        self.verify(code, now_ms, slack_s)
     }
 }

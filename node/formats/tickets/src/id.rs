@@ -28,7 +28,6 @@ impl From<&Ticket> for TicketId {
 }
 
 impl TicketId {
-    #[doc(hidden)]
     pub fn fingerprint(order: domain::ids::OrderId) -> u32 {
         (order.0 & FINGERPRINT_MASK) as u32
     }
@@ -53,11 +52,6 @@ impl TicketId {
     pub fn short(number: TicketNumber) -> String {
         let TicketNumber { order, place } = number;
         format!("{}-{}", u64::from(order) + 1, u32::from(place) + 1)
-    }
-
-    #[deprecated = "renamed to `matches_order`"]
-    pub fn is_of(&self, order: domain::ids::OrderId) -> bool {
-        self.matches_order(order)
     }
 }
 

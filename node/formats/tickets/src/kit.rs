@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use domain::entry;
+use onsale_domain::check_in;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -32,7 +32,6 @@ pub struct Kit {
 
 /// The offline bundle, with the codes of its season tickets.
 #[derive(Serialize, Deserialize, JsonSchema)]
-#[doc(hidden)]
 pub struct OfflineBundle {
     #[serde(flatten)]
     pub kit: Kit,
@@ -45,7 +44,6 @@ pub struct OfflineBundle {
 }
 
 /// Returns the hash of a ticket's season code, as 16 hexadecimal digits.
-#[doc(hidden)]
 pub fn season_code_hash(sale: &domain::Sale, ticket: &domain::Ticket) -> Option<String> {
     let key = domain::import::barcode_key(&sale.season_code(ticket)?);
     Some(format!("{key:016x}"))
@@ -96,11 +94,11 @@ pub struct Passed {
 
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline)]
-pub struct Way(#[serde(with = "WayFields")] pub entry::Way);
+pub struct Way(#[serde(with = "WayFields")] pub check_in::EntryRule);
 
 /// An entry rule. A scanner must not ignore unknown conditions, or it would admit too many people.
 #[derive(Serialize, Deserialize, JsonSchema)]
-#[serde(remote = "entry::Way", deny_unknown_fields)]
+#[serde(remote = "check_in::EntryRule", deny_unknown_fields)]
 struct WayFields {
     types: Vec<String>,
     sections: Vec<u16>,
@@ -142,8 +140,8 @@ impl Listed {
     }
 }
 
-impl From<&entry::Scan> for Passage {
-    fn from(scan: &entry::Scan) -> Passage {
+impl From<&check_in::Scan> for Passage {
+    fn from(scan: &check_in::Scan) -> Passage {
         Passage {
             scan_id: scan.id,
             at_ms: scan.at_ms,
@@ -153,14 +151,14 @@ impl From<&entry::Scan> for Passage {
     }
 }
 
-impl From<&Passage> for entry::Scan {
-    fn from(passage: &Passage) -> entry::Scan {
-        entry::Scan {
+impl From<&Passage> for check_in::Scan {
+    fn from(passage: &Passage) -> check_in::Scan {
+        check_in::Scan {
             id: passage.scan_id,
             at_ms: passage.at_ms,
             gate: passage.gate.clone(),
             is_exit: passage.exit,
-            ..entry::Scan::default()
+            ..check_in::Scan::default()
         }
     }
 }

@@ -26,7 +26,6 @@ pub use code_keys::CodeKeys;
 pub use draw::{png, svg};
 pub use gate_name::gate_name;
 pub use id::TicketId;
-#[doc(hidden)]
 pub use keyboard::recover_season_code;
 pub use scanner::Scanner;
 pub use verdict::{
@@ -41,12 +40,6 @@ use sha2::Sha256;
 use derived::Derived;
 use rotating::Rotating;
 use units::message;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    CodeError as Fault, DocumentError as DocumentFault, NAME_MATCHES_MAX as NAMESAKES_MAX,
-    VerifiedCode as Said,
-};
 
 /// The secret from which all of an event's ticket codes are derived.
 #[derive(Clone)]
@@ -133,11 +126,6 @@ impl EventKey {
             public: self.derived().public(),
             rotating: self.derived().rotating,
         }
-    }
-
-    #[deprecated = "renamed to `verify`"]
-    pub fn read(&self, code: &str, now_ms: u64) -> Result<VerifiedCode, CodeError> {
-        self.verify(code, now_ms)
     }
 }
 

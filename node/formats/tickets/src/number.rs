@@ -28,7 +28,6 @@ impl TicketId {
     }
 
     /// Returns the number to show to the ticket's holder.
-    #[doc(hidden)]
     pub fn current_number(
         event_id: u64,
         number: TicketNumber,
@@ -67,7 +66,6 @@ impl TicketId {
     }
 
     /// Returns a refusal unless a text is this ticket's current number.
-    #[doc(hidden)]
     pub fn number_refusal(&self, event_id: u64, text: &str, generation: u16) -> Option<Verdict> {
         match self.is_current_number(event_id, text, generation) {
             Some(true) => None,
@@ -77,7 +75,6 @@ impl TicketId {
     }
 
     /// Refuses a number that a person typed without letters, if only they distinguish it from an earlier number.
-    #[doc(hidden)]
     pub fn bare_number_refusal(text: &str, generation: u16) -> Option<Verdict> {
         let (_, letters) = split(text)?;
         (letters.is_empty() && generation > 0).then(|| Verdict {
@@ -93,7 +90,6 @@ impl TicketId {
     }
 
     /// Works like `find`, but also accepts the ticket's earlier numbers, so it must not admit anybody.
-    #[doc(hidden)]
     pub fn find_any(sale: &Sale, event_id: u64, text: &str) -> Option<TicketNumber> {
         Some(Self::look_up(sale, event_id, text)?.0)
     }
@@ -113,21 +109,6 @@ impl TicketId {
         };
         let generation = sale.number_generation(number);
         Some((number, id.is_current_number(event_id, text, generation)?))
-    }
-
-    #[deprecated = "renamed to `display_number`"]
-    pub fn typed(event_id: u64, number: TicketNumber, order: OrderId) -> String {
-        Self::display_number(event_id, number, order)
-    }
-
-    #[deprecated = "renamed to `parse_display_number`"]
-    pub fn read_typed(event_id: u64, text: &str) -> Result<TicketNumber, CodeError> {
-        Self::parse_display_number(event_id, text)
-    }
-
-    #[deprecated = "renamed to `matches_display_number`"]
-    pub fn is_typed_as(&self, event_id: u64, text: &str) -> bool {
-        self.matches_display_number(event_id, text)
     }
 }
 

@@ -33,12 +33,10 @@ use std::sync::{Arc, LazyLock, Mutex};
 use pdf_writer::{Filter, Name, Pdf, Rect, Ref, Settings, TextStr};
 use units::color::Brand;
 
-#[doc(hidden)]
 pub use self::badges::Badge;
 use self::fallback::MissingScripts;
 pub use self::fonts::{FontError, Fonts};
 use self::glyphs::Glyphs;
-#[doc(hidden)]
 pub use self::invoice::Invoice;
 pub use self::logo::Logo;
 use self::page::Sheet;
@@ -105,7 +103,6 @@ impl Printer {
     }
 
     /// Like `can_print`, but remembers the event whose text cannot be printed.
-    #[doc(hidden)]
     pub fn check_text(&self, text: &str, event_id: Option<u64>) -> bool {
         if text.is_ascii() {
             return true;
@@ -120,20 +117,17 @@ impl Printer {
     }
 
     /// Returns the names of the scripts that PDFs needed recently, and that still have no font. It reads directories.
-    #[doc(hidden)]
     pub fn missing_scripts(&self) -> Vec<String> {
         self.missing.check(&self.fonts)
     }
 
     /// Returns the latest events that have needed one of the `missing_scripts`.
-    #[doc(hidden)]
     pub fn events_without_font(&self) -> Vec<u64> {
         self.missing.events()
     }
 
     /// Returns a logo that has an EXIF orientation as an upright PNG with its width and height. Some email programs
     /// ignore the orientation.
-    #[doc(hidden)]
     pub fn upright_logo(&self, file: &[u8]) -> Option<(Vec<u8>, u32, u32)> {
         self.logo(file)?.upright_png.clone()
     }
@@ -143,7 +137,6 @@ impl Printer {
         self.print_branded(document, Brand::default())
     }
 
-    #[doc(hidden)]
     pub fn print_branded(&self, document: &Document<'_>, brand: Brand) -> Vec<u8> {
         let logo = document.logo.and_then(|file| self.logo(file));
         let logo = logo.as_deref();
@@ -163,7 +156,6 @@ impl Printer {
         })
     }
 
-    #[doc(hidden)]
     pub fn print_badges(&self, title: &str, all: &[Badge]) -> Vec<u8> {
         // Badges have no language, but a title with kana shows how the names should look.
         let language = if Forms::of_text(title) == Forms::Japanese {
@@ -184,7 +176,6 @@ impl Printer {
         })
     }
 
-    #[doc(hidden)]
     pub fn print_invoice(&self, content: &Invoice) -> Vec<u8> {
         let document = Document {
             language: &content.language,

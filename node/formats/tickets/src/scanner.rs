@@ -86,7 +86,6 @@ impl Scanner {
     }
 
     /// Works like `new`, and also accepts the bundle's season codes.
-    #[doc(hidden)]
     pub fn from_bundle(bundle: crate::kit::OfflineBundle) -> Option<Scanner> {
         Some(Scanner {
             season_codes: bundle.season_codes,
@@ -100,7 +99,6 @@ impl Scanner {
     }
 
     /// Returns a refusal unless a typed number is the current one of the ticket that was found.
-    #[doc(hidden)]
     pub fn number_refusal(&self, typed: &str, found: &Verdict) -> Option<Verdict> {
         let id: TicketId = found.ticket.parse().ok()?;
         let generation = self.number_generations.get(&TicketId::short(id.number));
@@ -223,15 +221,5 @@ impl Scanner {
             listed.scans.sort_by_key(|it| it.at_ms);
             self.tickets.insert(id.number, listed);
         }
-    }
-
-    #[deprecated = "renamed to `decide`"]
-    pub fn judge(&self, claim: &Claim, scan: &Passage) -> Verdict {
-        self.decide(claim, scan)
-    }
-
-    #[deprecated = "renamed to `record_scan`"]
-    pub fn note(&mut self, passed: &Passed) {
-        self.record_scan(passed)
     }
 }

@@ -78,7 +78,6 @@ impl Claim {
     }
 
     /// Looks for a code that the event has not signed: an imported barcode or a season code.
-    #[doc(hidden)]
     pub fn unsigned_in(sale: &domain::Sale, text: &str) -> Option<Claim> {
         let Some((number, is_current)) = sale.read_season_code(text) else {
             return Claim::imported_in(sale, domain::import::barcode_key(text));
@@ -173,22 +172,6 @@ impl Verdict {
             holder: ticket.holder.clone(),
             ..check_ticket(claim, ticket, policy, passage)
         }
-    }
-
-    #[deprecated = "renamed to `refuse_document`"]
-    pub fn but(self, error: DocumentError) -> Verdict {
-        self.refuse_document(error)
-    }
-
-    #[deprecated = "renamed to `decide`"]
-    pub fn of(
-        claim: &Claim,
-        matches: &[Listed],
-        was_issued: bool,
-        policy: &CheckInPolicy,
-        passage: &Passage,
-    ) -> Verdict {
-        Self::decide(claim, matches, was_issued, policy, passage)
     }
 }
 

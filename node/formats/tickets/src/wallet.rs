@@ -13,9 +13,6 @@ use ring::rand::SystemRandom;
 use ring::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
 use units::color::Brand;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::PassContent as Face;
-
 /// The information on the face of a ticket's pass. Empty fields are omitted.
 #[derive(Clone, Default)]
 pub struct PassContent {
@@ -42,7 +39,6 @@ pub struct PassContent {
 }
 
 /// How a pass looks. The default is English, in the default colour.
-#[doc(hidden)]
 #[derive(Clone, Default)]
 pub struct Style {
     pub language: Language,

@@ -45,7 +45,6 @@ pub fn to_ascii(input: &str) -> Result<String, &'static str> {
 
 /// Returns the form that identifies an address, and so gives access to its owner's data. Only letter case and the
 /// spelling of the domain are ignored, because a dot or a tag can make it another person's address.
-#[doc(hidden)]
 pub fn address(input: &str) -> Option<String> {
     Some(to_ascii(input).ok()?.to_ascii_lowercase())
 }
@@ -53,7 +52,6 @@ pub fn address(input: &str) -> Option<String> {
 /// Returns one key for the addresses that commonly reach one inbox. It is for limits, and must never give access.
 ///
 /// Sales store digests of these keys, so a change here lets the affected buyers start again from zero.
-#[doc(hidden)]
 pub fn inbox(input: &str) -> Option<String> {
     let address = to_ascii(input).ok()?.to_lowercase();
     let (local, domain) = address.split_once('@')?;
@@ -80,7 +78,6 @@ pub fn inbox(input: &str) -> Option<String> {
 }
 
 /// Returns an address as it was typed, and with its domain in Punycode and in Unicode.
-#[doc(hidden)]
 pub fn spellings(input: &str) -> std::collections::BTreeSet<String> {
     let ascii = address(input);
     let parts = ascii.as_deref().and_then(|it| it.split_once('@'));
@@ -90,7 +87,6 @@ pub fn spellings(input: &str) -> std::collections::BTreeSet<String> {
 }
 
 /// Returns a domain name in lower-case ASCII, or `None` if it is not one.
-#[doc(hidden)]
 pub fn ascii_domain(input: &str) -> Option<String> {
     // IDNA only changes the case of an ASCII name without Punycode.
     let domain = if input.is_ascii() && !input.contains("--") {

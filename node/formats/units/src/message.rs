@@ -11,7 +11,6 @@ use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
 /// Returns the English of a message: a `&'static str` if it has no arguments, and a `String` otherwise.
 ///
 /// Arguments follow the order of the template.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! message {
     ($id:literal) => {

@@ -15,9 +15,6 @@ use unicode_normalization::char::is_combining_mark;
 pub use self::display::{is_forbidden, is_unsafe, safe_json, safe_line, safe_lines};
 pub use self::names::{Names, find, same, same_in_order};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::normal_forms as encodings;
-
 /// Returns a text without its case, accents, width, spaces, punctuation and invisible characters.
 ///
 /// Symbols such as `+` stay, and so do marks that make another letter, such as kana voicing and Indic vowels.

@@ -8,10 +8,8 @@
 
 mod alipay;
 mod cache;
-mod compat;
 mod config;
 mod paypal;
-#[doc(hidden)]
 pub mod probe;
 mod purchase;
 mod rows;
@@ -25,7 +23,6 @@ pub use config::{AccountConfig, AccountContext, Secret};
 pub use jiff::civil::Date;
 pub use purchase::Purchase;
 pub use stripe::{Connect, connected_account};
-#[doc(hidden)]
 pub use wechatpay::is_signature_test;
 
 use std::net::IpAddr;
@@ -35,34 +32,24 @@ use crate::sandbox::{Charge, OutsideRefund, PaymentStatus, Refund, RefundState};
 use crate::signature::VerifyError;
 use wire::Message;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    AccountContext as Shop, NextAction as Begun, PaymentTerms as Terms, RefundRequest as Refunding,
-    WebhookEvent as Heard,
-};
-
 /// An order number that is never used, for testing credentials.
 const PROBE_ORDER_ID: &str = "OnsaleCredentialsTest";
 
-/// Implement [`Account::begin_for`] or [`Account::begin`]. With neither, every payment is refused.
 pub trait Account: Send + Sync {
     /// Starts a payment and returns where the buyer pays. Calling it again never creates a second payment.
     fn begin(&self, terms: &PaymentTerms, until_s: u64) -> Result<NextAction, Failure> {
         self.begin_for(terms, until_s, &Purchase::default())
     }
 
-    /// Like [`Account::begin`], but also describes the purchase to the provider. The default omits the description.
+    /// Like [`Account::begin`], but also describes the purchase to the provider.
     fn begin_for(
         &self,
         terms: &PaymentTerms,
         until_s: u64,
-        _purchase: &Purchase,
-    ) -> Result<NextAction, Failure> {
-        compat::begin_once(self, terms, until_s)
-    }
+        purchase: &Purchase,
+    ) -> Result<NextAction, Failure>;
 
     /// Like [`Account::begin_for`], but with the platform's fee in minor units instead of the account's current one.
-    #[doc(hidden)]
     fn begin_with_fee(
         &self,
         terms: &PaymentTerms,
@@ -82,13 +69,11 @@ pub trait Account: Send + Sync {
 
     /// Tries all that a sale, a refund and a dispute need, and moves no money. Fails if the credentials do not work.
     /// `webhook_url` is the address that must be registered at the provider.
-    #[doc(hidden)]
     fn probe(&self, _webhook_url: &str) -> Result<Vec<probe::Probe>, Failure> {
         self.test().map(|()| Vec::new())
     }
 
     /// Returns whether a response has shown that this account takes test money, whatever its settings suggest.
-    #[doc(hidden)]
     fn has_seen_test_mode(&self) -> bool {
         false
     }
@@ -251,7 +236,6 @@ impl RefundRequest {
 }
 
 /// Returns whether an address is unknown to the internet, and so to a provider.
-#[doc(hidden)]
 pub fn is_internal(address: IpAddr) -> bool {
     match address.to_canonical() {
         IpAddr::V4(it) => it.is_loopback() || it.is_private(),

@@ -19,9 +19,6 @@ pub mod units;
 
 use uuid::Uuid;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::ParsePaymentIdError as NoPaymentId;
-
 /// The order reference and idempotency key sent to providers. It includes the event, so that webhooks can be routed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PaymentId {

@@ -97,21 +97,6 @@ impl Link {
             },
         })
     }
-
-    #[deprecated = "renamed to `for_return`"]
-    pub fn bare(terms: &PaymentTerms) -> Link {
-        Self::for_return(terms)
-    }
-
-    #[deprecated = "renamed to `sign`"]
-    pub fn seal(&self, secret: &[u8]) -> String {
-        self.sign(secret)
-    }
-
-    #[deprecated = "renamed to `verify`"]
-    pub fn open(text: &str, secret: &[u8]) -> Option<Link> {
-        Self::verify(text, secret)
-    }
 }
 
 /// The nonce is derived from the content, so that a retry produces the same link.

@@ -8,12 +8,6 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::hmac;
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    CreateRefund as AskRefund, LinkError as AskFault, PaymentRequest as Ask,
-    PaymentStatus as Standing,
-};
-
 /// The path of the payment page.
 pub const PAGE: &str = "/pay";
 /// The path for querying and closing payments: `…/{payment}` and `…/{payment}/close`.
@@ -149,11 +143,6 @@ impl Charge {
             - refunds.map(|refund| refund.amount).sum::<i64>()
             - outside(false)
             - outside(true).max(disputed.map_or(0, |dispute| dispute.amount))
-    }
-
-    #[deprecated = "renamed to `remaining_amount`"]
-    pub fn left(&self) -> i64 {
-        self.remaining_amount()
     }
 }
 

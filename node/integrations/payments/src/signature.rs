@@ -19,9 +19,6 @@ use subtle::ConstantTimeEq as _;
 
 pub use signer::Signer;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::VerifyError as Fault;
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum VerifyError {
     #[error("the signature is missing or cannot be read")]

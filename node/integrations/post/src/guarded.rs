@@ -46,7 +46,6 @@ impl AddressGuard {
     }
 
     /// Returns the allowed addresses of a URL's host, for a client that makes its own connections.
-    #[doc(hidden)]
     pub fn addresses(
         &self,
         url: &str,

@@ -27,13 +27,10 @@ mod trust;
 mod webhook;
 
 pub use config::{Config, Destination, DestinationConfig, PayloadKind};
-#[doc(hidden)]
 pub use endpoint::Endpoint;
 pub use guarded::{AddressGuard, guarded_agent};
 pub use mail_server::MailServer;
-#[doc(hidden)]
 pub use notice::CATALOGUE;
-#[doc(hidden)]
 pub use notice::EmailSection;
 pub use notice::{
     Attachment, Calendar, CalendarEntry, Details, Email, EventChange, IssueReason, Language,
@@ -41,12 +38,5 @@ pub use notice::{
 };
 pub use notification::{Adapter, DeliveryError, Notification, Receipt};
 pub use sms::{SmsService, Template, TemplateKind, Variable};
-#[doc(hidden)]
 pub use smtp::{Failure as SmtpFailure, Step as SmtpStep};
 pub use smtp::{OAuthConfig, Security};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    DeliveryError as Undelivered, NoticeKind as About, Notification as Letter,
-    PayloadKind as Carries, TemplateKind as Occasion,
-};

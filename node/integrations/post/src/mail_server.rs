@@ -25,7 +25,6 @@ impl MailServer<'_> {
     }
 
     /// Works like `open`. With OAuth settings, the password is not used.
-    #[doc(hidden)]
     pub fn open_with(
         &self,
         name: &str,

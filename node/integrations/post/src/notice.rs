@@ -160,7 +160,6 @@ pub struct NoticeTicket {
     pub place: String,
     pub code: String,
     /// Not used: many email programs do not show SVG.
-    #[doc(hidden)]
     pub svg: String,
     /// The QR code, or empty.
     pub png: Vec<u8>,
@@ -236,7 +235,6 @@ impl Notice {
         }
     }
 
-    #[doc(hidden)]
     pub fn tickets(&self) -> &[NoticeTicket] {
         match &self.about {
             NoticeKind::Order { tickets, .. }

@@ -10,7 +10,6 @@ pub trait Adapter: Send + Sync {
     fn deliver(&self, message: &Notification) -> Result<Receipt, DeliveryError>;
 
     /// Delivers an email that confirms other orders too. By default, their text goes above the organiser's footer.
-    #[doc(hidden)]
     fn deliver_with(
         &self,
         message: &Notification,
@@ -29,7 +28,6 @@ pub trait Adapter: Send + Sync {
 
     /// Like `deliver_with`, but calls `ready` as late as possible before the message could arrive. That call may block,
     /// and its error cancels the attempt.
-    #[doc(hidden)]
     fn deliver_when(
         &self,
         message: &Notification,
@@ -41,7 +39,6 @@ pub trait Adapter: Send + Sync {
     }
 
     /// Delivers a message for which somebody is waiting. A transport with long time limits stops at the deadline.
-    #[doc(hidden)]
     fn deliver_by(
         &self,
         message: &Notification,
@@ -51,7 +48,6 @@ pub trait Adapter: Send + Sync {
     }
 
     /// Returns the time that the receiver currently needs between messages.
-    #[doc(hidden)]
     fn interval(&self) -> Duration {
         Duration::ZERO
     }
@@ -105,7 +101,6 @@ pub enum DeliveryError {
 }
 
 impl DeliveryError {
-    #[doc(hidden)]
     pub fn reason(&self) -> &str {
         let (Self::Refused(why) | Self::Deferred { why, .. } | Self::Later { why, .. }) = self;
         why

@@ -23,7 +23,6 @@ mod reconcile;
 mod row;
 mod source;
 mod spill;
-#[doc(hidden)]
 pub mod statement;
 mod summary;
 mod table;
@@ -33,7 +32,6 @@ mod workbook;
 
 pub use difference::{Difference, DifferenceKind};
 pub use order::{Kind, Movement, Order};
-#[doc(hidden)]
 pub use reconcile::reconcile_mapped;
 pub use reconcile::{Error, Options, reconcile};
 pub use row::{Item, Row, RowKind};

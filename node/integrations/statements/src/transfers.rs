@@ -2,9 +2,7 @@
 //!
 //! `lines` finds the orders that each line names. `book` then drafts the changes to the organiser's bank book.
 
-#[doc(hidden)]
 pub mod book;
-#[doc(hidden)]
 pub mod lines;
 pub(crate) mod references;
 
@@ -17,9 +15,6 @@ use jiff::civil::Date;
 
 use self::book::{Draft, Transfers};
 use crate::{Options, Row, statement, time};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::manual_booking_name as manual_name;
 
 const EPOCH: Date = jiff::civil::date(1970, 1, 1);
 const MANUAL_PREFIX: &str = "manual/";
@@ -86,7 +81,6 @@ pub fn day_of(row: &Row) -> Date {
 }
 
 /// Converts days since 1970.
-#[doc(hidden)]
 pub fn date_of(day: i64) -> Date {
     EPOCH.saturating_add(jiff::SignedDuration::from_secs(day.saturating_mul(86_400)))
 }

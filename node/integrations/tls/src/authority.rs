@@ -14,9 +14,6 @@ use rustls::pki_types::pem::PemObject as _;
 
 use crate::names::{Name, Owner, PEER_DNS_NAME};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{CaKind as Signs, IssueError as NotMade, PemPair as Pair, VALIDITY_DAYS as DAYS};
-
 const DAY_S: u64 = 86_400;
 /// Certificates are backdated, because the clocks of newly installed machines may be wrong.
 const BACKDATE_S: u64 = 3_600;

@@ -20,12 +20,6 @@ use crate::errors::{describe, format_date};
 use crate::names::{Name, Owner, PEER_DNS_NAME};
 use crate::verifier::ClientVerifier;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    CALLER_CA_FILE as CALLERS, Expiry as Life, LoadError as Fault, NODE_CA_FILE as NODES,
-    TlsSettings as Place,
-};
-
 /// The CA certificate for nodes. During a rotation, the file holds both the old and the new one.
 pub const NODE_CA_FILE: &str = "nodes.pem";
 /// The CA certificate for API callers. Without it, callers can authenticate only with API keys.
@@ -318,7 +312,6 @@ impl Files {
 }
 
 /// Returns when a certificate is valid, in Unix seconds.
-#[doc(hidden)]
 pub fn validity_s(certificate: &CertificateDer<'_>) -> Option<std::ops::Range<u64>> {
     let leaf = EndEntityCert::try_from(certificate).ok()?;
     let epoch = UnixTime::since_unix_epoch(Duration::ZERO);
@@ -330,7 +323,6 @@ pub fn validity_s(certificate: &CertificateDer<'_>) -> Option<std::ops::Range<u6
 }
 
 /// Returns a certificate's expiry. webpki reveals it only in the error from verifying at a far-future time.
-#[doc(hidden)]
 pub fn not_after_s(certificate: &CertificateDer<'_>) -> Result<u64, webpki::Error> {
     let certificate = EndEntityCert::try_from(certificate)?;
     let far = UnixTime::since_unix_epoch(Duration::from_secs(u64::MAX >> 1));

@@ -120,15 +120,6 @@ impl Tls {
             "the other end does not use TLS",
         ))
     }
-
-    #[deprecated = "renamed to `accept`"]
-    pub async fn greet(
-        &self,
-        listener: Listener,
-        accepted: InboundConnection,
-    ) -> io::Result<InboundConnection> {
-        self.accept(listener, accepted).await
-    }
 }
 
 /// A connection that replays the first byte, which was read to detect TLS.

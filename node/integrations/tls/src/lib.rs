@@ -30,9 +30,6 @@ use rustls::crypto::CryptoProvider;
 use self::directory::{Certificates, Expiry, Files, LoadError, TlsSettings};
 use self::net::{Target, TlsNet};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{directory as folder, provision as making};
-
 /// Returns the crypto provider for all TLS connections.
 #[allow(deprecated)] // ring lacks post-quantum key exchange, but the alternative is a C library.
 pub fn cryptography() -> Arc<CryptoProvider> {
@@ -149,40 +146,5 @@ impl Tls {
     /// Performs the handshake on each incoming connection. A failed handshake yields an error item.
     pub fn accept_all(self: &Arc<Self>, listener: Listener, incoming: Incoming) -> Incoming {
         handshake::accept_all(Arc::clone(self), listener, incoming)
-    }
-
-    #[deprecated = "renamed to `reload`"]
-    pub fn look(&self) -> Result<bool, LoadError> {
-        self.reload()
-    }
-
-    #[deprecated = "renamed to `expiries`"]
-    pub fn lives(&self) -> Vec<Expiry> {
-        self.expiries()
-    }
-
-    #[deprecated = "renamed to `accept_all`"]
-    pub fn greet_all(self: &Arc<Self>, listener: Listener, incoming: Incoming) -> Incoming {
-        self.accept_all(listener, incoming)
-    }
-
-    #[deprecated = "renamed to `reload_periodically`"]
-    pub async fn follow(self: Arc<Self>, on_change: impl Fn(Result<(), &LoadError>)) {
-        self.reload_periodically(on_change).await
-    }
-
-    #[deprecated = "renamed to `last_reload_error`"]
-    pub fn fault(&self) -> Option<LoadError> {
-        self.last_reload_error()
-    }
-
-    #[deprecated = "renamed to `wrap_peer_net`"]
-    pub fn between_nodes(self: &Arc<Self>, net: Arc<dyn Net>) -> Arc<dyn Net> {
-        self.wrap_peer_net(net)
-    }
-
-    #[deprecated = "renamed to `wrap_forwarding_net`"]
-    pub fn hops(self: &Arc<Self>, net: Arc<dyn Net>) -> Arc<dyn Net> {
-        self.wrap_forwarding_net(net)
     }
 }

@@ -134,16 +134,6 @@ impl Authorities {
         }
         Ok(hosts)
     }
-
-    #[deprecated = "renamed to `issue_node`"]
-    pub fn node(&self, id: u64, hosts: &[String], now_s: u64) -> Result<PathBuf, Failed> {
-        self.issue_node(id, hosts, now_s)
-    }
-
-    #[deprecated = "renamed to `issue_caller`"]
-    pub fn caller(&self, key_id: &str, now_s: u64) -> Result<PathBuf, Failed> {
-        self.issue_caller(key_id, now_s)
-    }
 }
 
 /// Writes the key, then the certificate. A node that reloads in between sees a mismatch, and keeps its old pair.

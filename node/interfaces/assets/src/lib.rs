@@ -14,6 +14,3 @@ pub const QUEUE_DRAW_FILES: &[(&str, &[u8])] = &[
     ("draw.js", include_bytes!("../place/draw.js")),
     ("hashes.js", include_bytes!("../place/hashes.js")),
 ];
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::QUEUE_DRAW_FILES as DRAW;

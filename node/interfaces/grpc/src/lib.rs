@@ -90,19 +90,12 @@ pub mod records {
     pub use crate::session::split::{SaleBatch, Splitter, TruncatedCall, count};
     pub use onsale_auth::pass::NoPassKeys;
     pub use onsale_engine::input::{CallerIdentity, ToRecord};
-
-    #[doc(hidden)] // Former names, kept for compatibility.
-    pub use self::{CallerIdentity as Stamp, SaleBatch as ForSale, TruncatedCall as CutOff};
 }
 
 pub use self::config::{Config, PartnerConfig};
 pub use self::metrics::RpcMetrics;
 pub use self::server::{ServeFailure, for_peers, serve};
-#[doc(hidden)]
 pub use self::webhooks::feed_entry_json;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{CallCategory as Lane, Port as Entrance};
 
 /// The state that all services on the partner port share. Cheap to clone.
 #[derive(Clone)]

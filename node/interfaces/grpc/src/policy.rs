@@ -148,7 +148,6 @@ const fn row(method: usize) -> Policy {
 pub static POLICIES: [Policy; PARTNER_METHODS.len()] = rows();
 
 /// Also has the rpcs that were added after release 0.3.
-#[doc(hidden)]
 pub static ALL_POLICIES: [Policy; ALL_PARTNER_METHODS.len()] = rows();
 
 const fn rows<const N: usize>() -> [Policy; N] {

@@ -1,7 +1,7 @@
 //! `SeasonService`: season tickets, each of which is one order that spans several events.
 //!
 //! A purchase or a cancellation is a *round* of a two-phase commit. This service only starts the round and polls for
-//! its outcome. The first event's leader completes it (`actors::season_coordinator`), even if the call is abandoned.
+//! its outcome. The first event's leader completes it (`actors::relay`), even if the call is abandoned.
 
 mod contact;
 pub(crate) mod events;

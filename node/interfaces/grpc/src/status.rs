@@ -19,13 +19,6 @@ use proto::channel::v1::FailureReason;
 use tonic::{Code, Status};
 use tonic_types::{ErrorDetails, FieldViolation, StatusExt as _};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    PROVIDER_SUSPENDED_RETRY_MS as HELD_OFF_RETRY_MS, already_ordered as ordered, describe as said,
-    from_transport_error as of_transport, into_result as of_answer, invalid_input as not_taken,
-    provider_suspended as provider_held_off, unknown_outcome as unknown,
-};
-
 const DOMAIN: &str = "onsale.dev";
 
 /// The default delay for `Retry::Later`. It is long enough that retries do not overload the node.

@@ -117,7 +117,6 @@ use tokio::task::JoinHandle;
 use self::state::AppState;
 
 pub use self::call::recording::Recording;
-#[doc(hidden)]
 pub use self::console_texts::CATALOGUE;
 pub use self::policy::Policy;
 pub use self::routes::policies;
@@ -165,7 +164,6 @@ impl Http {
     }
 
     /// Also serves `decrypted`, a loopback listener for the requests of the built-in HTTPS. It never uses TLS.
-    #[doc(hidden)]
     pub fn start_with(
         decrypted: Option<std::net::TcpListener>,
         settings: Settings,

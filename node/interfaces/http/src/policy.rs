@@ -68,16 +68,6 @@ impl Policy {
         let (_, policy) = policies.iter().find(|(it, _)| it == request.method())?;
         *policy
     }
-
-    #[deprecated = "renamed to `large_body`"]
-    pub const fn with_plan(self) -> Policy {
-        self.large_body()
-    }
-
-    #[deprecated = "renamed to `organiser_scoped`"]
-    pub const fn by_organiser(self) -> Policy {
-        self.organiser_scoped()
-    }
 }
 
 /// Returns whether an event's former organisers may use the route. Its handler must hide what came after them.

@@ -10,7 +10,6 @@
 //!
 //! Texts are in `text/LANGUAGE/`, and scripts and stylesheets in `static/`. Both directories are embedded.
 
-#[doc(hidden)]
 pub mod address;
 mod after_sale;
 mod assets;
@@ -24,7 +23,6 @@ mod config;
 mod consents;
 mod context;
 mod echo;
-#[doc(hidden)]
 pub mod email_link;
 mod error;
 mod error_page;
@@ -71,14 +69,11 @@ mod voucher;
 mod waitlist;
 
 pub use config::Config;
-#[doc(hidden)]
 pub use language::{CATALOGUE, install_translations, languages};
 pub use listener::{Connection, Handshake};
 pub use preview::preview_path;
 pub use server::Server;
-#[doc(hidden)]
 pub use shop::HostClock;
-#[doc(hidden)]
 pub use starting::StartupState;
 
 const LOG_TARGET: &str = "onsale::shop";

@@ -93,7 +93,6 @@ impl Server {
     }
 
     /// Reports the visits since the last report. A node calls this before it stops its engine.
-    #[doc(hidden)]
     pub fn report_visits(self) -> BoxFuture<'static, ()> {
         Box::pin(async move {
             let _ = timeout(LAST_REPORT_TIMEOUT, self.shop().report_visits()).await;

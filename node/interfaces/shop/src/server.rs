@@ -77,7 +77,6 @@ impl Server {
     }
 
     /// Creates an instance whose metrics are already registered.
-    #[doc(hidden)]
     pub fn start(config: Config, starting: StartupState) -> Result<Server, String> {
         Server::with_routes(config, starting, &ROUTES)
     }
@@ -106,7 +105,6 @@ impl Server {
     }
 
     /// Answers a request that another listener has received.
-    #[doc(hidden)]
     pub fn handle(
         self,
         request: hyper::Request<Incoming>,

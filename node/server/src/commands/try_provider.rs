@@ -18,9 +18,6 @@ use prices::Currency;
 use self::webhooks::Receiver;
 use crate::config::Config;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::AccountArgs as Named;
-
 /// How many intervals to wait for a webhook without `--listen` or `--node`, when it may not reach this machine at all.
 const WEBHOOK_POLLS: u64 = 5;
 

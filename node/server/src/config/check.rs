@@ -11,9 +11,6 @@ use super::{Config, Founder};
 
 pub use onsale_api::setting::{SettingError, check_address};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::SettingError as Fault;
-
 const NAME_MAX: usize = 20;
 /// An attacker who guesses a payment provider's secret can mark any order as paid.
 const SECRET_MIN: usize = 16;

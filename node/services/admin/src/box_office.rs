@@ -1,10 +1,8 @@
 //! Use cases of the ticket counter and the venue's doors: selling, finding and changing orders, and checking tickets
 //! in.
 
-#[doc(hidden)]
 pub mod answers;
 pub mod attendance;
-#[doc(hidden)]
 pub mod badges;
 pub(crate) mod check_in;
 pub mod contact;
@@ -14,10 +12,8 @@ pub mod door_search;
 pub mod exchanges;
 pub mod holders;
 mod leases;
-#[doc(hidden)]
 pub mod open_orders;
 pub(crate) mod order_list;
-#[doc(hidden)]
 pub mod order_products;
 mod order_reports;
 pub mod pairing;

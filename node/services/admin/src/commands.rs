@@ -264,36 +264,6 @@ impl Admin {
         let outcome = reply.wait_until(deadline + ANSWER_GRACE).await;
         to_result(event_id, key, outcome)
     }
-
-    #[deprecated = "renamed to `run_service`"]
-    pub fn serve(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        service: Service,
-    ) -> BoxFuture<'_, Answer<responses::Applied>> {
-        self.run_service(event_id, key, service)
-    }
-
-    #[deprecated = "renamed to `command_with_seats`"]
-    pub async fn carry_out(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        command: Command<'_>,
-    ) -> Answer<Executed> {
-        self.command_with_seats(event_id, key, command).await
-    }
-
-    #[deprecated = "renamed to `run_encoded`"]
-    pub async fn decide(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        record: Bytes,
-    ) -> Result<Executed, Problem> {
-        self.run_encoded(event_id, key, record).await
-    }
 }
 
 pub(crate) fn too_long() -> Problem {

@@ -40,7 +40,6 @@ struct Loaded {
     outcome: Result<(), Unavailable>,
 }
 
-#[doc(hidden)]
 impl Admin {
     pub fn start_customers(&self) {
         Customers::start(

@@ -59,7 +59,6 @@ impl Admin {
     }
 
     /// Refuses a feature until the upgrade that brings it is finished.
-    #[doc(hidden)]
     pub fn require_feature(&self, feature: Feature) -> Result<(), Problem> {
         self.require_level(feature.level())
     }
@@ -79,10 +78,5 @@ impl Admin {
         Err(Problem::new(Reason::UpgradeUnfinished, reason)
             .with("log_level", current)
             .with("needs_log_level", level))
-    }
-
-    #[deprecated = "renamed to `require_level`"]
-    pub fn must_have_reached(&self, level: Level) -> Result<(), Problem> {
-        self.require_level(level)
     }
 }

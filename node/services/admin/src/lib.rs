@@ -4,16 +4,13 @@
 //! through the gateway like a partner's. If only another node can do the work, it returns a redirect to that node.
 
 // Use cases, by subject.
-#[doc(hidden)]
 pub mod box_office;
 mod customers;
 mod events;
-#[doc(hidden)]
 pub mod money;
 pub mod notifications;
 mod operations;
 mod rehearsal;
-#[doc(hidden)]
 pub mod seasons;
 mod team;
 
@@ -30,14 +27,12 @@ mod organisers;
 mod records;
 mod refusals;
 mod replicas;
-#[doc(hidden)]
 pub mod safeguard;
 mod season_parts;
 mod seats;
 pub mod shop;
 mod type_erased;
 
-#[doc(hidden)]
 pub use events::slots;
 
 use std::sync::Arc;
@@ -68,28 +63,17 @@ pub use self::box_office::order_list::OrderScan;
 pub use self::commands::{Executed, retry_unless_gone, retry_with_same_key, seller, step};
 pub use self::events::checklist::ShopLinks;
 pub use self::events::series::SourceEvent;
-#[doc(hidden)]
 pub use self::events::series::edits as series_edits;
 pub use self::money::checkout::Checkout;
 pub use self::money::payment_list;
 pub use self::operations::attention;
 pub use self::operations::audit::RecordedTreeHeads;
-#[doc(hidden)]
 pub use self::operations::backup::open_stored_backup;
-#[doc(hidden)]
 pub use self::operations::problems;
 pub use self::order_scope::Subject;
 pub use self::seats::with_seat_name;
-#[doc(hidden)]
 pub use self::team::confirmation::with_credential;
 pub use self::type_erased::blocking;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    Executed as Carried, OrderScan as OrderWalk, RecordedTreeHeads as Sealed,
-    SourceEvent as Original, blocking as apart, retry_unless_gone as unknown_unless_gone,
-    retry_with_same_key as unknown, with_seat_name as with_name,
-};
 
 /// The parts of a node's configuration that the use cases read.
 pub struct Settings {
@@ -134,8 +118,6 @@ pub struct Parts {
 
 pub struct Admin {
     parts: Parts,
-    /// The runtime on which it was created.
-    runtime: Option<tokio::runtime::Handle>,
     known_tills: money::till::known::KnownTills,
     /// Seating plans are large, so they are parsed one at a time.
     plan_import_permits: Semaphore,
@@ -224,7 +206,6 @@ impl Admin {
                 .map(|index| parts.place.recommend_from(index)),
             payment_updates: Batcher::new(parts.gateway.clone(), commands::RETRY_TIMEOUT),
             parts,
-            runtime: tokio::runtime::Handle::try_current().ok(),
             known_tills: Default::default(),
             plan_import_permits: Semaphore::new(1),
             partner_id_lock: Mutex::new(()),
@@ -324,13 +305,11 @@ impl Admin {
     }
 
     /// Returns the languages in which this node writes to buyers.
-    #[doc(hidden)]
     pub fn languages(&self) -> &onsale_locale::Languages {
         self.dispatcher().resources().languages.locales()
     }
 
     /// Returns the operator's language files.
-    #[doc(hidden)]
     pub fn translations(&self) -> &onsale_locale::Translations {
         self.dispatcher().resources().languages.translations()
     }
@@ -363,10 +342,5 @@ impl Admin {
     /// have been confirmed yet.
     pub fn now_ms(&self) -> u64 {
         self.parts.components.wall.now_ms()
-    }
-
-    #[deprecated = "renamed to `check_event_owner`"]
-    pub fn must_be_of(&self, event_id: u64, organiser: &str) -> Result<(), Problem> {
-        self.check_event_owner(event_id, organiser)
     }
 }

@@ -18,9 +18,6 @@ use tracing_subscriber::{EnvFilter, reload};
 use self::limit::{CallSites, Limit};
 use self::safe::{SafeFields, SafeJson};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::STAFF_ACTIONS_TARGET as OPERATORS;
-
 type Reload = Box<dyn Fn(EnvFilter) -> Result<(), reload::Error> + Send + Sync>;
 
 /// `node.log_filter`, `node.log_format` and `node.log_lines_per_s`.
@@ -103,11 +100,6 @@ impl Logs {
 
     fn lock(&self) -> std::sync::MutexGuard<'_, String> {
         self.filter.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    #[deprecated = "renamed to `report_dropped_lines`"]
-    pub fn tell_what_was_left_out(&self) -> impl Future<Output = ()> + Send + 'static {
-        self.report_dropped_lines()
     }
 }
 

@@ -2,19 +2,16 @@
 
 mod accounting;
 mod bank_book;
-#[doc(hidden)]
 pub mod bank_bookings;
 pub mod bank_statements;
 pub mod bank_transfers;
 pub(crate) mod checkout;
 mod gift_cards;
-#[doc(hidden)]
 pub mod invoices;
 pub(crate) mod ledger;
 mod partner_statement;
 pub mod payment_accounts;
 pub mod payment_list;
-#[doc(hidden)]
 pub mod payment_outcome;
 mod payments;
 mod promotion;

@@ -20,7 +20,6 @@ mod test_message;
 mod undelivered;
 
 pub use self::dispatcher::Dispatcher;
-#[doc(hidden)]
 pub use self::links::{LinkTarget, OwnShop};
 pub use self::order_messages::Channels;
 pub use self::staff_email::StaffEmail;

@@ -129,14 +129,4 @@ impl Admin {
         };
         Ok(is_confined.then_some(scope.partner))
     }
-
-    #[deprecated = "renamed to `check_in_scope`"]
-    pub async fn must_handle(
-        &self,
-        caller: &Operator,
-        event_id: u64,
-        subject: Subject,
-    ) -> Answer<()> {
-        self.check_in_scope(caller, event_id, subject).await
-    }
 }

@@ -15,7 +15,6 @@ use onsale_engine::organisers::{Freshness, Organisers};
 use crate::Admin;
 use crate::commands::to_result;
 
-#[doc(hidden)]
 impl Admin {
     pub fn organiser_client(&self) -> Organisers {
         Organisers::new(self.router().clone(), self.parts.gateway.clone())

@@ -19,13 +19,12 @@ use futures::future::{BoxFuture, join_all};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::Problem;
 use onsale_engine::organisers::Freshness;
-use proto::log::v1::map_change::Change;
-use tokio::runtime::{Handle, RuntimeFlavor};
+use onsale_proto::log::v1::map_change::Change;
 
 use self::legacy::RecordQuery;
 use crate::Admin;
 use crate::organisers::unavailable;
-use crate::refusals::{internal, map_change_failed, rejected};
+use crate::refusals::{map_change_failed, rejected};
 
 /// The most organisers that one request reads at a time.
 const CONCURRENCY: usize = 64;
@@ -154,29 +153,5 @@ impl Admin {
             return Err(rejected(*error).into());
         }
         result.map(drop)
-    }
-
-    /// Waits for a read on behalf of a function that was released as synchronous. Blocking would stop a node that itself
-    /// runs on a single-threaded runtime, so there it fails unless the result is at hand.
-    pub(crate) fn wait_for<T: Send, F: Future<Output = T>>(
-        &self,
-        read: impl FnOnce() -> F + Send,
-    ) -> Result<T, Problem> {
-        let has_workers = |runtime: &Handle| runtime.runtime_flavor() == RuntimeFlavor::MultiThread;
-        let result = match (Handle::try_current(), self.runtime.as_ref()) {
-            (Ok(current), _) if has_workers(&current) => {
-                Some(tokio::task::block_in_place(|| current.block_on(read())))
-            }
-            // A thread that drives one runtime may not block on another.
-            (Ok(_), Some(own)) if has_workers(own) => {
-                let joined =
-                    std::thread::scope(|scope| scope.spawn(move || own.block_on(read())).join());
-                Some(joined.unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
-            }
-            (Ok(_), _) => read().now_or_never(),
-            (Err(_), own) => own.map(|runtime| runtime.block_on(read())),
-        };
-        let reason = "cannot read an organiser synchronously on a single-threaded runtime. Call the asynchronous function";
-        result.ok_or_else(|| internal(reason))
     }
 }

@@ -47,27 +47,4 @@ impl Admin {
         let map = self.seat_name_cache.map(&layout);
         Ok(map.map_err(internal)?)
     }
-
-    #[deprecated = "renamed to `fresh_replica`"]
-    pub async fn proved(&self, event_id: u64) -> Answer<SaleHandle> {
-        self.fresh_replica(event_id).await
-    }
-
-    #[deprecated = "renamed to `read`"]
-    pub async fn look<T: Send + 'static>(
-        &self,
-        replica: &SaleHandle,
-        read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
-    ) -> Answer<T> {
-        self.read(replica, read).await
-    }
-
-    #[deprecated = "renamed to `query`"]
-    pub async fn report<T: Send + 'static>(
-        &self,
-        event_id: u64,
-        read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
-    ) -> Answer<T> {
-        self.query(event_id, read).await
-    }
 }

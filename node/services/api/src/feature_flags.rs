@@ -6,9 +6,6 @@ use onsale_auth::risk::HARDNESS_MAX;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::CohortCounts as Side;
-
 const NAME_MAX: usize = 40;
 
 /// The behaviour that a feature flag controls. The flag's name selects it.

@@ -4,7 +4,6 @@
 //! organiser's own counter, so its account is cash that the organiser already holds.
 
 mod settlement;
-#[doc(hidden)]
 pub mod statement;
 
 use std::collections::BTreeMap;
@@ -20,11 +19,7 @@ use serde_json::{Value, json};
 use crate::text::id_text;
 use crate::timestamp;
 
-#[doc(hidden)]
 pub use self::settlement::Parties;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::format_amount as shown;
 
 /// The name of the built-in partner `HOUSE_BOX_OFFICE`. A partner with that ID but another name predates it, and is an
 /// ordinary partner.
@@ -75,7 +70,6 @@ impl DebtKind {
 }
 
 /// Names the holder of an account for all of an event's payments.
-#[doc(hidden)]
 #[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetAccountHolder {
@@ -85,7 +79,6 @@ pub struct SetAccountHolder {
     pub holder: AccountHolder,
 }
 
-#[doc(hidden)]
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, clap::ValueEnum,
 )]

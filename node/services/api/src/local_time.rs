@@ -6,9 +6,6 @@ use jiff::tz::TimeZone;
 use crate::time_zone::Zone;
 use crate::timestamp;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::utc_and_local as repeated;
-
 /// Turns `2027-06-01T12:00:00+02:00` into `2027-06-01 12:00 +02:00`. Any other text is returned as it is.
 pub fn at_venue(text: &str) -> String {
     let zone = Zone::of_timestamp(text).unwrap_or_default();

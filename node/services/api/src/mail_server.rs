@@ -1,6 +1,5 @@
 //! An organiser's mail server as JSON, and its validation.
 
-#[doc(hidden)]
 pub mod account;
 
 use proto::log::v1 as pb;

@@ -12,9 +12,6 @@ use onsale_auth::role::{Right, Role, Roles};
 
 use crate::problem::Problem;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::NewKeyParams as KeyToMake;
-
 /// The reason why this node did not carry out a request.
 #[derive(Debug)]
 pub enum Refusal {
@@ -60,11 +57,6 @@ impl Operator {
     /// Returns whether the caller may see this organiser's events.
     pub fn can_access(&self, organiser: &str) -> bool {
         self.organiser.as_deref().is_none_or(|own| own == organiser)
-    }
-
-    #[deprecated = "renamed to `can_access`"]
-    pub fn knows(&self, organiser: &str) -> bool {
-        self.can_access(organiser)
     }
 }
 

@@ -8,9 +8,6 @@ use serde::Serialize;
 use crate::problem::Problem;
 use crate::time_zone::Zone;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::parse_timestamp as read;
-
 // Clap would show a doc comment as the description of the command.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, clap::Args)]
 pub struct Details {

@@ -9,9 +9,6 @@ use proto::channel::v1::SeatMap;
 use crate::problem::{Problem, Reason};
 use crate::timestamp;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::decode_text as text;
-
 /// Resolves a price list for an event. Each category that has seats must have prices, and rules may only refer to
 /// existing sections. `starts_at_ms` is 0 if the event has no date.
 pub fn for_event(source: &PriceList, map: &SeatMap, starts_at_ms: i64) -> Result<List, Problem> {

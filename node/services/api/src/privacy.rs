@@ -1,6 +1,5 @@
 //! Personal data and the criteria for finding it. The engine encrypts and searches it.
 
-#[doc(hidden)]
 pub mod answers;
 pub mod normalize;
 mod person;
@@ -8,9 +7,6 @@ pub mod receipt;
 
 pub use self::person::Person;
 use domain::ids::PartnerId;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{Criterion as Wanted, normalize as spelling};
 
 /// A searchable field. Encrypted data is found through *tags*, which are keyed hashes of these fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -187,7 +187,6 @@ impl Problem {
     }
 
     /// Advises against a retry, where the reason usually passes with time but this cause does not.
-    #[doc(hidden)]
     pub fn permanent(mut self) -> Problem {
         self.retry = rejection::retry_name(Retry::Never).into();
         self.retry_after_ms = None;
@@ -277,16 +276,6 @@ impl Problem {
             retry: rejection::retry_name(retry).into(),
             retry_after_ms: after_ms,
         }
-    }
-
-    #[deprecated = "renamed to `is_transient`"]
-    pub fn is_passing(&self) -> bool {
-        self.is_transient()
-    }
-
-    #[deprecated = "renamed to `with_explanation`"]
-    pub fn because(self, detail: impl Into<String>) -> Problem {
-        self.with_explanation(detail)
     }
 }
 

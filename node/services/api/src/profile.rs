@@ -57,7 +57,6 @@ pub struct ProfileText {
     pub accessibility: String,
 }
 
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LanguageChoice {
@@ -65,7 +64,6 @@ pub struct LanguageChoice {
     pub offered: Vec<String>,
 }
 
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct OfferedLanguages {
     /// The chosen language tags, with the default first. Empty if every language of the shop is offered.
@@ -74,7 +72,6 @@ pub struct OfferedLanguages {
     pub available: Vec<AvailableLanguage>,
 }
 
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct AvailableLanguage {
     pub tag: String,

@@ -10,9 +10,6 @@ use proto::channel::v1 as pb;
 use proto::channel::v1::RejectionReason;
 use units::message;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{details as in_the_way, explanation as sentence};
-
 pub fn reason(rejection: Rejection) -> RejectionReason {
     let number = i32::from(rejection.about().number);
     RejectionReason::try_from(number).unwrap_or_default()

@@ -35,12 +35,10 @@ pub use self::after_sale::{
     CancelEvent, EndLease, Goodwill, OnePlace, Postpone, Receipt, ReportLease, SelectMessages,
     TakeBack, TakeLease, Through, ticket_indexes,
 };
-#[doc(hidden)]
 pub use self::box_office::CounterTrip;
 pub use self::box_office::{CounterHold, CounterOrder, Holder, Rehearsal, Reserve, VoucherCode};
 pub use self::catalogue::{CatalogueQuery, language, listing};
 pub use self::check_in::{Redeem, UPLOAD_MAX, Upload, gate_name};
-#[doc(hidden)]
 pub use self::clock::ConfirmClock;
 pub use self::emails::{EmailPart, EmailQuery, TestMessage};
 pub use self::events::{ChangeEvent, CreateEvent, CreateEventQuery};
@@ -66,12 +64,6 @@ pub use self::tickets::TicketCode;
 pub use self::waiting_room::{
     ArmQueue, Beacon, MoveQueue, QueueLane, QueueOptions, QueueSettings, RemoveVisitor, Trust,
     TrustPurpose,
-};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    LostOperation as Lost, parse_partner_key as chosen_key, parse_time as moment,
-    parse_unix_ms as instant, ticket_indexes as places, validate_text as text,
 };
 
 const TEXT_CHARS_MAX: usize = 200;

@@ -22,7 +22,6 @@ mod promo_codes;
 mod reinstate;
 mod search;
 mod seats;
-#[doc(hidden)]
 pub mod settlement;
 mod shedding;
 mod standby;
@@ -36,7 +35,6 @@ pub use self::after_sale::*;
 pub use self::box_office::*;
 pub use self::catalogue::*;
 pub use self::check_in::*;
-#[doc(hidden)]
 pub use self::clock::{ClockState, ClockStatus};
 pub use self::emails::{EmailList, EmailSummary, MessageState, OrderMessage, TestMessageSent};
 pub use self::events::{Applied, ChangedEvent, EventEntry, EventList, EventSummary, SeatCounts};
@@ -48,7 +46,6 @@ pub use self::leases::*;
 pub use self::ledger::*;
 pub use self::moves::{Moved, Moving};
 pub use self::nodes::{GroupList, GroupView, LogFilter, MemberView, NodeList, NodeView, Sampling};
-#[doc(hidden)]
 pub use self::organisers::{OrganiserActor, OrganiserActorList};
 pub use self::partners::{KeyList, KeyView, LoggedIn, NewKey, PartnerList, PartnerView};
 pub use self::payments::{Charge, OtherRefund, Payment, Payments, RefusedRefund};
@@ -64,7 +61,6 @@ pub use self::seats::{
 pub use self::shedding::*;
 pub use self::standby::{FatalZone, Standby, StandbyGroup, TakenOver};
 pub use self::tickets::{ScannerKey, TicketCheck};
-#[doc(hidden)]
 pub use self::upgrade::{AffectedEvent, BehaviourChange, UpgradeReport};
 pub use self::upgrade::{Upgrade, UpgradedNode};
 pub use self::waiting_room::{PassKeyList, PassKeyView, Queue, QueueLaneView};

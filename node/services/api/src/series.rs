@@ -1,7 +1,6 @@
 //! Requests and responses for a series: events that are performances of the same production.
 
 mod calendar;
-#[doc(hidden)]
 pub mod details;
 mod repetition;
 
@@ -33,7 +32,6 @@ pub struct ChangeSeries {
 }
 
 /// A copy of an event, which is a draft outside any series.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema, clap::Args)]
 #[serde(deny_unknown_fields)]
 pub struct CopyEvent {
@@ -53,7 +51,6 @@ pub struct CopyEvent {
     pub rehearsal: bool,
 }
 
-#[doc(hidden)]
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct CopiedEvent {
     pub event_id: u64,

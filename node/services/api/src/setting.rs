@@ -2,9 +2,6 @@
 
 use std::fmt;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{SettingError as Fault, invalid_setting as fault};
-
 /// A setting's key, and the reason why its value is invalid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SettingError {

@@ -60,9 +60,4 @@ impl Class {
     pub fn from_depth(depth: u32) -> Option<Class> {
         Class::ALL.into_iter().take(depth as usize).next_back()
     }
-
-    #[deprecated = "renamed to `from_depth`"]
-    pub fn at(depth: u32) -> Option<Class> {
-        Self::from_depth(depth)
-    }
 }

@@ -18,9 +18,6 @@ use serde_json::{Map, Value};
 pub use self::draft::{Draft, Saved};
 pub use self::example::{ExampleOrder, Examples, UnpricedExample};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::UnpricedExample as Trial;
-
 /// An event's price list, policy and sales window.
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
 #[schemars(rename = "SaleTerms")]

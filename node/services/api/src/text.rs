@@ -2,9 +2,6 @@
 
 use crate::timestamp;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::time_text as moment_text;
-
 /// Formats a 16-byte ID as a UUID.
 pub fn id_text(id: u128) -> String {
     uuid::Uuid::from_u128(id).to_string()

@@ -122,16 +122,6 @@ impl Zone {
         };
         start().unwrap_or(unix_ms)
     }
-
-    #[deprecated = "renamed to `format_time`"]
-    pub fn show(&self, unix_ms: i64) -> String {
-        self.format_time(unix_ms)
-    }
-
-    #[deprecated = "renamed to `parse_time`"]
-    pub fn read(&self, text: &str) -> Option<i64> {
-        self.parse_time(text)
-    }
 }
 
 impl Default for Zone {

@@ -4,9 +4,6 @@
 use jiff::SignedDuration;
 use jiff::civil::{Date, DateTime, Time};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{format as show, parse as read};
-
 const EPOCH: DateTime = DateTime::constant(1970, 1, 1, 0, 0, 0, 0);
 /// The Gregorian calendar repeats every 400 years.
 const CYCLE_MS: i64 = 146_097 * 86_400_000;

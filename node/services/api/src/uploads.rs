@@ -38,14 +38,12 @@ pub struct UploadList {
     pub quota_bytes: usize,
 }
 
-#[doc(hidden)]
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub struct UnusedUploads {
     pub uploads: Vec<UnusedUpload>,
 }
 
 /// An upload that no listing, series or profile refers to.
-#[doc(hidden)]
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub struct UnusedUpload {
     pub upload_id: String,
@@ -54,7 +52,6 @@ pub struct UnusedUpload {
 }
 
 /// A response has all fields. A request changes only those that it has.
-#[doc(hidden)]
 #[derive(Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct UploadSettings {

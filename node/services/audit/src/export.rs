@@ -14,9 +14,6 @@ use serde::{Deserialize, Serialize};
 use crate::line::Line;
 use crate::log::CLUSTER;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{KEY_PREFIX as KEY_BEGINS, LOG_PREFIX as TRAIL_BEGINS, SignedCheckpoint as Signed};
-
 pub const FIRST_LINE: &str = "onsale audit export 1";
 pub const KEY_PREFIX: &str = "key ";
 pub const LOG_PREFIX: &str = "trail ";

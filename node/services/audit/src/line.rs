@@ -10,9 +10,6 @@ use domain::waiting_room::merkle::{Hash, leaf_hash};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::TreeHead as Seal;
-
 /// The outcome of a change that was carried out.
 pub const DONE: &str = "done";
 /// The outcome of a call that may or may not have taken effect.

@@ -21,9 +21,6 @@ use proto::log::v1::{AuditRecord, Byline};
 
 use crate::line::{Change, DONE, Leg, Line, Money, TreeHead, UNKNOWN};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::Summary as Glance;
-
 /// The name of the cluster's audit log.
 pub const CLUSTER: &str = "cluster";
 
@@ -146,11 +143,6 @@ impl AuditLog {
             at: timestamp::format(self.at_ms(index)? as i64),
             ..line
         })
-    }
-
-    #[deprecated = "renamed to `summary`"]
-    pub fn glance(&self, index: usize) -> Option<Summary> {
-        self.summary(index)
     }
 }
 

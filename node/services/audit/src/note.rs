@@ -10,9 +10,6 @@ use domain::waiting_room::merkle::Hash;
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
 use sha2::{Digest as _, Sha256};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::NoteError as NoteFault;
-
 /// The signature type identifier of Ed25519.
 const ED25519: u8 = 1;
 

@@ -168,7 +168,6 @@ impl Search {
     }
 
     /// Hides what happened to an event before it was moved to the caller's organiser.
-    #[doc(hidden)]
     pub fn hide_former_organisers(&mut self, cluster_log: &AuditLog) {
         if let Some(organiser) = &self.organiser {
             self.arrivals_ms = cluster_log.arrivals_ms(organiser);
@@ -176,7 +175,6 @@ impl Search {
     }
 
     /// Takes the period of each archived event's records, and returns the events that this page does not need.
-    #[doc(hidden)]
     pub fn skip_archived(&mut self, periods_ms: &[(u64, (u64, u64))]) -> BTreeSet<u64> {
         let mut ends_ms = Vec::from_iter(periods_ms.iter().map(|(_, (_, last_ms))| *last_ms));
         ends_ms.retain(|last_ms| (self.from_ms..self.end.0).contains(last_ms));

@@ -11,9 +11,6 @@ use proto::log::v1::Seal;
 
 use crate::log::AuditLog;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::MerkleTrees as Trees;
-
 #[derive(Default)]
 pub struct MerkleTrees {
     /// Each log's tree and last leaf, by the log's name.
@@ -65,15 +62,5 @@ impl MerkleTrees {
             root: self.root(log).to_vec().into(),
         });
         heads.collect()
-    }
-
-    #[deprecated = "renamed to `new_tree_heads`"]
-    pub fn seals(
-        &mut self,
-        group_id: GroupId,
-        logs: &[AuditLog],
-        cluster: &cluster::map::RootAuditLog,
-    ) -> Vec<Seal> {
-        self.new_tree_heads(group_id, logs, cluster)
     }
 }

@@ -25,9 +25,6 @@ use crate::note::{Checkpoint, Key};
 pub use self::error::VerifyError;
 pub use self::verdict::Verdict;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{SavedCheckpoint as Kept, VerifyError as Fault};
-
 /// Far above the size of any record.
 const LINE_BYTES_MAX: u64 = 1 << 20;
 /// The maximum number of lines in a checkpoint, including its signatures.

@@ -19,9 +19,6 @@ use onsale_auth::pass::PassKey;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{Departure as Gone, EvidenceError as Untrue, Visitor as Came};
-
 /// Signed evidence of a waiting room's queue order. Hashes, seeds and keys are in hexadecimal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

@@ -12,9 +12,6 @@ use sha2::{Digest as _, Sha256};
 use crate::identity::Refused;
 use crate::pass::{Parts, PassKey};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::AccessClaims as StandsFor;
-
 /// Both the issuer and the audience of these tokens.
 pub const ISSUER: &str = "onsale";
 
@@ -51,10 +48,8 @@ pub struct AccessClaims {
     pub key_id: String,
     pub ends_ms: u64,
     /// When the password or key was last presented, in Unix milliseconds.
-    #[doc(hidden)]
     pub authenticated_ms: u64,
     /// Whether this is a person's console session.
-    #[doc(hidden)]
     pub is_console: bool,
     digest: String,
 }
@@ -82,7 +77,6 @@ pub fn sign(
 }
 
 /// Like [`sign`]. With the time at which a person proved who they are, the token is a console session.
-#[doc(hidden)]
 pub fn sign_session(
     keys: &[PassKey],
     key_id: &str,

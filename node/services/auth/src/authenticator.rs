@@ -309,40 +309,6 @@ impl Authenticator {
             }
         }
     }
-
-    #[deprecated = "renamed to `issue_token`"]
-    pub fn stand_in(&self, key_id: &str, ttl: Duration) -> Option<(String, u64)> {
-        self.issue_token(key_id, ttl)
-    }
-
-    #[deprecated = "renamed to `until_invalid`"]
-    pub async fn shut(&self, caller: &Caller) -> Refused {
-        self.until_invalid(caller).await
-    }
-
-    #[deprecated = "renamed to `with_issuers`"]
-    pub fn vouched_by(self, issuers: Arc<Issuers>) -> Authenticator {
-        self.with_issuers(issuers)
-    }
-
-    #[deprecated = "renamed to `identify_certified`"]
-    pub fn certified(&self, key_id: &str) -> Result<Identity, Refused> {
-        self.identify_certified(key_id)
-    }
-
-    #[deprecated = "renamed to `partner_cached`"]
-    pub fn repeat_partner(
-        &self,
-        authorization: &[u8],
-        last: &mut Option<Verified>,
-    ) -> Result<Caller, Refused> {
-        self.partner_cached(authorization, last)
-    }
-
-    #[deprecated = "renamed to `password_hash`"]
-    pub fn password(&self, name: &str) -> Option<Arc<str>> {
-        self.password_hash(name)
-    }
 }
 
 #[cfg(test)]

@@ -13,9 +13,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::BreakerState as Standing;
-
 const LOG_TARGET: &str = "onsale::breaker";
 
 /// The number of consecutive failures that opens a breaker.
@@ -154,16 +151,6 @@ impl Breaker {
         let shared = self.0.as_ref();
         shared.map_or_else(T::default, |shared| read(&shared.lock()))
     }
-
-    #[deprecated = "renamed to `current_state`"]
-    pub fn standing(&self) -> BreakerState {
-        self.current_state()
-    }
-
-    #[deprecated = "renamed to `apply_override`"]
-    pub fn follow(&self, manual: Option<&PutBrake>, now_ms: u64) {
-        self.apply_override(manual, now_ms)
-    }
 }
 
 impl PartialEq for Breaker {
@@ -197,11 +184,6 @@ impl Permit {
             }
             _ => {}
         }
-    }
-
-    #[deprecated = "renamed to `record_outcome`"]
-    pub fn settle(self, has_answered: bool) {
-        self.record_outcome(has_answered)
     }
 }
 
@@ -277,11 +259,6 @@ impl Breakers {
     pub fn all(&self) -> BTreeMap<String, (Kind, Breaker)> {
         let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.clone()
-    }
-
-    #[deprecated = "renamed to `get_or_create`"]
-    pub fn of(&self, kind: Kind, service: &str) -> Breaker {
-        self.get_or_create(kind, service)
     }
 }
 

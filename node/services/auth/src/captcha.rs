@@ -19,9 +19,6 @@ use crate::trust::Trust;
 pub use self::config::{CaptchaConfig, ChallengeScope, OutagePolicy, Service};
 pub use self::siteverify::Finding;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{ChallengeScope as Asks, OutagePolicy as WhenDown, Submission as Shown};
-
 const LOG_TARGET: &str = "onsale::access::captcha";
 
 /// The size limit of a token in a join request.

@@ -6,9 +6,6 @@ use sha2::{Digest as _, Sha256};
 
 use crate::bugs::{Bug, planted};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::Solution as Asked;
-
 /// A stateless challenge, which must be the same on every node.
 pub trait Challenge: Send + Sync + 'static {
     /// Returns the challenge for a visitor. `secret` is shared by the cluster.

@@ -66,22 +66,6 @@ impl JoinPolicy {
             }
         }
     }
-
-    #[deprecated = "renamed to `requires_token`"]
-    pub fn asks(&self) -> bool {
-        self.requires_token()
-    }
-
-    #[deprecated = "renamed to `verify_join`"]
-    pub fn enter(
-        &self,
-        visitor: VisitorId,
-        token: &str,
-        class: u32,
-        now_ms: u64,
-    ) -> Result<u32, PassFault> {
-        self.verify_join(visitor, token, class, now_ms)
-    }
 }
 
 #[cfg(test)]

@@ -125,11 +125,6 @@ impl OrganiserScope {
     pub fn can_access(self, organiser: &str) -> bool {
         self == OrganiserScope::default() || self == OrganiserScope::to(organiser)
     }
-
-    #[deprecated = "renamed to `can_access`"]
-    pub fn knows(self, organiser: &str) -> bool {
-        self.can_access(organiser)
-    }
 }
 
 /// An authenticated partner.
@@ -147,7 +142,6 @@ pub struct Caller {
 }
 
 impl Caller {
-    #[doc(hidden)]
     pub fn key_id(&self) -> &str {
         &self.key_id
     }
@@ -156,11 +150,6 @@ impl Caller {
         self.organiser
             .as_deref()
             .map_or_else(OrganiserScope::default, OrganiserScope::to)
-    }
-
-    #[deprecated = "renamed to `organiser_scope`"]
-    pub fn bound(&self) -> OrganiserScope {
-        self.organiser_scope()
     }
 }
 

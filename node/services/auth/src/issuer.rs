@@ -155,14 +155,6 @@ impl Issuers {
             let _sooner = timeout(FETCH_EVERY - FETCH_GAP_MIN, issuer.unknown_key.notified()).await;
         }
     }
-
-    #[deprecated = "renamed to `spawn_key_refresh`"]
-    pub fn follow(
-        self: &Arc<Self>,
-        fetch: impl Fn(&str) -> anyhow::Result<String> + Clone + Send + 'static,
-    ) {
-        self.spawn_key_refresh(fetch)
-    }
 }
 
 fn read_keys(text: &str) -> anyhow::Result<Vec<(String, DecodingKey)>> {

@@ -6,9 +6,7 @@
 pub mod access_token;
 mod authenticator;
 pub mod breaker;
-#[doc(hidden)]
 pub mod bugs;
-#[doc(hidden)]
 pub mod buyer;
 pub mod captcha;
 pub mod challenge;
@@ -33,6 +31,3 @@ pub use self::authenticator::{Authenticator, Keys, Verified};
 pub use self::identity::{Caller, Identity, KeyRecord, OrganiserScope, PartnerRecord, Refused};
 pub use self::joins::{JoinLimiter, JoinLimits};
 pub use self::limit::{OverLimit, RateLimit};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{JoinLimiter as Joins, OrganiserScope as Bound};

@@ -11,9 +11,6 @@ use crate::limit::{OverLimit, RateLimit};
 use argon2::password_hash::{PasswordHash, PasswordHasher as _, PasswordVerifier as _, SaltString};
 use argon2::{Algorithm, Argon2, Params, Version};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{Throttled as NotLooked, placeholder_hash as unset};
-
 /// The allowed length of a password.
 pub const LEN: std::ops::RangeInclusive<usize> = 10..=200;
 
@@ -125,16 +122,6 @@ impl Passwords {
             work()
         });
         task.await.map_err(|_| Throttled::Busy)
-    }
-
-    #[deprecated = "renamed to `verify`"]
-    pub async fn are_right(
-        &self,
-        name: &str,
-        password: String,
-        hash: Option<Arc<str>>,
-    ) -> Result<bool, Throttled> {
-        self.verify(name, password, hash).await
     }
 }
 

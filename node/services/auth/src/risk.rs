@@ -17,12 +17,6 @@ use crate::bugs::{Bug, planted};
 
 pub use self::generations::GenerationalCache;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    GenerationalCache as Generations, HARDNESS_MIN as HARDNESS_FIRST, HoldOutcome as Fate,
-    JoinAttempt as Arrival,
-};
-
 /// A request to join a waiting room.
 #[derive(Clone, Copy, Debug)]
 pub struct JoinAttempt {
@@ -104,11 +98,6 @@ impl RiskLimits {
     /// Returns whether the rule on abandoned holds is enabled.
     pub fn tracks_abandoned_holds(&self) -> bool {
         self.abandoned_least > 0 && self.abandoned_per_100 > 0
-    }
-
-    #[deprecated = "renamed to `tracks_abandoned_holds`"]
-    pub fn minds_holds(&self) -> bool {
-        self.tracks_abandoned_holds()
     }
 }
 

@@ -263,11 +263,6 @@ impl Role {
             .into_iter()
             .find(|role| role.to_stored() == stored)
     }
-
-    #[deprecated = "renamed to `to_stored`"]
-    pub fn write(self) -> pb::Role {
-        self.to_stored()
-    }
 }
 
 impl fmt::Display for Role {

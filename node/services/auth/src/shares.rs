@@ -5,9 +5,6 @@
 
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::TenantSemaphore as Shares;
-
 pub struct TenantSemaphore {
     total: usize,
     holders: Mutex<Vec<Weak<Holder>>>,

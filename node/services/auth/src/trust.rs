@@ -9,9 +9,6 @@ use ureq::tls::{
     TlsProvider, parse_pem,
 };
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::insecure_skip_verify as anybody;
-
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Trust<'a> {
     /// A PEM file of CA certificates. Defaults to the system trust store.

@@ -3,9 +3,6 @@
 
 use sha2::{Digest as _, Sha256};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{strip_own_suffix as shown, without_suffix as bare};
-
 /// Separates a username from its suffix. Usernames cannot contain it.
 pub const SEPARATOR: char = '~';
 

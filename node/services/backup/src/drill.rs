@@ -37,7 +37,6 @@ pub fn drill(
 }
 
 /// Works like [`drill`], and also requires `test_key` to succeed on samples of the backup's encrypted data.
-#[doc(hidden)]
 pub fn drill_with(
     open: impl FnOnce() -> anyhow::Result<Backup>,
     scratch: &Path,

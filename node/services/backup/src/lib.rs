@@ -32,12 +32,10 @@ mod converge;
 mod cut;
 mod directory;
 pub mod drill;
-#[doc(hidden)]
 pub mod encrypted;
 mod entries;
 pub mod gap;
 mod history;
-#[doc(hidden)]
 pub mod in_place;
 mod lag;
 mod later_orders;
@@ -55,7 +53,6 @@ pub mod restore_point;
 mod retention;
 mod rewind;
 mod scratch;
-#[doc(hidden)]
 pub mod service;
 mod shipping;
 mod store;
@@ -69,21 +66,16 @@ use cluster::components::WallClock as _;
 use cluster::production::SystemWallClock;
 
 pub use self::config::BackupConfig;
-#[doc(hidden)]
 pub use self::converge::{resolve_groups, resolve_sales};
 pub use self::directory::open_directory;
 pub use self::entries::{Entries, Item};
 pub use self::history::{History, ReplayStart, Span};
 pub use self::playback::{Leaderless, idle_sales};
-#[doc(hidden)]
 pub use self::probe::ProbeFailure;
 pub use self::reader::{Backup, Snapshot};
 pub use self::shipping::Shipping;
 pub use self::store::Store;
 pub use self::target::ensure_complete;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{ReplayStart as Start, ensure_complete as must_be_whole};
 
 pub fn now_ms() -> u64 {
     SystemWallClock.now_ms()

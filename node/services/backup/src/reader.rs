@@ -78,7 +78,6 @@ impl Backup {
         })
     }
 
-    #[doc(hidden)]
     pub fn location(&self) -> String {
         self.store.to_string()
     }

@@ -37,9 +37,6 @@ use self::record::Versions;
 pub(crate) use self::record::placeholder;
 pub(crate) use self::seats::rebuild_planes;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::LOST_ORDER_PURPOSE as KEPT_FOR;
-
 /// Seats that wait for a lost order are blocked for this purpose, followed by the order's ID.
 pub const LOST_ORDER_PURPOSE: &str = domain::Purpose::LOST_ORDER;
 
@@ -88,7 +85,6 @@ impl Recording {
     }
 
     /// Works like [`Recording::new`], with the state that events have gained since release 0.3.
-    #[doc(hidden)]
     pub fn of_actor(base: ActorState, recorded: ActorState) -> Option<Recording> {
         let (mut base, mut recorded) = (base, recorded);
         // A recording has the secret of gift card codes only if the event may have lost it.
@@ -132,7 +128,6 @@ impl Recording {
     }
 
     /// Works like [`Recording::merge`], with the state that events have gained since release 0.3. The resolver is then due.
-    #[doc(hidden)]
     pub fn merge_actor(
         &self,
         current: &ActorState,

@@ -59,7 +59,6 @@ pub struct Restored {
 }
 
 /// A restore, with the details that the commands need.
-#[doc(hidden)]
 pub struct Outcome {
     pub restored: Restored,
     pub encrypted: EncryptedSamples,
@@ -74,7 +73,6 @@ pub async fn restore(backup: &Backup, options: &Options, dir: &Path) -> anyhow::
     Ok(restore_in_detail(backup, options, dir).await?.restored)
 }
 
-#[doc(hidden)]
 pub async fn restore_in_detail(
     backup: &Backup,
     options: &Options,
@@ -219,7 +217,6 @@ pub(crate) async fn restore_into(
 }
 
 /// Describes what a restore of the latest state would do with work that only some groups' logs contain.
-#[doc(hidden)]
 pub async fn partial_work(backup: &Backup) -> anyhow::Result<Vec<String>> {
     let (mut state, complete_ms) = replay(backup, None).await?;
     converge::settle_sales(backup, complete_ms, &mut state.later_groups)

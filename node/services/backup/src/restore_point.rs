@@ -2,9 +2,6 @@
 
 use onsale_api::timestamp;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::parse as read;
-
 /// Parses RFC 3339, its usual abbreviations, or a relative time such as `10 minutes ago` into Unix milliseconds.
 pub fn parse(text: &str, now_ms: u64) -> Option<u64> {
     let text = text.trim().to_ascii_lowercase();

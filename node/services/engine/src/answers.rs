@@ -6,12 +6,6 @@ use actors::codec::answer;
 use bytes::Bytes;
 use proto::channel::v1::{FailureReason, RejectionReason};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    CallOutcome as Ending, PackedAnswer as Head, iter_packed as heads, pack_failures as failed,
-    pack_unknown as unknown,
-};
-
 const STATUS_REJECTED: u8 = 1;
 const STATUS_FAILED: u8 = 2;
 const STATUS_UNKNOWN: u8 = 3;

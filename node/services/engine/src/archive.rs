@@ -1,9 +1,7 @@
 //! Offloads finished events from memory to files. A small summary of each, its [`ArchiveSummary`], stays in memory.
 
-#[doc(hidden)]
 pub mod business;
 mod files;
-#[doc(hidden)]
 pub mod order_filter;
 pub mod retention;
 pub mod vault;
@@ -31,9 +29,6 @@ use crate::attention::Counts;
 use crate::privacy::MasterKeyFile;
 use crate::summary::SaleSummary;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{ArchiveSummary as ArchiveNote, run as go_rounds};
-
 /// The longest pause between two rounds of visits to the sales. An archived event that was loaded for a read is
 /// offloaded again within two visits.
 const ROUND_MAX: Duration = Duration::from_secs(30);
@@ -60,7 +55,6 @@ pub struct ArchiveSummary {
 }
 
 impl ArchiveSummary {
-    #[doc(hidden)]
     pub fn business(&self) -> Option<&Arc<Business>> {
         self.vault.business.as_ref()
     }
@@ -84,7 +78,6 @@ impl DirectoryArchive {
     }
 
     /// Sets the key without which a search of orders has to load every event that has personal data.
-    #[doc(hidden)]
     pub fn with_master_key(self, master: Arc<MasterKeyFile>) -> DirectoryArchive {
         DirectoryArchive(self.0, master)
     }

@@ -30,9 +30,6 @@ use crate::summary::SaleSummary;
 
 pub use self::search::InvalidField;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{InvalidField as Fault, event_from_entry as described, full_event as whole};
-
 const LOG_TARGET: &str = "onsale::catalogue";
 
 /// Summaries are cached, so that the load on the sales does not grow with the number of searches.

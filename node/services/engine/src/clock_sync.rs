@@ -28,7 +28,6 @@ const CHECKPOINT_PERIOD: Duration = Duration::from_secs(60);
 const REPLAY_LIMIT: Duration = Duration::from_secs(60);
 
 /// Resumes from the stored checkpoint, and spawns the tasks that keep the clock up to date.
-#[doc(hidden)]
 pub async fn start(
     clock: Arc<NodeClock>,
     sales: Weak<Sales>,

@@ -24,12 +24,6 @@ pub use self::smoothing::Smoothing;
 pub use self::store::{ForecastStore, State};
 pub use self::work::{ClosingTimes, refresh_forecasts};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    ClosingTimes as Closing, PredictionInterval as Band, RecentRateForecaster as Pace,
-    refresh_forecasts as work,
-};
-
 /// Estimates the future of a sale from its past alone.
 pub trait Forecaster: Send + Sync {
     /// Returns `None` if the curve has too little data. `at_s` lists the times for which to estimate the seats sold, in

@@ -19,17 +19,10 @@ use tokio_stream::wrappers::ReceiverStream;
 
 use crate::trace::{STATE_HEADER, TRACE_HEADER};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    ForwardError as HopFailure, ForwardedRequest as Hop, HopResponse as Passed,
-    HttpForwarder as Forward,
-};
-
 /// Marks a request that has already been forwarded.
 pub const HOP_HEADER: &str = "x-onsale-hop";
 
 /// Asks for `message_ids` in a successful response too.
-#[doc(hidden)]
 pub const MESSAGE_IDS_HEADER: &str = "x-onsale-message-ids";
 
 /// Names the API key whose client certificate the forwarding node verified. Trusted only from other nodes.
@@ -89,11 +82,6 @@ impl ForwardedRequest {
             .filter(|(name, _)| REQUEST_HEADERS.contains(name))
             .map(|(name, value)| (name.to_owned(), value.to_owned()))
             .collect()
-    }
-
-    #[deprecated = "renamed to `forwardable_headers`"]
-    pub fn keep<'a>(headers: impl Iterator<Item = (&'a str, &'a str)>) -> Vec<(String, String)> {
-        Self::forwardable_headers(headers)
     }
 }
 
@@ -205,18 +193,6 @@ impl HttpForwarder {
             is_ok.then(|| serde_json::from_slice(&text).ok()).flatten()
         };
         timeout(limit, fetch).await.ok().flatten()
-    }
-
-    #[deprecated = "renamed to `get_json`"]
-    pub async fn ask<T: serde::de::DeserializeOwned>(
-        &self,
-        address: &str,
-        path_and_query: &str,
-        credentials: (String, String),
-        limit: Duration,
-    ) -> Option<T> {
-        self.get_json(address, path_and_query, credentials, limit)
-            .await
     }
 }
 

@@ -46,9 +46,6 @@ pub use self::directory::{Directory, PeerChannel, Route, boxed};
 pub use self::forwarding::Forwarding;
 pub use self::metrics::{EntryPoint, GatewayMetrics};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::EntryPoint as Entry;
-
 /// The gateway's limits.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Config {
@@ -236,26 +233,6 @@ impl Gateway {
         self.inner
             .in_flight
             .fetch_sub(count as usize, Ordering::Relaxed);
-    }
-
-    #[deprecated = "renamed to `with_entry_point`"]
-    pub fn entered_by(&self, entry: EntryPoint) -> Gateway {
-        self.with_entry_point(entry)
-    }
-
-    #[deprecated = "renamed to `calls_in_flight`"]
-    pub fn calls_under_way(&self) -> usize {
-        self.calls_in_flight()
-    }
-
-    #[deprecated = "renamed to `feature_flags`"]
-    pub fn releases(&self) -> &FeatureFlags {
-        self.feature_flags()
-    }
-
-    #[deprecated = "renamed to `is_over_half_full`"]
-    pub fn is_crowded(&self) -> bool {
-        self.is_over_half_full()
     }
 }
 

@@ -28,15 +28,7 @@ pub use self::checkout::{Checkout, EncryptedCommand, second_key};
 pub use self::lists::CommandBuffers;
 pub use self::lists::{read_buyer, read_trip, read_types};
 pub use self::personal::{HasPersonalData, WithEnvelope};
-#[doc(hidden)]
 pub use self::season::SeasonHold;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    CallerIdentity as Stamp, CommandBuffers as Lists, EncryptedCommand as Prepared,
-    HasPersonalData as Personal, InputError as NotTaken, WithEnvelope as Sealed,
-    authorise_join as enter, encode as take, verify_pass as show_pass,
-};
 
 /// The caller's identity, which is written into each record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -129,7 +121,6 @@ impl Violations {
     }
 
     /// Reads a buyer's ID of up to 255 bytes.
-    #[doc(hidden)]
     pub fn buyer(&mut self, field: &str, bytes: &[u8]) -> u128 {
         buyer::key(bytes).unwrap_or_else(|| {
             self.add(field, units::message!("order.bytes", buyer::ID_BYTES_MAX));
@@ -169,16 +160,6 @@ impl Violations {
                 0
             }
         }
-    }
-
-    #[deprecated = "renamed to `finish`"]
-    pub fn none<T>(self, value: T) -> Result<T, Vec<FieldViolation>> {
-        self.finish(value)
-    }
-
-    #[deprecated = "renamed to `padded_key`"]
-    pub fn padded(&mut self, field: &str, bytes: &[u8]) -> u128 {
-        self.padded_key(field, bytes)
     }
 }
 

@@ -10,22 +10,16 @@
 //!
 //! It decides nothing about seats; the sale actors do.
 
-#[doc(hidden)]
 pub mod account;
 pub mod answers;
 pub mod archive;
 pub mod attention;
 pub mod catalogue;
-#[doc(hidden)]
 pub mod clock;
 pub mod clock_sync;
-#[doc(hidden)]
 pub mod customers;
-#[doc(hidden)]
 pub mod directory;
-#[doc(hidden)]
 pub mod example;
-#[doc(hidden)]
 pub mod exchanges;
 pub mod feature_flag_watch;
 pub mod feature_flags;
@@ -34,19 +28,14 @@ pub mod forward;
 pub mod gateway;
 pub mod hold_outcomes;
 pub mod input;
-#[doc(hidden)]
 pub mod invoices;
-#[doc(hidden)]
 pub mod master_key;
 pub mod monitoring;
 pub mod moves;
 pub mod notifier;
 pub mod offer;
-#[doc(hidden)]
 pub mod order_message;
-#[doc(hidden)]
 pub mod organisers;
-#[doc(hidden)]
 pub mod output;
 pub mod performance;
 pub mod privacy;
@@ -54,26 +43,19 @@ pub mod privacy_search;
 pub mod profile;
 pub mod providers;
 pub mod recommend;
-#[doc(hidden)]
 pub mod resolver;
 pub mod routing;
 pub mod season;
 pub mod seat_names;
-#[doc(hidden)]
 pub mod sellers;
-#[doc(hidden)]
 pub mod shared_codes;
 pub mod shedding;
-#[doc(hidden)]
 pub mod shops;
-#[doc(hidden)]
 pub mod slots;
 pub mod summary;
 pub mod throttle;
-#[doc(hidden)]
 pub mod timeline;
 pub mod trace;
 pub mod wait_times;
 pub mod wallets;
-#[doc(hidden)]
 pub mod webhooks;

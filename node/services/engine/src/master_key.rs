@@ -47,7 +47,6 @@ pub fn sign_on_context(provider: &PutIdentityProvider) -> String {
     )
 }
 
-#[doc(hidden)]
 pub fn second_factor_context(key_id: &str) -> String {
     format!("second factor\n{key_id}")
 }

@@ -20,6 +20,3 @@ pub use self::metrics::LeaderMetrics;
 pub use self::process::Process;
 pub use self::rounds::{Source, poll};
 pub use actors::size::Size;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{LeaderMetrics as LedMetrics, poll as look};

@@ -18,9 +18,6 @@ use tonic::{Request, Response, Status};
 
 use crate::gateway::boxed;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{MoveStepClient as Peers, MoveStepServer as Steps};
-
 /// The client side, which runs a step locally or sends it to the group's leader.
 pub struct MoveStepClient {
     pub sales: Arc<Sales>,

@@ -44,19 +44,16 @@ pub trait Notifications: Send + Sync {
     fn sends_email(&self, organiser: &str, listed: &[String]) -> bool;
 
     /// Returns the language in which the node writes to a reader of `tag`.
-    #[doc(hidden)]
     fn language(&self, _tag: &str) -> onsale_locale::Language {
         onsale_locale::Language::default()
     }
 
     /// Returns the PDF of an invoice. This blocks.
-    #[doc(hidden)]
     fn print_invoice(&self, _record: &Record, _customer: &Person) -> Option<Vec<u8>> {
         None
     }
 
     /// Renders an order of an event that this node leads, for its basket's email.
-    #[doc(hidden)]
     fn render_section(
         &self,
         _request: RenderSectionRequest,
@@ -77,12 +74,10 @@ impl Notifier {
         self.0.get_or_init(|| notifications);
     }
 
-    #[doc(hidden)]
     pub fn connect_webhooks(&self, webhooks: Arc<Webhooks>) {
         self.1.get_or_init(|| webhooks);
     }
 
-    #[doc(hidden)]
     pub fn webhooks(&self) -> Option<&Arc<Webhooks>> {
         self.1.get()
     }
@@ -97,7 +92,6 @@ impl Notifier {
             .is_some_and(|it| it.sends_email(organiser, listed))
     }
 
-    #[doc(hidden)]
     pub fn print_invoice(&self, record: &Record, customer: &Person) -> Option<Vec<u8>> {
         self.0.get()?.print_invoice(record, customer)
     }
@@ -106,7 +100,6 @@ impl Notifier {
         self.0.get().is_some_and(|it| it.carries_paper(destination))
     }
 
-    #[doc(hidden)]
     pub fn language(&self, tag: &str) -> onsale_locale::Language {
         self.0.get().map(|it| it.language(tag)).unwrap_or_default()
     }

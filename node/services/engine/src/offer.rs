@@ -63,7 +63,6 @@ impl Offer {
     }
 
     /// Works like `of`. Of a long calendar, it covers only the `listed` sections and the next slots with tickets.
-    #[doc(hidden)]
     pub fn of_sections(
         sale: &Sale,
         listed: Option<&[u16]>,
@@ -131,7 +130,6 @@ impl Offer {
     }
 
     /// Returns the offer as a member class sees it. The empty class is the public.
-    #[doc(hidden)]
     #[must_use]
     pub fn for_member(mut self, class: ShortString) -> Offer {
         (self.buyer.member, self.at_ms) = (class, self.from_ms);
@@ -142,7 +140,6 @@ impl Offer {
     }
 
     /// Returns when the first of the types goes on sale, if that is after the sale's opening and still to come.
-    #[doc(hidden)]
     pub fn types_open_at_ms(&self) -> Option<u64> {
         (self.at_ms > self.from_ms).then_some(self.at_ms)
     }

@@ -96,7 +96,6 @@ impl Performance {
 
     /// Names a ticket's seat for a reader of `tag`. A trip ends in `last_section`, and the rows of the sections in
     /// `tables` are tables.
-    #[doc(hidden)]
     pub fn seat_name(
         &self,
         language: &Language,
@@ -129,7 +128,6 @@ impl Performance {
     }
 
     /// Names a ticket type for a reader of `tag`. `names` are the price list's, by language.
-    #[doc(hidden)]
     pub fn type_name(
         &self,
         language: &Language,
@@ -142,7 +140,6 @@ impl Performance {
     }
 
     /// Returns the venue's address, or else its city.
-    #[doc(hidden)]
     pub fn address_or_city(&self, language: &str) -> &str {
         match &self.listing {
             Some(listing) if self.address.is_empty() => self.translate(&listing.city, language),
@@ -150,7 +147,6 @@ impl Performance {
         }
     }
 
-    #[doc(hidden)]
     pub fn visit(&self) -> Visit {
         Visit::of_event(self.starts_at_ms.unwrap_or(0), self.ends_at_ms.unwrap_or(0))
     }
@@ -165,7 +161,6 @@ impl Performance {
 }
 
 /// Returns what distinguishes an event from those of other clusters in a buyer's calendar.
-#[doc(hidden)]
 pub fn calendar_id(event_id: u64, ticket_secret: [u8; 32]) -> String {
     let input = [&b"calendar"[..], &event_id.to_le_bytes(), &ticket_secret].concat();
     format!("{:032x}", domain::after_sale::hash_key(input))

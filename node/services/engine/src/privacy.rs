@@ -16,6 +16,3 @@ pub use self::decryptor::Decryptor;
 pub use self::master::MasterKeys;
 pub use self::master_file::MasterKeyFile;
 pub use self::person_search::PersonSearch;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{MasterKeyFile as MasterFile, MasterKeys as Master};

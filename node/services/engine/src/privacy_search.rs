@@ -7,7 +7,6 @@ mod consents;
 mod events;
 pub mod leader;
 mod owned;
-#[doc(hidden)]
 pub mod purchase;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,12 +30,6 @@ use tokio::time::Instant;
 use self::events::Events;
 use crate::privacy::MasterKeys;
 use crate::routing::Router;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    CONCURRENT_EVENTS as TOGETHER, encrypt_person as seal, scrub_indexes as indexes,
-    verified_master_keys as agreed_master,
-};
 
 const LOG_TARGET: &str = "onsale::privacy_search";
 
@@ -80,7 +73,6 @@ pub struct Findings {
     /// The entries that match directly. All others were reached through these.
     matched: BTreeSet<(u64, u32)>,
     /// The consents and tags at each organiser that has any.
-    #[doc(hidden)]
     pub marketing: BTreeMap<String, crate::customers::marketing::Records>,
     /// Whether the requested in-house subject exists at several organisers.
     pub is_ambiguous: bool,
@@ -370,11 +362,6 @@ impl Search {
             }
         }
     }
-
-    #[deprecated = "renamed to `without_staff_entries`"]
-    pub fn without_staffs(self) -> Search {
-        self.without_staff_entries()
-    }
 }
 
 fn check_limit(count: usize, max: usize) -> Result<(), Rejection> {
@@ -459,11 +446,6 @@ impl Entry {
             | Origin::Waitlist { .. } => (None, None),
         }
     }
-
-    #[deprecated = "renamed to `order_and_position`"]
-    pub fn given_for(&self) -> (Option<OrderId>, Option<u32>) {
-        self.order_and_position()
-    }
 }
 
 impl Findings {
@@ -487,7 +469,6 @@ impl Findings {
     }
 
     /// Files the entries' invoices, which an erasure must not outrun. Returns the last day on which any is kept.
-    #[doc(hidden)]
     pub async fn keep_invoices(
         &self,
         router: &dyn Router,
@@ -539,11 +520,6 @@ impl Findings {
         rounds
             .map(|round| round.into_iter().map(erase).collect())
             .collect()
-    }
-
-    #[deprecated = "renamed to `audit_commands`"]
-    pub fn readings(&self) -> Vec<(u64, Service)> {
-        self.audit_commands()
     }
 }
 

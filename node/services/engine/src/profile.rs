@@ -26,7 +26,6 @@ impl Profile {
     }
 
     /// Works like `of`, but does not read the logo's file.
-    #[doc(hidden)]
     pub fn listed(map: &Map, organiser: &str) -> Profile {
         let stored = map.profile(organiser).cloned().unwrap_or_default();
         Profile {

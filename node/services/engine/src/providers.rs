@@ -12,7 +12,6 @@ mod refunds;
 mod registry;
 pub mod stored;
 mod test_money;
-#[doc(hidden)]
 pub mod unsettled;
 pub mod watch;
 mod webhooks;
@@ -52,9 +51,6 @@ pub use self::config::ProviderConfig;
 pub use self::real::LiveAccount;
 pub use self::registry::Providers;
 pub use self::webhooks::WebhookCounts;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{LiveAccount as Real, WebhookError as NotTaken};
 
 const LOG_TARGET: &str = "onsale::providers";
 
@@ -149,7 +145,6 @@ impl Provider {
     }
 
     /// Returns whether the provider does not respond, or does not let buyers start to pay.
-    #[doc(hidden)]
     pub fn is_failing(&self) -> bool {
         let refuses = |real: &Arc<LiveAccount>| real.failed_starts.is_failing(Instant::now());
         match self.breaker.current_state() {
@@ -298,36 +293,6 @@ impl Provider {
             commands.push(Command::ClosePayment { order, provider });
         }
         Ok((id, commands))
-    }
-
-    #[deprecated = "renamed to `live_account`"]
-    pub fn real(&self) -> Option<&Arc<LiveAccount>> {
-        self.live_account()
-    }
-
-    #[deprecated = "renamed to `is_manually_disabled`"]
-    pub fn is_held_off(&self) -> bool {
-        self.is_manually_disabled()
-    }
-
-    #[deprecated = "renamed to `checkout_url`"]
-    pub fn page(
-        &self,
-        terms: PaymentTerms,
-        until_ms: u64,
-        options: &PageOptions,
-    ) -> Option<String> {
-        self.checkout_url(terms, until_ms, options)
-    }
-
-    #[deprecated = "renamed to `read_sandbox_webhook`"]
-    pub fn read(
-        &self,
-        headers: Headers<'_>,
-        body: &[u8],
-        now_ms: u64,
-    ) -> Result<(PaymentId, Vec<Command<'static>>), WebhookError> {
-        self.read_sandbox_webhook(headers, body, now_ms)
     }
 }
 

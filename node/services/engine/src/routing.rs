@@ -19,9 +19,6 @@ use crate::gateway::PeerChannel;
 use crate::privacy::MasterKeyFile;
 use crate::recommend::AlsoBought;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::LeaderLocation as Owner;
-
 /// An event's entry in the cluster map.
 #[derive(Clone, Debug, PartialEq)]
 pub struct EventEntry {
@@ -46,7 +43,6 @@ pub enum LeaderLocation {
 }
 
 /// The node's `customers::Customers`, which is built on the router.
-#[doc(hidden)]
 pub trait CustomerService: Any + Send + Sync {
     /// Answers an encoded call for an event's leader.
     fn serve(&self, event: SaleId, call: Bytes) -> BoxFuture<'_, Result<Bytes, FailureReason>>;
@@ -60,7 +56,6 @@ pub trait Router: Send + Sync + 'static {
     /// Returns the local replica.
     fn replica(&self, sale: SaleId) -> Option<SaleHandle>;
     /// Returns the local replica of an event or an organiser.
-    #[doc(hidden)]
     fn actor(&self, id: SaleId) -> Option<SaleHandle> {
         self.replica(id)
     }
@@ -77,20 +72,16 @@ pub trait Router: Send + Sync + 'static {
         Arc::default()
     }
     /// Returns the separate shop instances that have announced themselves.
-    #[doc(hidden)]
     fn shops(&self) -> Option<&crate::shops::Shops> {
         None
     }
-    #[doc(hidden)]
     fn customers(&self) -> Option<Arc<dyn CustomerService>> {
         None
     }
-    #[doc(hidden)]
     fn local_sales(&self) -> Option<&actors::Sales> {
         None
     }
     /// Returns the index of events by organiser and time, once the cluster has started.
-    #[doc(hidden)]
     fn timeline(&self) -> Option<crate::timeline::View<'_>> {
         None
     }

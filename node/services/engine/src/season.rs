@@ -7,7 +7,7 @@ use std::time::Duration;
 use actors::calls::Calls;
 use actors::codec::answer::{Answer, FailureReason};
 use actors::codec::record;
-use actors::season_coordinator::SaleClient;
+use actors::relay::SaleClient;
 use cluster::Cluster;
 use cluster::map::{Map, MapRejection, SaleEntry};
 use cluster::node::MapFailure;
@@ -20,14 +20,10 @@ use tokio::time::{Instant, timeout};
 
 use crate::gateway::Gateway;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::SaleAccess as Reach;
-
 /// Long enough to outlast a leader election.
 const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Returns the events of the season with this name, by date. They have the organiser and the mode of `like`.
-#[doc(hidden)]
 pub fn events<'a>(map: &'a Map, like: &SaleEntry, name: &str) -> Vec<&'a SaleEntry> {
     if name.is_empty() {
         return Vec::new();

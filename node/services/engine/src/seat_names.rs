@@ -13,9 +13,6 @@ use plan::slots::TimedProduct;
 use proto::channel::v1::{NamedSeats, SeatMap};
 use xxhash_rust::xxh3::xxh3_128;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{ticket_seat_name as ticket_place, trip_section_name as through};
-
 /// The most seats in the cache. Each takes a few hundred bytes.
 const SEATS_MAX: usize = 400_000;
 
@@ -39,7 +36,6 @@ impl SeatNames {
     }
 
     /// Like `of`, but recognises the previous call's layout by its address. Hashing a stadium costs more than a read.
-    #[doc(hidden)]
     pub fn of_shared(
         &self,
         layout: &Bytes,
@@ -49,7 +45,6 @@ impl SeatNames {
     }
 
     /// Like `map`, with the shortcut of `of_shared`.
-    #[doc(hidden)]
     pub fn shared_map(&self, layout: &Bytes) -> Result<Arc<SeatMap>, LayoutError> {
         let lock = || self.latest.lock().unwrap_or_else(PoisonError::into_inner);
         let latest = lock().clone();
@@ -62,7 +57,6 @@ impl SeatNames {
     }
 
     /// Returns the timed products of a result of `map`, usually without visiting its sections.
-    #[doc(hidden)]
     pub fn timed_products(&self, map: &Arc<SeatMap>) -> Arc<[TimedProduct]> {
         let recent = self.recent.lock().unwrap_or_else(PoisonError::into_inner);
         match recent.iter().rfind(|it| Arc::ptr_eq(&it.1, map)) {

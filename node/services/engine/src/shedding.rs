@@ -126,9 +126,4 @@ impl Shedder {
         self.updates
             .send_if_modified(|current| std::mem::replace(current, blocked) != blocked);
     }
-
-    #[deprecated = "renamed to `wait_until_shed`"]
-    pub async fn ends(&self, class: Option<Class>) -> Shed {
-        self.wait_until_shed(class).await
-    }
 }

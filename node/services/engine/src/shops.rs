@@ -66,11 +66,9 @@ pub(crate) fn is_public(url: &str) -> bool {
 }
 
 /// The partner ID and the name of Onsale's own shop.
-#[doc(hidden)]
 pub const OWN_SHOP: (u16, &str) = (60_000, "Onsale shop");
 
 /// Returns whether a partner is Onsale's own shop, which also shows buyers what the box office has sold them.
-#[doc(hidden)]
 pub fn is_own_shop(cluster: Option<&Cluster>, partner: PartnerId) -> bool {
     // A partner from before release 0.3 may have the ID.
     let has_name = |cluster: &Cluster| {

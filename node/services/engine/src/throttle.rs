@@ -48,11 +48,6 @@ impl Throttle {
     pub fn take_left_out(&mut self) -> u64 {
         std::mem::take(&mut self.suppressed)
     }
-
-    #[deprecated = "renamed to `try_acquire`"]
-    pub fn pass(&mut self, limit: u32, now: Instant) -> Option<u64> {
-        self.try_acquire(limit, now)
-    }
 }
 
 #[cfg(test)]

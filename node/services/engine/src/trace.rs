@@ -32,9 +32,3 @@ pub use self::tracer::call::leg::AttemptSpan;
 pub use self::tracer::call::{CallSpan, current, with_span};
 pub use self::tracer::{InvalidRatio, Settings, Tracer};
 pub use self::visit::ForwardedSpan;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    AttemptSpan as Leg, ForwardedSpan as Visit, InvalidRatio as NotARatio, LogSink as Lines,
-    with_span as within,
-};

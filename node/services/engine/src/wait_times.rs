@@ -239,21 +239,6 @@ impl WaitTimes {
     fn lock(&self) -> MutexGuard<'_, Tracked> {
         self.tracked.lock().unwrap_or_else(PoisonError::into_inner)
     }
-
-    #[deprecated = "renamed to `newcomer_wait_ms`"]
-    pub fn of_newcomer_ms(&self, sale: SaleId, now: Instant, room: &RoomView) -> Option<u64> {
-        self.newcomer_wait_ms(sale, now, room)
-    }
-
-    #[deprecated = "renamed to `sample_visitor`"]
-    pub fn draw(
-        &self,
-        sale: SaleId,
-        now: Instant,
-        visitors: &[Visitor],
-    ) -> Option<(usize, Visitor)> {
-        self.sample_visitor(sale, now, visitors)
-    }
 }
 
 /// Returns `None` while the visitor is still waiting.

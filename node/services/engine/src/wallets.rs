@@ -18,9 +18,6 @@ use tickets::wallet::google::{self, Account};
 pub use self::google_api::GoogleApi;
 pub use self::signer::{SignError, Signer};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::SignError as Unsigned;
-
 /// The size limit for a key file, and for all images together, because every pass embeds them.
 const FILE_BYTES_MAX: u64 = 1 << 20;
 

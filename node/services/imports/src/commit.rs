@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::vec::IntoIter;
 
-use actors::season_coordinator::SaleClient;
+use actors::relay::SaleClient;
 use domain::command::Service;
 use domain::ids::SaleId;
 use domain::import::{Item, Manifest, NO_HOME, StagedPart, Step};
@@ -45,7 +45,6 @@ struct Importer<'a> {
 
 impl Changes {
     /// Returns each event with the command that starts the import there. Send them in this order, before `submit`.
-    #[doc(hidden)]
     pub fn begin_commands(&self, id: u128) -> Vec<(u64, Service)> {
         self.begin_with_home(id, NO_HOME)
     }
@@ -63,14 +62,12 @@ impl Changes {
     }
 
     /// Aborts an import that could not be started in all its events.
-    #[doc(hidden)]
     pub async fn withdraw(self, events: &dyn SaleClient, id: u128) {
         let importer = Importer::new(&self, events, id, NO_HOME);
         importer.broadcast(&Service::AbortImport { id }).await;
     }
 
     /// Stages all items and begins the transaction. Each event then records the outcome.
-    #[doc(hidden)]
     pub async fn submit(self, events: &dyn SaleClient, id: u128) -> Result<(), Problem> {
         let (importer, coordinator) = (
             Importer::new(&self, events, id, NO_HOME),

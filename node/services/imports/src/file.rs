@@ -73,7 +73,6 @@ impl File {
         )
     }
 
-    #[doc(hidden)]
     pub fn read_mapped(
         bytes: &[u8],
         query: ImportQuery,
@@ -134,7 +133,6 @@ impl File {
     }
 
     /// Returns the keys that the file's codes have as gift cards.
-    #[doc(hidden)]
     pub fn card_keys(&self) -> Vec<u128> {
         let codes = self
             .rows()
@@ -143,7 +141,6 @@ impl File {
     }
 
     /// Says which of the `card_keys` are issued, and whose gift cards the other codes become, if anyone's.
-    #[doc(hidden)]
     pub fn set_gift_cards(&mut self, issuer: Option<SaleId>, issued: BTreeSet<u128>) {
         (self.card_issuer, self.issued_cards) = (issuer, issued);
     }

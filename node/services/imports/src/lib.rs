@@ -17,10 +17,8 @@ mod corrections;
 mod dates;
 mod fields;
 mod file;
-#[doc(hidden)]
 pub mod history;
 mod lists;
-#[doc(hidden)]
 pub mod members;
 mod orders;
 mod report;
@@ -32,12 +30,10 @@ mod tests;
 
 pub use self::changes::{Changes, Event, Seller};
 pub use self::file::{File, Performance};
-#[doc(hidden)]
 pub use self::lists::{mapped_seat_list, refuse_voucher_keys, screen_codes};
 pub use self::lists::{promo_codes, refuse_vouchers_of, seat_list};
 pub use self::report::ImportReport;
 pub use self::request::{ImportKind, ImportQuery, SeatListQuery};
-#[doc(hidden)]
 pub use self::request::{ImportOptions, MappingOption};
 
 use onsale_api::problem::Problem;

@@ -45,7 +45,6 @@ pub struct ImportReport {
     /// The ID by which the import can be undone. Absent in a preview, and if it cannot be undone.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub import_id: Option<String>,
-    #[doc(hidden)]
     pub mapping: Proposal,
     /// The value of the new ones, as a decimal. Empty if they have none.
     pub value: String,

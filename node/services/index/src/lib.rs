@@ -43,9 +43,6 @@ pub use source::{SaleActors, Source};
 pub use store::{Batch, IndexStore, MemoryStore, Opener, StoreError};
 pub use worker::Worker;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{QueryError as QueryFault, StoreError as StoreFault};
-
 /// The interval between reads of the change feed. A hold that is placed and confirmed within it is written once.
 pub const TICK: Duration = Duration::from_millis(50);
 pub(crate) const TICKS_PER_S: u64 = 20;

@@ -71,7 +71,6 @@ pub struct OrderFacts {
 
 pub struct TicketFacts {
     pub number: TicketNumber,
-    #[doc(hidden)]
     pub number_generation: u16,
     pub place: SeatRef,
     /// The ticket's additional seats: the other days of a festival pass, or the other legs of a trip.
@@ -152,11 +151,6 @@ impl EventFacts {
             }
         }
         (None, section.category)
-    }
-
-    #[deprecated = "renamed to `timestamp`"]
-    pub fn moment(&self, unix_ms: i64) -> Cell {
-        self.timestamp(unix_ms)
     }
 }
 
@@ -297,10 +291,5 @@ impl OrderFacts {
             types.get(usize::from(ticket.kind?))
         };
         kind().map_or("", |kind| &kind.id)
-    }
-
-    #[deprecated = "renamed to `decrypt`"]
-    pub fn open(&mut self, decryptor: &Decryptor) -> Result<bool, Rejection> {
-        self.decrypt(decryptor)
     }
 }

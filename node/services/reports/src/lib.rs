@@ -4,7 +4,6 @@
 //! It is a crate of its own so that exports are fully optimised while the other use cases compile quickly.
 
 pub mod accounting;
-#[doc(hidden)]
 pub mod answers;
 pub mod export;
 mod facts;
@@ -17,9 +16,5 @@ pub mod tallies;
 mod xlsx;
 
 pub use self::facts::{EventFacts, OrderFacts, section_counts};
-#[doc(hidden)]
 pub use self::table::decimal;
 pub use self::table::{Cell, Column, Kind, Provenance, Row, Table, Totals};
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::Provenance as About;

@@ -143,15 +143,9 @@ impl OrderSearch {
             || order.payment.as_bytes().eq_ignore_ascii_case(text)
             || self.seats.iter().any(has_seat)
     }
-
-    #[deprecated = "renamed to `matches`"]
-    pub fn finds(&self, sale: &Sale, number: u32) -> bool {
-        self.matches(sale, number)
-    }
 }
 
 /// Returns whether a search text is neither an email address nor a plain number.
-#[doc(hidden)]
 pub fn may_name_section(text: &str) -> bool {
     !text.contains('@') && text.contains(|it: char| it.is_alphabetic() || "-:".contains(it))
 }

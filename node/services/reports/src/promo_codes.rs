@@ -64,7 +64,6 @@ impl CodeReport {
     }
 
     /// Returns what to ask which organiser for `set_allowances`.
-    #[doc(hidden)]
     pub fn allowance_queries(&self, sale: &Sale) -> Vec<(SaleId, GetAllowance)> {
         let limited = sale
             .shared_offers()
@@ -85,7 +84,6 @@ impl CodeReport {
         }))
     }
 
-    #[doc(hidden)]
     pub fn set_allowances(&mut self, allowances: Vec<Allowance>) {
         self.allowances = allowances;
     }

@@ -32,7 +32,6 @@ impl RevenueWalk {
         RevenueWalk::of_parts(vec![(period_ms, zone)])
     }
 
-    #[doc(hidden)]
     pub fn of_parts(parts: Vec<(Range<u64>, Zone)>) -> RevenueWalk {
         let ends = parts.first().zip(parts.last());
         RevenueWalk {

@@ -18,9 +18,6 @@ use crate::{Cell, Column, EventFacts, OrderFacts, Row};
 pub use self::people::{Entries, Funnel, ReturningBuyers};
 pub use self::places::{HeatMap, Prices, Sections};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{HeatMap as Heat, WeeklySales as Pace};
-
 const MINUTE_MS: i64 = 60_000;
 const HOUR_MS: i64 = 60 * MINUTE_MS;
 const WEEK_MS: i64 = 7 * 24 * HOUR_MS;

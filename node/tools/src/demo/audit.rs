@@ -11,9 +11,6 @@ mod dump;
 
 pub use dump::{Replica, StoredOrder, read};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::StoredOrder as Held;
-
 /// A section and a seat number. Standing places have no number, and are counted per section instead.
 type Seat = (u16, u32);
 

@@ -10,12 +10,6 @@ use tokio::time::Instant;
 use crate::load::Run;
 use crate::load::call::Id;
 
-#[doc(hidden)]
-pub use ConfirmedOrder as Told;
-
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{BuyerRecord as Ledger, Stats as Book};
-
 /// An order that was confirmed to a buyer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfirmedOrder {
@@ -97,11 +91,6 @@ impl BuyerRecord {
     pub fn stats(&self) -> MutexGuard<'_, Stats> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
-
-    #[deprecated = "renamed to `stats`"]
-    pub fn book(&self) -> MutexGuard<'_, Stats> {
-        self.stats()
-    }
 }
 
 impl Stats {
@@ -157,26 +146,6 @@ impl Stats {
 
     pub fn hold_max_ms(&self) -> f64 {
         self.hold_us.max() as f64 / 1000.0
-    }
-
-    #[deprecated = "renamed to `record_hold`"]
-    pub fn held(&mut self, latency: Duration, now: Instant) {
-        self.record_hold(latency, now)
-    }
-
-    #[deprecated = "renamed to `record_order`"]
-    pub fn sold(&mut self, order: ConfirmedOrder, now: Instant) {
-        self.record_order(order, now)
-    }
-
-    #[deprecated = "renamed to `start_measuring_pauses`"]
-    pub fn listen(&mut self, now: Instant) {
-        self.start_measuring_pauses(now)
-    }
-
-    #[deprecated = "renamed to `longest_pause`"]
-    pub fn silence(&self) -> Option<Duration> {
-        self.longest_pause()
     }
 }
 

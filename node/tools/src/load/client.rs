@@ -12,9 +12,6 @@ use super::connect::Bearer;
 use super::session::Sessions;
 use super::unary::Unary;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{ClientTransport as Seller, RetryStats as Trouble};
-
 /// The reason why the client stopped retrying a call.
 #[derive(Debug, thiserror::Error)]
 pub enum GaveUp {
@@ -106,10 +103,5 @@ impl Client {
 
     pub fn retry_stats(&self) -> &RetryStats {
         &self.stats
-    }
-
-    #[deprecated = "renamed to `retry_stats`"]
-    pub fn trouble(&self) -> &RetryStats {
-        self.retry_stats()
     }
 }

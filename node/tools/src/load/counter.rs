@@ -17,9 +17,6 @@ use super::connect::{Bearer, MachineClock, Tcp};
 use super::keys::IdGenerator;
 use super::nodes::{AuthenticatedChannel, Nodes};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::TicketClient as Counter;
-
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 pub struct TicketClient {
@@ -150,20 +147,6 @@ impl TicketClient {
             ..Default::default()
         };
         self.send(req).await
-    }
-
-    #[deprecated = "renamed to `next_key`"]
-    pub fn key(&self) -> Bytes {
-        self.next_key()
-    }
-
-    #[deprecated = "renamed to `return_tickets`"]
-    pub async fn give_back(
-        &self,
-        order: &[u8],
-        places: &[u32],
-    ) -> anyhow::Result<Vec<pb::SeatRun>> {
-        self.return_tickets(order, places).await
     }
 }
 

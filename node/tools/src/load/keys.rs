@@ -10,9 +10,6 @@ use tokio::time::Instant;
 
 use super::call::Id;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::IdGenerator as Keys;
-
 /// Generates increasing IDs. The wall clock is read once and then advanced by monotonic time, so that a clock jump
 /// cannot produce keys that are rejected as expired or as from the future.
 pub struct IdGenerator {
@@ -59,11 +56,6 @@ impl IdGenerator {
         id[..8].copy_from_slice(&high.to_be_bytes());
         id[8..].copy_from_slice(&low.to_be_bytes());
         id
-    }
-
-    #[deprecated = "renamed to `next_id`"]
-    pub fn make(&mut self) -> Id {
-        self.next_id()
     }
 }
 

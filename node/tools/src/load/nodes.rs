@@ -14,9 +14,6 @@ use super::client::{GaveUp, RetryStats};
 use super::connect::{self, Bearer};
 use super::unary::{Verdict, classify};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::AuthenticatedChannel as Keyed;
-
 pub const RETRY_DELAY: Duration = Duration::from_millis(20);
 
 /// A channel with the partner's key on each call.
@@ -62,13 +59,5 @@ impl<C: Clone> Nodes<C> {
                 _ => Err(GaveUp::Status(status.to_string())),
             },
         }
-    }
-
-    #[deprecated = "renamed to `retry`"]
-    pub async fn persist<T, F>(&self, send: impl Fn(C) -> F) -> Result<Result<T, Rejected>, GaveUp>
-    where
-        F: Future<Output = Result<Response<T>, Status>>,
-    {
-        self.retry(send).await
     }
 }

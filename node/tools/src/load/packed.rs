@@ -4,9 +4,6 @@ use bytes::Bytes;
 
 use super::call::{Call, Id, Line, Rejected, Run};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::CallHeader as Head;
-
 /// The header of a packed call.
 #[derive(Clone, Copy, Debug)]
 pub struct CallHeader {

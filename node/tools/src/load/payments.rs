@@ -58,20 +58,6 @@ impl Payments {
         let reply = self.0.call(request);
         Ok(reply.await?.map(|it| it.payment.unwrap_or_default()))
     }
-
-    #[deprecated = "renamed to `retry_stats`"]
-    pub fn trouble(&self) -> &RetryStats {
-        self.retry_stats()
-    }
-
-    #[deprecated = "renamed to `status`"]
-    pub async fn stands(
-        &self,
-        event_id: u64,
-        order: &Id,
-    ) -> Result<Result<pb::Payment, Rejected>, GaveUp> {
-        self.status(event_id, order).await
-    }
 }
 
 fn bytes(id: &Id) -> Bytes {

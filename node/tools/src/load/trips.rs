@@ -12,9 +12,6 @@ use super::client::GaveUp;
 use super::connect::{self, Bearer};
 use super::unary;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::TripClient as Trips;
-
 pub struct TripClient(Adapter);
 
 impl TripClient {

@@ -20,9 +20,6 @@ use super::connect::{self, Bearer};
 use super::nodes::RETRY_DELAY;
 use super::rejection;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::classify as judge;
-
 /// The generated client, with the API key attached.
 pub type Sales = SalesServiceClient<InterceptedService<Channel, Bearer>>;
 

@@ -12,9 +12,6 @@ use super::client::{GaveUp, RetryStats};
 use super::connect::{self, Bearer};
 use super::nodes::RETRY_DELAY;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::WaitingRoomClient as Visitors;
-
 /// The maximum number of visitors per call.
 pub const BATCH: usize = 1000;
 
@@ -108,11 +105,6 @@ impl WaitingRoomClient {
             ends_ms: reply.ends_ms,
             tickets_left: reply.tickets_left,
         }))
-    }
-
-    #[deprecated = "renamed to `retry_stats`"]
-    pub fn trouble(&self) -> &RetryStats {
-        self.retry_stats()
     }
 }
 

@@ -14,9 +14,6 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use ureq::Agent;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{run_blocking as off, time_in as moment_in};
-
 /// The timeout of one request, including its response.
 const CALL_MAX: Duration = Duration::from_secs(10);
 /// The timeout for creating an event. A debug build on a busy machine takes many seconds to parse a large plan.
@@ -601,26 +598,6 @@ impl Api {
             Some(key) => request.header("idempotency-key", key),
             None => request,
         }
-    }
-
-    #[deprecated = "renamed to `enable_waiting_room`"]
-    pub fn arm_queue(&self, event: u64, queue: &ArmQueue) -> anyhow::Result<()> {
-        self.enable_waiting_room(event, queue)
-    }
-
-    #[deprecated = "renamed to `event_linearizable`"]
-    pub fn event_proved(&self, event: u64) -> anyhow::Result<Event> {
-        self.event_linearizable(event)
-    }
-
-    #[deprecated = "renamed to `event_without_retry`"]
-    pub fn event_now(&self, event: u64) -> anyhow::Result<Event> {
-        self.event_without_retry(event)
-    }
-
-    #[deprecated = "renamed to `create_partner`"]
-    pub fn partner(&self, name: &str) -> anyhow::Result<Partner> {
-        self.create_partner(name)
     }
 }
 

@@ -10,9 +10,6 @@ use std::sync::{Mutex, PoisonError};
 
 use rand::{RngExt as _, rngs::StdRng};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::reserve as free;
-
 /// Lies below the kernel's ephemeral range, so that outgoing connections cannot take the ports of a restarting node.
 const RANGE: std::ops::Range<u16> = 10_000..32_000;
 /// Each claim is an open file, so only the latest are kept.

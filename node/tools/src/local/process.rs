@@ -40,7 +40,6 @@ fn spawn(command: Command) -> io::Result<Child> {
 }
 
 /// Prepares a child that appends its output to `log`, and is killed when the thread that spawns it ends.
-#[doc(hidden)]
 pub fn child_command(executable: &Path, arguments: &[&OsStr], log: &Path) -> io::Result<Command> {
     let log = File::options().create(true).append(true).open(log)?;
     let mut command = Command::new(executable);
@@ -133,11 +132,6 @@ impl Process {
             .skip_while(|word| *word != "VmHWM:");
         let kib: Option<u64> = words.nth(1).and_then(|word| word.parse().ok());
         Ok(kib.ok_or(io::ErrorKind::InvalidData)? * 1024)
-    }
-
-    #[deprecated = "renamed to `try_wait`"]
-    pub fn ended(&mut self) -> io::Result<Option<ExitStatus>> {
-        self.try_wait()
     }
 }
 

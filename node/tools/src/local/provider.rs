@@ -12,9 +12,6 @@ use serde_json::Value;
 use super::process::Process;
 use super::{LocalCluster, ports, secret};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{RunningProvider as Running, pay_on_page as press};
-
 const START_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The provider's address and secret, which the nodes need before it starts.

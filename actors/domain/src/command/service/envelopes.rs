@@ -104,9 +104,4 @@ impl Service {
         }
         Some(crate::stored::Stored::to_bytes(&canonical))
     }
-
-    #[deprecated = "renamed to `canonical_bytes`"]
-    pub fn as_asked(&self) -> Option<Vec<u8>> {
-        self.canonical_bytes()
-    }
 }

@@ -149,9 +149,4 @@ impl Sale {
             }),
         }
     }
-
-    #[deprecated = "renamed to `next_season_step`"]
-    pub fn season_errand(&self, order: OrderId) -> Option<SeasonStep> {
-        self.next_season_step(order)
-    }
 }

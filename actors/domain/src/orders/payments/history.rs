@@ -150,11 +150,6 @@ impl Charge {
             self.failed = self.failed.saturating_add(1);
         }
     }
-
-    #[deprecated = "renamed to `partial_refunds`"]
-    pub fn parts(&self) -> &[Refund] {
-        self.partial_refunds()
-    }
 }
 
 impl Payment {
@@ -180,16 +175,6 @@ impl Payment {
             let left = charge.money.amount.wrapping_sub(refunds);
             left.wrapping_sub(charge.settled_otherwise())
         })
-    }
-
-    #[deprecated = "renamed to `paying_charge`"]
-    pub fn paying(&self) -> Option<&Charge> {
-        self.paying_charge()
-    }
-
-    #[deprecated = "renamed to `refundable`"]
-    pub fn left(&self) -> i64 {
-        self.refundable()
     }
 }
 

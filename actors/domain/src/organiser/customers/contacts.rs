@@ -155,7 +155,6 @@ fn kind_of(origin: Origin) -> Option<ContactKind> {
     })
 }
 
-#[doc(hidden)]
 impl Sale {
     fn current_contact(&self, number: u32) -> Option<&VaultEntry> {
         let entry = self.vault.get(number);

@@ -61,7 +61,6 @@ struct Held {
     ticket_type: String,
 }
 
-#[doc(hidden)]
 impl Sale {
     /// Returns those of the contacts who now hold a matching ticket, or did until the event was cancelled.
     pub fn ticket_holders(&self, numbers: &[u32], filter: &Filter, now_ms: u64) -> Holders {

@@ -393,9 +393,4 @@ impl Sale {
         self.reverse(pending);
         self.post(Cause::Return, order);
     }
-
-    #[deprecated = "renamed to `retained_amount`"]
-    pub fn kept(&self, order: OrderId) -> i64 {
-        self.retained_amount(order)
-    }
 }

@@ -286,9 +286,4 @@ impl Sale {
             })
             .map_or(amount, |priced| priced.by.list.round_down_to_step(amount))
     }
-
-    #[deprecated = "renamed to `has_full_refund`"]
-    pub fn is_excused(&self, order: OrderId, now_ms: u64) -> bool {
-        self.has_full_refund(order, now_ms)
-    }
 }

@@ -47,7 +47,6 @@ impl Pass {
         Pass::styled(content, &Style::default(), pass_type_id, team_id, images)
     }
 
-    #[doc(hidden)]
     pub fn styled(
         content: &PassContent,
         style: &Style,

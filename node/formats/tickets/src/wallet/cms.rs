@@ -112,11 +112,6 @@ impl Identity {
         ]);
         Ok(sequence(&[oid(SIGNED_DATA), tagged(&[signed_data])]))
     }
-
-    #[deprecated = "renamed to `subject_contains`"]
-    pub fn names(&self, id: &str) -> bool {
-        self.subject_contains(id)
-    }
 }
 
 impl Certificate {

@@ -30,7 +30,6 @@ impl Pass {
         Pass::styled(content, &Style::default(), issuer_id)
     }
 
-    #[doc(hidden)]
     pub fn styled(content: &PassContent, style: &Style, issuer_id: &str) -> Pass {
         let class = class(content, style, issuer_id);
         let localized = |text: &str| localized(style, text);

@@ -110,11 +110,7 @@ pub fn matches_currency(code: &str, text: &str) -> bool {
         || signs.any(|sign| sign == text || sign.trim_end_matches('.') == text)
 }
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::matches_currency as is_of;
-
 /// Returns whether a text is some currency's sign. Most signs in ASCII letters, such as `km`, mean other things too.
-#[doc(hidden)]
 pub fn is_sign(text: &str) -> bool {
     let text = text.trim_end_matches('.').to_lowercase();
     let is_distinct = !text.bytes().all(|it| it.is_ascii_alphabetic())

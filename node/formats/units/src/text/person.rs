@@ -66,7 +66,6 @@ impl Terms {
 
     /// Also reads a query with other spacing: `vanderberg` as three words, and `abd allah` as one. Unlike more indexed
     /// terms, this finds the names that are already stored.
-    #[doc(hidden)]
     pub fn of_query(text: &str) -> Terms {
         let Terms(mut words) = Terms::new(text);
         let mut previous: Option<String> = None;
@@ -103,7 +102,6 @@ impl<T: PartialEq> Terms<T> {
     }
 
     /// Works like `are_in` for 64 texts at once. `occurs` returns a bit for each text that has a term.
-    #[doc(hidden)]
     pub fn are_in_each(&self, occurs: impl Fn(&T) -> u64) -> u64 {
         let mut found = if self.0.is_empty() { 0 } else { u64::MAX };
         for word in &self.0 {

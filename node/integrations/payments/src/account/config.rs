@@ -199,7 +199,6 @@ impl AccountConfig {
     }
 
     /// Returns whether the key or the address is that of the provider's test system, where anyone can pay for free.
-    #[doc(hidden)]
     pub fn is_test_mode(&self) -> bool {
         match self {
             Self::Stripe { secret_key, .. } => secret_key.0.contains("_test_"),
@@ -342,16 +341,6 @@ impl AccountConfig {
                 },
             }),
         })
-    }
-
-    #[deprecated = "renamed to `supports_currency`"]
-    pub fn takes_currency(&self, currency: &str) -> bool {
-        self.supports_currency(currency)
-    }
-
-    #[deprecated = "renamed to `supports`"]
-    pub fn takes(&self, terms: &PaymentTerms) -> bool {
-        self.supports(terms)
     }
 }
 

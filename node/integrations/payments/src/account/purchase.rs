@@ -118,11 +118,6 @@ impl Purchase {
             (locales.split(' ')).find(|it| it.split('-').next() == tag.split('-').next())
         })
     }
-
-    #[deprecated = "renamed to `set_fallback_descriptor`"]
-    pub fn fall_back_on(&mut self, name: &str) {
-        self.set_fallback_descriptor(name)
-    }
 }
 
 #[cfg(test)]

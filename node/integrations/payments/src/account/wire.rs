@@ -5,9 +5,6 @@ use serde_json::Value;
 use super::Failure;
 use super::text::{reason, string};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{Response as Answer, Transport as Wire};
-
 /// The size limit of any response other than a statement file.
 const RESPONSE_BYTES_MAX: u64 = 4 << 20;
 const FILE_BYTES_MAX: u64 = 256 << 20;

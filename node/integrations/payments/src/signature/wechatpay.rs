@@ -4,9 +4,6 @@ use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 
 use super::{VerifyError, base64, check_age, check_rsa};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{EncryptedResource as Sealed, decrypt as open};
-
 #[derive(Clone, Copy, Debug)]
 pub struct Headers<'a> {
     /// `Wechatpay-Timestamp`

@@ -31,7 +31,6 @@ pub struct Attachment {
 }
 
 /// An order as a part of another order's email.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EmailSection {
     pub text: String,
@@ -74,7 +73,6 @@ impl Notice {
         }
     }
 
-    #[doc(hidden)]
     pub fn into_section(mut self) -> EmailSection {
         // The email has the organiser's message once.
         self.details.organiser.message.clear();
@@ -88,7 +86,6 @@ impl Notice {
     }
 
     /// Returns the request to confirm a consent to marketing, which had this wording.
-    #[doc(hidden)]
     pub fn opt_in_section(&self, wording: &str, link: &str) -> EmailSection {
         let language = self.phrases();
         let (title, label) = (

@@ -47,7 +47,6 @@ impl Languages {
 
     /// Returns a copy whose emails have an organiser's colour. It travels here because the released `Details` and
     /// `Organiser` cannot get a field.
-    #[doc(hidden)]
     pub fn branded(&self, color: &str) -> Languages {
         Languages {
             brand: units::color::Brand::of(color),
@@ -77,12 +76,10 @@ impl Languages {
         found.unwrap_or(&self.all[0])
     }
 
-    #[doc(hidden)]
     pub fn locales(&self) -> &onsale_locale::Languages {
         &self.locales
     }
 
-    #[doc(hidden)]
     pub fn translations(&self) -> &Translations {
         &self.translations
     }
@@ -94,7 +91,6 @@ impl Language {
         &self.tag
     }
 
-    #[doc(hidden)]
     pub fn locale(&self) -> &onsale_locale::Language {
         &self.locale
     }
@@ -105,7 +101,6 @@ impl Language {
         phrase.unwrap_or_else(|| self.locale.text(&self.key(key)))
     }
 
-    #[doc(hidden)]
     pub fn has(&self, key: &str) -> bool {
         self.locale.has(&self.key(key))
     }
@@ -143,14 +138,12 @@ impl Language {
     }
 
     /// Writes minor units as the shop does, such as `€94.00`.
-    #[doc(hidden)]
     pub fn money(&self, minor: i64, currency: &str) -> String {
         let decimals = units::currency::exponent(currency).unwrap_or(0);
         self.locale.money(minor, currency, decimals)
     }
 
     /// Like `money`, but with the currency's code if GSM-7 lacks its sign.
-    #[doc(hidden)]
     pub fn money_for_sms(&self, minor: i64, currency: &str) -> String {
         let text = self.money(minor, currency);
         if text.contains(|it: char| !it.is_ascii() && !"€£¥\u{a0}".contains(it)) {
@@ -160,7 +153,6 @@ impl Language {
     }
 
     /// Writes minor units like `94.00 EUR`, for a medium that may lack the currency's sign.
-    #[doc(hidden)]
     pub fn money_with_code(&self, minor: i64, currency: &str) -> String {
         match units::currency::exponent(currency) {
             Some(decimals) => format!("{} {currency}", self.locale.decimal(minor, decimals)),

@@ -7,7 +7,6 @@ const OCCASION: &str = "mailing";
 
 impl NoticeKind {
     /// The texts are shown as they are. Only a campaign has an `unsubscribe_url`.
-    #[doc(hidden)]
     pub fn mailing(subject: String, body: String, unsubscribe_url: String) -> NoticeKind {
         NoticeKind::Staff {
             occasion: OCCASION,

@@ -198,7 +198,6 @@ fn text(notice: &Notice, occasion: &str) -> String {
 
 impl RefundMethod {
     /// Returns the key of its sentence in the language files.
-    #[doc(hidden)]
     pub fn phrase(self) -> &'static str {
         refund_phrase(self)
     }

@@ -114,7 +114,6 @@ impl Failure {
 }
 
 impl DeliveryError {
-    #[doc(hidden)]
     pub fn is_unconfirmed(&self) -> bool {
         Failure::of(self).is_some_and(|it| it.is_unconfirmed())
     }

@@ -378,26 +378,6 @@ impl Splitter {
         }
         index
     }
-
-    #[deprecated = "renamed to `set_log_level`"]
-    pub fn follow_level(&mut self, level: Level) {
-        self.set_log_level(level)
-    }
-
-    #[deprecated = "renamed to `apply_shedding`"]
-    pub fn follow_shedder(&mut self, shedder: &Arc<Shedder>) {
-        self.apply_shedding(shedder)
-    }
-
-    #[deprecated = "renamed to `collect_packed`"]
-    pub fn packed(
-        &mut self,
-        packed: &[u8],
-        capacity: usize,
-        busy_ms: u32,
-    ) -> Result<usize, TruncatedCall> {
-        self.collect_packed(packed, capacity, busy_ms)
-    }
 }
 
 /// Splits off the waiting-room pass that precedes a hold's body. `valid_kind` has checked the lengths.

@@ -183,13 +183,4 @@ impl Partners {
             ..SessionChallenge::default()
         })
     }
-
-    #[deprecated = "renamed to `screen_join`"]
-    pub fn let_join(
-        &self,
-        CallerIdentity { partner, channel }: CallerIdentity,
-        message: &mut JoinRequest,
-    ) -> Result<Option<CaptchaCheck>, Refusal> {
-        self.screen_join(CallerIdentity { partner, channel }, message)
-    }
 }

@@ -175,7 +175,6 @@ impl Admin {
     }
 
     /// Refuses a typed number without letters if the ticket's letters have changed. Programs may omit them.
-    #[doc(hidden)]
     pub async fn bare_number_refusal(
         &self,
         event_id: u64,
@@ -335,7 +334,6 @@ impl Admin {
         Ok(self.scanner_bundle(event_id, key).await?.kit)
     }
 
-    #[doc(hidden)]
     pub async fn scanner_bundle(
         &self,
         event_id: u64,
@@ -382,16 +380,6 @@ impl Admin {
             season_codes,
             number_generations,
         })
-    }
-
-    #[deprecated = "renamed to `empty_offline_bundle`"]
-    pub async fn empty_kit(&self, replica: &SaleHandle, venue: &Venue) -> Answer<Kit> {
-        self.empty_offline_bundle(replica, venue).await
-    }
-
-    #[deprecated = "renamed to `offline_bundle`"]
-    pub async fn kit(&self, event_id: u64, key: IdempotencyKey) -> Answer<Kit> {
-        self.offline_bundle(event_id, key).await
     }
 }
 

@@ -44,7 +44,6 @@ pub(crate) fn in_house_only_error() -> Refusal {
     Problem::new(Reason::Forbidden, units::message!("sell.outside")).into()
 }
 
-#[doc(hidden)]
 pub fn not_for_agents() -> Problem {
     Problem::new(Reason::Forbidden, units::message!("agents.forbidden"))
 }

@@ -137,7 +137,6 @@ impl Admin {
 }
 
 impl OrderScan {
-    #[doc(hidden)]
     pub fn columns(&self) -> Vec<onsale_reports::Column> {
         let mut columns = self.list.columns();
         columns.extend(self.answers.iter().flat_map(AnswerColumns::columns));

@@ -64,9 +64,4 @@ impl Admin {
         });
         report.await
     }
-
-    #[deprecated = "renamed to `read_order_details`"]
-    pub async fn case(&self, caller: &Operator, event_id: u64, order: OrderId) -> Answer<Value> {
-        self.read_order_details(caller, event_id, order).await
-    }
 }

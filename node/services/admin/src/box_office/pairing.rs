@@ -25,9 +25,6 @@ use units::message;
 use crate::Admin;
 use crate::refusals::internal;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{check_gates as must_be_at, check_paired_access as must_allow};
-
 const CODE_LIFETIME_MS: u64 = 600_000;
 /// Leaves a phone time to upload its offline scans.
 const AFTER_EVENT_MS: u64 = 86_400_000;

@@ -19,7 +19,6 @@ const INTERVAL: Duration = Duration::from_secs(5);
 
 impl Admin {
     /// Visits the events that this node leads, until the node stops.
-    #[doc(hidden)]
     pub async fn run_redone_exchanges(self: Arc<Self>) {
         let mut sweep = Sweep::<()>::default();
         loop {

@@ -20,7 +20,6 @@ use super::{Loaded, public_id, unavailable, unknown};
 use crate::Admin;
 use crate::refusals::internal;
 
-#[doc(hidden)]
 impl Admin {
     pub async fn merge_customers(
         &self,

@@ -35,7 +35,6 @@ const COLUMNS: [&str; 10] = [
     "unsubscribe_url",
 ];
 
-#[doc(hidden)]
 impl Admin {
     pub(crate) async fn count_subscribers(
         &self,

@@ -24,7 +24,6 @@ const MATCHES_MAX: usize = 10;
 /// If the plans do not answer in this time, a code that the event does not know stays invalid.
 const DOOR_TIMEOUT: Duration = Duration::from_secs(4);
 
-#[doc(hidden)]
 impl Admin {
     pub async fn find_members(
         &self,

@@ -34,7 +34,6 @@ const ORDERS_PER_READ: u32 = 500;
 const CARDS_PER_COMMAND: usize = 1_000;
 const PAGE_SIZE: usize = 50;
 
-#[doc(hidden)]
 impl Admin {
     pub async fn membership_plans(&self, caller: &Operator) -> Answer<MembershipPlans> {
         let mut plans = Vec::new();

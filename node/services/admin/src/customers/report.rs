@@ -45,7 +45,6 @@ impl Admin {
         self.returning_customers(caller, false).await
     }
 
-    #[doc(hidden)]
     pub async fn returning_customers(&self, caller: &Operator, with_names: bool) -> Answer<Table> {
         if with_names && !caller.role.may(Right::ReadPersonal) {
             return Err(Problem::new(

@@ -26,7 +26,6 @@ struct Matches {
     is_complete: bool,
 }
 
-#[doc(hidden)]
 impl Admin {
     pub async fn search_customers(
         &self,

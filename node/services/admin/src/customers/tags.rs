@@ -23,7 +23,6 @@ use units::text::fold;
 use super::{Loaded, unknown};
 use crate::Admin;
 
-#[doc(hidden)]
 impl Admin {
     pub async fn list_tags(&self, caller: &Operator, organiser: &str) -> Answer<TagList> {
         let client = self.customer_client()?;

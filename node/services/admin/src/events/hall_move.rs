@@ -29,7 +29,6 @@ use crate::Admin;
 const NAMED_MAX: usize = 10;
 
 impl Admin {
-    #[doc(hidden)]
     pub async fn move_to_hall(
         &self,
         caller: &Operator,

@@ -17,11 +17,6 @@ use crate::refusals::rejected;
 use crate::{Admin, organiser};
 
 impl Admin {
-    #[deprecated = "it blocks; use `halls`"]
-    pub fn list_halls(&self, filter: Option<String>, caller: &Operator) -> Answer<HallList> {
-        self.wait_for(|| self.halls(filter, caller))?
-    }
-
     /// Lists the halls of one organiser, or all that the caller may see.
     pub async fn halls(&self, filter: Option<String>, caller: &Operator) -> Answer<HallList> {
         let only = organiser(filter, caller)?;

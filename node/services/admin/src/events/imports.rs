@@ -46,7 +46,6 @@ impl Admin {
         self.read_mapped_seat_list(caller, query, None, bytes).await
     }
 
-    #[doc(hidden)]
     pub async fn read_mapped_seat_list(
         &self,
         caller: &Operator,
@@ -80,7 +79,6 @@ impl Admin {
         .await
     }
 
-    #[doc(hidden)]
     pub async fn import_mapped_file(
         &self,
         caller: &Operator,
@@ -173,7 +171,6 @@ impl Admin {
         Ok(report)
     }
 
-    #[doc(hidden)]
     pub async fn import_members(
         &self,
         event_id: u64,

@@ -143,7 +143,6 @@ impl Admin {
 
     /// Returns a settlement. For a former organiser, the accounts end at the move. Its payouts do not, because later
     /// refunds and transfers still change what it holds.
-    #[doc(hidden)]
     pub async fn visible_settlement(
         &self,
         caller: &Operator,
@@ -181,7 +180,6 @@ impl Admin {
     }
 
     /// Works like `check_event_owner`, but also accepts a former organiser.
-    #[doc(hidden)]
     pub fn check_past_owner(&self, event_id: u64, organiser: &str) -> Result<(), Problem> {
         if self.event_entry(event_id)?.has_belonged_to(organiser) {
             Ok(())

@@ -19,7 +19,6 @@ use crate::events::create::{entry, sale_id};
 use crate::events::revision::Revision;
 
 impl Admin {
-    #[doc(hidden)]
     pub async fn products(&self, event_id: u64) -> Answer<ProductList> {
         let replica = self.fresh_replica(event_id).await?;
         // Read the version first. If a revision follows, edits that are based on this list are refused.
@@ -35,7 +34,6 @@ impl Admin {
         })
     }
 
-    #[doc(hidden)]
     pub async fn edit_products(
         &self,
         caller: &Operator,
@@ -78,7 +76,6 @@ impl Admin {
     }
 
     /// Builds a new event's plan and files, and validates them, so that a mistake leaves no event behind.
-    #[doc(hidden)]
     pub async fn event_from_products(
         &self,
         caller: &Operator,
@@ -121,7 +118,6 @@ impl Admin {
     }
 
     /// Creates an event with its price list and policy. A retry with the same key completes it.
-    #[doc(hidden)]
     pub async fn create_with_terms(
         &self,
         caller: &Operator,

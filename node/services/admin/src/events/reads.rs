@@ -73,7 +73,6 @@ impl Admin {
     }
 
     /// Returns the caller's `count` newest events of each organiser and mode, oldest first.
-    #[doc(hidden)]
     pub fn newest_events(&self, caller: &Operator, count: usize) -> Vec<responses::EventEntry> {
         // The newest events that an agent may sell need not be its organiser's newest.
         if self.agent_of(caller).is_some() {
@@ -275,7 +274,6 @@ impl Admin {
     }
 
     /// Refuses to stream from a stale replica, which a client would mistake for an event without activity.
-    #[doc(hidden)]
     pub fn check_not_stale(&self, event_id: u64) -> Answer<()> {
         if self.parts.cluster.is_stale(self.replica(event_id)?.group()) {
             let reason = "this node has lost contact with the event's leader. Use another node";
@@ -308,31 +306,6 @@ impl Admin {
         let summary = handle.summary().await;
         let summary = summary.map_err(|failure| self.read_failed(failure))?;
         Ok(debug_view(self.parts.cluster.node_id(), event_id, &summary))
-    }
-
-    #[deprecated = "renamed to `event_entry`"]
-    pub fn entry(&self, event_id: u64) -> Result<SaleEntry, Problem> {
-        self.event_entry(event_id)
-    }
-
-    #[deprecated = "renamed to `events_visible_to`"]
-    pub fn events_known_to(&self, caller: &Operator) -> Vec<SaleEntry> {
-        self.events_visible_to(caller)
-    }
-
-    #[deprecated = "renamed to `read_barrier`"]
-    pub async fn prove_current(&self, event_id: u64) -> Answer<()> {
-        self.read_barrier(event_id).await
-    }
-
-    #[deprecated = "renamed to `watch_seats`"]
-    pub async fn follow(&self, event_id: u64, from: u64) -> Answer<Feed> {
-        self.watch_seats(event_id, from).await
-    }
-
-    #[deprecated = "renamed to `debug_replica`"]
-    pub async fn belief(&self, event_id: u64) -> Answer<Value> {
-        self.debug_replica(event_id).await
     }
 }
 

@@ -17,7 +17,6 @@ use units::message;
 use crate::refusals::map_change_failed;
 use crate::{Admin, step};
 
-#[doc(hidden)]
 impl Admin {
     pub async fn change_referral(
         &self,

@@ -10,7 +10,6 @@ use onsale_api::section_status::{SectionStatusChange, SectionStatuses, SetSectio
 
 use crate::Admin;
 
-#[doc(hidden)]
 impl Admin {
     pub async fn section_statuses(&self, event_id: u64) -> Answer<SectionStatuses> {
         self.query(event_id, |sale, _| {

@@ -23,7 +23,6 @@ use super::series::edits::{EditSeries, SeriesEdit, SeriesTask};
 use crate::refusals::map_change_failed;
 use crate::{Admin, step};
 
-#[doc(hidden)]
 impl Admin {
     pub async fn event_sellers(&self, event_id: u64) -> Answer<EventSellers> {
         let (event, map) = (self.event_entry(event_id)?, self.map());

@@ -5,7 +5,6 @@
 
 mod copy;
 mod details;
-#[doc(hidden)]
 pub mod edits;
 mod pictures;
 mod seat_labels;

@@ -27,7 +27,6 @@ const ALL_OFFERS: ListOffers = ListOffers {
     with_members: false,
 };
 
-#[doc(hidden)]
 impl Admin {
     /// Lists the offers that cover an event, with their total use.
     pub async fn shared_offers(&self, event_id: u64) -> Answer<SharedOffers> {

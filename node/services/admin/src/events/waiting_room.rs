@@ -91,7 +91,6 @@ impl Admin {
         self.set_room_options(event_id, key, switch).await
     }
 
-    #[doc(hidden)]
     pub async fn enable_room(
         &self,
         event_id: u64,
@@ -109,7 +108,6 @@ impl Admin {
         Ok(applied)
     }
 
-    #[doc(hidden)]
     pub async fn set_room(
         &self,
         event_id: u64,

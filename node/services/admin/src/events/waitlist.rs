@@ -36,7 +36,6 @@ fn parties(sale: &Sale) -> impl Iterator<Item = (&VaultEntry, Wanted, Option<u64
 }
 
 impl Admin {
-    #[doc(hidden)]
     pub async fn waiting_list(&self, caller: &Operator, event_id: u64) -> Answer<WaitingList> {
         // An outside seller sees only its own customers.
         let seller = self

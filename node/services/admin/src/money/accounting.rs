@@ -101,7 +101,6 @@ impl Admin {
     }
 
     /// Works like `daily_revenue`. With an `organiser`, it counts only the times at which the event was theirs.
-    #[doc(hidden)]
     pub async fn daily_revenue_of(
         &self,
         event_id: u64,

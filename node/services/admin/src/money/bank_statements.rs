@@ -79,7 +79,6 @@ pub enum LineOutcome {
     Unreadable,
 }
 
-#[doc(hidden)]
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StatementOptions {
@@ -101,7 +100,6 @@ pub struct StatementOptions {
     pub all_events: bool,
 }
 
-#[doc(hidden)]
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct StatementResult {
     #[serde(flatten)]
@@ -136,7 +134,6 @@ pub async fn import(
         .report)
 }
 
-#[doc(hidden)]
 pub async fn upload_to_event(
     admin: &Admin,
     event_id: u64,
@@ -149,7 +146,6 @@ pub async fn upload_to_event(
         .await
 }
 
-#[doc(hidden)]
 pub async fn upload(
     admin: &Admin,
     caller: &Operator,

@@ -191,7 +191,6 @@ impl Admin {
     }
 
     /// Like [`Admin::handle_return`], but returns whether the provider confirms that no money is paid or on its way.
-    #[doc(hidden)]
     pub async fn record_return(
         &self,
         checkout: &Checkout,
@@ -296,25 +295,6 @@ impl Admin {
         let replica = self.router().sales.get(SaleId(id.event))?;
         let read = replica.read(move |sale| sale.payment(OrderId(id.order)).cloned());
         tokio::time::timeout(READ_TIMEOUT, read).await.ok()?.ok()?
-    }
-
-    #[deprecated = "renamed to `start_payment`"]
-    pub async fn send_on(&self, checkout: &Checkout, link: &Link) -> Result<NextAction, Problem> {
-        self.start_payment(checkout, link).await
-    }
-
-    #[deprecated = "renamed to `handle_return`"]
-    pub async fn take_back(&self, checkout: &Checkout, terms: PaymentTerms) -> Result<(), Problem> {
-        self.handle_return(checkout, terms).await
-    }
-
-    #[deprecated = "renamed to `handle_webhook`"]
-    pub async fn take_callback(
-        &self,
-        checkout: &Checkout,
-        webhook: Message,
-    ) -> Result<(u16, &'static str), Problem> {
-        self.handle_webhook(checkout, webhook).await
     }
 }
 

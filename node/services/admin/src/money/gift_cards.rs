@@ -22,7 +22,6 @@ use crate::refusals::internal;
 
 const CARDS_PER_CALL: usize = 1_000;
 
-#[doc(hidden)]
 impl Admin {
     pub async fn list_gift_cards(
         &self,

@@ -135,7 +135,6 @@ impl Admin {
     }
 
     /// Closes a settlement period. An `until_ms` of 0 means now.
-    #[doc(hidden)]
     pub async fn close_period(
         &self,
         event_id: u64,
@@ -306,7 +305,6 @@ impl Admin {
     }
 
     /// An organiser may record this itself, because it cannot change what the platform owes.
-    #[doc(hidden)]
     pub async fn record_agent_payment(
         &self,
         caller: &Operator,

@@ -39,7 +39,6 @@ const COLUMNS: &[Column] = &[
 
 impl Admin {
     /// Returns the statement of a partner, or else the caller's own, for the events that the caller may see.
-    #[doc(hidden)]
     pub async fn partner_statement(
         &self,
         caller: &Operator,

@@ -130,18 +130,6 @@ pub async fn save(caller: &Caller, name: &str, form: PaymentAccountForm) -> Answ
     Ok(show(admin, &account))
 }
 
-#[deprecated = "use `save`, with which earlier payments keep their fee"]
-pub async fn put(
-    admin: &Admin,
-    name: &str,
-    form: PaymentAccountForm,
-    caller: &Operator,
-) -> Answer<PaymentAccount> {
-    let account = validate(admin, name, form, caller).await?;
-    store(admin, &account).await?;
-    Ok(show(admin, &account))
-}
-
 /// Returns the account with the form's changes, if its settings are valid.
 async fn validate(
     admin: &Admin,

@@ -36,7 +36,6 @@ pub enum Outcome {
 }
 
 impl Admin {
-    #[doc(hidden)]
     pub async fn payment_return(&self, id: PaymentId) -> PaymentReturn {
         let payment = self.local_payment(id).await;
         let organiser = self

@@ -164,37 +164,4 @@ impl Admin {
     pub fn has_event(&self, event_id: u64) -> bool {
         self.map().sales.contains_key(&event_id)
     }
-
-    #[deprecated = "renamed to `verify_webhook`"]
-    pub fn read_news(
-        &self,
-        name: &str,
-        headers: Headers<'_>,
-        body: &[u8],
-    ) -> Result<(Arc<Provider>, PaymentStatus), Problem> {
-        self.verify_webhook(name, headers, body)
-    }
-
-    #[deprecated = "renamed to `record_status`"]
-    pub async fn record_standing(
-        &self,
-        provider: &Provider,
-        status: PaymentStatus,
-    ) -> Result<(), Problem> {
-        self.record_status(provider, status).await
-    }
-
-    #[deprecated = "renamed to `record_updates`"]
-    pub async fn record_news(
-        &self,
-        payment: PaymentId,
-        commands: Vec<Command<'static>>,
-    ) -> Result<(), Problem> {
-        self.record_updates(payment, commands).await
-    }
-
-    #[deprecated = "renamed to `has_event`"]
-    pub fn knows(&self, event_id: u64) -> bool {
-        self.has_event(event_id)
-    }
 }

@@ -73,7 +73,6 @@ impl Member {
     }
 }
 
-#[doc(hidden)]
 impl Admin {
     /// Returns a row for each order with a group ticket. Waiting groups come first, and then the newest.
     pub async fn group_report(&self, event_id: u64) -> Answer<Table> {

@@ -40,7 +40,6 @@ struct Link {
     sales: ReferredSales,
 }
 
-#[doc(hidden)]
 impl Admin {
     pub async fn referral_report(
         &self,

@@ -77,20 +77,6 @@ impl From<Method> for PaymentMethod {
     }
 }
 
-#[deprecated = "it blocks; use `current_tender`"]
-pub fn tender(admin: &Admin, caller: &Operator, event_id: u64, method: Method) -> Tender {
-    let tender = admin.wait_for(|| current_tender(admin, caller, event_id, method));
-    tender.unwrap_or_else(|problem| {
-        warn_unread(&problem);
-        let organiser = admin.event_entry(event_id).map(|event| event.organiser);
-        let mut tills = Vec::new();
-        for owner in admin.record_owners(caller.organiser.as_deref()) {
-            tills.extend(admin.known_tills.of_clerk(&owner, &caller.key_id));
-        }
-        tender_in(&tills, &organiser.unwrap_or_default(), caller, method)
-    })
-}
-
 /// Returns the tender for money that the caller handles now, in their current cash session if they have one.
 ///
 /// It needs no quorum. If no replica of the organiser answers, it uses the sessions that this node last saw.

@@ -204,23 +204,6 @@ impl Admin {
             warnings: Vec::new(),
         })
     }
-
-    #[deprecated = "renamed to `unmatched_payments`"]
-    pub fn strays(&self, event_id: Option<u64>) -> responses::Payments {
-        self.unmatched_payments(event_id)
-    }
-
-    #[deprecated = "renamed to `mark_unmatched_refunded`"]
-    pub async fn close_stray(
-        &self,
-        event_id: u64,
-        order: u128,
-        charge: Option<&str>,
-        amount: Option<i64>,
-    ) -> Answer<responses::Applied> {
-        self.mark_unmatched_refunded(event_id, order, charge, amount)
-            .await
-    }
 }
 
 /// Derives the state of each charge from the commands that a sale would have applied.

@@ -73,7 +73,6 @@ pub struct Dispatcher {
     sign_ins: sign_in::SignIns,
     /// Each email session holds a receiver until it has recorded its last attempt.
     stopping: watch::Sender<bool>,
-    #[doc(hidden)]
     pub own_shop: Option<super::links::OwnShop>,
     metrics: DeliveryMetrics,
 }
@@ -146,7 +145,6 @@ impl Dispatcher {
     }
 
     /// Starts no more emails, and waits until those in flight are recorded. The next leader would repeat them.
-    #[doc(hidden)]
     pub async fn finish_emails(&self) {
         self.stopping.send_replace(true);
         self.stopping.closed().await;
@@ -266,11 +264,6 @@ impl Dispatcher {
             ..Attempts::default()
         };
         (from.destination == NO_SERVER).then_some(Service::RecordAttempts { attempts })
-    }
-
-    #[deprecated = "renamed to `with_metrics_and_priority`"]
-    pub fn on_node(self, registry: &Registry, niceness: i32) -> anyhow::Result<Dispatcher> {
-        self.with_metrics_and_priority(registry, niceness)
     }
 }
 

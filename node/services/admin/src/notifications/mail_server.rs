@@ -47,7 +47,6 @@ impl Admin {
         self.test_mail_account(owner, test, caller).await
     }
 
-    #[doc(hidden)]
     pub fn read_mail_account(
         &self,
         owner: Option<String>,
@@ -62,7 +61,6 @@ impl Admin {
         })
     }
 
-    #[doc(hidden)]
     pub async fn put_mail_account(
         &self,
         owner: Option<String>,
@@ -94,7 +92,6 @@ impl Admin {
     }
 
     /// Sends one email with settings that need not be stored yet.
-    #[doc(hidden)]
     pub async fn test_mail_account(
         &self,
         owner: Option<String>,

@@ -38,7 +38,6 @@ const PAGE_MAX: u32 = 25;
 /// An HTTP call ends after 30 seconds.
 const TEST_TIMEOUT: Duration = Duration::from_secs(20);
 
-#[doc(hidden)]
 impl Admin {
     pub fn start_mailings(self: &Arc<Self>) {
         tokio::spawn(sender::run(Arc::clone(self)));

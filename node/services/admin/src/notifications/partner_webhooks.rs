@@ -8,7 +8,6 @@ use proto::log::v1::map_change::Change;
 
 use crate::Admin;
 
-#[doc(hidden)]
 impl Admin {
     pub fn partner_webhooks(&self) -> PartnerWebhookList {
         let mut webhooks = Vec::from_iter(self.map().webhooks.values().map(|it| {

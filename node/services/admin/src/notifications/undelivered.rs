@@ -293,11 +293,6 @@ impl Admin {
         self.encrypt_person(event_id, contact.partner, &person)
             .await
     }
-
-    #[deprecated = "renamed to `delivery_report`"]
-    pub async fn post_report(&self, event_id: u64) -> Answer<Value> {
-        self.delivery_report(event_id).await
-    }
 }
 
 fn has_other_failures(failed: &[UndeliveredMessage], message: &UndeliveredMessage) -> bool {

@@ -431,9 +431,4 @@ impl Admin {
             Err(serde_json::from_slice(&body).map_err(invalid)?)
         }
     }
-
-    #[deprecated = "renamed to `record_tree_heads`"]
-    pub async fn seal_trails(&self, group: GroupId) -> Answer<RecordedTreeHeads> {
-        self.record_tree_heads(group).await
-    }
 }

@@ -54,7 +54,6 @@ async fn run_probe(
     }
 }
 
-#[doc(hidden)]
 impl Admin {
     pub async fn backup_status(&self) -> BackupStatus {
         let mut status = BackupStatus {

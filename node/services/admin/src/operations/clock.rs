@@ -9,7 +9,6 @@ use onsale_engine::clock::NodeClock;
 
 use crate::Admin;
 
-#[doc(hidden)]
 impl Admin {
     /// Returns the confirmed time in Unix milliseconds. Use it for idempotency keys, and for anything that is stored or
     /// cannot be undone.

@@ -73,16 +73,6 @@ impl Admin {
         let reason = "another request is changing this feature flag. Check its state and try again";
         Err(Problem::new(Reason::Conflict, reason).into())
     }
-
-    #[deprecated = "renamed to `list_feature_flags`"]
-    pub fn list_releases(&self) -> ReleaseList {
-        self.list_feature_flags()
-    }
-
-    #[deprecated = "renamed to `set_feature_flag`"]
-    pub async fn set_release(&self, request: SetRelease) -> Answer<ReleaseList> {
-        self.set_feature_flag(request).await
-    }
 }
 
 /// Builds the change, and checks that its events and channels exist.

@@ -66,7 +66,6 @@ fn describe(node_id: u64, status: Option<GetKeyStatusResponse>, key_ids: &[u64])
     }
 }
 
-#[doc(hidden)]
 impl Admin {
     pub async fn master_key(&self) -> MasterKey {
         let (map, router) = (self.map(), &**self.router());

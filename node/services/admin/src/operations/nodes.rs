@@ -248,26 +248,6 @@ impl Admin {
         let problem = Problem::new(Reason::UnknownGroup, format!("there is no group {group}"));
         Err(problem.with("group_id", group))
     }
-
-    #[deprecated = "renamed to `log_filter`"]
-    pub fn tell(&self, node_id: u64, filter: Option<String>) -> Answer<LogFilter> {
-        self.log_filter(node_id, filter)
-    }
-
-    #[deprecated = "renamed to `add_node`"]
-    pub async fn take_in(&self, node: NewNode) -> Answer<()> {
-        self.add_node(node).await
-    }
-
-    #[deprecated = "renamed to `trace_sampling`"]
-    pub fn sample(&self, node_id: u64, ratio: Option<f64>) -> Answer<Sampling> {
-        self.trace_sampling(node_id, ratio)
-    }
-
-    #[deprecated = "renamed to `transfer_leadership`"]
-    pub async fn hand_over(&self, group: GroupId, to: NodeId) -> Answer<()> {
-        self.transfer_leadership(group, to).await
-    }
 }
 
 /// Describes a replica that was stopped because its state differed from that of the others.

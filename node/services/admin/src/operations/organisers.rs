@@ -10,7 +10,6 @@ use onsale_api::responses::{OrganiserActor, OrganiserActorList};
 
 use crate::Admin;
 
-#[doc(hidden)]
 impl Admin {
     pub fn organiser_actors(&self) -> OrganiserActorList {
         let map = self.map();

@@ -159,7 +159,6 @@ impl Admin {
     }
 
     /// Works like `erase_subject`, and also reports the invoices that are kept.
-    #[doc(hidden)]
     pub async fn erase_person(
         &self,
         caller: &Operator,
@@ -331,31 +330,6 @@ impl Admin {
             .buffer_unordered(CONCURRENT_EVENTS)
             .try_collect()
             .await
-    }
-
-    #[deprecated = "renamed to `decryptor`"]
-    pub fn sight(&self, event_id: u64) -> Decryptor {
-        self.decryptor(event_id)
-    }
-
-    #[deprecated = "renamed to `audit_read`"]
-    pub async fn note_reading(&self, event_id: u64, reading: DisclosureKind) -> Answer<()> {
-        self.audit_read(event_id, reading).await
-    }
-
-    #[deprecated = "renamed to `event_master_key`"]
-    pub async fn master_of(&self, replica: &SaleHandle) -> Answer<Option<Arc<MasterKeys>>> {
-        self.event_master_key(replica).await
-    }
-
-    #[deprecated = "renamed to `encrypt_person`"]
-    pub async fn seal(
-        &self,
-        event_id: u64,
-        partner: PartnerId,
-        person: &Person,
-    ) -> Answer<Arc<Envelope>> {
-        self.encrypt_person(event_id, partner, person).await
     }
 }
 

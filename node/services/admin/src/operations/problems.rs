@@ -106,14 +106,12 @@ struct Findings {
 
 impl Admin {
     /// Starts the tasks that detect and email problems. They are separate, so a slow mail server hides nothing.
-    #[doc(hidden)]
     pub fn watch_problems(self: &Arc<Self>, settings: Settings) {
         self.problems.recipients.get_or_init(|| settings.recipients);
         tokio::spawn(Arc::clone(self).detect_problems(settings.registry));
         tokio::spawn(Arc::clone(self).email_problems(settings.language, settings.file));
     }
 
-    #[doc(hidden)]
     pub fn list_problems(&self, language: &str) -> PlatformProblems {
         let language = self.dispatcher().resources().languages.find(language);
         let reports = self.parts.cluster.problem_reports();

@@ -169,11 +169,6 @@ impl Admin {
         }
         Ok(())
     }
-
-    #[deprecated = "renamed to `run_retention`"]
-    pub async fn keep_retention(self: Arc<Self>) {
-        self.run_retention().await
-    }
 }
 
 fn has_overdue_data(sale: &Sale, starts_at_ms: u64, now_ms: u64) -> bool {

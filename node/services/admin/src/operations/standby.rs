@@ -131,16 +131,6 @@ impl Admin {
             unfinished: survey.is_unfinished,
         }
     }
-
-    #[deprecated = "renamed to `force_takeover`"]
-    pub async fn seize(
-        &self,
-        site: &str,
-        loss: &AcceptedLoss,
-        without: &[u64],
-    ) -> Answer<TakenOver> {
-        self.force_takeover(site, loss, without).await
-    }
 }
 
 /// Formats a timestamp, rounded down to the second.

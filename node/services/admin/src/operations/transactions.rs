@@ -23,7 +23,6 @@ const CONCURRENT_COMMANDS: usize = 64;
 
 impl Admin {
     /// Reads this node's replicas, which may lag slightly. It needs no leader, because a missing one may be the problem.
-    #[doc(hidden)]
     pub async fn list_transactions(&self) -> TransactionList {
         let mut list = TransactionList::default();
         for actor in self.created_actors() {
@@ -60,7 +59,6 @@ impl Admin {
     }
 
     /// Starts the resolver in one actor, or in all. Their leaders carry it out.
-    #[doc(hidden)]
     pub async fn start_resolver(&self, only: Option<u64>) -> Answer<ResolverStarted> {
         self.require_feature(Feature::Protocol)?;
         let mut actors = self.created_actors();
@@ -89,7 +87,6 @@ impl Admin {
         Ok(result)
     }
 
-    #[doc(hidden)]
     pub async fn dismiss_discrepancy(&self, id: &str, key: IdempotencyKey) -> Answer<()> {
         let (actor, serial) = DiscrepancyView::parse_id(id)?;
         let dismiss = Service::DismissDiscrepancy { serial };

@@ -30,7 +30,6 @@ impl Admin {
     }
 
     /// Returns every event by ID, with what finishing the upgrade would change. Only local replicas are examined.
-    #[doc(hidden)]
     pub async fn preview_upgrade(&self) -> UpgradeReport {
         let upgrade = self.read_upgrade().await;
         let is_pending =
@@ -68,7 +67,6 @@ impl Admin {
     }
 
     /// Returns the HTTP addresses of the other nodes that respond and run the new version.
-    #[doc(hidden)]
     pub fn upgraded_peers(&self, upgrade: &Upgrade) -> Vec<String> {
         let (map, own_id) = (self.map(), self.parts.cluster.node_id());
         // `missing` is the reason why a node is not ready, and is empty if it is.

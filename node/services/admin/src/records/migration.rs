@@ -34,7 +34,6 @@ const BATCH_BYTES: usize = 32 << 10;
 
 impl Admin {
     /// Finishes migrations and interrupted creations of organisers whenever this node leads the root group.
-    #[doc(hidden)]
     pub async fn maintain_organisers(self: Arc<Self>) {
         let cluster = &self.parts.cluster;
         let mut migrated_at = BTreeMap::new();

@@ -32,7 +32,6 @@ pub(super) async fn new_token(admin: &Admin) -> Verdict<String> {
 
 impl Admin {
     /// Returns whether a node of this cluster has recently issued a token.
-    #[doc(hidden)]
     pub fn is_echo_token(&self, text: &str) -> bool {
         let until_ms: u64 = text
             .split('-')

@@ -24,7 +24,6 @@ pub(super) fn reads_private(caller: &Operator) -> bool {
 }
 
 impl Admin {
-    #[doc(hidden)]
     pub async fn latest_rehearsal(
         &self,
         event_id: u64,
@@ -35,7 +34,6 @@ impl Admin {
         Ok(self.stored_report(event_id, &checklist, language, reads_private(caller)))
     }
 
-    #[doc(hidden)]
     pub fn readiness(&self, event_id: u64, checklist: &Checklist) -> Answer<Readiness> {
         let mut providers = self.providers().named_by_event(SaleId(event_id));
         providers.retain(|it| it.live_account().is_some() && it.is_test_mode());

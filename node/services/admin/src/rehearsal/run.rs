@@ -30,7 +30,6 @@ const TIMEOUT: Duration = Duration::from_secs(24);
 const STEPS_BYTES_MAX: usize = 30_000;
 
 impl Admin {
-    #[doc(hidden)]
     pub async fn rehearse_sale(
         &self,
         event_id: u64,

@@ -32,7 +32,6 @@ const RECIPIENTS_MAX: usize = 10;
 
 impl Admin {
     /// Notes the node's own settings, and starts the automatic rehearsals if the shop has a configured URL.
-    #[doc(hidden)]
     pub fn watch_on_sales(
         self: &Arc<Self>,
         configuration: String,

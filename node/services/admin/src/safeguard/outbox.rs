@@ -105,7 +105,6 @@ impl Admin {
     }
 
     /// Sends the emails that are due, until the node stops.
-    #[doc(hidden)]
     pub async fn run_owner_emails(self: Arc<Self>) {
         let cluster = &self.parts.cluster;
         // An organiser's slow server occupies only one thread.

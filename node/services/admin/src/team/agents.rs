@@ -35,7 +35,6 @@ fn known_partners<'a>(map: &'a Map, organiser: &'a str) -> impl Iterator<Item = 
         .filter(move |it| map.sellers.is_known_to(organiser, it.id))
 }
 
-#[doc(hidden)]
 impl Admin {
     pub fn list_agents(&self, caller: &Operator, organiser: &str) -> AgentList {
         let (map, rule, counter) = (

@@ -49,7 +49,6 @@ fn check(credential: &str, keys: &[PassKey], now_ms: u64) -> Result<(), Problem>
 impl Admin {
     /// Refuses a person's console session unless they proved who they are in the last ten minutes. Programs, and work
     /// outside a request's task, are never refused.
-    #[doc(hidden)]
     pub fn require_confirmation(&self) -> Result<(), Problem> {
         let router = self.router();
         CREDENTIAL
@@ -58,7 +57,6 @@ impl Admin {
     }
 
     /// Checks a session's password, and returns a confirmed session that ends at the same time.
-    #[doc(hidden)]
     pub async fn confirm_password(&self, token: &str, password: String) -> Result<Token, Problem> {
         let (user, mut session) = self.own_account(token)?;
         let hash = self.authenticator().password_hash(&user.key_id);

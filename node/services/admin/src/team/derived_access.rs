@@ -52,7 +52,6 @@ impl Admin {
     }
 
     /// Tries a member's removal or change on a copy of the map, and lists what else it would end.
-    #[doc(hidden)]
     pub fn preview_derived_access(
         &self,
         caller: &Operator,
@@ -97,7 +96,6 @@ impl Admin {
     }
 
     /// Makes a member's keys and paired phones depend on the caller instead. The links that they created end.
-    #[doc(hidden)]
     pub async fn take_over_keys(&self, caller: &Operator, key_id: &str) -> Answer<()> {
         let former = self.editable_member(caller, key_id)?.key_id;
         self.require_confirmation()?;

@@ -46,7 +46,6 @@ impl Admin {
 
     /// Signs in with a password and, if the user has a second factor, its code. Only a console session is later asked
     /// for the password again.
-    #[doc(hidden)]
     pub async fn log_in_with_code(
         &self,
         name: &str,

@@ -54,7 +54,6 @@ impl Admin {
     }
 
     /// Like `set_password`, for a member who may have a second factor.
-    #[doc(hidden)]
     pub async fn set_password_with_code(
         &self,
         request: SetPassword,

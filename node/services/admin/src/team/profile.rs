@@ -40,7 +40,6 @@ impl Admin {
         Ok(put.into())
     }
 
-    #[doc(hidden)]
     pub fn read_offered_languages(
         &self,
         owner: Option<String>,
@@ -50,7 +49,6 @@ impl Admin {
         Ok(self.with_available_languages(self.map().offered_languages(&organiser)))
     }
 
-    #[doc(hidden)]
     pub async fn offer_languages(
         &self,
         owner: Option<String>,

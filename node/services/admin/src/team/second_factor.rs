@@ -60,7 +60,6 @@ fn percent_encode(text: &str) -> String {
     pair.trim_start_matches('=').replace('+', "%20")
 }
 
-#[doc(hidden)]
 impl Admin {
     /// Uses up a code if the member has a second factor, and returns the member as stored afterwards.
     ///

@@ -57,7 +57,6 @@ impl Admin {
         })
     }
 
-    #[doc(hidden)]
     pub fn list_unused_uploads(
         &self,
         filter: Option<String>,
@@ -79,7 +78,6 @@ impl Admin {
         })
     }
 
-    #[doc(hidden)]
     pub fn upload_settings(&self) -> UploadSettings {
         let stored = self.map().upload_settings();
         UploadSettings {
@@ -90,7 +88,6 @@ impl Admin {
         }
     }
 
-    #[doc(hidden)]
     pub async fn change_upload_settings(&self, change: UploadSettings) -> Answer<UploadSettings> {
         self.require_feature(Feature::UploadFiles)?;
         if change.keep_unused_hours == Some(0) {
@@ -115,14 +112,12 @@ impl Admin {
     }
 
     /// Adds the content to an upload's entry, from another node if necessary.
-    #[doc(hidden)]
     pub async fn load_upload(&self, upload: PutUpload) -> Answer<PutUpload> {
         let content = self.parts.cluster.read_upload(&upload).await;
         Ok(with_content(upload, content)?)
     }
 
     /// Returns an upload's entry. Another organiser's upload is reported as not found.
-    #[doc(hidden)]
     pub fn find_upload(&self, id: &str, caller: &Operator) -> Result<PutUpload, Problem> {
         let map = self.map();
         let upload = map

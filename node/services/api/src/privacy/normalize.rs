@@ -3,9 +3,6 @@
 
 use domain::check_in::normalize_name;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{digit_separator_positions as number_breaks, fold_text as bare};
-
 /// The digits at the end of a phone number that its national and its international form share.
 const TAIL_DIGITS: usize = 7;
 

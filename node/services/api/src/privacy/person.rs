@@ -69,7 +69,6 @@ impl Person {
     }
 
     /// Wraps encoded answers for an envelope.
-    #[doc(hidden)]
     pub fn from_answers(note: String) -> Person {
         Person {
             note,
@@ -78,13 +77,11 @@ impl Person {
     }
 
     /// Returns the `note` of a buyer who has ticked the box for an organiser's marketing.
-    #[doc(hidden)]
     pub fn opt_in_note(organiser: &str, wording: &str) -> String {
         format!("{OPT_IN}{organiser}{OPT_IN}{wording}")
     }
 
     /// Returns the organiser and the wording of a ticked box.
-    #[doc(hidden)]
     pub fn opt_in(&self) -> Option<(&str, &str)> {
         self.note.strip_prefix(OPT_IN)?.rsplit_once(OPT_IN)
     }
@@ -230,7 +227,6 @@ impl Person {
     }
 
     /// Decodes only the name, which follows the subject.
-    #[doc(hidden)]
     pub fn name_from_bytes(mut bytes: &[u8]) -> Option<String> {
         String::take(&mut bytes)?;
         String::take(&mut bytes)
@@ -252,21 +248,6 @@ impl Person {
             vat_number: next().unwrap_or_default(),
             note: next().unwrap_or_default(),
         })
-    }
-
-    #[deprecated = "renamed to `errors`"]
-    pub fn faults(&self) -> Vec<(&'static str, String)> {
-        self.errors()
-    }
-
-    #[deprecated = "renamed to `redact`"]
-    pub fn struck_from(&self, message: &str) -> String {
-        self.redact(message)
-    }
-
-    #[deprecated = "renamed to `non_empty_fields`"]
-    pub fn given<C: FromIterator<(String, String)>>(&self) -> C {
-        self.non_empty_fields()
     }
 }
 

@@ -24,7 +24,6 @@ pub struct CounterHold {
     #[serde(default)]
     codes: Vec<String>,
     /// The barcode or number of a membership card. The cart then gets its member's ticket types and discounts.
-    #[doc(hidden)]
     pub member: Option<String>,
     /// Allows seats that are blocked with a reason. They are blocked again if the hold ends unsold, or after a refund.
     #[serde(default)]
@@ -36,17 +35,14 @@ pub struct CounterHold {
     pub replaces: Option<String>,
     /// On a transport line, the trip of every ticket. Lines name a coach by the section of any leg. If unset, a
     /// through trip of the replaced hold is kept.
-    #[doc(hidden)]
     pub trip: Option<CounterTrip>,
     /// The ID of a paid order whose tickets qualify for this cart's add-ons.
-    #[doc(hidden)]
     pub for_order: Option<String>,
 }
 
 /// A part of a line, by the names of its stops.
 #[derive(Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[doc(hidden)]
 pub struct CounterTrip {
     pub from: String,
     pub to: String,
@@ -82,7 +78,6 @@ pub struct CounterOrder {
     pub tendered: Option<i64>,
     /// Answers to the event's questions. The API does not insist on the required ones.
     #[serde(default)]
-    #[doc(hidden)]
     pub answers: Vec<crate::privacy::answers::NewAnswer>,
     /// The buyer's name, which staff can search for.
     #[serde(default)]

@@ -115,11 +115,6 @@ impl Redeem {
             _ => read_code(self.code.as_deref().unwrap_or_default()),
         }
     }
-
-    #[deprecated = "renamed to `check_letters_refusal`"]
-    pub fn wrong_letters(&self, event_id: u64, verdict: &Verdict) -> Option<Verdict> {
-        self.check_letters_refusal(event_id, verdict)
-    }
 }
 
 impl Upload {

@@ -103,15 +103,6 @@ impl SetRelease {
             ..put
         })
     }
-
-    #[deprecated = "renamed to `apply_to`"]
-    pub fn onto(
-        &self,
-        existing: Option<&PutRelease>,
-        seed: [u8; 16],
-    ) -> Result<PutRelease, Problem> {
-        self.apply_to(existing, seed)
-    }
 }
 
 fn buckets(percent: f64) -> Result<u32, Problem> {

@@ -80,11 +80,6 @@ impl ChangePrivacy {
         }
         Ok(terms)
     }
-
-    #[deprecated = "renamed to `apply_to`"]
-    pub fn onto(self, terms: Terms) -> Result<Terms, Problem> {
-        self.apply_to(terms)
-    }
 }
 
 impl SubjectQuery {
@@ -128,11 +123,6 @@ impl SubjectQuery {
             )),
             None => Ok(()),
         }
-    }
-
-    #[deprecated = "renamed to `criterion`"]
-    pub fn wanted(&self) -> Result<Criterion, Problem> {
-        self.criterion()
     }
 }
 

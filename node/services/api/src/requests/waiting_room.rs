@@ -79,7 +79,6 @@ fn hold_ms() -> u32 {
 
 impl ArmQueue {
     /// Returns a warning if the limits admit nobody.
-    #[doc(hidden)]
     pub fn warning(&self) -> Option<String> {
         check_limits(self.per_minute, self.at_the_desk, self.hold_ms)
             .err()
@@ -138,11 +137,6 @@ impl NewRoom {
         } else {
             return None;
         })
-    }
-
-    #[deprecated = "renamed to `validation_error`"]
-    pub fn fault(&self) -> Option<String> {
-        self.validation_error()
     }
 }
 

@@ -56,7 +56,6 @@ pub struct PersonalEntry {
     pub texts: BTreeMap<String, String>,
 }
 
-#[doc(hidden)]
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Erased")]
 pub struct ErasedPerson {

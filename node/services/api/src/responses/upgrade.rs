@@ -26,7 +26,6 @@ pub struct UpgradedNode {
 }
 
 // The schema keeps its released name, so that a regenerated client keeps its types.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "Upgrade")]
 pub struct UpgradeReport {
@@ -53,7 +52,6 @@ impl UpgradeReport {
     }
 }
 
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct AffectedEvent {
     pub event_id: u64,
@@ -63,7 +61,6 @@ pub struct AffectedEvent {
     pub changes: Vec<BehaviourChange>,
 }
 
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 pub struct BehaviourChange {
     /// The feature that causes the change, such as `SalesGuard`.

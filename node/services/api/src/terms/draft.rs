@@ -60,7 +60,6 @@ pub struct Draft {
     pub conflicts: Vec<TermsConflict>,
     pub(super) list: Option<PriceList>,
     /// The parsed policy.
-    #[doc(hidden)]
     pub parsed_policy: Arc<Policy>,
     pub(super) details: SaleDetails,
 }

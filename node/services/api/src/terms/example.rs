@@ -153,16 +153,6 @@ impl Draft {
             starts_ms,
         })
     }
-
-    #[deprecated = "renamed to `prepare_example`"]
-    pub fn trial(
-        &self,
-        saved: &Saved,
-        order: &ExampleOrder,
-        now_ms: u64,
-    ) -> Option<UnpricedExample> {
-        self.prepare_example(saved, order, now_ms)
-    }
 }
 
 impl UnpricedExample {

@@ -20,9 +20,6 @@ use ureq::{Agent, Body};
 use super::{Claims, IssuerConfig, read_keys, verify};
 use crate::trust::Trust;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::CALL_TIMEOUT as CALL_LIMIT;
-
 /// The time limit of one call to a provider.
 pub const CALL_TIMEOUT: Duration = Duration::from_secs(7);
 pub const DISCOVERY_PATH: &str = "/.well-known/openid-configuration";

@@ -16,7 +16,6 @@ const PREFIX: &str = "sso:";
 
 impl Claims {
     /// Returns when the provider last asked the person for credentials, or `now_ms` if it does not say.
-    #[doc(hidden)]
     pub fn authenticated_ms(&self, now_ms: u64) -> u64 {
         let at_s = self.more.get("auth_time").and_then(|it| it.as_u64());
         at_s.map_or(now_ms, |at_s| at_s.saturating_mul(1000))

@@ -10,9 +10,6 @@ use domain::stored::Stored as _;
 use domain::vault::{Tag, Tags, Vault};
 use proto::cluster::v1::{FindEnvelopesRequest, FindEnvelopesResponse};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::VaultSummary as VaultNote;
-
 /// One page of search results, or `None` if the leader is unreachable or the sale is frozen.
 pub(crate) type Page = Option<Result<FindEnvelopesResponse, Rejection>>;
 

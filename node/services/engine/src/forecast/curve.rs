@@ -111,11 +111,6 @@ impl Curve {
         let last_ms = self.start_ms + self.step_ms * points.saturating_sub(1);
         self.last().at_ms.saturating_sub(last_ms) as f64 / 1000.0
     }
-
-    #[deprecated = "renamed to `add_sample`"]
-    pub fn note(&mut self, now: Sample) {
-        self.add_sample(now)
-    }
 }
 
 #[cfg(test)]

@@ -10,12 +10,6 @@ use super::{PredictionInterval, SOLD_OUT, State};
 
 pub use self::proposals::{Proposal, ProposalNotFound, Proposals};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{
-    OneStepPricer as OneStep, PricingInputs as Prospect, ProposalNotFound as Undecided,
-    Reason as Why,
-};
-
 /// A sale that will sell out within this fraction of its remaining time is underpriced.
 const EARLY: f64 = 0.5;
 /// The widest usable interval for the seats sold at closing, as a fraction of capacity.

@@ -177,21 +177,6 @@ impl ForecastStore {
             .map(|entry| entry.state(now_ms))
             .collect()
     }
-
-    #[deprecated = "renamed to `publish`"]
-    pub fn tell(&self, sale: SaleId, outlook: Option<Outlook>, closes_in_s: Option<f64>) {
-        self.publish(sale, outlook, closes_in_s)
-    }
-
-    #[deprecated = "renamed to `retain_sales`"]
-    pub fn keep(&self, led: &BTreeSet<SaleId>) {
-        self.retain_sales(led)
-    }
-
-    #[deprecated = "renamed to `add_sample`"]
-    pub fn note(&self, sale: SaleId, stats: &SaleStats) {
-        self.add_sample(sale, stats)
-    }
 }
 
 impl Entry {

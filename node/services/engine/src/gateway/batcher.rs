@@ -74,11 +74,6 @@ impl Batcher {
             }
         });
     }
-
-    #[deprecated = "renamed to `execute`"]
-    pub async fn decide(&self, sale: SaleId, record: Bytes) -> Answer {
-        self.execute(sale, record).await
-    }
 }
 
 impl Gateway {
@@ -109,16 +104,6 @@ impl Gateway {
             }
         }
         answers
-    }
-
-    #[deprecated = "renamed to `execute_all`"]
-    pub async fn decide_all(
-        &self,
-        sale: SaleId,
-        records: &[Bytes],
-        deadline: Instant,
-    ) -> Vec<Answer> {
-        self.execute_all(sale, records, deadline).await
     }
 }
 

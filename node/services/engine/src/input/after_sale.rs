@@ -126,16 +126,6 @@ impl Violations {
         }
         text.to_owned()
     }
-
-    #[deprecated = "renamed to `ticket_index`"]
-    pub fn place(&mut self, field: &str, ticket_index: u32) -> u16 {
-        self.ticket_index(field, ticket_index)
-    }
-
-    #[deprecated = "renamed to `text_line`"]
-    pub fn line(&mut self, field: &str, text: &str) -> String {
-        self.text_line(field, text)
-    }
 }
 
 /// Implements `ToRecord` for a message that names an event, a key and an order.

@@ -160,7 +160,6 @@ impl Violations {
         person
     }
 
-    #[doc(hidden)]
     pub fn holder(&mut self, name: &str, document: &str, subject: &str) -> Option<Person> {
         let person = Person {
             name: self.text_line("holder", name),
@@ -173,11 +172,6 @@ impl Violations {
             self.add("holder", "must be a name");
         }
         is_present.then_some(person)
-    }
-
-    #[deprecated = "renamed to `notification_contact`"]
-    pub fn reachable(&mut self, field: &str, contact: &pb::Contact) -> Person {
-        self.notification_contact(field, contact)
     }
 }
 

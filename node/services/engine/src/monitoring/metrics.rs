@@ -263,11 +263,6 @@ impl LeaderMetrics {
             self.exported_groups.push(*group);
         }
     }
-
-    #[deprecated = "renamed to `update`"]
-    pub fn tell(&mut self, totals: &Totals) {
-        self.update(totals)
-    }
 }
 
 fn gauges(

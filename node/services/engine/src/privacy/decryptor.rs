@@ -51,22 +51,11 @@ impl Decryptor {
     }
 
     /// Decrypts the result of `Sale::answers`.
-    #[doc(hidden)]
     pub fn answers(&self, all: &[(u16, Arc<Envelope>)]) -> Result<Vec<QuestionAnswer>, Rejection> {
         let mut decrypted = Vec::new();
         for (place, envelope) in all {
             decrypted.extend(answers::decode(&self.decrypt(Some(envelope))?.note, *place));
         }
         Ok(decrypted)
-    }
-
-    #[deprecated = "renamed to `unmasked`"]
-    pub fn clear(file: Arc<MasterKeyFile>, event_id: u64) -> Decryptor {
-        Self::unmasked(file, event_id)
-    }
-
-    #[deprecated = "renamed to `decrypt`"]
-    pub fn open(&self, envelope: Option<&Arc<Envelope>>) -> Result<Person, Rejection> {
-        self.decrypt(envelope)
     }
 }

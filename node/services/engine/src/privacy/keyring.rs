@@ -9,7 +9,6 @@ use super::master::{Key, MasterKeys};
 
 const CONTEXT: &str = "keyring";
 
-#[doc(hidden)]
 impl MasterKeys {
     /// Opens a keyring with the keys of a file. Without a keyring, the file's first key is the current one.
     pub fn unlock(secrets: &[[u8; 32]], keyring: Option<&Keyring>) -> Option<MasterKeys> {

@@ -122,7 +122,6 @@ impl MasterKeys {
     }
 
     /// Derives a credential. It survives a rotation, and changes when links are revoked.
-    #[doc(hidden)]
     pub fn derive_revocable(&self, purpose: &str, salt: &[u8]) -> [u8; 32] {
         derive(&self.link_key, purpose, salt)
     }
@@ -133,7 +132,6 @@ impl MasterKeys {
     }
 
     /// Returns the ID of the current key.
-    #[doc(hidden)]
     pub fn key_id(&self) -> u64 {
         self.current().id
     }
@@ -147,7 +145,6 @@ impl MasterKeys {
     }
 
     /// Returns the lines of a master key file: the retired keys, and then the current one.
-    #[doc(hidden)]
     pub fn export(&self) -> Vec<String> {
         self.keys.iter().map(|it| hex::encode(it.secret)).collect()
     }
@@ -179,7 +176,6 @@ impl MasterKeys {
     }
 
     /// Like `decrypt_person`, but decodes only the name.
-    #[doc(hidden)]
     pub fn decrypt_name(&self, event_id: u64, envelope: &Envelope) -> Result<String, Rejection> {
         Person::name_from_bytes(&self.plain_text(event_id, envelope)?).ok_or(Rejection::NotSealed)
     }
@@ -192,7 +188,6 @@ impl MasterKeys {
     }
 
     /// Returns an envelope's own key, wrapped under the current master key.
-    #[doc(hidden)]
     pub fn rewrap(&self, event_id: u64, envelope: &Envelope) -> Option<Vec<u8>> {
         self.wrap_key(event_id, self.unwrap_key(event_id, envelope).ok()?)
     }
@@ -335,21 +330,6 @@ impl MasterKeys {
         }
         let hash = hash.sign();
         u128::from_le_bytes(std::array::from_fn(|at| hash.as_ref()[at]))
-    }
-
-    #[deprecated = "renamed to `encrypt_person`"]
-    pub fn seal(
-        &self,
-        event_id: u64,
-        partner: PartnerId,
-        person: &Person,
-    ) -> Result<Envelope, Rejection> {
-        self.encrypt_person(event_id, partner, person)
-    }
-
-    #[deprecated = "renamed to `decrypt_person`"]
-    pub fn open(&self, event_id: u64, envelope: &Envelope) -> Result<Person, Rejection> {
-        self.decrypt_person(event_id, envelope)
     }
 }
 

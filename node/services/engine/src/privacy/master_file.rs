@@ -31,7 +31,6 @@ pub struct MasterKeyFile {
     keyring_copy: PathBuf,
     cache: Mutex<KeyCache>,
     /// A status check has found data under a retired key, or the wrong key.
-    #[doc(hidden)]
     pub needs_attention: AtomicBool,
     /// Whether the cluster's existing personal data has been verified to use this key.
     pub(crate) is_verified: AtomicBool,
@@ -85,7 +84,6 @@ impl MasterKeyFile {
     }
 
     /// Returns the file's path. The data directory need not exist.
-    #[doc(hidden)]
     pub fn locate(config: &PrivacyConfig, data_dir: &Path) -> PathBuf {
         if config.has_key_path() {
             return config.master_key.clone();
@@ -98,7 +96,6 @@ impl MasterKeyFile {
     }
 
     /// Reads the keys of a file, in their order. There is at least one.
-    #[doc(hidden)]
     pub fn read_keys(path: &Path) -> anyhow::Result<Vec<[u8; 32]>> {
         let bytes = units::file::read(path, units::file::SETTINGS_BYTES_MAX)?;
         let text = plan::encoding::utf8(&bytes);
@@ -129,7 +126,6 @@ impl MasterKeyFile {
         self.open()
     }
 
-    #[doc(hidden)]
     pub fn read(&self) -> anyhow::Result<Arc<MasterKeys>> {
         let mut cache = self.cache();
         if let Some(master) = &cache.master
@@ -172,7 +168,6 @@ impl MasterKeyFile {
         }
     }
 
-    #[doc(hidden)]
     pub fn write_keyring_copy(&self) -> io::Result<()> {
         let cache = self.cache();
         let Some(keyring) = &cache.keyring else {
@@ -184,7 +179,6 @@ impl MasterKeyFile {
     }
 
     /// Works like `open` outside a running node.
-    #[doc(hidden)]
     pub fn open_offline(&self) -> anyhow::Result<Arc<MasterKeys>> {
         if self.keyring_copy.try_exists()? {
             self.set_keyring(&Keyring::decode(&fs::read(&self.keyring_copy)?[..])?);

@@ -73,11 +73,6 @@ impl PersonSearch {
             self.terms.are_in(&stored_terms) || person::same(&self.text, &stored.name)
         })
     }
-
-    #[deprecated = "renamed to `matches`"]
-    pub fn finds(&self, envelope: &Envelope) -> bool {
-        self.matches(envelope)
-    }
 }
 
 #[cfg(test)]

@@ -23,7 +23,6 @@ impl MasterKeys {
     }
 
     /// Returns the change that re-encrypts a secret under the current key, if it is under a retired one.
-    #[doc(hidden)]
     pub fn reencrypt_secret(&self, context: &str, encrypted: &[u8]) -> Option<ReplaceSecret> {
         let (_, retired) = self.keys.split_last()?;
         let secret = retired

@@ -16,7 +16,6 @@ fn unread(Unavailable(actor): Unavailable) -> SearchFailure {
     SearchFailure::Unread(actor)
 }
 
-#[doc(hidden)]
 impl Search {
     /// Adds the records of the wanted address, or else of the direct matches. Other entries may have a stranger's address.
     pub async fn add_marketing(
@@ -68,7 +67,6 @@ impl Search {
     }
 }
 
-#[doc(hidden)]
 impl Findings {
     pub async fn audit_marketing(&self, router: &dyn Router) -> Result<(), SearchFailure> {
         for organiser in self.marketing.keys() {

@@ -17,9 +17,6 @@ use crate::archive::vault::Page;
 use crate::routing::peer::is_rejected_with;
 use crate::routing::{LeaderLocation, Router};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::fetch_local as here;
-
 const PAGE_SIZE: usize = 500;
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 

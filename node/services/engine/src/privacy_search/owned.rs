@@ -15,7 +15,6 @@ use super::{CONCURRENT_EVENTS, ENTRIES_MAX, Entry, Findings, Search, SearchFailu
 use crate::routing::Router;
 use crate::{customers, shops};
 
-#[doc(hidden)]
 impl Search {
     /// Lets Onsale's own shop see the orders that the organiser itself has sold, and what staff have entered.
     pub fn across_channels(self) -> Search {
@@ -157,7 +156,6 @@ impl Search {
 
 impl Findings {
     /// Completes an erasure: removes the erased addresses from the organisers' customers, and extends its receipt.
-    #[doc(hidden)]
     pub async fn scrub_customers(
         &self,
         router: &dyn Router,

@@ -37,7 +37,6 @@ pub struct Purchase {
     master: Arc<MasterKeys>,
 }
 
-#[doc(hidden)]
 impl Search {
     /// Returns `None` if the order does not exist, or the caller may not see it.
     pub async fn part(&self, event_id: u64, order: OrderId) -> Result<Option<Part>, SearchFailure> {

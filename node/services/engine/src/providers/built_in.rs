@@ -7,9 +7,6 @@ use domain::price::ShortString;
 use domain::sale::PaymentTask;
 use domain::{ChargeName, Money};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{close_command as close, pay_command as pay};
-
 pub const NAME: &str = domain::Payment::TEST_PROVIDER;
 
 fn provider() -> ShortString {

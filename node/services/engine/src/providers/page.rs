@@ -7,9 +7,6 @@ use onsale_locale::{Language, Languages};
 use payments::account::PaymentTerms;
 use sha2::{Digest as _, Sha256};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{content_security_policy as policy, qr_code as code};
-
 const SUBMIT: &str = "document.forms[0].submit()";
 const FOLLOW: &str = "location.replace(document.links[0].href)";
 
@@ -23,7 +20,6 @@ pub fn content_security_policy() -> String {
 }
 
 /// Renders the pages in a buyer's language. The functions of the same names render them in English.
-#[doc(hidden)]
 #[derive(Default)]
 pub struct Pages(pub Language);
 

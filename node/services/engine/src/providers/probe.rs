@@ -10,7 +10,6 @@ const GO_LIVE: &str = "Enter the live credentials, API address and webhook under
 
 impl Provider {
     /// Returns one result for each subject, or only that of the credentials if they do not work. A sandbox has none.
-    #[doc(hidden)]
     pub async fn probe(&self) -> Vec<Probe> {
         let Some(account) = self.live_account() else {
             return Vec::new();
@@ -35,7 +34,6 @@ impl Provider {
 
 impl Providers {
     /// Like [`Provider::probe`], but test mode is a failure if it bars the account from this event.
-    #[doc(hidden)]
     pub async fn probe(&self, provider: &Provider, sale: SaleId) -> Vec<Probe> {
         let mut probes = provider.probe().await;
         if self.is_barred(provider, sale)

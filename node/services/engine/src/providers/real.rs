@@ -69,7 +69,6 @@ impl LiveAccount {
         })
     }
 
-    #[doc(hidden)]
     pub fn connect(&self) -> Option<&payments::account::Connect> {
         match &self.settings {
             AccountConfig::Stripe { connect, .. } => connect.as_ref(),
@@ -77,7 +76,6 @@ impl LiveAccount {
         }
     }
 
-    #[doc(hidden)]
     pub fn kind(&self) -> &'static str {
         self.settings.kind()
     }
@@ -160,7 +158,6 @@ impl LiveAccount {
     }
 
     /// Like [`LiveAccount::begin_for`]. A `fee` replaces the platform's current fee.
-    #[doc(hidden)]
     pub async fn begin_with_fee(
         &self,
         terms: PaymentTerms,
@@ -316,44 +313,6 @@ impl LiveAccount {
             Ok(Ok(result)) => result,
             _ => Err(Failure::Unknown("the operation timed out".into())),
         }
-    }
-
-    #[deprecated = "renamed to `parse_webhook`"]
-    pub async fn hear(
-        &self,
-        webhook: Message,
-    ) -> Result<(WebhookEvent, (u16, &'static str)), Failure> {
-        self.parse_webhook(webhook).await
-    }
-
-    #[deprecated = "renamed to `accepts`"]
-    pub fn takes(&self, terms: &PaymentTerms) -> bool {
-        self.accepts(terms)
-    }
-
-    #[deprecated = "renamed to `sign_link`"]
-    pub fn seal(&self, link: &Link) -> String {
-        self.sign_link(link)
-    }
-
-    #[deprecated = "renamed to `verify_link`"]
-    pub fn unseal(&self, text: &str) -> Option<Link> {
-        self.verify_link(text)
-    }
-
-    #[deprecated = "renamed to `checkout_url`"]
-    pub fn page(&self, link: &Link) -> String {
-        self.checkout_url(link)
-    }
-
-    #[deprecated = "renamed to `poll_status`"]
-    pub async fn ask(&self, terms: PaymentTerms) -> Result<PaymentStatus, Failure> {
-        self.poll_status(terms).await
-    }
-
-    #[deprecated = "renamed to `poll_after_return`"]
-    pub async fn ask_after_buyer(&self, terms: PaymentTerms) -> Result<PaymentStatus, Failure> {
-        self.poll_after_return(terms).await
     }
 }
 

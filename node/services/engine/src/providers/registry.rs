@@ -86,12 +86,10 @@ impl Providers {
     }
 
     /// Counts a webhook for an unknown account as rejected.
-    #[doc(hidden)]
     pub fn note_misaddressed_webhook(&self, name: &str) {
         self.misaddressed.note(name);
     }
 
-    #[doc(hidden)]
     pub fn unsettled(&self) -> &Unsettled {
         &self.unsettled
     }
@@ -148,7 +146,6 @@ impl Providers {
     }
 
     /// Like [`Providers::of_event`], but includes the accounts that are barred because they take test money.
-    #[doc(hidden)]
     pub fn named_by_event(&self, sale: SaleId) -> Vec<Arc<Provider>> {
         let map = self.map();
         let organiser = map.sales.get(&sale.0).map_or("", |sale| &sale.organiser);
@@ -208,7 +205,6 @@ impl Providers {
     }
 
     /// Returns who holds one of an event's accounts today, and the platform's fee for payments in `currency`.
-    #[doc(hidden)]
     pub fn holding(&self, sale: SaleId, name: &str, currency: &str) -> Option<Holding> {
         let (provider, map) = (self.for_event(sale, name)?, self.map());
         let (organiser, from_ms) = match map.payment_accounts.get(provider.name.as_str()) {
@@ -366,11 +362,6 @@ impl Providers {
             },
         );
         provider
-    }
-
-    #[deprecated = "renamed to `with_breakers`"]
-    pub fn behind(config: &PaymentConfig, breakers: &Breakers) -> Providers {
-        Self::with_breakers(config, breakers)
     }
 }
 

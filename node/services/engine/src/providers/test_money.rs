@@ -12,26 +12,22 @@ use crate::shops::is_public;
 
 impl Provider {
     /// Returns whether this is an account in a real provider's test system. It makes no request.
-    #[doc(hidden)]
     pub fn is_test_mode(&self) -> bool {
         self.live_account().is_some_and(|it| it.is_test_mode())
     }
 }
 
 impl Providers {
-    #[doc(hidden)]
     pub const BARRED: &'static str =
         "the payment account is in test mode, and test money buys no real ticket";
 
     /// Sets the URL of this node's shop, which may be empty, and whether test money may buy real tickets there.
-    #[doc(hidden)]
     pub fn for_shop(mut self, url: &str, allows_test_payments: bool) -> Providers {
         self.has_public_shop = is_public(url);
         self.allows_test_payments = allows_test_payments;
         self
     }
 
-    #[doc(hidden)]
     pub fn is_barred(&self, provider: &Provider, sale: SaleId) -> bool {
         if self.allows_test_payments || !provider.is_test_mode() {
             return false;
@@ -46,7 +42,6 @@ impl Providers {
 
     /// Like [`Provider::commands`], but first closes a barred account's payment, so that the sale refunds its money.
     /// That changes nothing for an order that is already paid.
-    #[doc(hidden)]
     pub fn commands(
         &self,
         provider: &Provider,

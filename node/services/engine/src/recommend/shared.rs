@@ -56,13 +56,4 @@ impl AlsoBought {
         let answer = answer.ok()?.ok()??;
         Some(answer.recommendations.iter().map(|it| it.event).collect())
     }
-
-    #[deprecated = "renamed to `related_events`"]
-    pub async fn with(
-        self: Arc<Self>,
-        event: SaleId,
-        scope: (String, Option<BTreeSet<SaleId>>),
-    ) -> Option<Vec<SaleId>> {
-        self.related_events(event, scope).await
-    }
 }

@@ -73,12 +73,10 @@ impl ClusterRouter {
         also_bought
     }
 
-    #[doc(hidden)]
     pub fn set_clock(&self, clock: Arc<NodeClock>) {
         let _already_set = self.clock.set(clock);
     }
 
-    #[doc(hidden)]
     pub fn clock(&self) -> Option<&Arc<NodeClock>> {
         self.clock.get()
     }
@@ -113,7 +111,6 @@ impl ClusterRouter {
     }
 
     /// Like `assigned_replica`, but also finds an organiser.
-    #[doc(hidden)]
     pub fn assigned_actor(&self, sale: SaleId) -> Option<SaleHandle> {
         let map = self.map();
         let listed = map.and_then(|map| Some(map.actor(sale.0)?.group));
@@ -122,7 +119,6 @@ impl ClusterRouter {
     }
 
     /// Like `Router::timeline`, for a caller that has this node's cluster.
-    #[doc(hidden)]
     pub fn timeline_of(&self, cluster: &Cluster) -> View<'_> {
         self.timeline.view(cluster, &self.sales)
     }
@@ -136,16 +132,6 @@ impl ClusterRouter {
         let map = self.map();
         let state = map.and_then(|map| Some(map.sales.get(&sale.0)?.state));
         state == Some(SaleState::Reserved)
-    }
-
-    #[deprecated = "renamed to `with_master_key`"]
-    pub fn sealing_with(self, master: Arc<MasterKeyFile>) -> ClusterRouter {
-        self.with_master_key(master)
-    }
-
-    #[deprecated = "renamed to `assigned_replica`"]
-    pub fn placed(&self, sale: SaleId) -> Option<SaleHandle> {
-        self.assigned_replica(sale)
     }
 }
 

@@ -13,9 +13,6 @@ use tonic_types::StatusExt as _;
 
 use crate::gateway::PeerChannel;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::{READER_HEADER as READER, ReaderIdentity as Reader, peer_request as passed_on};
-
 /// The identity behind a read, which determines what it may see.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReaderIdentity {

@@ -68,9 +68,4 @@ impl TraceMetrics {
     pub fn observe_dropped(&self, spans: usize) {
         self.dropped.inc_by(spans as u64);
     }
-
-    #[deprecated = "renamed to `observe_exported`"]
-    pub fn observe_told(&self, spans: usize) {
-        self.observe_exported(spans)
-    }
 }

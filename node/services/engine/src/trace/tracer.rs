@@ -272,27 +272,6 @@ impl Tracer {
             None => LogSink.tell(part, &self.inner.metrics),
         }
     }
-
-    #[deprecated = "renamed to `start_call`"]
-    pub fn call<'a>(
-        &self,
-        name: &'static str,
-        parent: Option<&str>,
-        state: impl FnOnce() -> Option<&'a str>,
-    ) -> Option<Arc<CallSpan>> {
-        self.start_call(name, parent, state)
-    }
-
-    #[deprecated = "renamed to `start_authenticated_call`"]
-    pub fn call_of<'a>(
-        &self,
-        name: &'static str,
-        parent: Option<&str>,
-        state: impl FnOnce() -> Option<&'a str>,
-        is_authenticated: impl FnOnce() -> bool,
-    ) -> Option<Arc<CallSpan>> {
-        self.start_authenticated_call(name, parent, state, is_authenticated)
-    }
 }
 
 #[cfg(test)]

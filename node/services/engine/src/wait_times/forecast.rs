@@ -7,9 +7,6 @@ use std::time::Duration;
 use domain::ids::SaleId;
 use tokio::time::Instant;
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::AdmissionRate as Flow;
-
 const SAMPLE_EVERY: Duration = Duration::from_secs(1);
 /// The mean rate is measured over this period.
 const WINDOW: Duration = Duration::from_secs(60);

@@ -1,7 +1,7 @@
 //! Decides an import before log level 4. The *home* event, which has the lowest ID, records the decision, and an event
 //! that misses the announcement asks it.
 
-use actors::season_coordinator::SaleClient;
+use actors::relay::SaleClient;
 use domain::command::Service;
 use domain::import::Step;
 use domain::season::StepReply;
@@ -38,11 +38,6 @@ impl Changes {
         };
         importer.broadcast(&decide(id, result.is_ok())).await;
         result
-    }
-
-    #[deprecated = "renamed to `start_commands`"]
-    pub fn beginnings(&self, id: u128) -> Vec<(u64, Service)> {
-        self.start_commands(id)
     }
 }
 

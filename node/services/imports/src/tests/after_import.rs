@@ -106,7 +106,7 @@ async fn season_ticket_divides_its_price_and_is_cancelled_as_one() {
     theatre.apply(0, Service::CancelSeason { order });
     // Run the coordinator's pending steps, which cancel the order in the other events.
     while let Some(step) = theatre.sale(0).next_season_step(order) {
-        assert!(actors::season_coordinator::take_step(&theatre, &step, START_MS).await);
+        assert!(actors::relay::legacy::take_season_step(&theatre, &step, START_MS).await);
     }
     assert_eq!(theatre.counts(), [[0; 3]; 3]);
 }

@@ -56,7 +56,6 @@ impl Tally for Funnel {
 
 impl Funnel {
     /// Returns the rows for these stages and counts.
-    #[doc(hidden)]
     pub fn stage_rows(stages: &[(&str, u64)]) -> Vec<Row> {
         let rows = stages.iter().enumerate().map(|(index, &(stage, count))| {
             let share_of = |other: usize| Cell::share(count, stages[other].1);
@@ -141,7 +140,6 @@ impl ReturningBuyers {
         }
     }
 
-    #[doc(hidden)]
     pub fn add_for(&mut self, buyer: Pseudonym, facts: &OrderFacts) {
         let totals = self.buyers.entry(buyer).or_default();
         if totals.last_event != self.events + 1 {
@@ -157,7 +155,6 @@ impl ReturningBuyers {
         self.into_buyers().into_iter().map(|(_, row)| row).collect()
     }
 
-    #[doc(hidden)]
     pub fn into_buyers(self) -> Vec<(Pseudonym, Row)> {
         let buyers = self.buyers.into_iter();
         let mut returning = Vec::from_iter(buyers.filter(|(_, it)| it.events > 1));

@@ -293,9 +293,4 @@ impl Charge {
             }
         }
     }
-
-    #[deprecated = "renamed to `outside_refunds`"]
-    pub fn outside(&self) -> &OutsideRefunds {
-        self.outside_refunds()
-    }
 }

@@ -165,9 +165,4 @@ impl Charge {
         }
         self.outside_refunds_mut().manual.push((at_ms, paid));
     }
-
-    #[deprecated = "renamed to `stopped_refunds`"]
-    pub fn stopped(&self) -> impl Iterator<Item = (Refund, &RefundStop)> {
-        self.stopped_refunds()
-    }
 }

@@ -21,7 +21,6 @@ pub struct Connect {
 
 impl Connect {
     /// Returns the unit of which a fee must be a multiple.
-    #[doc(hidden)]
     pub fn fee_step(currency: &str) -> i64 {
         step(currency)
     }

@@ -25,7 +25,6 @@ fn used(detail: impl Into<String>) -> Refusal {
         .into()
 }
 
-#[doc(hidden)]
 impl Admin {
     pub async fn list_imports(&self, event_id: u64) -> Answer<ImportList> {
         let history = self

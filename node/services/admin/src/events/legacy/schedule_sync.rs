@@ -138,9 +138,4 @@ impl Admin {
         self.sync_test_mode(event_id).await?;
         self.sync_zone(event_id).await.map(drop)
     }
-
-    #[deprecated = "renamed to `run_schedule_sync`"]
-    pub async fn keep_schedules(self: Arc<Self>) {
-        self.run_schedule_sync().await
-    }
 }

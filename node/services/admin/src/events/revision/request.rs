@@ -17,7 +17,6 @@ use crate::Admin;
 use crate::refusals::internal;
 
 impl Admin {
-    #[doc(hidden)]
     pub async fn revise_plan(
         &self,
         caller: &Operator,

@@ -88,7 +88,6 @@ impl Admin {
     }
 
     /// Gives a source the details of its series in place of its overrides.
-    #[doc(hidden)]
     pub async fn drop_overrides(&self, source: &mut SourceEvent) -> Answer<()> {
         let entry = &mut source.summary.entry;
         if entry.series_id.is_some() {
@@ -103,7 +102,6 @@ impl Admin {
     }
 
     /// Makes the source's single-use codes count across its series. Call this before adding dates.
-    #[doc(hidden)]
     pub async fn share_source_codes(&self, source: &mut SourceEvent) -> Answer<()> {
         if let Some(prices) = &source.price_list {
             let warnings = self.share_single_use_codes(source.summary.entry.event_id, &prices.list);
@@ -113,7 +111,6 @@ impl Admin {
     }
 
     /// Reads an event, and adapts it for a copy outside its series. Returns it with the copy's start, or 0 for none.
-    #[doc(hidden)]
     pub async fn source_of_copy(
         &self,
         caller: &Operator,
@@ -201,7 +198,6 @@ impl Admin {
     }
 
     /// Checks that a copy can get this event's policy, so that a refusal leaves no event behind.
-    #[doc(hidden)]
     pub async fn check_copied_policy(&self, event_id: u64) -> Answer<()> {
         let policy = self
             .query(event_id, |sale, _| Arc::clone(sale.policy()))
@@ -216,7 +212,6 @@ impl Admin {
     }
 
     /// Returns the source's price list and policy, with their dates and time slots moved to a copy.
-    #[doc(hidden)]
     pub async fn files_for_copy(
         &self,
         source: &SourceEvent,
@@ -238,7 +233,6 @@ impl Admin {
     }
 
     /// Returns the ID of the event that an idempotency key creates.
-    #[doc(hidden)]
     pub fn event_id_for(key: IdempotencyKey) -> u64 {
         sale_id(key)
     }
@@ -450,11 +444,6 @@ impl Admin {
     pub async fn finish_performance(&self, mut member: PutSeriesMember) -> Answer<()> {
         member.creation_key.clear();
         self.change_map(Change::PutSeriesMember(member)).await
-    }
-
-    #[deprecated = "renamed to `created_event_start_ms`"]
-    pub fn start_if_created(&self, event_id: u64) -> Option<i64> {
-        self.created_event_start_ms(event_id)
     }
 }
 

@@ -88,7 +88,6 @@ impl Admin {
     }
 
     /// Returns the details of an event's series. Until the organiser has it, they are what most dates have.
-    #[doc(hidden)]
     pub async fn series_details(&self, event_id: u64) -> Answer<SeriesDetails> {
         let (series, organiser) = (
             self.series_id(event_id)?,
@@ -109,7 +108,6 @@ impl Admin {
         })
     }
 
-    #[doc(hidden)]
     pub async fn describe_series(&self, event_id: u64) -> Answer<SeriesDescription> {
         let SeriesDetails { series, values, .. } = self.series_details(event_id).await?;
         let dates = self.dates_of(&self.event_entry(event_id)?.organiser, series);
@@ -125,7 +123,6 @@ impl Admin {
     }
 
     /// Checks a request, and returns the change that it makes to the details `old`.
-    #[doc(hidden)]
     pub fn check_details(
         &self,
         event_id: u64,
@@ -192,7 +189,6 @@ impl Admin {
     ///
     /// `since` is the version that the sale has followed, which owns the venue and address. The map owns the rest, and
     /// has its own version, because a restore can take back one without the other.
-    #[doc(hidden)]
     pub fn inherited_changes(
         &self,
         event_id: u64,

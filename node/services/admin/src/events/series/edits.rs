@@ -94,7 +94,6 @@ impl SeriesEdit {
     }
 }
 
-#[doc(hidden)]
 impl Admin {
     /// Checks a task, and returns the ID of the series with the performances that it selects.
     pub fn select_for_task(

@@ -35,7 +35,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const OPTIONAL_WAIT: Duration = Duration::from_secs(3);
 const MIGRATION_PAUSE: Duration = Duration::from_secs(1);
 
-#[doc(hidden)]
 impl Admin {
     /// Changes a series, and waits for a while for its performances. With the same key and task, it only waits again.
     pub async fn change_series(

@@ -24,7 +24,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const PAUSE_MIN: Duration = Duration::from_millis(250);
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 
-#[doc(hidden)]
 impl Admin {
     /// Returns an event's organiser and series. An event outside a series has the ID that its series would get.
     pub(super) fn offer_scope(&self, event_id: u64) -> Answer<(String, u64)> {

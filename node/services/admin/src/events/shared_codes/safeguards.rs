@@ -14,7 +14,6 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::{ALL_OFFERS, conflict, limits};
 use crate::Admin;
 
-#[doc(hidden)]
 impl Admin {
     /// Shares the single-use codes of a price list with the event's series, before new dates copy it. Returns warnings.
     pub async fn share_single_use_codes(&self, event_id: u64, list: &List) -> Answer<Vec<String>> {

@@ -16,7 +16,6 @@ const INTERVAL: Duration = Duration::from_secs(5);
 
 impl Admin {
     /// Visits each event that this node leads once, including the archived ones.
-    #[doc(hidden)]
     pub async fn run_earlier_holders(self: Arc<Self>) {
         let (cluster, sales) = (&self.parts.cluster, &self.router().sales);
         let mut sweep = Sweep::<bool>::default();

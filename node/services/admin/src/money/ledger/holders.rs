@@ -125,7 +125,6 @@ impl Admin {
         })
     }
 
-    #[doc(hidden)]
     pub async fn set_account_holder(
         &self,
         event_id: u64,

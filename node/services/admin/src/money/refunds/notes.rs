@@ -12,9 +12,6 @@ use onsale_api::responses::Applied;
 
 use crate::{Admin, retry_with_same_key, step};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::refund_with_note as explained;
-
 /// Returns `None` for an empty note.
 pub(crate) async fn encrypt(
     admin: &Admin,

@@ -26,9 +26,6 @@ use crate::money::till::events::{Caller, TillEvent, read};
 use crate::money::till::{PaymentMethod, current_tender};
 use crate::{Admin, seller};
 
-#[doc(hidden)] // Former names, kept for compatibility.
-pub use self::list_all as of_all;
-
 const LISTED_MAX: usize = 1_000;
 
 #[derive(Serialize, JsonSchema)]
@@ -181,7 +178,6 @@ pub async fn of_order(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Re
 }
 
 /// Returns an order's refund, and whether the caller should leave it to another partner.
-#[doc(hidden)]
 pub async fn payable(caller: &Caller, event_id: u64, order: OrderId) -> Answer<RefundOwed> {
     let partner = seller(&caller.by).0;
     let found = caller

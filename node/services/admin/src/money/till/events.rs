@@ -95,16 +95,6 @@ impl Caller {
             .get_json(&address, &path, self.credentials.clone(), REMOTE_TIMEOUT)
             .await)
     }
-
-    #[deprecated = "renamed to `query_each_event`"]
-    pub async fn each<'a, T: DeserializeOwned>(
-        &self,
-        events: &[SaleEntry],
-        route: &str,
-        local: impl Fn(u64) -> BoxFuture<'a, Answer<T>>,
-    ) -> Result<(Vec<T>, Vec<TillEvent>), Problem> {
-        self.query_each_event(events, route, local).await
-    }
 }
 
 /// Reads an event at its leader. For an archived event, returns the default unless `is_relevant` accepts its summary.

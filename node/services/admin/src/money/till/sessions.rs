@@ -126,11 +126,6 @@ pub struct TillReport {
     unavailable: Vec<TillEvent>,
 }
 
-#[deprecated = "it blocks; use `page`"]
-pub fn list(admin: &Admin, caller: &Operator, query: &TillQuery) -> Answer<TillList> {
-    admin.wait_for(|| page(admin, caller, query))?
-}
-
 /// Lists the open sessions that the caller may see, and a page of the closed ones.
 pub async fn page(admin: &Admin, caller: &Operator, query: &TillQuery) -> Answer<TillList> {
     // The page token is the ID of the page's first session.

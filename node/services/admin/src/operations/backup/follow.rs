@@ -22,7 +22,6 @@ pub struct Followed {
 }
 
 impl Admin {
-    #[doc(hidden)]
     pub fn manage_backup(self: &Arc<Self>, service: &Arc<BackupService>) {
         self.backup.service.get_or_init(|| Arc::clone(service));
         if service.config.is_on() {

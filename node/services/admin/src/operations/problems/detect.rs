@@ -115,7 +115,6 @@ impl Admin {
     }
 
     /// Records whether the built-in HTTPS fails to obtain a certificate for a host.
-    #[doc(hidden)]
     pub fn report_certificate(&self, host: &str, is_failing: bool) {
         if let Ok(mut hosts) = self.problems.failing_certificates.lock() {
             hosts.remove(host);

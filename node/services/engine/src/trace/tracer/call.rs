@@ -131,21 +131,6 @@ impl CallSpan {
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
-
-    #[deprecated = "renamed to `set_attribute`"]
-    pub fn note(&self, attribute: &'static str, value: Value) {
-        self.set_attribute(attribute, value)
-    }
-
-    #[deprecated = "renamed to `start_attempt`"]
-    pub fn leg(
-        self: &Arc<Self>,
-        event: u64,
-        calls: usize,
-        attempt: u32,
-    ) -> Option<Box<AttemptSpan>> {
-        self.start_attempt(event, calls, attempt)
-    }
 }
 
 impl Drop for CallSpan {
