@@ -2,7 +2,6 @@
 
 - No crate depends on one that it must not know, directly or through others.
 - In the layers of the server, sibling modules form no cycle, at any depth. A module may use what its parent defines.
-- Every log line of those layers names its target, so that moving a file does not break an operator's filter.
 - No source file, there or elsewhere, compares a log level with a number: the table of features names the levels.
 - No node stores or loads a sale with the released functions that omit its newer state.
 
@@ -36,7 +35,6 @@ CHILD = re.compile(r"^(?:pub\S* )?mod (\w+);", re.MULTILINE)
 INLINE_MODULE = re.compile(r"^(?:pub\S* )?mod (\w+) \{$(.*?)^\}", re.MULTILINE | re.DOTALL)
 ITEM = re.compile(r"^(?:\S+ )*?(?:fn|struct|enum|trait|type|const(?! fn)|static) (\w+)", re.MULTILINE)
 USE = re.compile(r"\buse ([^;]+);")
-UNTARGETED = re.compile(r"\b(?:trace|debug|info|warn|error)!\((?!\s*target:)")
 BARE_LEVEL = re.compile(r"level(?:\(\)|\.get\(\))?\s*(?:[<>]=?|[=!]=)\s*[1-9]|must_have_reached\(\d")
 PARTIAL_STATE = re.compile(r"\b(?:Sale::restore|snapshot::write|chapters::write)\b")
 SOURCES = ["actors/src", "actors/domain/src", "cluster/src", "chaos-tests/src", "node/*/src", "node/*/*/src"]
@@ -146,9 +144,6 @@ def violations(root: Path) -> Iterator[str]:
         crate = Crate(file.parent / "src/lib.rs")
         if name == "server" or name.startswith("onsale-"):
             yield from (f"{name} has a module cycle: {cycle}" for cycle in crate.cycles())
-            for module, code in crate.code.items():
-                if UNTARGETED.search(code):
-                    yield f"{name}: a log line in {'::'.join(module) or 'lib'} needs `target: LOG_TARGET`"
 
     def reachable(name: str) -> set[str]:
         return {name}.union(*map(reachable, dependencies.get(name, ())))

@@ -57,10 +57,6 @@ class Structure(unittest.TestCase):
             self.assertIn("use a `Feature`", check({"lib": code}))
         self.assertEqual(check({"lib": "command.level() <= level // level >= 3"}), "")
 
-    def test_log_line_needs_a_target(self):
-        self.assertIn("LOG_TARGET", check({"lib": 'fn f() { tracing::warn!("x"); }'}))
-        self.assertEqual(check({"lib": 'fn f() { tracing::warn!(\n    target: LOG_TARGET, "x"); }'}), "")
-
 
 if __name__ == "__main__":
     unittest.main()

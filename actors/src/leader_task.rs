@@ -10,7 +10,6 @@ use ractor::{ActorCell, SpawnErr};
 use crate::sale::{SaleContext, SaleHandle};
 use crate::{admission, outbox_worker, payment_worker, relay, series_worker};
 
-const LOG_TARGET: &str = "actors::duty";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u32)]
@@ -108,7 +107,7 @@ impl LeaderTasks {
             }
             let result = task.spawn(sale.clone(), context, supervisor.clone()).await;
             if let Err(error) = result {
-                tracing::error!(target: LOG_TARGET, sale = sale.id().0, duty = ?task, %error, "cannot start a leader task");
+                tracing::error!(sale = sale.id().0, duty = ?task, %error, "cannot start a leader task");
                 leader_tasks.mark_stopped(task);
             }
         }

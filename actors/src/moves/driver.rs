@@ -147,10 +147,10 @@ impl MoveDriver {
                 copied_bytes,
                 ..
             }) => {
-                tracing::info!(target: "actors::moves::carry", sale, from, to, ?pause, copied_bytes, "sale moved");
+                tracing::info!(sale, from, to, ?pause, copied_bytes, "sale moved");
             }
             Err(error) => {
-                tracing::warn!(target: "actors::moves::carry", sale, from, to, why = %error, "event move failed");
+                tracing::warn!(sale, from, to, why = %error, "event move failed");
                 // Roll back and lift the fence now, instead of waiting for the reconciler.
                 if self.guard.reconcile().await.is_some() {
                     self.guard.lift_fence_if_due().await;

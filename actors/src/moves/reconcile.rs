@@ -21,7 +21,6 @@ use super::step::{NextStep, next_step};
 use super::{MoveGuard, Mover, STEP_TIMEOUT};
 use crate::sales::CopyState;
 
-const LOG_TARGET: &str = "actors::moves::tend";
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Sales with no move in progress are rarely checked, because only a restore can leave work for them.
@@ -66,7 +65,6 @@ impl MoveGuard {
     pub(super) async fn reconcile(&self) -> Option<()> {
         let (step, copy, assignment) = self.find_step().await?;
         tracing::debug!(
-            target: LOG_TARGET,
             sale = self.sale.0,
             group = self.group,
             errand = ?step,
@@ -138,7 +136,6 @@ impl MoveGuard {
         if !timeout(STEP_TIMEOUT, open).await.ok()?.is_whole {
             let (sale, group, named) = (self.sale.0, self.group, assignment.group);
             tracing::warn!(
-                target: LOG_TARGET,
                 sale,
                 group,
                 named,

@@ -25,7 +25,6 @@ use crate::codec::answer::FailureReason;
 use crate::codec::snapshot::{encode, read};
 use crate::sales::budget;
 
-const LOG_TARGET: &str = "actors::sale::rest";
 
 /// An event that nobody has closed is over when this much time has passed since its start and the end of its entry.
 const OVER_AFTER_MS: u64 = 86_400_000;
@@ -132,7 +131,7 @@ impl Resident {
         let bytes = snapshot.encode_to_vec();
         let stored = context.archive.get()?.put(bytes);
         let stored = stored.inspect_err(
-            |error| tracing::warn!(target: LOG_TARGET, %error, "cannot archive a finished sale; it stays in memory"),
+            |error| tracing::warn!(%error, "cannot archive a finished sale; it stays in memory"),
         );
         Some(Arc::new(ArchivedSale {
             stored: stored.ok()?,
@@ -189,7 +188,7 @@ impl ArchivedSale {
             Ok((Box::new(sale), Bytes::copy_from_slice(&it.layout)))
         });
         let loaded = loaded.inspect_err(
-            |error| tracing::error!(target: LOG_TARGET, %error, "cannot load an archived sale"),
+            |error| tracing::error!(%error, "cannot load an archived sale"),
         );
         loaded.ok()
     }

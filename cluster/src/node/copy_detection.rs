@@ -55,7 +55,7 @@ impl Node {
                 continue;
             }
             tracing::error!(
-                target: "cluster::node::recollection", group = ack.group_id,
+                group = ack.group_id,
                 has = last_index,
                 acknowledged = ack.index,
                 "this data directory is an outdated copy: the replica will not vote until \

@@ -131,10 +131,10 @@ impl Node {
             if current != exclusion {
                 match current {
                     Some(reason) => {
-                        tracing::error!(target: "cluster::node::acquaintance", "{reason}")
+                        tracing::error!("{reason}")
                     }
                     None => {
-                        tracing::info!(target: "cluster::node::acquaintance", "this node is participating in the cluster")
+                        tracing::info!("this node is participating in the cluster")
                     }
                 }
                 exclusion = current;
@@ -158,7 +158,7 @@ impl Node {
             if let Err(reason) = result
                 && reason != last_logged
             {
-                tracing::info!(target: "cluster::node::acquaintance", "{reason}");
+                tracing::info!("{reason}");
                 last_logged = reason;
             }
         }

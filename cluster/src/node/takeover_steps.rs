@@ -142,7 +142,7 @@ impl Node {
         let result = self.fence.extend(fencing).await;
         result.map_err(|error| format!("cannot write the fence file: {error}"))?;
         self.erasures.forget_unscrubbed();
-        tracing::warn!(target: "cluster::node::seizure", term = fencing.term, "starting a forced takeover");
+        tracing::warn!(term = fencing.term, "starting a forced takeover");
         let replicas = self.replicas.all();
         let appends = (replicas.iter())
             .map(|(_, replica)| append(replica.as_ref(), fencing.term, None, Vec::new()));
@@ -183,7 +183,7 @@ impl Node {
             return Ok(());
         }
         tracing::warn!(
-            target: "cluster::node::seizure", group,
+            group,
             last = last.index,
             "this replica continues without the lost site"
         );

@@ -514,7 +514,7 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
 
     async fn shutdown(&self) {
         if let Err(error) = self.raft.shutdown().await {
-            tracing::warn!(target: "cluster::replica::running", group = self.group, %error, "a replica did not stop cleanly");
+            tracing::warn!(group = self.group, %error, "a replica did not stop cleanly");
         }
         let watch_task = {
             let slot = self.watch_task.lock();

@@ -32,7 +32,6 @@ use self::store::{Certificate, Store};
 use crate::config::Config;
 use crate::config::https::{HttpsConfig, Site};
 
-const LOG_TARGET: &str = "onsale::serve::https";
 
 /// A domain that this node serves.
 #[derive(Debug)]

@@ -17,7 +17,6 @@ use tokio::time::sleep;
 
 use crate::config::Config;
 
-const LOG_TARGET: &str = "onsale::serve::welcome";
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -53,7 +52,7 @@ pub async fn join(
     while !cluster.has_joined() {
         match forward.send(address, request.clone()).await {
             Err(failure) => {
-                tracing::warn!(target: LOG_TARGET, address, %failure, "cannot reach the cluster to join it; retrying")
+                tracing::warn!(address, %failure, "cannot reach the cluster to join it; retrying")
             }
             Ok(mut response) => {
                 let mut text = Vec::new();
@@ -67,7 +66,7 @@ pub async fn join(
                         bail!("cluster.join: {address} refused this node: {problem}")
                     }
                     (status, _) => {
-                        tracing::warn!(target: LOG_TARGET, address, status, "the cluster has not accepted this node yet; retrying");
+                        tracing::warn!(address, status, "the cluster has not accepted this node yet; retrying");
                     }
                 }
             }
@@ -100,7 +99,7 @@ pub async fn create_first_key(cluster: &Cluster, admin: &Admin, url: &str) {
     let new_key = match random() {
         Ok(random) => key::make(random),
         Err(error) => {
-            return tracing::error!(target: LOG_TARGET, %error, "cannot generate the first operator key");
+            return tracing::error!(%error, "cannot generate the first operator key");
         }
     };
     let put = PutKey {
@@ -128,7 +127,7 @@ pub async fn create_first_key(cluster: &Cluster, admin: &Admin, url: &str) {
         match link {
             Ok(secret) => println!("onsale: open {url}/#enter={secret}"),
             Err(error) => {
-                tracing::warn!(target: LOG_TARGET, %error, "cannot create a sign-in link for the console")
+                tracing::warn!(%error, "cannot create a sign-in link for the console")
             }
         }
     }
@@ -147,7 +146,7 @@ async fn store_if_first<Stored: Future<Output = anyhow::Result<()>>>(
             Some(ids) if ids.is_empty() => match store().await {
                 Ok(()) => return true,
                 Err(error) => {
-                    tracing::warn!(target: LOG_TARGET, %error, "cannot store the first operator key yet; retrying")
+                    tracing::warn!(%error, "cannot store the first operator key yet; retrying")
                 }
             },
             // An earlier attempt may have succeeded although it returned an error.

@@ -8,7 +8,6 @@ use futures::future::join_all;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::{sleep, timeout};
 
-const LOG_TARGET: &str = "onsale::serve::departure";
 
 /// How long to wait for followers to take over.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
@@ -55,7 +54,7 @@ pub async fn transfer_leadership(cluster: &Cluster) {
         }
     };
     if timeout(TRANSFER_TIMEOUT, transfer).await.is_err() {
-        tracing::warn!(target: LOG_TARGET, "timed out before the leadership of all groups was transferred");
+        tracing::warn!("timed out before the leadership of all groups was transferred");
     }
 }
 
@@ -65,7 +64,7 @@ async fn transfer_group(cluster: &Cluster, group: &GroupStatus) -> bool {
         match cluster.transfer_leader(group.group, to).await {
             Ok(()) => return true,
             Err(failure) => {
-                tracing::warn!(target: LOG_TARGET, group = group.group, to, %failure, "cannot transfer leadership");
+                tracing::warn!(group = group.group, to, %failure, "cannot transfer leadership");
             }
         }
     }

@@ -41,7 +41,6 @@ use crate::services::Engine;
 use crate::shop::embedded;
 use crate::shutdown::{self, Signals};
 
-const LOG_TARGET: &str = "onsale::serve::node";
 
 /// Partners' streams may take this long to end after leadership has moved.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
@@ -105,20 +104,20 @@ pub(crate) async fn run(config: Config, added: AddedConfig, logs: Logs) -> anyho
             shop.report_visits().await;
         }
         let _confirmed = timeout(EMAIL_TIMEOUT, dispatcher.finish_emails()).await;
-        tracing::info!(target: LOG_TARGET, "shutting down: no longer ready");
+        tracing::info!("shutting down: no longer ready");
         stopping.send_replace(true);
         shutdown::transfer_leadership(&cluster).await;
-        tracing::info!(target: LOG_TARGET, "shutting down: leadership transfer ended");
+        tracing::info!("shutting down: leadership transfer ended");
         close_streams.send_replace(true);
         http.stop().await;
         // Any partner call that is still running after this has exceeded its deadline.
         let _drained = timeout(DRAIN_TIMEOUT + Duration::from_secs(1), &mut partners).await;
         shipping.finish(FLUSH_TIMEOUT).await;
         if !tracer.flush(FLUSH_TIMEOUT).await {
-            tracing::warn!(target: LOG_TARGET, "some spans were not exported because the collector timed out");
+            tracing::warn!("some spans were not exported because the collector timed out");
         }
         let _stopped = timeout(STOP_TIMEOUT, cluster.shutdown()).await;
-        tracing::info!(target: LOG_TARGET, "left");
+        tracing::info!("left");
     };
     tokio::select! {
         () = stop => Ok(()),
@@ -334,7 +333,6 @@ fn warn_without_email(config: &post::Config) {
     let mut destinations = config.destinations.iter();
     if !destinations.any(|it| it.carries == post::PayloadKind::Mail) {
         tracing::warn!(
-            target: LOG_TARGET,
             "no email is being sent unless a mail server is set up under Settings in the console, because \
              notifications.destinations has none. The console shows each event's emails"
         );
@@ -356,7 +354,6 @@ fn start_tls(
     if !config.tls.is_on() {
         if !config.is_loopback_only() {
             tracing::warn!(
-                target: LOG_TARGET,
                 "TLS is off, so keys and sales cross the network as plain text. Run `onsale \
                  certs init` and set tls.directory"
             );
@@ -372,8 +369,8 @@ fn start_tls(
     let tls = Tls::open(files, Arc::clone(&components.wall)).context("tls.directory")?;
     monitoring::Certificates::register(registry, Arc::clone(&tls), Arc::clone(&components.wall))?;
     tokio::spawn(Arc::clone(&tls).reload_periodically(|result| match result {
-        Ok(()) => tracing::info!(target: LOG_TARGET, "certificates were renewed"),
-        Err(fault) => tracing::warn!(target: LOG_TARGET, %fault, "the new certificates cannot be used; keeping the previous ones"),
+        Ok(()) => tracing::info!("certificates were renewed"),
+        Err(fault) => tracing::warn!(%fault, "the new certificates cannot be used; keeping the previous ones"),
     }));
     Ok(Some(tls))
 }

@@ -17,7 +17,6 @@ use crate::Tls;
 use crate::errors::explain;
 use crate::names::identity;
 
-const LOG_TARGET: &str = "tls::greeting";
 /// A handshake needs only milliseconds, so a client that takes this long is stalled.
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// The limit on concurrent handshakes for one listener.
@@ -66,7 +65,7 @@ impl Tls {
             && error.kind() != io::ErrorKind::ConnectionAborted
         {
             self.refused.fetch_add(1, Ordering::Relaxed);
-            tracing::warn!(target: LOG_TARGET, ?listener, why = explain(error), "a connection was refused");
+            tracing::warn!(?listener, why = explain(error), "a connection was refused");
         }
         result
     }

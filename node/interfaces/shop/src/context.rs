@@ -10,7 +10,6 @@ use hyper::{HeaderMap, Uri};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::LOG_TARGET;
 use crate::error::{Error, Refusal};
 use crate::language::Language;
 use crate::response::{Reply, Response};
@@ -150,7 +149,7 @@ impl Context {
     /// Translates a text.
     pub fn t(&self, key: &str) -> &'static str {
         self.text(key).unwrap_or_else(|| {
-            tracing::error!(target: LOG_TARGET, key, "a text is missing");
+            tracing::error!(key, "a text is missing");
             "\u{fffd}"
         })
     }

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::prelude::*;
-use crate::{LOG_TARGET, sign_in};
+use crate::{sign_in};
 
 impl Context {
     /// Returns what a refusal means for the buyer, and what they can do.
@@ -202,6 +202,6 @@ fn log(shop: &Shop, refusal: &Refusal) {
 
     let period = now_ms() / 10_000;
     if shop.state::<LastPeriod>().0.swap(period, Ordering::Relaxed) != period {
-        tracing::warn!(target: LOG_TARGET, reason = %refusal.reason, detail = %refusal.message, "a call from the shop to the engine failed");
+        tracing::warn!(reason = %refusal.reason, detail = %refusal.message, "a call from the shop to the engine failed");
     }
 }

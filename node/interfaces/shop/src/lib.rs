@@ -76,7 +76,6 @@ pub use server::Server;
 pub use shop::HostClock;
 pub use starting::StartupState;
 
-const LOG_TARGET: &str = "onsale::shop";
 
 /// Adds the routes of every page.
 fn all_routes(routes: &mut routes::Routes) {

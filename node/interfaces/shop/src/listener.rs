@@ -19,7 +19,7 @@ use tokio::time::{sleep, timeout};
 use crate::address::ConnectionGuard;
 use crate::server::Server;
 use crate::shop::Shop;
-use crate::{LOG_TARGET, address, probe};
+use crate::{address, probe};
 
 const HEAD_BYTES_MAX: usize = 32 << 10;
 const IDLE_TIMEOUT: Duration = Duration::from_secs(15);
@@ -79,7 +79,7 @@ impl Server {
                         ));
                     }
                     Err(error) => {
-                        tracing::warn!(target: LOG_TARGET, %error, "the shop cannot accept a connection");
+                        tracing::warn!(%error, "the shop cannot accept a connection");
                         sleep(Duration::from_millis(250)).await;
                     }
                 }

@@ -5,7 +5,6 @@ use std::time::Duration;
 use proto::channel::v1::{ListPassKeysRequest, ProbeSalesRequest};
 use tokio::time::{Instant, sleep};
 
-use crate::LOG_TARGET;
 use crate::error::Refusal;
 use crate::health::Problem;
 use crate::metrics::Metrics;
@@ -48,7 +47,7 @@ impl Monitor {
         match result {
             Ok(()) => {
                 if self.failing_since.take().is_some() && before.is_some() {
-                    tracing::info!(target: LOG_TARGET, "the shop can sell again");
+                    tracing::info!("the shop can sell again");
                 }
                 metrics.set_problem(None);
             }
@@ -59,7 +58,7 @@ impl Monitor {
                 let problem = Some(Problem::from_refusal(&refusal));
                 // A healthy instance gets a grace period. One that already has a problem reports a new reason at once.
                 if (has_lasted || before.is_some()) && problem != before {
-                    tracing::warn!(target: LOG_TARGET, reason = %refusal.reason, detail = %refusal.message, "the shop cannot sell");
+                    tracing::warn!(reason = %refusal.reason, detail = %refusal.message, "the shop cannot sell");
                     metrics.set_problem(problem);
                 }
             }

@@ -26,7 +26,7 @@ use crate::response::{HttpResponse, PublicResponse, Reply, Response};
 use crate::routes::{Kind, Route, Routes, split_language};
 use crate::shop::Shop;
 use crate::starting::StartupState;
-use crate::{LOG_TARGET, address, assets, error_page, sign_in};
+use crate::{address, assets, error_page, sign_in};
 
 const CACHE_BYTES: usize = 32 << 20;
 const BODY_BYTES_MAX: usize = 64 << 10;
@@ -214,7 +214,7 @@ impl Server {
             && !head.uri.path().ends_with("/forged")
         {
             self.0.proxy_warning.call_once(|| {
-                tracing::warn!(target: LOG_TARGET, %peer, "buyers behind this proxy share the limits of one client. If it is yours, set shop.trusted_proxies");
+                tracing::warn!(%peer, "buyers behind this proxy share the limits of one client. If it is yours, set shop.trusted_proxies");
             });
         }
     }
@@ -329,7 +329,7 @@ async fn run(route: &Route, cx: Context) -> Reply {
     let reply = AssertUnwindSafe((route.handler)(cx)).catch_unwind().await;
     let reply = reply.unwrap_or_else(|_| Err(Error::Internal("the handler panicked".into())));
     if let Err(Error::Internal(cause)) = &reply {
-        tracing::error!(target: LOG_TARGET, route = route.pattern, %cause, "cannot serve a page of the shop");
+        tracing::error!(route = route.pattern, %cause, "cannot serve a page of the shop");
     }
     reply
 }

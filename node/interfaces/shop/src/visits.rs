@@ -77,7 +77,7 @@ impl Visits {
                 .await
             {
                 let reason = Refusal::from(error).reason;
-                tracing::debug!(target: crate::LOG_TARGET, %reason, "cannot report visits yet");
+                tracing::debug!(%reason, "cannot report visits yet");
                 return;
             }
             *unconfirmed = None;

@@ -20,7 +20,6 @@ use crate::config::Config;
 use crate::shop;
 use crate::shutdown::Signals;
 
-const LOG_TARGET: &str = "onsale::serve::shop";
 
 /// Arguments of the subcommand.
 #[derive(clap::Args, Debug)]
@@ -118,7 +117,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         (Some(directory), _) => directory.as_str(),
         // A node's configuration may be in use on a machine that has none of its files.
         (None, directory) if !directory.is_empty() && !Path::new(directory).exists() => {
-            tracing::warn!(target: LOG_TARGET, "the shop has only the built-in languages, because {directory} does not exist. Copy it from a node");
+            tracing::warn!("the shop has only the built-in languages, because {directory} does not exist. Copy it from a node");
             ""
         }
         (None, directory) => directory,
@@ -174,7 +173,7 @@ async fn check_api_key(args: &Args, settings: &onsale_shop::Config) -> anyhow::R
             Ok(_) => return Ok(()),
             Err(status) if status.code() == tonic::Code::Unauthenticated => refusal = Some(status),
             Err(status) => {
-                tracing::warn!(target: LOG_TARGET, %node, error = status.message(), "cannot call a node. Check its partner address, and pass --ca-cert if it uses TLS");
+                tracing::warn!(%node, error = status.message(), "cannot call a node. Check its partner address, and pass --ca-cert if it uses TLS");
             }
         }
     }

@@ -18,7 +18,6 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 
-use super::LOG_TARGET;
 use super::sites::Sites;
 
 const HEAD_BYTES_MAX: usize = 32 << 10;
@@ -50,7 +49,7 @@ pub(super) async fn serve(
         let (stream, peer) = match accepted {
             Ok((stream, peer)) => (stream, peer.ip().to_canonical()),
             Err(error) => {
-                tracing::warn!(target: LOG_TARGET, %error, "cannot accept a connection");
+                tracing::warn!(%error, "cannot accept a connection");
                 sleep(Duration::from_millis(250)).await;
                 continue;
             }

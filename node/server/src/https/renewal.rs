@@ -7,7 +7,7 @@ use onsale_admin::Admin;
 
 use super::acme::{Acme, Failure};
 use super::store::{Certificate, Failures, now_s};
-use super::{Host, LOG_TARGET};
+use super::{Host};
 
 /// The clock is read at least this often, because it may be set.
 const SLEEP_S_MAX: u64 = 60;
@@ -23,7 +23,7 @@ pub(super) async fn run(host: Arc<Host>, acme: Arc<Acme>, admin: Arc<Admin>) {
         if let Some(pem) = unsaved.take()
             && let Err(error) = store.save_certificate(name, &pem)
         {
-            tracing::warn!(target: LOG_TARGET, error = format!("{error:#}"), "cannot store a certificate; retrying");
+            tracing::warn!(error = format!("{error:#}"), "cannot store a certificate; retrying");
             unsaved = Some(pem);
         }
         let now = now_s();
@@ -41,16 +41,16 @@ pub(super) async fn run(host: Arc<Host>, acme: Arc<Acme>, admin: Arc<Admin>) {
         let result = acme.order(&host).await;
         match result.and_then(|pem| install(&host, pem, &mut unsaved)) {
             Ok(()) => {
-                tracing::info!(target: LOG_TARGET, host = name, "obtained a certificate");
+                tracing::info!(host = name, "obtained a certificate");
                 failures = Failures::default();
             }
             Err(Failure { reason, pause_s }) => {
-                tracing::warn!(target: LOG_TARGET, host = name, reason, "cannot obtain a certificate; retrying later");
+                tracing::warn!(host = name, reason, "cannot obtain a certificate; retrying later");
                 failures.record(now_s(), reason, pause_s);
             }
         }
         if let Err(error) = store.save_failures(name, &failures) {
-            tracing::warn!(target: LOG_TARGET, error = format!("{error:#}"), "cannot store the result of a certificate order");
+            tracing::warn!(error = format!("{error:#}"), "cannot store the result of a certificate order");
         }
     }
 }

@@ -16,7 +16,7 @@ use tokio::net::TcpStream;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use super::{Host, Hosts, LOG_TARGET};
+use super::{Host, Hosts};
 use crate::config::https::Site;
 
 /// How long a buyer waits for a shop that is starting.
@@ -61,7 +61,7 @@ impl Sites {
             Site::Console | Site::ConsoleAlias => self.call_console(request, peer).await,
         };
         result.unwrap_or_else(|error| {
-            tracing::debug!(target: LOG_TARGET, host = host.name, %error, "cannot pass a request on");
+            tracing::debug!(host = host.name, %error, "cannot pass a request on");
             text(StatusCode::SERVICE_UNAVAILABLE, "This site is unavailable. Try again shortly.\n")
         })
     }

@@ -25,7 +25,6 @@ use tokio::time::{sleep, timeout};
 use super::{Dial, channel, listen, print_url};
 use crate::config::ShopConfig;
 
-const LOG_TARGET: &str = "onsale::serve::shop";
 
 /// The number of consecutive ports to try, starting at the default one.
 const DEFAULT_PORTS: u16 = 50;
@@ -68,7 +67,7 @@ pub fn start(config: &ShopConfig, node: Node) -> anyhow::Result<()> {
     clock.install();
     let mut settings = config.settings()?;
     let Some((listener, address)) = bind(config)? else {
-        tracing::warn!(target: LOG_TARGET, "the shop is not running, because its port is in use. Set shop.address");
+        tracing::warn!("the shop is not running, because its port is in use. Set shop.address");
         return Ok(());
     };
     let scheme = if node.tls.is_some() { "https" } else { "http" };
@@ -77,7 +76,7 @@ pub fn start(config: &ShopConfig, node: Node) -> anyhow::Result<()> {
     let is_lazy = *config == ShopConfig::default();
     tokio::spawn(async move {
         if let Err(error) = node.run(settings, listener, is_lazy).await {
-            tracing::error!(target: LOG_TARGET, %error, "the shop has stopped");
+            tracing::error!(%error, "the shop has stopped");
         }
     });
     Ok(())
@@ -161,7 +160,7 @@ impl Node {
             if attempts < QUIET_ATTEMPTS {
                 sleep(SHORT_PAUSE).await;
             } else {
-                tracing::warn!(target: LOG_TARGET, %error, "cannot start the shop yet; retrying");
+                tracing::warn!(%error, "cannot start the shop yet; retrying");
                 starting.fail();
                 _ = timeout(LONG_PAUSE, self.refuse_visitors(&listener, &starting)).await;
             }

@@ -13,7 +13,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
-const LOG_TARGET: &str = "onsale::breaker";
 
 /// The number of consecutive failures that opens a breaker.
 const FAILURES_MAX: u32 = 5;
@@ -177,10 +176,10 @@ impl Permit {
         }
         match (before >= FAILURES_MAX, state.failures >= FAILURES_MAX) {
             (false, true) => {
-                tracing::warn!(target: LOG_TARGET, breaker, "a breaker opens because its service is failing")
+                tracing::warn!(breaker, "a breaker opens because its service is failing")
             }
             (true, false) => {
-                tracing::info!(target: LOG_TARGET, breaker, "a breaker closes because its service has recovered")
+                tracing::info!(breaker, "a breaker closes because its service has recovered")
             }
             _ => {}
         }

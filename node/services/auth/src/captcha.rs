@@ -19,7 +19,6 @@ use crate::trust::Trust;
 pub use self::config::{CaptchaConfig, ChallengeScope, OutagePolicy, Service};
 pub use self::siteverify::Finding;
 
-const LOG_TARGET: &str = "onsale::access::captcha";
 
 /// The size limit of a token in a join request.
 pub const TOKEN_BYTES_MAX: usize = 16 << 10;
@@ -122,7 +121,7 @@ impl Captcha {
                 Finding::Refused(_) => {}
                 Finding::Down(reason) => {
                     let service = self.config.service.name();
-                    tracing::warn!(target: LOG_TARGET, service, why = reason, "a CAPTCHA cannot be checked");
+                    tracing::warn!(service, why = reason, "a CAPTCHA cannot be checked");
                 }
             }
             finding

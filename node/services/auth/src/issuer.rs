@@ -26,7 +26,6 @@ pub use self::claims::Claims;
 pub use self::config::IssuerConfig;
 use crate::identity::{Identity, Refused};
 
-const LOG_TARGET: &str = "onsale::access::issuer";
 
 /// The regular refresh interval, and the shortest one, which applies when a token names an unknown key.
 const FETCH_EVERY: Duration = Duration::from_secs(300);
@@ -148,7 +147,7 @@ impl Issuers {
                     fetched_at: Some(Instant::now()),
                 })),
                 Err(error) => {
-                    tracing::warn!(target: LOG_TARGET, issuer = name, %error, "the keys of an issuer cannot be fetched")
+                    tracing::warn!(issuer = name, %error, "the keys of an issuer cannot be fetched")
                 }
             }
             sleep(FETCH_GAP_MIN).await;

@@ -18,7 +18,6 @@ pub use crate::target::DATA_FILES;
 use crate::target::{REJOINING, Target};
 use crate::{Backup, Store, claim, layout};
 
-const LOG_TARGET: &str = "onsale::backup::in_place";
 
 /// Returns the last cluster map that can be read.
 pub fn last_map(backup: &Backup) -> anyhow::Result<cluster::map::Map> {
@@ -85,10 +84,10 @@ pub async fn promote_returning_nodes(cluster: Cluster, data_dir: PathBuf) {
             {
                 continue;
             }
-            tracing::info!(target: LOG_TARGET, node, "a node has rejoined after the restore");
+            tracing::info!(node, "a node has rejoined after the restore");
             pending.remove(&node);
             if let Err(error) = fs::write(&file, serde_json::json!(pending).to_string()) {
-                tracing::warn!(target: LOG_TARGET, %error, "cannot update {}", file.display());
+                tracing::warn!(%error, "cannot update {}", file.display());
             }
         }
     }

@@ -35,7 +35,6 @@ use crate::metrics::BackupMetrics;
 use crate::reader::{read_head, read_heads};
 use crate::{BackupConfig, Store, now_ms};
 
-const LOG_TARGET: &str = "onsale::backup::shipping";
 
 /// How often the threads check for changes of leadership and for shutdown.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -156,7 +155,7 @@ impl Shipping {
         let deadline = Instant::now() + limit;
         while !supervisor.is_finished() {
             if Instant::now() > deadline {
-                return tracing::warn!(target: LOG_TARGET, "the last log entries may be missing from the backup because the store is \
+                return tracing::warn!("the last log entries may be missing from the backup because the store is \
                      slow");
             }
             tokio::time::sleep(POLL_INTERVAL / 5).await;
@@ -283,7 +282,7 @@ impl Shared {
                     match self.spawn("backup-log", move |shared| shared.ship(group)) {
                         Ok(thread) => drop(slot.insert(thread)),
                         Err(error) => {
-                            tracing::error!(target: LOG_TARGET, group, %error, "cannot start the backup of this group")
+                            tracing::error!(group, %error, "cannot start the backup of this group")
                         }
                     }
                 }
@@ -450,7 +449,7 @@ impl ErrorLog {
         lock(&shared.observed).failure = Some((format!("{error:#}"), shared.now_ms()));
         if self.0.is_none_or(|at| at.elapsed() > LOG_INTERVAL) {
             self.0 = Some(Instant::now());
-            tracing::error!(target: LOG_TARGET, why = format!("{error:#}"), "the backup failed");
+            tracing::error!(why = format!("{error:#}"), "the backup failed");
         }
     }
 }

@@ -20,7 +20,6 @@ use onsale_api::text::time_text;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-const LOG_TARGET: &str = "onsale::clock";
 
 /// Clocks that differ by no more than this agree.
 const AGREE_MS: u64 = 5_000;
@@ -286,7 +285,6 @@ impl NodeClock {
     fn enter_provisional(&self, inner: &mut Inner, expected_ms: u64, proposed_ms: u64) {
         if !self.is_set() || inner.provisional_since_ms.is_none() {
             tracing::warn!(
-                target: LOG_TARGET,
                 expected = time_text(expected_ms),
                 proposed = time_text(proposed_ms),
                 "the clock has jumped, so the time is provisional. Open sales continue, but deadlines and schedules \
@@ -331,7 +329,7 @@ impl NodeClock {
             .store(inner.gap.map_or(0, |_| near_ms), Ordering::SeqCst);
         if self.is_set() {
             let (from, to) = (time_text(from_ms), time_text(to_ms));
-            tracing::info!(target: LOG_TARGET, from, to, "the node's time was stepped");
+            tracing::info!(from, to, "the node's time was stepped");
         }
         self.confirmed.step(to_ms);
         self.confirmed.steer_towards(to_ms);
@@ -345,7 +343,7 @@ impl NodeClock {
 
     fn leave_provisional(&self, inner: &mut Inner, by: &str) {
         if inner.provisional_since_ms.take().is_some() {
-            tracing::info!(target: LOG_TARGET, by, "the clock is confirmed");
+            tracing::info!(by, "the clock is confirmed");
             self.changed.notify_one();
         }
     }
@@ -417,12 +415,11 @@ impl Inner {
         let disagrees = offset_ms.unsigned_abs() > AGREE_MS;
         if disagrees && !self.disagrees {
             tracing::warn!(
-                target: LOG_TARGET,
                 offset_ms,
                 "the system clock disagrees with the other nodes. Check this machine's time synchronisation"
             );
         } else if self.disagrees && !disagrees {
-            tracing::info!(target: LOG_TARGET, "the system clock agrees with the other nodes again");
+            tracing::info!("the system clock agrees with the other nodes again");
         }
         self.disagrees = disagrees;
     }

@@ -16,7 +16,6 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::archive::ArchiveSummary;
 use crate::clock::{ClockCheckpoint, NodeClock, Readings, Status, kernel};
 
-const LOG_TARGET: &str = "onsale::clock";
 
 const PERIOD: Duration = Duration::from_millis(500);
 /// Polling is faster at first, because a leader cannot propose batches until the clock is set.
@@ -177,7 +176,7 @@ async fn follow_changes(clock: Arc<NodeClock>, sales: Weak<Sales>, cluster: Clus
         if let Some(checkpoint) = clock.checkpoint()
             && let Err(error) = cluster.write_clock_state(encode(checkpoint)).await
         {
-            tracing::warn!(target: LOG_TARGET, %error, "cannot store the confirmed time; trying again in a minute");
+            tracing::warn!(%error, "cannot store the confirmed time; trying again in a minute");
         }
         if must_compare && clock.is_confirmed() && cluster.ready() {
             clock.update_events_ahead(&event_timestamps(&sales).await);

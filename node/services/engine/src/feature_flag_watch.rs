@@ -15,7 +15,6 @@ use proto::log::v1::{Byline, PutRelease};
 use crate::feature_flags::FeatureFlag;
 use crate::gateway::Gateway;
 
-const LOG_TARGET: &str = "onsale::release::watch";
 
 /// The minimum length of an evaluation window.
 const EVALUATE_EVERY: Duration = Duration::from_secs(5);
@@ -117,10 +116,10 @@ impl Watch {
         });
         match author::scope(Some(author), self.cluster.change_map(change)).await {
             Ok(_) => {
-                tracing::warn!(target: LOG_TARGET, name, finding, "a feature flag was rolled back")
+                tracing::warn!(name, finding, "a feature flag was rolled back")
             }
             Err(why) => {
-                tracing::warn!(target: LOG_TARGET, name, finding, %why, "this node could not roll back a feature flag")
+                tracing::warn!(name, finding, %why, "this node could not roll back a feature flag")
             }
         }
     }

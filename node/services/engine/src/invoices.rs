@@ -32,7 +32,6 @@ use crate::performance::Performance;
 use crate::routing::{ClusterRouter, Router as _};
 use crate::seat_names::SeatNames;
 
-const LOG_TARGET: &str = "onsale::invoices";
 const INTERVAL: Duration = Duration::from_secs(1);
 /// Archived events rarely have anything to file, and are visited once in this many rounds.
 const FULL_ROUND: u64 = 30;
@@ -136,7 +135,7 @@ impl Invoices {
                         }
                         Err(_) if progress.has_failed => {}
                         Err(error) => {
-                            tracing::warn!(target: LOG_TARGET, event_id = id.0, %error, "cannot number invoices yet");
+                            tracing::warn!(event_id = id.0, %error, "cannot number invoices yet");
                             progress.has_failed = true;
                         }
                     }

@@ -52,7 +52,6 @@ pub use self::real::LiveAccount;
 pub use self::registry::Providers;
 pub use self::webhooks::WebhookCounts;
 
-const LOG_TARGET: &str = "onsale::providers";
 
 /// Longer responses are discarded.
 const RESPONSE_BYTES_MAX: usize = 1 << 20;
@@ -360,7 +359,7 @@ impl ProviderClient {
             }
             if response.status != 200 {
                 let (provider, status) = (provider.name.as_str(), response.status);
-                tracing::warn!(target: LOG_TARGET, provider, status, asked = path, "a payment provider refused a request");
+                tracing::warn!(provider, status, asked = path, "a payment provider refused a request");
                 return None;
             }
             serde_json::from_slice(&text).ok()
@@ -487,7 +486,7 @@ impl ProviderClient {
                 Err(Failure::Limited(_)) => None,
                 Err(failure) => {
                     let provider = provider.name.as_str();
-                    tracing::warn!(target: LOG_TARGET, provider, %payment, why = %failure, "a call to a payment provider failed");
+                    tracing::warn!(provider, %payment, why = %failure, "a call to a payment provider failed");
                     match failure {
                         Failure::Refused(reason) => Some(Reply::Refused(reason)),
                         Failure::Blocked(reason) => Some(Reply::Blocked(reason)),

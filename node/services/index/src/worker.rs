@@ -21,8 +21,6 @@ use super::state::IndexState;
 use super::store::{Opener, StoreError};
 use super::{Config, IndexMetrics, SearchRequest, TICKS_PER_S};
 
-/// Operators' log filters depend on this name.
-const LOG_TARGET: &str = "onsale::index::worker";
 
 /// The approximate maximum number of changes in one batch.
 const DRAIN_CHANGES: usize = 40_000;
@@ -463,7 +461,7 @@ impl Worker {
 
     /// Discards the whole store. The next comparison finds every sale missing, and schedules its rebuild.
     fn recreate_store(&mut self, cause: Cause, why: &str) {
-        tracing::warn!(target: LOG_TARGET, why, "discarding and rebuilding the index");
+        tracing::warn!(why, "discarding and rebuilding the index");
         self.metrics.count_rebuild(cause);
         // Close the store first, because sled locks its directory.
         self.index = None;
@@ -473,7 +471,7 @@ impl Worker {
         match self.opener.renew().and_then(IndexState::open) {
             Ok(index) => self.index = index,
             Err(fault) => {
-                tracing::error!(target: LOG_TARGET, %fault, "the index is unavailable on this node")
+                tracing::error!(%fault, "the index is unavailable on this node")
             }
         }
         if self.index.is_none() {

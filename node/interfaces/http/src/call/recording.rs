@@ -30,7 +30,6 @@ use super::Call;
 use crate::policy::Policy;
 use crate::state::AppState;
 
-const LOG_TARGET: &str = "onsale::http::recording";
 
 /// POST routes that need no entry of their own, because they only read or make every change through the log.
 const UNRECORDED_POSTS: [&str; 18] = [
@@ -271,7 +270,7 @@ impl Recorder {
         Some(self.runtime.spawn(author::scope(Some(author), async move {
             let recorded = admin.record_call().await;
             let warn =
-                |error: &MapFailure| tracing::warn!(target: LOG_TARGET, call, why = %error, "the audit record of a request may be missing");
+                |error: &MapFailure| tracing::warn!(call, why = %error, "the audit record of a request may be missing");
             recorded.inspect_err(warn).is_ok()
         })))
     }

@@ -17,7 +17,6 @@ use prices::{Change, PriceList};
 use crate::Admin;
 use crate::refusals::internal;
 
-const LOG_TARGET: &str = "onsale::serve::admin::forecast";
 
 const RECOMMENDED_MAX: usize = 10;
 
@@ -105,7 +104,6 @@ impl Admin {
             .map(|it| (it.category.name.as_str(), it.category.price, it.proposed))
             .collect();
         tracing::info!(
-            target: LOG_TARGET,
             event_id,
             operator = key_id,
             proposal = id_text(proposal),

@@ -19,7 +19,6 @@ use payments::sandbox::PaymentStatus;
 
 use crate::Admin;
 
-const LOG_TARGET: &str = "onsale::serve::admin::checkout";
 
 /// A payment provider other than the sandbox.
 #[derive(Clone)]
@@ -88,7 +87,6 @@ impl Admin {
                     && checkout.real.has_mobile_page()
                 {
                     tracing::warn!(
-                        target: LOG_TARGET,
                         provider = checkout.provider.name.as_str(), payment = %link.terms.id,
                         "a phone got a QR code because H5 was refused. Unless the payment began on a \
                          computer, check the account's H5 contract, and that the proxy sends X-Forwarded-For"
@@ -310,7 +308,7 @@ impl Checkout {
             );
             return Problem::new(Reason::Busy, detail);
         }
-        tracing::warn!(target: LOG_TARGET, provider, why = %failure, "a call to a payment provider failed");
+        tracing::warn!(provider, why = %failure, "a call to a payment provider failed");
         let detail = format!(
             "the payment provider {provider:?} did not respond or refused the request. Try \
              again later"

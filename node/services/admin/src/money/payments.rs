@@ -19,7 +19,6 @@ use payments::signature::standard::Headers;
 use crate::Admin;
 use crate::commands::{NO_CHANNEL, OPERATOR, to_result, too_long};
 
-const LOG_TARGET: &str = "onsale::serve::admin::payments";
 
 /// Providers' updates need no idempotency key, because repeating one changes nothing.
 const NO_KEY: IdempotencyKey = IdempotencyKey(0);
@@ -102,7 +101,7 @@ impl Admin {
         let level = current.max(Feature::Payments.level());
         for command in commands.into_iter().filter(|it| it.level() <= level) {
             self.record_update(payment.event, command).await.inspect_err(|problem| {
-                tracing::warn!(target: LOG_TARGET, %payment, %problem, "a payment update could not be recorded");
+                tracing::warn!(%payment, %problem, "a payment update could not be recorded");
             })?;
         }
         Ok(())

@@ -21,7 +21,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Admin, seller};
 
-const LOG_TARGET: &str = "onsale::serve::admin::till";
 
 #[derive(Clone)]
 struct Till {
@@ -134,7 +133,7 @@ async fn joined(
 }
 
 fn warn_unread(problem: &Problem) {
-    tracing::warn!(target: LOG_TARGET, why = problem.detail, "cannot look up a clerk's cash session");
+    tracing::warn!(why = problem.detail, "cannot look up a clerk's cash session");
 }
 
 /// Returns the name of a key's holder, or else the key ID.

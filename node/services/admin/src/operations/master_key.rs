@@ -30,7 +30,6 @@ use tokio::time::{Instant, sleep};
 use crate::refusals::{internal, map_change_failed};
 use crate::{Admin, shop};
 
-const LOG_TARGET: &str = "onsale::privacy::rotation";
 
 /// The encrypted records that one command rewraps. Such a command has about 18 kB.
 const BATCH: u32 = 200;
@@ -173,7 +172,7 @@ impl Admin {
 
     fn copy_keyring(&self) {
         if let Err(error) = self.router().master_file().write_keyring_copy() {
-            tracing::warn!(target: LOG_TARGET, %error, "cannot write the keyring to the data directory. Run `onsale shop --print-secret` on another node");
+            tracing::warn!(%error, "cannot write the keyring to the data directory. Run `onsale shop --print-secret` on another node");
         }
     }
 
@@ -224,7 +223,7 @@ impl Admin {
                 if let Some(replace) = master.reencrypt_secret(&context, secret)
                     && let Err(error) = cluster.change_map(Change::ReplaceSecret(replace)).await
                 {
-                    tracing::warn!(target: LOG_TARGET, %error, "cannot move a secret to the new master key yet");
+                    tracing::warn!(%error, "cannot move a secret to the new master key yet");
                 }
             }
         }
@@ -236,7 +235,7 @@ impl Admin {
                 && let Err(Refusal::Problem(problem)) = self.rewrap_event(&sale, master).await
             {
                 let (event_id, reason) = (sale.id().0, problem.detail);
-                tracing::warn!(target: LOG_TARGET, event_id, why = reason, "cannot move an event to the new master key yet");
+                tracing::warn!(event_id, why = reason, "cannot move an event to the new master key yet");
             }
         }
     }

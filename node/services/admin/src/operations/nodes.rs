@@ -13,7 +13,6 @@ use proto::log::v1::PutNode;
 
 use crate::Admin;
 
-const LOG_TARGET: &str = "onsale::serve::admin::members";
 
 impl Admin {
     /// Returns a node's log filter, after setting it if one is given.
@@ -23,7 +22,7 @@ impl Admin {
         if let Some(filter) = filter {
             logs.set_filter(&filter)
                 .map_err(|reason| Problem::bad_request(format!("filter: {reason}")))?;
-            tracing::info!(target: LOG_TARGET, filter, "the log filter was changed");
+            tracing::info!(filter, "the log filter was changed");
         }
         let filter = logs.filter();
         Ok(LogFilter { filter })
@@ -37,7 +36,7 @@ impl Admin {
             tracer
                 .set_ratio(ratio)
                 .map_err(|reason| Problem::bad_request(format!("ratio: {reason}")))?;
-            tracing::info!(target: LOG_TARGET, ratio, "the trace sampling ratio was changed");
+            tracing::info!(ratio, "the trace sampling ratio was changed");
         }
         let ratio = tracer.ratio();
         Ok(Sampling { ratio })

@@ -20,7 +20,6 @@ use onsale_engine::customers::Customers;
 
 use crate::Admin;
 
-const LOG_TARGET: &str = "onsale::serve::admin::retention";
 
 /// The most commands for one event in one round. The next round continues the work.
 const COMMANDS_MAX: usize = 200;
@@ -48,7 +47,6 @@ impl Admin {
                 if let Err(Refusal::Problem(problem)) = self.expire(event_id).await {
                     let reason = problem.detail;
                     tracing::warn!(
-                        target: LOG_TARGET,
                         event_id,
                         why = reason,
                         "expired personal data could not be erased yet"

@@ -18,7 +18,6 @@ use onsale_api::timestamp;
 use crate::Admin;
 use crate::refusals::map_change_failed;
 
-const LOG_TARGET: &str = "onsale::serve::admin::standby";
 
 impl Admin {
     /// Makes a node without replicas a standby.
@@ -97,7 +96,7 @@ impl Admin {
             lost_events: texts(mover.lost().await),
         };
         // Log the report, because the response may get lost and a retry would have nothing to report.
-        tracing::warn!(target: LOG_TARGET, taken = ?report, "this site is taking over by force");
+        tracing::warn!(taken = ?report, "this site is taking over by force");
         let result = cluster.finish_takeover(&takeover).await;
         result.map_err(|failure| self.admin_failed(failure))?;
         Ok(report)

@@ -19,7 +19,6 @@ use tokio::time::{Instant, timeout_at};
 use crate::Admin;
 use crate::refusals::map_change_failed;
 
-const LOG_TARGET: &str = "onsale::serve::admin::upgrade";
 /// This is short because one request examines events here, then on the other nodes, and then raises the level.
 const EXAMINE_TIMEOUT: Duration = Duration::from_secs(6);
 const EXAMINED_AT_ONCE: usize = 16;
@@ -79,7 +78,7 @@ impl Admin {
 
     pub async fn raise_level(&self) -> Answer<Upgrade> {
         match self.parts.cluster.raise_level().await {
-            Ok(level) => tracing::info!(target: LOG_TARGET, level, "the upgrade is finished"),
+            Ok(level) => tracing::info!(level, "the upgrade is finished"),
             Err(RaiseFailure::Map(failure)) => return Err(map_change_failed(failure)),
             Err(missing @ RaiseFailure::Missing { .. }) => {
                 return Err(Problem::new(Reason::Conflict, missing.to_string()).into());

@@ -23,7 +23,6 @@ use tokio::time::{Instant, sleep};
 use super::legacy;
 use crate::Admin;
 
-const LOG_TARGET: &str = "onsale::serve::admin::organisers";
 
 const INTERVAL: Duration = Duration::from_secs(1);
 /// How long the map keeps its copy. The groups' backups and standby replicas end at different times, and must not miss
@@ -48,7 +47,7 @@ impl Admin {
                 if let Err(Refusal::Problem(problem)) =
                     self.maintain(&organiser, &mut migrated_at).await
                 {
-                    tracing::warn!(target: LOG_TARGET, organiser, why = problem.detail, "cannot set up an organiser yet");
+                    tracing::warn!(organiser, why = problem.detail, "cannot set up an organiser yet");
                 }
             }
         }
@@ -112,7 +111,7 @@ impl Admin {
             }
         }
         adopt(batch, Vec::new(), true).await?;
-        tracing::info!(target: LOG_TARGET, organiser = name, "moved cash sessions and halls to their organiser");
+        tracing::info!(organiser = name, "moved cash sessions and halls to their organiser");
         Ok(true)
     }
 }

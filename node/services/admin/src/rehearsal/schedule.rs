@@ -20,7 +20,6 @@ use crate::Admin;
 use crate::locks::lock;
 use crate::notifications::StaffEmail;
 
-const LOG_TARGET: &str = "onsale::rehearsal";
 
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
 /// In the last minute nobody could react, and buyers need the providers' request budgets.
@@ -140,7 +139,7 @@ impl Admin {
             .steps;
         failures.retain(|it| it.verdict == RehearsalVerdict::Failed);
         let is_stored = self.store_rehearsal(result).await.is_ok();
-        tracing::info!(target: LOG_TARGET, event = event_id, failed = failures.len(), is_stored, "rehearsed an on-sale");
+        tracing::info!(event = event_id, failed = failures.len(), is_stored, "rehearsed an on-sale");
         if failures.is_empty() {
             return Ok(());
         }
@@ -159,7 +158,7 @@ impl Admin {
                 ..StaffEmail::default()
             };
             if let Err(problem) = self.send_staff_email(email).await {
-                tracing::warn!(target: LOG_TARGET, event = event_id, why = problem.detail, "cannot email a failed rehearsal");
+                tracing::warn!(event = event_id, why = problem.detail, "cannot email a failed rehearsal");
             }
         }
         Ok(())

@@ -25,7 +25,6 @@ use crate::locks::lock;
 use crate::notifications::StaffEmail;
 use crate::refusals::map_change_failed;
 
-const LOG_TARGET: &str = "onsale::safeguard";
 
 /// The pause after each failed attempt. The last one repeats.
 const PAUSES_S: [u64; 6] = [5, 30, 300, 900, 3_600, PAUSE_S_MAX];
@@ -86,7 +85,7 @@ impl Admin {
             }
         }
         // A refusal would also prevent the repair of the mail server.
-        tracing::warn!(target: LOG_TARGET, organiser = change.organiser, "cannot email the owners about a change: too many emails are waiting");
+        tracing::warn!(organiser = change.organiser, "cannot email the owners about a change: too many emails are waiting");
         Ok(None)
     }
 
@@ -161,7 +160,7 @@ impl Admin {
         let pause_s = if emails.unsent.is_empty() {
             REMEMBERED_S
         } else {
-            tracing::warn!(target: LOG_TARGET, organiser = emails.organiser, attempt, "cannot email the owners about a change: test the mail server");
+            tracing::warn!(organiser = emails.organiser, attempt, "cannot email the owners about a change: test the mail server");
             PAUSES_S.get(attempt).copied().unwrap_or(PAUSE_S_MAX)
         };
         Step::Update(OwnerEmails {

@@ -22,7 +22,6 @@ use crate::team::members::{member, salt};
 use crate::team::partners::roles_of;
 use crate::team::usernames;
 
-const LOG_TARGET: &str = "onsale::access::password";
 /// Longer than an email waits for its turn.
 const EMAIL_WAIT: Duration = Duration::from_secs(6);
 
@@ -102,7 +101,7 @@ impl Admin {
         // After the timeout, the delivery continues on its own thread.
         let sent = tokio::time::timeout(EMAIL_WAIT, self.send_staff_email(email)).await;
         if let Ok(Err(problem)) = sent {
-            tracing::warn!(target: LOG_TARGET, user = key.key_id, occasion, why = problem.detail, "cannot email a security notice");
+            tracing::warn!(user = key.key_id, occasion, why = problem.detail, "cannot email a security notice");
         }
     }
 
@@ -185,6 +184,6 @@ impl Admin {
                 .unwrap_or_else(|| "there is no mail server or email address".into()),
             Err(problem) => problem.detail,
         };
-        tracing::warn!(target: LOG_TARGET, user = key.key_id, why = reason, "cannot email a password reset link");
+        tracing::warn!(user = key.key_id, why = reason, "cannot email a password reset link");
     }
 }

@@ -31,7 +31,6 @@ use crate::team::usernames;
 use crate::type_erased::blocking;
 use crate::{Admin, organiser};
 
-const LOG_TARGET: &str = "onsale::access::issuer";
 /// Precedes the organiser in the ID of a stored provider. The ID of a configured one is its issuer URL.
 const STORED: &str = "team:";
 const SECRET_BYTES_MAX: usize = 1_024;
@@ -299,7 +298,7 @@ impl Admin {
         });
         outcome.await?.map_err(|error| {
             let detail = format!("{error:#}");
-            tracing::warn!(target: LOG_TARGET, provider, why = detail, "single sign-on failed");
+            tracing::warn!(provider, why = detail, "single sign-on failed");
             Problem::new(reason, detail)
         })
     }

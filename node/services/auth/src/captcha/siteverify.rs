@@ -4,7 +4,6 @@ use serde::Deserialize;
 
 use super::{CaptchaConfig, Service};
 
-const LOG_TARGET: &str = "onsale::access::captcha::siteverify";
 
 const RESPONSE_BYTES_MAX: u64 = 16 << 10;
 const TURNSTILE_TOKEN_MAX: usize = 2048;
@@ -99,7 +98,7 @@ fn evaluate(config: &CaptchaConfig, answer: &Answer) -> Finding {
     }
     if let Some(code) = KEY_CODES.into_iter().find(has) {
         let service = config.service.name();
-        tracing::warn!(target: LOG_TARGET, service, code, "a CAPTCHA service rejected the site key or secret");
+        tracing::warn!(service, code, "a CAPTCHA service rejected the site key or secret");
         return Finding::Refused("keys");
     }
     if !answer.success || !codes.is_empty() {

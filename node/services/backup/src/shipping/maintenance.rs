@@ -14,7 +14,6 @@ use crate::layout::{self, Chunk, Damage, Object};
 use crate::reader::{read_heads, read_history};
 use crate::{Backup, History, compaction, retention};
 
-const LOG_TARGET: &str = "onsale::backup::upkeep";
 
 /// The time between two maintenance passes, in backup upload intervals.
 const PASS_ROUNDS: u32 = 30;
@@ -71,7 +70,7 @@ fn prune(shared: &Shared) -> anyhow::Result<()> {
     let deleted = retention::enforce(&backup, shared.now_ms().saturating_sub(shared.keep_ms))?;
     let deleted = deleted + shared.prune_uploads()?;
     if deleted > 0 {
-        tracing::info!(target: LOG_TARGET, deleted, "deleted expired backup objects");
+        tracing::info!(deleted, "deleted expired backup objects");
     }
     Ok(())
 }
@@ -96,7 +95,6 @@ fn run_pass(
             (state.damaged).retain(|(object, damage)| history.exclude(*object, damage.clone()));
             if repairs.contains(&group) || history.needs_snapshot() {
                 tracing::error!(
-                    target: LOG_TARGET,
                     group,
                     "the backup is damaged; a new snapshot will make later states \
                      restorable again"

@@ -26,7 +26,6 @@ use crate::read_ahead::read_chunk;
 use crate::reader::read_heads;
 use crate::{History, base, format_time};
 
-const LOG_TARGET: &str = "onsale::backup::shipper";
 
 const CHUNK_BYTES: usize = 4 << 20;
 /// A new leader first lists the chunks of this many recent entries.
@@ -300,7 +299,6 @@ impl Shipper {
             self.shared.metrics.holes.inc();
             let (from, until) = (format_time(as_of_ms), format_time(base.at_ms));
             tracing::error!(
-                target: LOG_TARGET,
                 group,
                 from,
                 until,

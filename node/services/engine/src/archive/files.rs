@@ -12,7 +12,6 @@ use actors::archive::ArchivedBytes;
 use onsale_auth::secret::random;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 
-const LOG_TARGET: &str = "onsale::resting::files";
 
 #[derive(Debug)]
 pub struct Directory {
@@ -83,7 +82,7 @@ impl ArchivedBytes for File {
 impl Drop for File {
     fn drop(&mut self) {
         if let Err(error) = fs::remove_file(&self.path) {
-            tracing::debug!(target: LOG_TARGET, %error, "cannot delete the file of an archived event until the next start");
+            tracing::debug!(%error, "cannot delete the file of an archived event until the next start");
         }
     }
 }

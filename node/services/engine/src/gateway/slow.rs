@@ -8,7 +8,6 @@ use tokio::time::Instant;
 
 use crate::throttle::Throttle;
 
-const LOG_TARGET: &str = "onsale::gateway::slow";
 
 const LINES_PER_SECOND: u32 = 10;
 
@@ -46,7 +45,6 @@ impl SlowBatches {
         };
         drop(throttle);
         tracing::warn!(
-            target: LOG_TARGET,
             event = batch.event,
             calls = batch.calls,
             attempt = batch.attempt,

@@ -9,7 +9,6 @@ use tokio::time::Instant;
 
 use super::stalls::AdmissionBlocker;
 
-const LOG_TARGET: &str = "onsale::observe::trouble";
 
 /// Problems that last less than this are not logged.
 const GRACE: Duration = Duration::from_secs(10);
@@ -66,7 +65,6 @@ impl ProblemLog {
         let (due, resolved) = self.update(current, now);
         for (sale, problem) in due.iter().take(LINES_MAX) {
             tracing::warn!(
-                target: LOG_TARGET,
                 event = sale.0,
                 why = problem.name(),
                 "an event has a problem"
@@ -74,11 +72,10 @@ impl ProblemLog {
         }
         if due.len() > LINES_MAX {
             let events = due.len() - LINES_MAX;
-            tracing::warn!(target: LOG_TARGET, events, "more events have problems");
+            tracing::warn!(events, "more events have problems");
         }
         for (sale, problem) in resolved.iter().take(LINES_MAX) {
             tracing::info!(
-                target: LOG_TARGET,
                 event = sale.0,
                 why = problem.name(),
                 "an event's problem is resolved"

@@ -17,7 +17,6 @@ use proto::log::v1::Keyring;
 
 use super::{MasterKeys, PrivacyConfig};
 
-const LOG_TARGET: &str = "onsale::privacy::master_file";
 
 const DEFAULT_NAME: &str = "master.key";
 /// The copy of the keyring in the data directory, for commands that cannot read the cluster map.
@@ -218,7 +217,6 @@ impl MasterKeyFile {
         fs::remove_file(&draft)?;
         match linked {
             Ok(()) => tracing::warn!(
-                target: LOG_TARGET,
                 file = %self.path.display(),
                 "created a master key for personal data. Back it up, separately from the \
                  data directory"
@@ -233,7 +231,6 @@ impl MasterKeyFile {
 
     fn refuse(&self, error: &anyhow::Error) -> Rejection {
         tracing::error!(
-            target: LOG_TARGET,
             file = %self.path.display(),
             why = %error,
             "cannot process personal data without the master key. Give all nodes the same \

@@ -17,7 +17,6 @@ use payments::sandbox::{Charge, DisputeState, PaymentStatus, Refund, RefundState
 
 use super::{Provider, ProviderClient, Reply};
 
-const LOG_TARGET: &str = "onsale::providers::refunds";
 
 /// Returns the command that stops a refund which the provider will never make. It is empty for other steps.
 pub fn stop_commands(task: &PaymentTask, reason: &str) -> Vec<Command<'static>> {
@@ -236,7 +235,6 @@ impl ProviderClient {
             "The refund stays due. Look up the charge in the provider's console, pay what is missing another way, and run `onsale ctl payments record-refund --force`"
         };
         tracing::warn!(
-            target: LOG_TARGET,
             provider = provider.name.as_str(), %payment, charge = charge.id, number, owed, paid,
             "the provider has paid a different amount under this refund's number, probably \
              for a refund that was lost in a restore or takeover. {advice}"

@@ -24,7 +24,6 @@ use super::{PaymentConfig, Provider, stored};
 use crate::privacy::MasterKeys;
 use crate::routing::{ClusterRouter, Router as _};
 
-const LOG_TARGET: &str = "onsale::providers";
 
 /// The pause before another attempt to open an account.
 const RETRY_AFTER: Duration = Duration::from_secs(30);
@@ -346,7 +345,7 @@ impl Providers {
             .map_err(|error| format!("cannot read the master key: {error:#}"))
             .and_then(|master| stored::config(account, map, &master, &self.allow_private))
             .inspect_err(|error| {
-                tracing::error!(target: LOG_TARGET, provider = account.name, why = error, "this node cannot use a payment account");
+                tracing::error!(provider = account.name, why = error, "this node cannot use a payment account");
             })
             .map(|config| Arc::new(Provider::new(&config, self.breakers.get_or_create(Kind::Payment, &account.name))))
             .ok();

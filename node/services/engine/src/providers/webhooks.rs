@@ -8,7 +8,6 @@ use tokio::time::Instant;
 
 use super::Provider;
 
-const LOG_TARGET: &str = "onsale::providers";
 
 /// Anyone can send a webhook, so the warning is rate-limited for each account.
 const WARN_EVERY: Duration = Duration::from_secs(60);
@@ -47,7 +46,6 @@ impl Misaddressed {
     pub(super) fn note(&self, name: &str) {
         if self.lock().reject() {
             tracing::warn!(
-                target: LOG_TARGET,
                 provider = String::from_iter(name.chars().take(64)),
                 "a payment webhook was rejected, because its address names no usable account. Correct the \
                  webhook's address at the provider"
@@ -79,7 +77,6 @@ impl Provider {
         if webhooks.reject() {
             let WebhookCounts { accepted, rejected } = webhooks.counts;
             tracing::warn!(
-                target: LOG_TARGET,
                 provider = self.name.as_str(), why = %reason, accepted, rejected,
                 "a payment webhook was rejected, so disputes and refunds may go unnoticed. Check \
                  the account's webhook secret, keys and permissions, and this node's clock"

@@ -15,7 +15,6 @@ use tokio::time::{Instant, timeout_at};
 use super::pressure::{Pressure, Sample};
 use super::{ShedMetrics, Shedder, SheddingConfig};
 
-const LOG_TARGET: &str = "onsale::shed::watch";
 
 const SAMPLE_EVERY: Duration = Duration::from_millis(500);
 
@@ -53,7 +52,7 @@ impl Watch {
                 let name =
                     |depth: u8| Class::from_depth(depth.into()).map_or("nothing", Class::name);
                 let (by_hand, by_pressure) = (name(manual), name(automatic));
-                tracing::warn!(target: LOG_TARGET, by_hand, by_pressure, "the load-shedding level changed");
+                tracing::warn!(by_hand, by_pressure, "the load-shedding level changed");
             }
             self.metrics.observe_depths(manual, automatic);
             self.metrics.observe_breakers(&self.breakers);

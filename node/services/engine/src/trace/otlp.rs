@@ -19,7 +19,6 @@ use tonic::transport::{Channel, Endpoint};
 use super::metrics::TraceMetrics;
 use super::span::{Kind, Sink, Span, TracePart, Value};
 
-const LOG_TARGET: &str = "onsale::trace::otlp";
 
 /// The capacity of the queue, in traced calls.
 const QUEUE: usize = 2048;
@@ -141,7 +140,7 @@ async fn send(
         Err(status) => {
             metrics.observe_dropped(spans);
             if !*is_down {
-                tracing::warn!(target: LOG_TARGET, why = status.message(), "spans are dropped because the collector is not accepting them");
+                tracing::warn!(why = status.message(), "spans are dropped because the collector is not accepting them");
             }
             *is_down = true;
         }

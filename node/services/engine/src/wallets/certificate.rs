@@ -9,7 +9,6 @@ use tickets::wallet::cms::{Certificate, Identity, IdentityError};
 
 use super::{WalletConfig, is_set, now_s, read};
 
-const LOG_TARGET: &str = "onsale::wallets::certificate";
 
 const EXPIRY_WARNING_S: i64 = 30 * 86_400;
 
@@ -42,7 +41,6 @@ pub(super) fn open(config: &WalletConfig) -> anyhow::Result<Identity> {
     let expires = identity.expires();
     if expires.as_second() - now_s() < EXPIRY_WARNING_S {
         tracing::warn!(
-            target: LOG_TARGET,
             "Apple passes cannot be signed after {expires}. Renew wallet.apple_certificate or wallet.apple_intermediate"
         );
     }
@@ -50,7 +48,6 @@ pub(super) fn open(config: &WalletConfig) -> anyhow::Result<Identity> {
         || !identity.subject_contains(&config.apple_team_id)
     {
         tracing::warn!(
-            target: LOG_TARGET,
             "phones will reject Apple passes, because wallet.apple_certificate was issued for other IDs. Check \
              wallet.apple_pass_type_id and wallet.apple_team_id"
         );

@@ -11,7 +11,6 @@ use tokio::sync::Semaphore;
 use ureq::typestate::WithBody;
 use ureq::{Agent, RequestBuilder};
 
-const LOG_TARGET: &str = "onsale::wallets::google_api";
 
 const CALLS_MAX: usize = 16;
 /// Google's access tokens last an hour.
@@ -45,7 +44,6 @@ impl GoogleApi {
         let stored = self.try_store(account, pass, now_s, Instant::now() + limit);
         if let Err(error) = &stored {
             tracing::warn!(
-                target: LOG_TARGET,
                 why = format!("{error:#}"),
                 "cannot store a pass at wallet.google_api_url, so its save link contains the whole pass"
             );

@@ -13,7 +13,6 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::Command;
 use tokio::sync::Semaphore;
 
-const LOG_TARGET: &str = "onsale::wallets::signer";
 
 /// The limits on concurrent signatures, and on calls that are running or waiting.
 const RUNNING_MAX: usize = 4;
@@ -55,7 +54,6 @@ impl Signer {
         let (program, arguments) = command.split_first()?;
         if !is_installed(program) {
             tracing::warn!(
-                target: LOG_TARGET,
                 program,
                 "Apple passes cannot be signed, because the program in wallet.apple_signer was not found. Install \
                  it, or set wallet.apple_certificate instead"
@@ -94,7 +92,7 @@ impl Signer {
             }
         };
         signed.map_err(|error| {
-            tracing::warn!(target: LOG_TARGET, why = format!("{error:#}"), "wallet.{key} failed to sign a pass");
+            tracing::warn!(why = format!("{error:#}"), "wallet.{key} failed to sign a pass");
             SignError::Failed
         })
     }

@@ -25,7 +25,6 @@ use crate::Admin;
 use crate::refusals::{creation_unfinished, internal};
 use crate::safeguard::Requester;
 
-const LOG_TARGET: &str = "onsale::series";
 
 /// How long a request waits for all reports, and for the next one.
 const WAIT_MAX: Duration = Duration::from_secs(15);
@@ -145,7 +144,7 @@ impl Admin {
         )
         .await;
         if !matches!(recorded, Ok(Ok(()))) {
-            tracing::warn!(target: LOG_TARGET, "the audit record of a request may be missing");
+            tracing::warn!("the audit record of a request may be missing");
         }
     }
 

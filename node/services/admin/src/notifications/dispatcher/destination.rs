@@ -29,7 +29,6 @@ use crate::locks::lock;
 use crate::notifications::links::OwnShop;
 use crate::notifications::messages::{Draft, RenderContext, format_for};
 
-const LOG_TARGET: &str = "onsale::office::courier";
 
 /// How many events can call a webhook at once, if each uses one connection.
 const EVENTS_MAX: usize = 4;
@@ -356,7 +355,6 @@ impl Destination {
 
     pub fn record_error(&self, event_id: u64, reason: String) {
         tracing::warn!(
-            target: LOG_TARGET,
             destination = self.config.name,
             event_id,
             why = reason,

@@ -9,7 +9,6 @@ use proto::log::v1::PutBackup;
 use super::stored;
 use crate::Admin;
 
-const LOG_TARGET: &str = "onsale::backup::shipping";
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -57,7 +56,7 @@ impl Admin {
         if error.is_none() {
             followed.settings = Some(settings);
         } else if error != followed.last_error {
-            tracing::error!(target: LOG_TARGET, why = error.as_deref(), "cannot apply the backup's settings yet");
+            tracing::error!(why = error.as_deref(), "cannot apply the backup's settings yet");
         }
         followed.last_error = error;
     }

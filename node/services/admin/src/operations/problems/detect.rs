@@ -12,7 +12,6 @@ use super::test_accounts::barred_events;
 use super::{EVENT_WITHOUT_FONT, Kind, POLL_INTERVAL};
 use crate::Admin;
 
-const LOG_TARGET: &str = "onsale::office::courier";
 
 /// The thresholds of the alerts `TransactionsStuck`, `BackupBehind` and `BackupUndrilled`.
 const PENDING_S_MAX: f64 = 300.0;
@@ -81,7 +80,6 @@ impl Admin {
         let scripts = scripts.unwrap_or_default();
         for script in scripts.iter().filter(|it| !known.contains(it)) {
             tracing::warn!(
-                target: LOG_TARGET,
                 %script,
                 "a PDF could not show some text, because no font has its characters. Install fonts-noto-cjk for \
                  Chinese, Japanese and Korean, or fonts-noto-core for other scripts. No restart is needed"

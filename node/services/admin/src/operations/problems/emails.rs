@@ -25,7 +25,6 @@ use crate::notifications::StaffEmail;
 use crate::team::members::{member, organisers};
 use crate::team::partners::roles_of;
 
-const LOG_TARGET: &str = "onsale::problems";
 
 /// How often to save how long ago each email was sent.
 const SAVE_EVERY: Duration = Duration::from_secs(600);
@@ -193,7 +192,7 @@ impl Admin {
             match self.send_staff_email(email.clone()).await {
                 Ok(()) => is_sent = true,
                 Err(failure) => {
-                    tracing::warn!(target: LOG_TARGET, kind = kind.name, why = failure.detail, "cannot email a problem to an operator");
+                    tracing::warn!(kind = kind.name, why = failure.detail, "cannot email a problem to an operator");
                     error = Some((failure.detail, Instant::now()));
                 }
             }

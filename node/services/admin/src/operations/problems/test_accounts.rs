@@ -11,7 +11,6 @@ use tokio::time::timeout;
 
 use crate::Admin;
 
-const LOG_TARGET: &str = "onsale::problems";
 
 const READ_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -41,7 +40,7 @@ pub(super) async fn barred_events(admin: &Admin, known: &[u64]) -> Vec<u64> {
     let results = futures::future::join_all(reads).await;
     let found = Vec::from_iter(results.into_iter().flatten());
     for &event in found.iter().filter(|it| !known.contains(it)) {
-        tracing::warn!(target: LOG_TARGET, event, why = Providers::BARRED, "buyers cannot pay online");
+        tracing::warn!(event, why = Providers::BARRED, "buyers cannot pay online");
     }
     found
 }
