@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-# The part of Fluent's syntax that `units::message` reads.
+# The part of Fluent's syntax that `onsale_units::message` reads.
 LINE = re.compile(r"|###.*|# \$\w+ is (quoted|cut to \d+ characters)\.|console-detail-\S+ = ([^{}]|\{ \$\w+ \})+")
 # Translations leave out these arguments, which are English phrases or mean nothing to staff.
 OMITTED = {

@@ -18,12 +18,14 @@ from itertools import pairwise
 from pathlib import Path
 
 FORBIDDEN = {
-    "ctl": {"server", "onsale-engine"},
-    "onsale-client": {"actors", "cluster", "domain", "units"},
+    "onsale-ctl": {"onsale-server", "onsale-engine"},
+    "onsale-client": {"onsale-actors", "onsale-cluster", "onsale-domain", "onsale-units"},
     "onsale-grpc": {"onsale-http", "onsale-admin"},
     "onsale-http": {"onsale-grpc"},
-    "onsale-locale": {"domain", "proto"},
+    "onsale-locale": {"onsale-domain", "onsale-proto"},
 }
+# Tools and libraries, which are not layers of the server.
+MAY_HAVE_CYCLES = {"ctl", "tools", "index", "payments", "plan", "post", "prices", "statements"}
 
 ModulePath = tuple[str, ...]
 
@@ -141,8 +143,8 @@ def violations(root: Path) -> Iterator[str]:
         manifest = tomllib.loads(file.read_text())
         name = manifest["package"]["name"]
         dependencies[name] = set(manifest.get("dependencies", {}))
-        crate = Crate(file.parent / "src/lib.rs")
-        if name == "server" or name.startswith("onsale-"):
+        if name.removeprefix("onsale-") not in MAY_HAVE_CYCLES:
+            crate = Crate(file.parent / "src/lib.rs")
             yield from (f"{name} has a module cycle: {cycle}" for cycle in crate.cycles())
 
     def reachable(name: str) -> set[str]:

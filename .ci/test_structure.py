@@ -50,7 +50,8 @@ class Structure(unittest.TestCase):
         self.assertEqual(check({"lib": LIB, "a": A, "b": b}), "")
 
     def test_indirect_dependency_is_refused(self):
-        self.assertEqual(check({}, {"ctl": ["tools"], "tools": ["server"]}), "ctl must not depend on server")
+        manifests = {"onsale-ctl": ["onsale-tools"], "onsale-tools": ["onsale-server"]}
+        self.assertEqual(check({}, manifests), "onsale-ctl must not depend on onsale-server")
 
     def test_log_level_needs_a_name(self):
         for code in ("self.level >= 3", "map.log_level()\n    < 2", "self.must_have_reached(3)"):

@@ -1,6 +1,6 @@
 //! Benchmarks the packed formats, and a batch's path through a sale actor on an in-memory replica.
 //!
-//! `cargo bench -p actors --bench codec`
+//! `cargo bench -p onsale-actors --bench codec`
 
 #[allow(dead_code)] // the tests use more of it
 #[path = "../tests/sale/solo.rs"]
@@ -9,16 +9,16 @@ mod solo;
 use std::hint::black_box;
 use std::time::Duration;
 
-use actors::Config;
-use actors::codec::answer::{DecidedAt, put_done};
-use actors::codec::command::Scratch;
-use actors::codec::record::{Records, decode};
-use actors::faults::Faults;
 use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
-use domain::command::Command;
-use domain::ids::{IdempotencyKey, Revision};
-use domain::outcome::{Done, SeatRun, SeatRuns};
-use domain::rules::SaleRules;
+use onsale_actors::Config;
+use onsale_actors::codec::answer::{DecidedAt, put_done};
+use onsale_actors::codec::command::Scratch;
+use onsale_actors::codec::record::{Records, decode};
+use onsale_actors::faults::Faults;
+use onsale_domain::command::Command;
+use onsale_domain::ids::{IdempotencyKey, Revision};
+use onsale_domain::outcome::{Done, SeatRun, SeatRuns};
+use onsale_domain::rules::SaleRules;
 use solo::{TestNode, confirm, hold_one, put_record};
 
 fn formats(criterion: &mut Criterion) {

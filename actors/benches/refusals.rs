@@ -1,7 +1,7 @@
 //! Measures how many holds a sold-out sale rejects per second: alone, and while other buyers join, release seats or let
 //! them expire. Each log entry takes a millisecond to commit.
 //!
-//! `cargo bench -p actors --bench refusals`
+//! `cargo bench -p onsale-actors --bench refusals`
 
 #[allow(dead_code)] // the tests use more of it
 #[path = "../tests/sale/solo.rs"]
@@ -11,12 +11,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use actors::codec::answer::Answer;
-use actors::faults::Faults;
-use actors::{Config, SaleHandle};
-use domain::command::Command;
-use domain::ids::{HoldId, VisitorId};
-use domain::rules::SaleRules;
+use onsale_actors::codec::answer::Answer;
+use onsale_actors::faults::Faults;
+use onsale_actors::{Config, SaleHandle};
+use onsale_domain::command::Command;
+use onsale_domain::ids::{HoldId, VisitorId};
+use onsale_domain::rules::SaleRules;
 use solo::{NOW_MS, TestNode, hold_one, put_record};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;

@@ -1,6 +1,6 @@
 //! The admission actor, which runs on a sale's leader and admits visitors from the waiting room.
 //!
-//! Four times a second it samples the sale, asks `domain::waiting_room::pace` how many visitors to admit, applies the
+//! Four times a second it samples the sale, asks `onsale_domain::waiting_room::pace` how many visitors to admit, applies the
 //! operator's rate limit and proposes `ReleaseVisitors`. It has no durable state: after a failover, its successor
 //! resumes at the rate recorded in the room, without a burst. It proposes nothing while the node's [`HaltSwitch`] is set.
 
@@ -11,12 +11,12 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use domain::command::{Command, Request};
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use domain::waiting_room::pace::{AdmissionPacer, LoadSample};
 use governor::middleware::NoOpMiddleware;
 use governor::state::{InMemoryState, NotKeyed};
 use governor::{Quota, RateLimiter};
+use onsale_domain::command::{Command, Request};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+use onsale_domain::waiting_room::pace::{AdmissionPacer, LoadSample};
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, ActorStatus, SpawnErr};
 use tokio::time::{Instant, interval};
 
@@ -354,7 +354,7 @@ impl State {
         if room.census.waiting == 0 || !(1..2 * promised).contains(&u64::from(room.free)) {
             return None;
         }
-        let read = |sale: &domain::Sale, now_ms| Some(sale.room()?.unwanted_tickets(now_ms));
+        let read = |sale: &onsale_domain::Sale, now_ms| Some(sale.room()?.unwanted_tickets(now_ms));
         self.sale.read_as_leader(read).await.ok()??
     }
 

@@ -5,9 +5,9 @@ use std::any::Any;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use cluster::changed_ids::ChangedIds;
-use domain::Sale;
-use domain::ids::SaleId;
+use onsale_cluster::changed_ids::ChangedIds;
+use onsale_domain::Sale;
+use onsale_domain::ids::SaleId;
 
 pub trait Archive: std::fmt::Debug + Send + Sync {
     /// Stores the bytes until the returned value is dropped. Blocks.

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use cluster::components::WorkerSpawner;
+use onsale_cluster::components::WorkerSpawner;
 use tokio::sync::{Mutex, oneshot};
 
 #[derive(Default)]

@@ -4,8 +4,8 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use domain::change::{Change, Fact};
-use domain::ids::SaleId;
+use onsale_domain::change::{Change, Fact};
+use onsale_domain::ids::SaleId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 #[derive(Clone, Debug)]
@@ -129,7 +129,7 @@ impl FeedSender {
 
 #[cfg(test)]
 mod tests {
-    use domain::ids::{BuyerId, HoldId, PartnerId, Revision};
+    use onsale_domain::ids::{BuyerId, HoldId, PartnerId, Revision};
 
     use super::*;
 

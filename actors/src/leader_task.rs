@@ -4,12 +4,11 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use domain::Sale;
+use onsale_domain::Sale;
 use ractor::{ActorCell, SpawnErr};
 
 use crate::sale::{SaleContext, SaleHandle};
 use crate::{admission, outbox_worker, payment_worker, relay, series_worker};
-
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u32)]

@@ -4,11 +4,11 @@ use std::array;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use domain::change::{Change, Fact, SeatState};
-use domain::outcome::Outcome;
-use domain::rejection::Rejection;
+use onsale_domain::change::{Change, Fact, SeatState};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::rejection::Rejection;
+use onsale_proto::channel::v1::RejectionReason;
 use prometheus::{Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, Opts, Registry};
-use proto::channel::v1::RejectionReason;
 
 use crate::size::Size;
 
@@ -372,8 +372,8 @@ impl ChangeCount {
 mod tests {
     use std::collections::BTreeSet;
 
-    use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, Revision};
-    use domain::outcome::SeatRun;
+    use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, Revision};
+    use onsale_domain::outcome::SeatRun;
 
     use super::*;
 

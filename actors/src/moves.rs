@@ -24,15 +24,15 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use cluster::map::Map;
-use cluster::node::MapFailure;
-use cluster::types::GroupId;
-use domain::ids::SaleId;
-use domain::{Sale, SaleImage};
-use proto::cluster::v1::TakeStepResponse;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::move_step::Step;
-use proto::log::v1::{ExtendTrail, MoveStep};
+use onsale_cluster::map::Map;
+use onsale_cluster::node::MapFailure;
+use onsale_cluster::types::GroupId;
+use onsale_domain::ids::SaleId;
+use onsale_domain::{Sale, SaleImage};
+use onsale_proto::cluster::v1::TakeStepResponse;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::move_step::Step;
+use onsale_proto::log::v1::{ExtendTrail, MoveStep};
 use tokio::time::{sleep, timeout};
 
 use crate::Sales;

@@ -5,12 +5,12 @@
 
 use std::sync::Arc;
 
-use domain::after_sale::{Deal, TEXT_MAX};
-use domain::command::{Command, CommandKind, Request, Service};
-use domain::ids::PartnerId;
-use domain::price::{Audience, List, PurchaseOptions, ShortString};
-use domain::{PriceList, Sale};
-use units::text::{self, Names};
+use onsale_domain::after_sale::{Deal, TEXT_MAX};
+use onsale_domain::command::{Command, CommandKind, Request, Service};
+use onsale_domain::ids::PartnerId;
+use onsale_domain::price::{Audience, List, PurchaseOptions, ShortString};
+use onsale_domain::{PriceList, Sale};
+use onsale_units::text::{self, Names};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::codec::command::Scratch;

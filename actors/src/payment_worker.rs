@@ -15,15 +15,15 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use domain::command::{Command, Request, Service};
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use domain::ledger::holders::Holding;
-use domain::price::ShortString;
-use domain::sale::PaymentTask;
-use domain::{Feature, Money, Sale};
 use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use onsale_domain::ledger::holders::Holding;
+use onsale_domain::price::ShortString;
+use onsale_domain::sale::PaymentTask;
+use onsale_domain::{Feature, Money, Sale};
 use tokio::time::{Instant, sleep_until};
 
 use self::schedule::{LaneName, Schedule};

@@ -1,20 +1,20 @@
 //! The relay: the leader task that delivers an actor's messages, and aborts its overdue transactions.
 //!
-//! Its work is derived from replicated state (`domain::protocol`), so the next leader continues. Each peer has a task of
+//! Its work is derived from replicated state (`onsale_domain::protocol`), so the next leader continues. Each peer has a task of
 //! its own, so one that does not respond delays no other.
 
-pub(crate) mod legacy;
+pub mod legacy;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use domain::Sale;
-use domain::command::Service;
-use domain::ids::SaleId;
-use domain::protocol::Batch;
-use domain::season::StepReply;
+use onsale_domain::Sale;
+use onsale_domain::command::Service;
+use onsale_domain::ids::SaleId;
+use onsale_domain::protocol::Batch;
+use onsale_domain::season::StepReply;
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
 

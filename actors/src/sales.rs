@@ -14,16 +14,16 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError, RwLock, Weak};
 
 use bytes::Bytes;
-use cluster::components::WorkerSpawner;
-use cluster::group::{Group, ProposalOutcome, ProposeReply};
-use cluster::level::Level;
-use cluster::machine::{Machine, Machines};
-use cluster::types::GroupId;
-use domain::ids::SaleId;
-use domain::rules::SaleRules;
-use domain::venue::Venue;
+use onsale_cluster::components::WorkerSpawner;
+use onsale_cluster::group::{Group, ProposalOutcome, ProposeReply};
+use onsale_cluster::level::Level;
+use onsale_cluster::machine::{Machine, Machines};
+use onsale_cluster::types::GroupId;
+use onsale_domain::ids::SaleId;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::Venue;
+use onsale_proto::log::v1 as log;
 use prost::Message as _;
-use proto::log::v1 as log;
 use ractor::{ActorCell, SpawnErr};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
@@ -287,7 +287,7 @@ impl Sales {
         group: GroupId,
         sale: SaleId,
         step: log::MoveStep,
-    ) -> Option<proto::cluster::v1::TakeStepResponse> {
+    ) -> Option<onsale_proto::cluster::v1::TakeStepResponse> {
         self.machine(group)?.propose_move_step(sale, step).await
     }
 
@@ -339,7 +339,7 @@ impl Sales {
     ) -> Result<(), CreateFailure> {
         // A group reaches the cluster's log level shortly after an upgrade.
         let level = self.machine(group.id()).map(|machine| machine.level());
-        if level < Some(cluster::level::ORGANISERS) {
+        if level < Some(onsale_cluster::level::ORGANISERS) {
             return Err(CreateFailure::Busy);
         }
         // An organiser has no seats, so the layout's field carries its name.
@@ -395,7 +395,8 @@ impl Sales {
     /// Proposes to delete a sale. A sale that is in use survives, which the caller can detect with `get`.
     pub async fn delete(&self, sale: &SaleHandle) -> ProposalOutcome {
         // Deletions and audit principals were introduced at the same log level.
-        let principal = cluster::author::audit_record(cluster::author::LEVEL).unwrap_or_default();
+        let principal =
+            onsale_cluster::author::audit_record(onsale_cluster::author::LEVEL).unwrap_or_default();
         let delete = log::part::Body::DeleteSale(log::DeleteSale { byline: principal });
         let entry = self.entry(sale.id(), 0, delete);
         propose(sale.shared.group.as_ref(), entry).await
@@ -407,7 +408,8 @@ impl Sales {
         group: GroupId,
         scope: AuditScope,
         wanted: impl Fn(SaleId) -> bool,
-    ) -> Result<Vec<(SaleId, Arc<domain::audit_log::AuditLog>)>, crate::sale::ReadFailure> {
+    ) -> Result<Vec<(SaleId, Arc<onsale_domain::audit_log::AuditLog>)>, crate::sale::ReadFailure>
+    {
         let machine = self.machine(group);
         let machine = machine.ok_or(crate::sale::ReadFailure::Stopped)?;
         machine.audit_logs(scope, wanted).await

@@ -1,7 +1,7 @@
 //! The size class of an event. Metrics use it as a label, because a time series per event would be too many. It stays
 //! the same for the event's lifetime.
 
-use domain::sale::Counts;
+use onsale_domain::sale::Counts;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Size {

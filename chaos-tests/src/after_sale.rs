@@ -15,15 +15,15 @@ mod staff;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use actors::codec::command::Scratch;
-use actors::codec::record;
-use actors::codec::snapshot::chapters;
-use domain::command::{Command, Request, Service};
-use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
-use domain::outcome::Outcome;
-use domain::price::List;
-use domain::rules::SaleRules;
-use domain::{Feature, PriceList, Sale, Ticket, invariants};
+use onsale_actors::codec::command::Scratch;
+use onsale_actors::codec::record;
+use onsale_actors::codec::snapshot::chapters;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::price::List;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::{Feature, PriceList, Sale, Ticket, invariants};
 use rand::{RngExt as _, SeedableRng as _};
 
 use crate::fuzz::samples::{self, START_MS};

@@ -11,14 +11,14 @@ mod slow;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use actors::codec::snapshot::chapters;
-use domain::command::{
+use onsale_actors::codec::snapshot::chapters;
+use onsale_domain::command::{
     CategoryChoice, Command, HoldLine, PaymentNote, PaymentReference, PlaceHold, Request, Service,
 };
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
-use domain::outcome::Outcome;
-use domain::price::ShortString;
-use domain::{ChargeDisposition, Feature, Money, Payment, Sale, Stage, invariants};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::price::ShortString;
+use onsale_domain::{ChargeDisposition, Feature, Money, Payment, Sale, Stage, invariants};
 use rand::{RngExt as _, SeedableRng as _};
 
 use self::provider::{Charge, ChargeKey};

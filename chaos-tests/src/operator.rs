@@ -35,11 +35,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use clap::ValueEnum;
-use cluster::components::WallClock as _;
+use onsale_cluster::components::WallClock as _;
+use onsale_tools::load::connect::MachineClock;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
-use tools::load::connect::MachineClock;
 
 use crate::procs::facility::fake_time;
 use buyer::{Buyer, Crowd};

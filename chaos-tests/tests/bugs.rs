@@ -4,7 +4,7 @@
 
 use std::path::Path;
 
-use chaos_tests::bugs::{Case, PAYMENTS, ROOMS, layer1_cases, layer2_cases, protocol_cases};
+use onsale_chaos_tests::bugs::{Case, PAYMENTS, ROOMS, layer1_cases, layer2_cases, protocol_cases};
 
 #[track_caller]
 fn assert_detected(case: &Case, seeds: u64) {

@@ -1,8 +1,8 @@
 //! Short runs of the domain simulations (layer 1). A failure prints how to reproduce it.
 
-use chaos_tests::layer1::faults::Counts;
-use chaos_tests::layer1::run::{Successes, run};
-use chaos_tests::money;
+use onsale_chaos_tests::layer1::faults::Counts;
+use onsale_chaos_tests::layer1::run::{Successes, run};
+use onsale_chaos_tests::money;
 
 const SEEDS: u64 = 10_000;
 
@@ -18,7 +18,7 @@ fn run_all(seeds: impl Iterator<Item = u64>) -> (Successes, Counts) {
                 faults.add(&report.faults);
             }
             Err(failure) => panic!(
-                "{}\nrepeat it: cargo run -p chaos-tests --release --bin domain -- --seed {seed} --commands {COMMANDS}",
+                "{}\nrepeat it: cargo run -p onsale-chaos-tests --release --bin domain -- --seed {seed} --commands {COMMANDS}",
                 failure.violation
             ),
         }
@@ -135,10 +135,10 @@ fn the_same_seed_gives_the_same_run() {
 fn failure_shrinks_to_the_necessary_events() {
     use std::time::Duration;
 
-    use chaos_tests::layer1::harness::{Event, Harness};
-    use chaos_tests::layer1::plan::Plan;
-    use chaos_tests::layer1::run::Failure;
-    use chaos_tests::layer1::shrink::{describe, shrink};
+    use onsale_chaos_tests::layer1::harness::{Event, Harness};
+    use onsale_chaos_tests::layer1::plan::Plan;
+    use onsale_chaos_tests::layer1::run::Failure;
+    use onsale_chaos_tests::layer1::shrink::{describe, shrink};
 
     // The domain has no known bug, so provoke a failure by crashing a replica that does not exist.
     let plan = Plan::from_seed(3, 50);
@@ -179,7 +179,7 @@ fn after_sale_matches_a_naive_model_on_more_seeds() {
 }
 
 fn check_after_sale(seeds: u64) {
-    let report = run_and_sum(seeds, |seed| chaos_tests::after_sale::run(seed, 300));
+    let report = run_and_sum(seeds, |seed| onsale_chaos_tests::after_sale::run(seed, 300));
     for case in [
         "record_outside_refund",
         "reversal",

@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use chaos_tests::fuzz::drive::{Until, drive, regressions, to_hex};
-use chaos_tests::fuzz::{TARGETS, admin_bodies, partner_requests, peer_frames, target};
+use onsale_chaos_tests::fuzz::drive::{Until, drive, regressions, to_hex};
+use onsale_chaos_tests::fuzz::{TARGETS, admin_bodies, partner_requests, peer_frames, target};
 
 const SEED: u64 = 1;
 
@@ -76,7 +76,7 @@ fn run_target(name: &str) {
     match drive(target, &corpus, SEED, until) {
         Ok(count) => assert!(count >= target.cases),
         Err(failure) => panic!(
-            "{}\nrepeat it: cargo run -p chaos-tests --bin fuzz -- --target {name} --hex {}",
+            "{}\nrepeat it: cargo run -p onsale-chaos-tests --bin fuzz -- --target {name} --hex {}",
             failure.message,
             to_hex(&failure.input)
         ),

@@ -3,9 +3,9 @@
 mod spec;
 mod windows;
 
-use chaos_tests::history::check::{Verdict, check};
-use chaos_tests::history::generate::{Options, generate};
-use chaos_tests::history::record::{Outcome, Record, read, write};
+use onsale_chaos_tests::history::check::{Verdict, check};
+use onsale_chaos_tests::history::generate::{Options, generate};
+use onsale_chaos_tests::history::record::{Outcome, Record, read, write};
 
 /// Varies the options with the seed. Every 27 seeds cover all combinations of hold lifetime, rate of lost responses and
 /// percentage of retries. `finals` is the number of final-state records.

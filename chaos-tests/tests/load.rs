@@ -5,10 +5,10 @@ use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
-use chaos_tests::load::curve;
-use chaos_tests::load::fixture::Cluster;
-use chaos_tests::load::soak;
-use chaos_tests::load::storm::{self, Phases, Trigger};
+use onsale_chaos_tests::load::curve;
+use onsale_chaos_tests::load::fixture::Cluster;
+use onsale_chaos_tests::load::soak;
+use onsale_chaos_tests::load::storm::{self, Phases, Trigger};
 
 const SEED: u64 = 1;
 const CAPACITY_MIN_PER_S: f64 = 100.0;

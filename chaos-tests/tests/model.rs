@@ -8,15 +8,15 @@
 
 use std::num::NonZeroUsize;
 
-use chaos_tests::layer1::entry::{Action, Call, HoldRequest, LogEntry};
-use domain::Sale;
-use domain::command::HoldLine;
-use domain::ids::{OrderId, SeatRef};
-use domain::invariants;
-use domain::outcome::Outcome;
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_chaos_tests::layer1::entry::{Action, Call, HoldRequest, LogEntry};
+use onsale_domain::Sale;
+use onsale_domain::command::HoldLine;
+use onsale_domain::ids::{OrderId, SeatRef};
+use onsale_domain::invariants;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 use stateright::DiscoveryClassification;
 use stateright::{Checker, Model, Property};
 
@@ -97,7 +97,7 @@ enum Step {
 }
 
 struct SaleModel {
-    bug: Option<domain::bugs::Bug>,
+    bug: Option<onsale_domain::bugs::Bug>,
 }
 
 impl SaleModel {
@@ -107,7 +107,7 @@ impl SaleModel {
 
     /// Returns the sale's state after these entries, and the answer to the last one.
     fn replay(&self, entries: impl Iterator<Item = Entry>) -> (View, Answer) {
-        domain::bugs::plant(self.bug);
+        onsale_domain::bugs::plant(self.bug);
         let venue = Venue {
             sections: vec![SectionPlan::Seated {
                 focal_x: 0,
@@ -409,7 +409,7 @@ fn every_interleaving_is_safe() {
 /// Shows that the model is large enough to expose real bugs.
 #[test]
 fn model_detects_deliberate_bugs() {
-    use domain::bugs::Bug;
+    use onsale_domain::bugs::Bug;
 
     for bug in [
         Bug::KeyForgotten,

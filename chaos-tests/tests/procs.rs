@@ -9,14 +9,14 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use chaos_tests::procs::cluster::{self, Bootstrap, Plan};
-use chaos_tests::procs::facility::Facilities;
-use chaos_tests::procs::fault::Kind;
-use chaos_tests::procs::leftovers::cleanup_dir;
-use chaos_tests::procs::released;
-use chaos_tests::procs::scenario::{self, Options};
-use chaos_tests::procs::summary::Outcome;
-use chaos_tests::procs::user_id;
+use onsale_chaos_tests::procs::cluster::{self, Bootstrap, Plan};
+use onsale_chaos_tests::procs::facility::Facilities;
+use onsale_chaos_tests::procs::fault::Kind;
+use onsale_chaos_tests::procs::leftovers::cleanup_dir;
+use onsale_chaos_tests::procs::released;
+use onsale_chaos_tests::procs::scenario::{self, Options};
+use onsale_chaos_tests::procs::summary::Outcome;
+use onsale_chaos_tests::procs::user_id;
 
 /// The harness binary, which also acts as a node when it is run with `serve`.
 const PROCS: &str = env!("CARGO_BIN_EXE_procs");

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use chaos_tests::product::generators::EXEMPT;
-use chaos_tests::product::memory::{self, Report};
-use chaos_tests::sim::coverage::Activity;
-use chaos_tests::sim::product::outage;
-use domain::command::CommandKind;
+use onsale_chaos_tests::product::generators::EXEMPT;
+use onsale_chaos_tests::product::memory::{self, Report};
+use onsale_chaos_tests::sim::coverage::Activity;
+use onsale_chaos_tests::sim::product::outage;
+use onsale_domain::command::CommandKind;
 
 #[track_caller]
 fn run(seed: u64) -> Report {

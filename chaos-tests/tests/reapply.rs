@@ -7,13 +7,13 @@
 
 use std::collections::BTreeSet;
 
-use chaos_tests::after_sale::branch;
-use domain::command::{Command, Request};
-use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
-use domain::order::OrderState;
-use domain::sale::partner_feed::{OrderUpdate, Update};
-use domain::{Feature, OrderCursor, Sale, invariants};
 use onsale_backup::reapply::{Choices, Recording, Report};
+use onsale_chaos_tests::after_sale::branch;
+use onsale_domain::command::{Command, Request};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
+use onsale_domain::order::OrderState;
+use onsale_domain::sale::partner_feed::{OrderUpdate, Update};
+use onsale_domain::{Feature, OrderCursor, Sale, invariants};
 
 const SEEDS: u64 = 150;
 

@@ -4,7 +4,7 @@
 
 use std::process::{Command, Output};
 
-use chaos_tests::sim::coverage::Activity;
+use onsale_chaos_tests::sim::coverage::Activity;
 
 fn sim(args: &[&str]) -> Output {
     let sim = env!("CARGO_BIN_EXE_sim");

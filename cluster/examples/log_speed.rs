@@ -1,16 +1,16 @@
 //! Benchmarks the write-ahead log on a real directory, and prints the median of three runs for each load:
-//! `cargo run --release -p cluster --example log_speed [DIRECTORY]`.
+//! `cargo run --release -p onsale-cluster --example log_speed [DIRECTORY]`.
 
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use cluster::components::{Halt, WorkerSpawner};
-use cluster::disk::folder::DirectoryDisk;
-use cluster::log::{Config, GroupLog, Log, LogMetrics};
-use cluster::types::{CommittedLeaderId, Entry, EntryPayload, LogId, Payload, Types};
 use futures::future::BoxFuture;
+use onsale_cluster::components::{Halt, WorkerSpawner};
+use onsale_cluster::disk::folder::DirectoryDisk;
+use onsale_cluster::log::{Config, GroupLog, Log, LogMetrics};
+use onsale_cluster::types::{CommittedLeaderId, Entry, EntryPayload, LogId, Payload, Types};
 use openraft::impls::TokioRuntime;
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::type_config::TypeConfigExt;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
+use onsale_proto::log::v1::Byline;
 use prost::Message as _;
-use proto::log::v1::Byline;
 
 use crate::level::{self, Level};
 

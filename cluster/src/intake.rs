@@ -1,8 +1,8 @@
 //! Entry points for fuzzing the decoders of peer messages and snapshot files. Each function decodes its input with the
 //! same code as a running node and encodes it again, so that the fuzzer can compare the two.
 
+use onsale_proto::cluster::v1 as pb;
 use prost::Message as _;
-use proto::cluster::v1 as pb;
 
 use crate::snapshot::format;
 use crate::types::GroupId;

@@ -8,7 +8,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use proto::log::v1::LogLevel;
+use onsale_proto::log::v1::LogLevel;
 
 /// A log level. A cluster's level never decreases.
 pub type Level = u32;

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use futures::TryStreamExt as _;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
-use proto::cluster::v1::Inventory;
+use onsale_proto::cluster::v1::Inventory;
 
 use crate::types::{GroupId, Term};
 

@@ -42,8 +42,8 @@ mod webhook;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{
     LogLevel, PutBrake, PutIdentityProvider, PutMailServer, PutPaymentAccount, PutRelease,
     PutSeriesMember,
 };
@@ -128,13 +128,13 @@ pub struct Map {
     /// The accounts that each sale offers instead of its organiser's default.
     pub payment_bindings: BTreeMap<u64, Vec<String>>,
     /// The emails about changes to where money or email goes, by ID.
-    pub owner_emails: BTreeMap<u64, Arc<proto::log::v1::OwnerEmails>>,
+    pub owner_emails: BTreeMap<u64, Arc<onsale_proto::log::v1::OwnerEmails>>,
     /// The partners' own webhooks, by ID.
-    pub webhooks: BTreeMap<String, Arc<proto::log::v1::PartnerWebhook>>,
+    pub webhooks: BTreeMap<String, Arc<onsale_proto::log::v1::PartnerWebhook>>,
     /// The latest rehearsals, by sale.
-    pub rehearsals: BTreeMap<u64, Arc<proto::log::v1::PutRehearsal>>,
-    pub keyring: Option<proto::log::v1::Keyring>,
-    pub backup: Option<proto::log::v1::PutBackup>,
+    pub rehearsals: BTreeMap<u64, Arc<onsale_proto::log::v1::PutRehearsal>>,
+    pub keyring: Option<onsale_proto::log::v1::Keyring>,
+    pub backup: Option<onsale_proto::log::v1::PutBackup>,
     /// Distinguishes two restores of one backup, which use the same log indices. It is random, or 0.
     pub restore_id: u64,
     /// The number of accepted changes.
@@ -182,9 +182,9 @@ impl Map {
             Change::PutRelease(put) => self.put_flag(put),
             Change::DropMigrated(drop) => self.drop_migrated(&drop.organiser),
             // An organiser's actor copies these records, so a later change would be lost.
-            Change::AppendToTill(proto::log::v1::Till { organiser, .. })
-            | Change::PutHall(proto::log::v1::PutHall { organiser, .. })
-            | Change::RemoveHall(proto::log::v1::RemoveHall { organiser, .. })
+            Change::AppendToTill(onsale_proto::log::v1::Till { organiser, .. })
+            | Change::PutHall(onsale_proto::log::v1::PutHall { organiser, .. })
+            | Change::RemoveHall(onsale_proto::log::v1::RemoveHall { organiser, .. })
                 if self.has_actor_for(organiser) =>
             {
                 Err(MapRejection::EpochMoved)

@@ -29,6 +29,9 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use futures::stream::{BoxStream, Stream, StreamExt};
+use onsale_proto::cluster::v1 as pb;
+use onsale_proto::cluster::v1::lane_request::Request;
+use onsale_proto::cluster::v1::lane_response::Response;
 use openraft::AsyncRuntime;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, RaftNetworkFactory, RaftNetworkV2};
@@ -36,9 +39,6 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError,
     StreamAppendResult, TransferLeaderRequest, VoteRequest, VoteResponse,
 };
-use proto::cluster::v1 as pb;
-use proto::cluster::v1::lane_request::Request;
-use proto::cluster::v1::lane_response::Response;
 
 use crate::data_dir::Identity;
 use crate::metrics::GroupMetrics;

@@ -100,8 +100,8 @@ pub(crate) struct Node {
     map_changer: Arc<MapChanger>,
     gossip: gossip::Gossip,
     /// This node's use of the cluster-wide rate limits, which gossip shares with its peers.
-    usage: Mutex<Vec<proto::cluster::v1::Usage>>,
-    problems: Mutex<Option<proto::cluster::v1::ProblemReport>>,
+    usage: Mutex<Vec<onsale_proto::cluster::v1::Usage>>,
+    problems: Mutex<Option<onsale_proto::cluster::v1::ProblemReport>>,
     digest_check: Arc<CrossCheck>,
     pub(crate) erasures: erasures::Erasures,
     misaddressed: Arc<Misaddressed>,

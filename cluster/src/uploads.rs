@@ -7,7 +7,7 @@ pub(crate) mod files;
 pub(crate) mod metrics;
 
 use bytes::Bytes;
-use proto::log::v1::PutUpload;
+use onsale_proto::log::v1::PutUpload;
 use sha2::{Digest as _, Sha256};
 
 use crate::node::MapFailure;

@@ -10,10 +10,10 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
+use onsale_tools::load::venue;
+use onsale_tools::local::api::{self, NewEvent};
+use onsale_tools::local::{LocalCluster, metrics};
 use serde_json::{Value, json};
-use tools::load::venue;
-use tools::local::api::{self, NewEvent};
-use tools::local::{LocalCluster, metrics};
 
 use self::node::TIMEOUT;
 

@@ -9,8 +9,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
-use actors::feed::{Fed, Reservation};
-use actors::sale::Bookings;
 use async_trait::async_trait;
 use onsale_actors::feed::{FeedItem, Reservation};
 use onsale_actors::sale::Bookings;

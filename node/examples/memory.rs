@@ -10,10 +10,10 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use onsale_tools::load::venue;
+use onsale_tools::local::LocalCluster;
+use onsale_tools::local::api::NewEvent;
 use serde_json::{Value, json};
-use tools::load::venue;
-use tools::local::LocalCluster;
-use tools::local::api::NewEvent;
 
 /// The time allowed for background work after a request: archiving, snapshots and releasing memory.
 const SETTLE: Duration = Duration::from_secs(5);

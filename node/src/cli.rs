@@ -20,41 +20,41 @@ pub struct Cli {
 #[derive(Subcommand, Debug)]
 pub enum Command {
     /// Run a node.
-    Serve(onsale::commands::serve::Args),
+    Serve(onsale_server::commands::serve::Args),
     /// Run the ticket shop without a node, for example behind a CDN.
-    Shop(onsale::commands::shop::Args),
+    Shop(onsale_server::commands::shop::Args),
     /// Manage events, orders and the cluster.
-    Ctl(Box<ctl::Args>),
+    Ctl(Box<onsale_ctl::Args>),
     /// Check tickets in at a gate, online or offline. Reads one code per line.
-    Gate(ctl::check_in::Args),
+    Gate(onsale_ctl::check_in::Args),
     /// Sell out a venue on three local nodes while their leader is killed.
-    Demo(tools::demo::Args),
+    Demo(onsale_tools::demo::Args),
     /// Create and inspect TLS certificates for nodes and clients.
-    Certs(onsale::commands::certs::Args),
+    Certs(onsale_server::commands::certs::Args),
     /// Restore a node's data directory from a backup, to any point in time.
-    Restore(onsale::commands::restore::Args),
+    Restore(onsale_server::commands::restore::Args),
     /// Verify a backup: check for gaps and bad checksums, then replay it and compare digests.
-    VerifyBackup(onsale::commands::verify_backup::Args),
+    VerifyBackup(onsale_server::commands::verify_backup::Args),
     /// Test a restore in a temporary directory, and report the recovery time and data loss.
-    BackupDrill(onsale::commands::backup_drill::Args),
+    BackupDrill(onsale_server::commands::backup_drill::Args),
     /// Verify an audit log export against saved checkpoints.
     VerifyAudit(onsale_audit::command::Args),
     /// Verify a waiting room's shuffle from its published evidence.
-    VerifyQueue(ctl::verify_queue::Args),
+    VerifyQueue(onsale_ctl::verify_queue::Args),
     /// Benchmark a local cluster.
-    Bench(tools::bench::Args),
+    Bench(onsale_tools::bench::Args),
     /// Simulate the share of tickets that touts get under different waiting-room settings.
-    SimulateCrowd(tools::crowd::Args),
+    SimulateCrowd(onsale_tools::crowd::Args),
     /// Replay a finished on-sale from a backup, and compare the effect of other settings.
-    Replay(tools::replay::Args),
+    Replay(onsale_tools::replay::Args),
     /// Run a sandbox payment provider. No real money moves.
-    SandboxPay(tools::sandbox::Args),
+    SandboxPay(onsale_tools::sandbox::Args),
     /// Run a sandbox CAPTCHA service. Each token determines its own result.
-    SandboxCaptcha(tools::sandbox_captcha::Args),
+    SandboxCaptcha(onsale_tools::sandbox_captcha::Args),
     /// Test a payment provider account by making one payment and refunding it.
-    TryProvider(tools::try_provider::Args),
+    TryProvider(onsale_tools::try_provider::Args),
     /// Download a day's statement from a payment provider.
-    FetchStatement(tools::try_provider::StatementArgs),
+    FetchStatement(onsale_tools::try_provider::StatementArgs),
     /// Print a shell completion script, for example `source <(onsale completion bash)`.
     Completion {
         /// Shell to generate the script for.
@@ -63,11 +63,11 @@ pub enum Command {
     },
     /// Set up this server under a domain, with HTTPS. Needs root and the Debian package.
     #[command(display_order = 0)]
-    Setup(onsale::commands::setup::Args),
+    Setup(onsale_server::commands::setup::Args),
     /// Print a link for choosing a new password, and remove the account's second factor. Run it on the server.
-    ResetSignIn(onsale::commands::setup::ResetArgs),
+    ResetSignIn(onsale_server::commands::setup::ResetArgs),
     /// Print a template for a language file, or check language files.
-    Languages(onsale::commands::languages::Args),
+    Languages(onsale_server::commands::languages::Args),
 }
 
 impl Cli {
@@ -75,7 +75,7 @@ impl Cli {
     /// status.
     pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         let arguments: Vec<_> = arguments.into_iter().collect();
-        let names = ctl::EventNames::default();
+        let names = onsale_ctl::EventNames::default();
         let parse = || Cli::parse_with(&names, &arguments);
         let run = |cli: Cli| -> anyhow::Result<()> {
             match &cli.command {
@@ -106,7 +106,10 @@ impl Cli {
         }
     }
 
-    fn parse_with(names: &ctl::EventNames, arguments: &[OsString]) -> Result<Cli, clap::Error> {
+    fn parse_with(
+        names: &onsale_ctl::EventNames,
+        arguments: &[OsString],
+    ) -> Result<Cli, clap::Error> {
         let command = with_one_line_errors(Cli::command()).mut_subcommands(|command| {
             if matches!(command.get_name(), "ctl" | "verify-queue") {
                 names.accept(command)
@@ -152,7 +155,7 @@ fn usage_line(text: &str) -> String {
 
 /// Joins the lines of a message, because libraries may produce several.
 fn one_line(text: &str) -> String {
-    let text = units::text::safe_line(text);
+    let text = onsale_units::text::safe_line(text);
     let words: Vec<&str> = text.split_whitespace().collect();
     words.join(" ")
 }
@@ -160,27 +163,27 @@ fn one_line(text: &str) -> String {
 impl Command {
     fn run(self) -> anyhow::Result<()> {
         match self {
-            Command::Serve(args) => onsale::commands::serve::run(args),
-            Command::Setup(args) => onsale::commands::setup::run(args),
-            Command::ResetSignIn(args) => onsale::commands::setup::reset_sign_in(args),
-            Command::Languages(args) => onsale::commands::languages::run(args),
-            Command::Shop(args) => onsale::commands::shop::run(args),
-            Command::Ctl(args) => ctl::run(*args),
-            Command::Gate(args) => ctl::check_in::run(args),
-            Command::Demo(args) => tools::demo::run(args),
-            Command::Certs(args) => onsale::commands::certs::run(args),
-            Command::Restore(args) => onsale::commands::restore::run(args),
-            Command::VerifyBackup(args) => onsale::commands::verify_backup::run(args),
-            Command::BackupDrill(args) => onsale::commands::backup_drill::run(args),
+            Command::Serve(args) => onsale_server::commands::serve::run(args),
+            Command::Setup(args) => onsale_server::commands::setup::run(args),
+            Command::ResetSignIn(args) => onsale_server::commands::setup::reset_sign_in(args),
+            Command::Languages(args) => onsale_server::commands::languages::run(args),
+            Command::Shop(args) => onsale_server::commands::shop::run(args),
+            Command::Ctl(args) => onsale_ctl::run(*args),
+            Command::Gate(args) => onsale_ctl::check_in::run(args),
+            Command::Demo(args) => onsale_tools::demo::run(args),
+            Command::Certs(args) => onsale_server::commands::certs::run(args),
+            Command::Restore(args) => onsale_server::commands::restore::run(args),
+            Command::VerifyBackup(args) => onsale_server::commands::verify_backup::run(args),
+            Command::BackupDrill(args) => onsale_server::commands::backup_drill::run(args),
             Command::VerifyAudit(args) => onsale_audit::command::run(args),
-            Command::VerifyQueue(args) => ctl::verify_queue::run(args),
-            Command::Bench(args) => tools::bench::run(args),
-            Command::SimulateCrowd(args) => tools::crowd::run(args),
-            Command::Replay(args) => tools::replay::run(args),
-            Command::SandboxPay(args) => tools::sandbox::run(args),
-            Command::SandboxCaptcha(args) => tools::sandbox_captcha::run(args),
-            Command::TryProvider(args) => tools::try_provider::run(args),
-            Command::FetchStatement(args) => tools::try_provider::fetch_statement(args),
+            Command::VerifyQueue(args) => onsale_ctl::verify_queue::run(args),
+            Command::Bench(args) => onsale_tools::bench::run(args),
+            Command::SimulateCrowd(args) => onsale_tools::crowd::run(args),
+            Command::Replay(args) => onsale_tools::replay::run(args),
+            Command::SandboxPay(args) => onsale_tools::sandbox::run(args),
+            Command::SandboxCaptcha(args) => onsale_tools::sandbox_captcha::run(args),
+            Command::TryProvider(args) => onsale_tools::try_provider::run(args),
+            Command::FetchStatement(args) => onsale_tools::try_provider::fetch_statement(args),
             Command::Completion { shell } => print_completion(shell),
         }
     }

@@ -1,5 +1,5 @@
 //! The binary `onsale`.
 
 fn main() -> std::process::ExitCode {
-    cli::Cli::run(std::env::args_os())
+    onsale::Cli::run(std::env::args_os())
 }

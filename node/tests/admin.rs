@@ -66,8 +66,8 @@ mod upgrade;
 
 use std::sync::LazyLock;
 
-use onsale::config::Config;
-use tools::local::LocalCluster;
+use onsale_server::config::Config;
+use onsale_tools::local::LocalCluster;
 
 use crate::support::nodes::start;
 

@@ -5,19 +5,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::components::Net;
-use onsale::config::Config;
-use proto::channel::v1::seats_service_client::SeatsServiceClient;
-use proto::channel::v1::{GetSeatsRequest, RejectionReason, SeatState, WatchSeatsRequest};
+use onsale_cluster::components::Net;
+use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
+use onsale_proto::channel::v1::{GetSeatsRequest, RejectionReason, SeatState, WatchSeatsRequest};
+use onsale_server::config::Config;
+use onsale_tools::load::connect::{self, Bearer, Tcp};
+use onsale_tools::load::keys::IdGenerator;
+use onsale_tools::load::{Answer, Call, Client, Line, Run, venue};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
-use tools::load::connect::{self, Bearer, Tcp};
-use tools::load::keys::IdGenerator;
-use tools::load::{Answer, Call, Client, Line, Run, venue};
 
 use crate::support::nodes::new_event;
 use crate::support::partner::{confirm_call, hold_call, new_keys, new_runtime};

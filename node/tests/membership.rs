@@ -7,18 +7,18 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use cluster::components::{Incoming, Io, Net, WallClock as _};
-use cluster::types::ROOT_GROUP;
-use onsale::config::Config;
-use proto::channel::v1::GetSeatsRequest;
-use proto::channel::v1::seats_service_client::SeatsServiceClient;
-use tls::provision::{Authorities, CALLER_CERTIFICATE, CALLER_KEY};
+use onsale_cluster::components::{Incoming, Io, Net, WallClock as _};
+use onsale_cluster::types::ROOT_GROUP;
+use onsale_proto::channel::v1::GetSeatsRequest;
+use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
+use onsale_server::config::Config;
+use onsale_tls::provision::{Authorities, CALLER_CERTIFICATE, CALLER_KEY};
+use onsale_tools::load::connect::{self, Bearer, MachineClock, Tcp};
+use onsale_tools::load::{Answer, Client, Line, venue};
+use onsale_tools::local::api::Api;
+use onsale_tools::local::{LocalCluster, certificates};
 use tokio::task::JoinSet;
 use tonic::Code;
-use tools::load::connect::{self, Bearer, MachineClock, Tcp};
-use tools::load::{Answer, Client, Line, venue};
-use tools::local::api::Api;
-use tools::local::{LocalCluster, certificates};
 
 use crate::support::nodes::new_event;
 use crate::support::partner::{confirm_call, hold_call, new_keys, new_runtime};
@@ -90,8 +90,8 @@ fn cluster_switches_to_tls_during_a_sale() {
     let mut tls_config = Config::default();
     tls_config.tls.folder = dir.path().to_owned();
     certificates(&tls_config, 1).unwrap();
-    let ca_cert = dir.path().join(tls::directory::NODE_CA_FILE);
-    let tls_net = tls::Client::new(Arc::new(Tcp), &ca_cert, None).unwrap();
+    let ca_cert = dir.path().join(onsale_tls::directory::NODE_CA_FILE);
+    let tls_net = onsale_tls::Client::new(Arc::new(Tcp), &ca_cert, None).unwrap();
     let tls_net: Arc<dyn Net> = Arc::new(tls_net);
     let net = Arc::new(TlsOrPlain(Arc::clone(&tls_net)));
     let crowd = Crowd::start(net, local.partner_addresses(), &partner.key, event);
@@ -138,8 +138,8 @@ fn assert_certificate_login(local: &LocalCluster, dir: &Path, key: &str, event: 
     let id = |key: &str| key.split('_').nth(1).unwrap().to_owned();
     let cert_dir = authorities.issue_caller(&id(key), now_s).unwrap();
     let (certificate, tls_key) = (cert_dir.join(CALLER_CERTIFICATE), cert_dir.join(CALLER_KEY));
-    let ca_cert = dir.join(tls::directory::NODE_CA_FILE);
-    let net = tls::Client::new(Arc::new(Tcp), &ca_cert, Some((&certificate, &tls_key)));
+    let ca_cert = dir.join(onsale_tls::directory::NODE_CA_FILE);
+    let net = onsale_tls::Client::new(Arc::new(Tcp), &ca_cert, Some((&certificate, &tls_key)));
     let net: Arc<dyn Net> = Arc::new(net.unwrap());
     let response = new_runtime().block_on(async {
         let channel = connect::connect(&net, &local.nodes()[1].partner_address)

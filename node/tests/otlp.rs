@@ -4,9 +4,10 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::production::SystemWallClock;
+use onsale_cluster::production::SystemWallClock;
 use onsale_engine::trace::otlp::Collector;
 use onsale_engine::trace::{ForwardedSpan, Settings, Tracer, Value, context};
+use onsale_tools::local::process::Process;
 use opentelemetry_proto::tonic::collector::trace::v1::trace_service_server::{
     TraceService, TraceServiceServer,
 };
@@ -21,7 +22,6 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::transport::Server;
 use tonic::{Request, Response, Status};
-use tools::local::process::Process;
 
 use crate::support::program::ONSALE;
 
@@ -212,7 +212,7 @@ async fn flush_times_out_if_the_collector_does_not_respond() {
 async fn node_exports_its_last_spans_at_shutdown() {
     let (address, mut requests) = start_collector().await;
     let dir = tempfile::tempdir().unwrap();
-    let [peer, partner, http] = tools::local::ports::reserve(|_| false).unwrap();
+    let [peer, partner, http] = onsale_tools::local::ports::reserve(|_| false).unwrap();
     let http = format!("127.0.0.1:{http}");
     let config = format!(
         "[node]\nid = 1\ndata_dir = {:?}\npeer_address = \"127.0.0.1:{peer}\"\n\

@@ -1,7 +1,7 @@
 //! Imports seating plans with a defect that real ones have: `seat_guid` repeats in every block, and only `uuid` is
 //! unique. Uses small plans of our own, and a real stadium from `../shared/data/plans`.
 
-use plan::{self, Options, PlanError};
+use onsale_plan::{self, Options, PlanError};
 
 /// Builds a plan with two blocks in one zone, which both number their rows and seats from the start.
 fn two_blocks() -> String {
@@ -44,36 +44,37 @@ fn with_dedupe() -> Options {
 #[test]
 fn blocks_with_the_same_numbering_are_deduplicated() {
     let text = two_blocks();
-    let error = plan::read(text.as_bytes(), &Options::default()).expect_err("duplicates");
+    let error = onsale_plan::read(text.as_bytes(), &Options::default()).expect_err("duplicates");
     let PlanError::Duplicates { ids, seats, .. } = error else {
         panic!("{error}");
     };
     assert_eq!((ids, seats), (21, 42));
 
-    let imported = plan::read(text.as_bytes(), &with_dedupe()).expect("the UUIDs are unique");
+    let imported =
+        onsale_plan::read(text.as_bytes(), &with_dedupe()).expect("the UUIDs are unique");
     assert_eq!(imported.report.seats, 45);
     assert_eq!(imported.report.renamed_seats, 42);
     assert_eq!(imported.report.aisles, 0);
     let section = &imported.seat_map.sections[0];
     assert_eq!(section.rows.len(), 6, "each block has its own rows");
-    let reimported = plan::read(text.as_bytes(), &with_dedupe()).unwrap();
+    let reimported = onsale_plan::read(text.as_bytes(), &with_dedupe()).unwrap();
     assert_eq!(reimported.seat_map, imported.seat_map);
 }
 
 /// Asserts that a plan with duplicate seat IDs is refused by default, is accepted when deduplicated by `uuid`, and
 /// survives a round trip.
-fn import_deduped(bytes: &[u8], duplicate_ids: u32, affected_seats: u32) -> plan::Imported {
-    let error = plan::read(bytes, &Options::default()).expect_err("duplicates");
+fn import_deduped(bytes: &[u8], duplicate_ids: u32, affected_seats: u32) -> onsale_plan::Imported {
+    let error = onsale_plan::read(bytes, &Options::default()).expect_err("duplicates");
     let PlanError::Duplicates { ids, seats, .. } = error else {
         panic!("{error}");
     };
     assert_eq!((ids, seats), (duplicate_ids, affected_seats));
-    let imported = plan::read(bytes, &with_dedupe()).expect("the UUIDs are unique");
+    let imported = onsale_plan::read(bytes, &with_dedupe()).expect("the UUIDs are unique");
     let report = &imported.report;
     assert!(report.warnings.is_empty(), "{report:#?}");
     assert_eq!(report.rows_put_in_sequence, 0);
-    let written = plan::write(&imported.seat_map);
-    let reimported = plan::read(&written, &Options::default()).unwrap();
+    let written = onsale_plan::write(&imported.seat_map);
+    let reimported = onsale_plan::read(&written, &Options::default()).unwrap();
     assert_eq!(reimported.seat_map, imported.seat_map);
     imported
 }

@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use plan::{self, Options};
+use onsale_plan::{self, Options};
 use proptest::prelude::*;
 
 /// A row's x and y position, and for each seat its x and y offset from the previous seat and its category.
@@ -91,23 +91,23 @@ proptest! {
             rows.iter().map(|row| row.2.len()).sum::<usize>() + standing.unwrap_or(0) as usize
         };
         let places: usize = zones.iter().map(places).sum();
-        let read = plan::read(text.as_bytes(), &Options::default());
+        let read = onsale_plan::read(text.as_bytes(), &Options::default());
         if places == 0 {
-            prop_assert_eq!(read.expect_err("nothing to sell"), plan::PlanError::Empty);
+            prop_assert_eq!(read.expect_err("nothing to sell"), onsale_plan::PlanError::Empty);
             return Ok(());
         }
         let first = read.unwrap();
         prop_assert_eq!((first.report.seats + first.report.standing) as usize, places);
 
-        let written = plan::write(&first.seat_map);
-        let second = plan::read(&written, &Options::default()).unwrap();
+        let written = onsale_plan::write(&first.seat_map);
+        let second = onsale_plan::read(&written, &Options::default()).unwrap();
         prop_assert_eq!(&second.seat_map, &first.seat_map);
         // The focal point is the only part of the venue that the layout omits. Both use the centre of the plan.
         prop_assert_eq!(&second.venue, &first.venue);
-        prop_assert_eq!(&plan::write(&second.seat_map), &written);
+        prop_assert_eq!(&onsale_plan::write(&second.seat_map), &written);
 
-        let (etag, packed) = plan::layout_bytes(&first.seat_map).unwrap();
-        let (again, layout) = plan::layout_from_bytes(&packed).unwrap();
+        let (etag, packed) = onsale_plan::layout_bytes(&first.seat_map).unwrap();
+        let (again, layout) = onsale_plan::layout_from_bytes(&packed).unwrap();
         prop_assert_eq!(again, etag);
         prop_assert_eq!(layout, first.seat_map);
     }
@@ -115,10 +115,10 @@ proptest! {
 
 #[test]
 fn the_shipped_plans_survive_being_written_and_read() {
-    for shipped in [plan::BOWL, plan::THEATRE] {
-        let first = plan::read(shipped, &Options::default()).unwrap();
-        let written = plan::write(&first.seat_map);
-        let second = plan::read(&written, &Options::default()).unwrap();
+    for shipped in [onsale_plan::BOWL, onsale_plan::THEATRE] {
+        let first = onsale_plan::read(shipped, &Options::default()).unwrap();
+        let written = onsale_plan::write(&first.seat_map);
+        let second = onsale_plan::read(&written, &Options::default()).unwrap();
         assert_eq!(second.seat_map, first.seat_map);
     }
 }

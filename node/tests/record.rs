@@ -22,7 +22,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use clap::CommandFactory as _;
-use onsale::config::Config;
+use onsale_server::config::Config;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -100,7 +100,7 @@ fn record_interfaces() {
     write("series.txt", String::from_iter(series.map(|it| it + "\n")));
 
     // The commands are described from this build's parser, so its flags must match the released program's.
-    let commands = command_lines::describe(cli::Cli::command());
+    let commands = command_lines::describe(onsale::Cli::command());
     for command in &commands {
         let help = |program: &Path| {
             let mut help = Command::new(program);

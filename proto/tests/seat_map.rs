@@ -1,8 +1,8 @@
 //! The handwritten `GetSeatMapResponse` matches its definition in `catalogue.proto`.
 
+use onsale_proto::channel::v1::SeatMap;
+use onsale_proto::seat_map::GetSeatMapResponse;
 use prost::Message as _;
-use proto::channel::v1::SeatMap;
-use proto::seat_map::GetSeatMapResponse;
 
 /// The message as prost would generate it.
 #[derive(Clone, PartialEq, prost::Message)]

@@ -1,4 +1,4 @@
-//! Measures how long a sale of 20,000 seats takes to apply commands. Run it with `cargo bench -p domain`.
+//! Measures how long a sale of 20,000 seats takes to apply commands. Run it with `cargo bench -p onsale-domain`.
 //!
 //! Each result is the mean over a sale that repeatedly sells out and reopens, so it covers both an empty and a nearly
 //! full venue. `place_hold` measures `PlaceHold` alone, including its idempotency check.
@@ -11,14 +11,16 @@
 )]
 
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
-use domain::Sale;
-use domain::change::Change;
-use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use domain::outcome::Outcome;
-use domain::price::{Kind, Rule, RuleInputs, Scratch, Terms, Ticket};
-use domain::rules::SaleRules;
-use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::Sale;
+use onsale_domain::change::Change;
+use onsale_domain::command::{
+    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
+};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::price::{Kind, Rule, RuleInputs, Scratch, Terms, Ticket};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 use std::hint::black_box;
 use std::time::{Duration, Instant};
 

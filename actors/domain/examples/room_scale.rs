@@ -1,6 +1,6 @@
 //! Measures a waiting room's memory per visitor, and the time to join, look up positions, admit and verify the order.
 //!
-//! Run it with `cargo run --release -p domain --example room_scale [visitors]`. The default is a million visitors. On
+//! Run it with `cargo run --release -p onsale-domain --example room_scale [visitors]`. The default is a million visitors. On
 //! Linux, times are CPU time, so other processes hardly affect them.
 
 // The purity lints are meant for the library. This example prints, and uses atomics and a clock.
@@ -15,9 +15,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
 
 use onsale_domain::ids::{ChannelId, PartnerId, VisitorId};
-use onsale_domain::waiting_room::pace::AdmissionLimits;
-use onsale_domain::waiting_room::shuffle::{Seed, verify};
-use onsale_domain::waiting_room::{Arrival, LaneRules, Plan, WaitingRoom};
+use onsale_domain::room::pace::AdmissionLimits;
+use onsale_domain::room::shuffle::{Seed, verify};
+use onsale_domain::room::{Arrival, LaneRules, Plan, Room};
 
 struct CountingAllocator;
 

@@ -1,6 +1,6 @@
 //! Measures the heap memory of an idle sale of 500 seats, and of a sale of 100,000 seats before and after it sells out.
 //!
-//! Run it with `cargo run --release -p domain --example sale_memory`.
+//! Run it with `cargo run --release -p onsale-domain --example sale_memory`.
 
 // The purity lints are meant for the library. This example prints and uses atomics.
 #![allow(clippy::disallowed_macros, clippy::disallowed_types)]
@@ -8,12 +8,14 @@
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use domain::Sale;
-use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
-use domain::outcome::Outcome;
-use domain::rules::SaleRules;
-use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::Sale;
+use onsale_domain::command::{
+    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
+};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 
 struct CountingAllocator;
 

@@ -1,6 +1,6 @@
 //! Sells out a 20,000-seat arena to parties of 1 to 8, and compares best-available seating with two baselines.
 //!
-//! `cargo run --release -p domain --example sell_through [SEEDS]`
+//! `cargo run --release -p onsale-domain --example sell_through [SEEDS]`
 //!
 //! Each party asks once for adjacent seats. If there are none, it is split into pieces. If too few seats remain, it
 //! leaves. The *first fit* baseline takes the lowest-numbered adjacent seats. *Greedy nearest* takes those closest to
@@ -18,13 +18,15 @@
 
 use std::time::Instant;
 
-use domain::change::Change;
-use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use domain::outcome::{Outcome, SeatRun};
-use domain::rules::SaleRules;
-use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
-use domain::{Sale, SectionPlanes};
+use onsale_domain::change::Change;
+use onsale_domain::command::{
+    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
+};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use onsale_domain::outcome::{Outcome, SeatRun};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::{Sale, SectionPlanes};
 
 const SECTIONS: usize = 40;
 const ROWS: usize = 20;

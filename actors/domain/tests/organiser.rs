@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::command::{Command, Request, Service};
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use domain::organiser::customers::{Block, Mirror, Update};
-use domain::organiser::halls::{self, Hall, ListHalls};
-use domain::organiser::mailings::{self, Audience, Content, Filter, Progress, Status};
-use domain::organiser::mappings::{self, ListMappings};
-use domain::organiser::tills::{self, Action, ListSessions, Session, Step};
-use domain::organiser::{Organiser, Query as _};
-use domain::outcome::Outcome;
-use domain::rejection::{Phase, Rejection};
-use domain::stored::Stored as _;
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+use onsale_domain::organiser::customers::{Block, Mirror, Update};
+use onsale_domain::organiser::halls::{self, Hall, ListHalls};
+use onsale_domain::organiser::mailings::{self, Audience, Content, Filter, Progress, Status};
+use onsale_domain::organiser::mappings::{self, ListMappings};
+use onsale_domain::organiser::tills::{self, Action, ListSessions, Session, Step};
+use onsale_domain::organiser::{Organiser, Query as _};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::rejection::{Phase, Rejection};
+use onsale_domain::stored::Stored as _;
 
 const NOW_MS: u64 = 1_800_000_000_000;
 
@@ -181,8 +181,8 @@ fn saved_mappings_are_bounded_and_the_oldest_is_dropped() {
 
 #[test]
 fn visits_count_once_start_again_after_test_mode_and_are_bounded() {
-    use domain::ids::SaleId;
-    use domain::organiser::visits::{ENTRIES_MAX, GetVisits, Visits};
+    use onsale_domain::ids::SaleId;
+    use onsale_domain::organiser::visits::{ENTRIES_MAX, GetVisits, Visits};
 
     let (mut actor, shop) = (Actor::new(), PartnerId(1));
     let mut count = |report: u64, is_test: bool, events: std::ops::Range<u64>| {
@@ -245,7 +245,7 @@ impl Actor {
         let content = Box::new(Content {
             id,
             audience: Audience::Holders {
-                event: domain::ids::SaleId(1),
+                event: onsale_domain::ids::SaleId(1),
                 series: None,
                 filter,
             },
@@ -268,14 +268,18 @@ impl Actor {
     }
 
     fn check_mailing(&mut self, id: u128, starts_ms: u64, is_cancelled: bool) {
-        let events = [(domain::ids::SaleId(1), (Some(starts_ms), is_cancelled))].into();
+        let events = [(
+            onsale_domain::ids::SaleId(1),
+            (Some(starts_ms), is_cancelled),
+        )]
+        .into();
         self.run(Service::CheckMailing { id, events }).unwrap();
     }
 
     /// `version` counts the calls from 0.
     fn set_contacts(&mut self, version: u64, contacts: &[(u32, u128)], replaced: &[(u32, u32)]) {
         let update = Box::new(Update {
-            event: domain::ids::SaleId(1),
+            event: onsale_domain::ids::SaleId(1),
             base: Mirror {
                 checksum: version,
                 erased: 0,
@@ -395,7 +399,7 @@ fn tag_of_an_unfinished_campaign_cannot_be_deleted() {
     });
     actor.run(Service::CreateMailing { content }).unwrap();
     let delete = || Service::ChangeTags {
-        change: Box::new(domain::organiser::customers::tags::TagChange::Delete { id: 1 }),
+        change: Box::new(onsale_domain::organiser::customers::tags::TagChange::Delete { id: 1 }),
     };
     assert_eq!(actor.run(delete()), Err(Rejection::ReferenceInUse));
     actor.run(Service::CancelMailing { id: 1 }).unwrap();

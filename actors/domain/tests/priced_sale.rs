@@ -9,18 +9,20 @@
 
 use std::sync::Arc;
 
-use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use domain::outcome::{Outcome, SeatRun, SeatRuns};
-use domain::price::{
+use onsale_domain::command::{
+    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
+};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use onsale_domain::outcome::{Outcome, SeatRun, SeatRuns};
+use onsale_domain::price::{
     Audience, Fee, FeePer, Kind, Limits, List, Price, PriceLocation, PurchaseOptions, Rule,
     ShortString, Skip, Step, TaxRounding, TaxRoundingLevel, Taxes, Terms, TicketChoice, TicketType,
 };
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::sale::QuoteQuery;
-use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
-use domain::{PriceList, Sale, invariants};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::sale::QuoteQuery;
+use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::{PriceList, Sale, invariants};
 
 mod buyers;
 mod conditions;

@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use domain::price::{
+use onsale_domain::price::{
     Kind, Rule, RuleInputs, RuleStock, Scratch, Skip, Step, TaxRounding, TaxRoundingLevel, Taxes,
     Terms, TermsError, Ticket, WHOLE_PPM,
 };

@@ -5,7 +5,7 @@
 
 use std::path::{Path, PathBuf};
 
-use domain::command::CommandKind;
+use onsale_domain::command::CommandKind;
 
 fn collect_paths(directory: &Path, paths: &mut Vec<PathBuf>) {
     for entry in std::fs::read_dir(directory).unwrap() {

@@ -27,13 +27,15 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use domain::outcome::{Outcome, SeatRun, SeatRuns};
-use domain::rejection::Rejection;
-use domain::rules::{ChannelRules, SaleRules};
-use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
-use domain::{Sale, SectionPlanes, invariants};
+use onsale_domain::command::{
+    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
+};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use onsale_domain::outcome::{Outcome, SeatRun, SeatRuns};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::{ChannelRules, SaleRules};
+use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::{Sale, SectionPlanes, invariants};
 
 /// 2026-01-01 00:00 UTC.
 const MIDNIGHT_MS: u64 = 1_767_225_600_000;

@@ -3,17 +3,17 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::command::{Request, Service};
-use domain::directory::NewSchedule;
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use domain::organiser::Query as _;
-use domain::organiser::series::{GetReports, GetSeries, SeriesChange};
-use domain::outcome::Outcome;
-use domain::protocol::DIRECTORY;
-use domain::rules::SaleRules;
-use domain::schedule::Schedule;
-use domain::venue::Venue;
+use onsale_domain::Sale;
+use onsale_domain::command::{Request, Service};
+use onsale_domain::directory::NewSchedule;
+use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use onsale_domain::organiser::Query as _;
+use onsale_domain::organiser::series::{GetReports, GetSeries, SeriesChange};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::protocol::DIRECTORY;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::schedule::Schedule;
+use onsale_domain::venue::Venue;
 
 const DATES: [SaleId; 2] = [SaleId(1), SaleId(2)];
 
@@ -26,7 +26,7 @@ fn empty(id: SaleId) -> Sale {
         return Sale::named_organiser("Opera", 1).unwrap();
     }
     let mut sale = Sale::new(&Venue::default(), SaleRules::default(), 1).unwrap();
-    sale.raise_level(domain::Feature::HIGHEST_LEVEL);
+    sale.raise_level(onsale_domain::Feature::HIGHEST_LEVEL);
     sale
 }
 

@@ -1,13 +1,13 @@
 //! Encodes and decodes packed answers (`onsale.channel.v1.SessionResponse.packed`). The sale actor writes this format
 //! directly, and it reaches the caller without conversion.
 
-use domain::ids::Revision;
-use domain::outcome::{Done, Outcome, SeatRun, SeatRuns};
-use domain::price::Price;
-use domain::rejection::{Packed, Rejection, Retry};
+use onsale_domain::ids::Revision;
+use onsale_domain::outcome::{Done, Outcome, SeatRun, SeatRuns};
+use onsale_domain::price::Price;
+use onsale_domain::rejection::{Packed, Rejection, Retry};
+pub use onsale_proto::channel::v1::FailureReason;
+use onsale_proto::channel::v1::Payment;
 use prost::Message as _;
-pub use proto::channel::v1::FailureReason;
-use proto::channel::v1::Payment;
 
 use super::FieldReader;
 
@@ -301,7 +301,7 @@ fn decode_one(fields: &mut FieldReader<'_>) -> Option<(u32, Answer)> {
 
 #[cfg(test)]
 mod tests {
-    use domain::price::PricedTicket;
+    use onsale_domain::price::PricedTicket;
 
     use super::*;
 

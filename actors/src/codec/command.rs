@@ -10,16 +10,16 @@ pub(super) use payments::{flag, money, put_money, put_reference, reference};
 
 use std::sync::Arc;
 
-use domain::Feature;
-use domain::command::{
+use onsale_domain::Feature;
+use onsale_domain::command::{
     ChangeHold, Command, CommandKind, HoldLine, PaymentReference, PlaceHold, Service, SetRoom,
 };
-use domain::ids::{BuyerId, HoldId, OrderId, PartnerId, SeatRef, VisitorId};
-use domain::outcome::{SeatRun, SeatRuns};
-use domain::price::PurchaseOptions;
-use domain::stored::Stored as _;
-use domain::waiting_room::Token;
-use domain::waiting_room::pace::AdmissionLimits;
+use onsale_domain::ids::{BuyerId, HoldId, OrderId, PartnerId, SeatRef, VisitorId};
+use onsale_domain::outcome::{SeatRun, SeatRuns};
+use onsale_domain::price::PurchaseOptions;
+use onsale_domain::stored::Stored as _;
+use onsale_domain::waiting_room::Token;
+use onsale_domain::waiting_room::pace::AdmissionLimits;
 use prost::Message as _;
 
 use super::{FieldReader, prices, rules, waiting_room};
@@ -246,7 +246,7 @@ pub fn may_be_packed(kind: CommandKind, body: &[u8]) -> bool {
         | CommandKind::ChangeHold
         | CommandKind::ReissueTicket
         | CommandKind::StartPayment
-        | domain::service_kinds!() => false,
+        | onsale_domain::service_kinds!() => false,
         // Partners cannot send these.
         CommandKind::OpenSale
         | CommandKind::PauseSale
@@ -331,7 +331,8 @@ fn decode_fields<'a>(
         CommandKind::ReopenSale => Command::ReopenSale,
         CommandKind::ExpireHolds => Command::ExpireHolds,
         CommandKind::SetRules => {
-            let message = proto::log::v1::SaleRules::decode(std::mem::take(&mut fields.0)).ok()?;
+            let message =
+                onsale_proto::log::v1::SaleRules::decode(std::mem::take(&mut fields.0)).ok()?;
             Command::SetRules(Box::new(rules::from_proto(&message)?))
         }
         CommandKind::BlockSeats => Command::BlockSeats {
@@ -351,7 +352,8 @@ fn decode_fields<'a>(
             note: decode_text(std::mem::take(&mut fields.0), &mut scratch.text)?,
         },
         CommandKind::SetPrices => {
-            let message = proto::log::v1::PriceList::decode(std::mem::take(&mut fields.0)).ok()?;
+            let message =
+                onsale_proto::log::v1::PriceList::decode(std::mem::take(&mut fields.0)).ok()?;
             Command::SetPrices(Arc::new(prices::from_proto(&message)?))
         }
         CommandKind::PlaceHold | CommandKind::PlaceHoldWithPass => {
@@ -407,12 +409,13 @@ fn decode_fields<'a>(
         | CommandKind::RecordRefund
         | CommandKind::ClosePayment
         | CommandKind::RefundCharge => payments::decode(kind, fields)?,
-        domain::service_kinds!() => {
+        onsale_domain::service_kinds!() => {
             // A `Service` command has its own encoding, whose kind must agree with the record's header.
             Command::from(Service::take(&mut fields.0).filter(|service| service.kind() == kind)?)
         }
         CommandKind::OpenRoom => {
-            let message = proto::log::v1::RoomPlan::decode(std::mem::take(&mut fields.0)).ok()?;
+            let message =
+                onsale_proto::log::v1::RoomPlan::decode(std::mem::take(&mut fields.0)).ok()?;
             Command::OpenRoom(Box::new(waiting_room::plan_from_proto(&message)?))
         }
         CommandKind::MoveRoom => Command::MoveRoom {

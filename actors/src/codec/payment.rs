@@ -1,15 +1,17 @@
 //! Builds the payment status of an order as partners see it (`onsale.channel.v1.Payment`).
 
 use bytes::Bytes;
-use domain::basket::Basket;
-use domain::hold::Hold;
-use domain::ids::{OrderId, PartnerId};
-use domain::order::{Order, OrderState};
-use domain::rejection::Rejection;
-use domain::sale::PriceWithList;
-use domain::season::{PURCHASE_ROUND, Season, SeasonStatus};
-use domain::{Charge, Sale, Stage};
-use proto::channel::v1::{BankTransfer, BasketHold, GetBasketResponse, Payment, PaymentState};
+use onsale_domain::basket::Basket;
+use onsale_domain::hold::Hold;
+use onsale_domain::ids::{OrderId, PartnerId};
+use onsale_domain::order::{Order, OrderState};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::sale::PriceWithList;
+use onsale_domain::season::{PURCHASE_ROUND, Season, SeasonStatus};
+use onsale_domain::{Charge, Sale, Stage};
+use onsale_proto::channel::v1::{
+    BankTransfer, BasketHold, GetBasketResponse, Payment, PaymentState,
+};
 
 /// The payment page closes this long before the hold expires, or a quarter of the hold's lifetime if that is less, so
 /// that a buyer who pays at the last second still gets the seats.

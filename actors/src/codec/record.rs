@@ -10,12 +10,12 @@ pub use self::spelling::{NORMALIZATION_LEVEL, NormalizationTrailer, with_normali
 
 use std::ops::Range;
 
-use domain::Feature;
-use domain::command::{Command, CommandKind, Request, Service};
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use domain::references::attempt;
-use domain::sale::{PrefetchHint, PrefetchIds};
-use domain::waiting_room::Token;
+use onsale_domain::Feature;
+use onsale_domain::command::{Command, CommandKind, Request, Service};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use onsale_domain::references::attempt;
+use onsale_domain::sale::{PrefetchHint, PrefetchIds};
+use onsale_domain::waiting_room::Token;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::FieldReader;
@@ -186,7 +186,7 @@ pub fn with_principal(record: &[u8], principal: &[u8]) -> Option<Vec<u8>> {
 
 /// Returns a copy of the record with a partner's reference in place of a principal, or `None` if it would be too long.
 pub fn with_reference(record: &[u8], reference: &str) -> Option<Vec<u8>> {
-    let marked = [&[domain::references::MARKER], reference.as_bytes()].concat();
+    let marked = [&[onsale_domain::references::MARKER], reference.as_bytes()].concat();
     let mut out = with_principal(record, &marked)?;
     let level = (out[3] & !FLAGS).max(Feature::PartnerReferences.level() as u8);
     out[3] = (out[3] & FLAGS) | level;
@@ -196,7 +196,7 @@ pub fn with_reference(record: &[u8], reference: &str) -> Option<Vec<u8>> {
 /// Returns the partner's reference, if the record has one.
 #[inline]
 pub fn reference(record: &[u8]) -> Option<&str> {
-    domain::references::parse(principal(record))
+    onsale_domain::references::parse(principal(record))
 }
 
 /// Returns the kind of a record as its raw number.
@@ -394,7 +394,7 @@ fn read_hashed<'a>(
     let mut hash = original_hash.unwrap_or_else(|| xxh3_64_with_seed(body, hash_seed(kind)));
     let command = decode_body(kind, level, body, scratch)?;
     // Some commands differ between retries, for example in their encryption, so their canonical form is hashed.
-    if let domain::command::Command::Service(service) = &command
+    if let onsale_domain::command::Command::Service(service) = &command
         && original_hash.is_none()
         && let Some(original) = service.canonical_bytes()
     {

@@ -10,19 +10,21 @@ mod payments;
 pub use legacy::{restore, to_proto};
 
 use bytes::Bytes;
-use cluster::level::Level;
-use domain::command::PaymentReference;
-use domain::hold::Hold;
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision};
-use domain::order::{Order, OrderState};
-use domain::outcome::{Done, SeatRun, SeatRuns};
-use domain::rejection::{Packed, Rejection};
-use domain::state::{
+use onsale_cluster::level::Level;
+use onsale_domain::command::PaymentReference;
+use onsale_domain::hold::Hold;
+use onsale_domain::ids::{
+    BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision,
+};
+use onsale_domain::order::{Order, OrderState};
+use onsale_domain::outcome::{Done, SeatRun, SeatRuns};
+use onsale_domain::rejection::{Packed, Rejection};
+use onsale_domain::state::{
     ActorState, EndedHold, Ending, RememberedRejection, RememberedSuccess, SaleState, StateError,
     Watermark,
 };
-use domain::{Feature, Sale, SectionPlanes};
-use proto::log::v1 as log;
+use onsale_domain::{Feature, Sale, SectionPlanes};
+use onsale_proto::log::v1 as log;
 
 use super::FieldReader;
 

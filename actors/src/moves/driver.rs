@@ -6,13 +6,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::map::{Assignment, MOVES_MAX, MapRejection, Move, MoveStage, SaleState};
-use cluster::node::MapFailure;
-use cluster::types::GroupId;
-use domain::Feature;
-use domain::ids::SaleId;
-use proto::log::v1::move_step::Step;
-use proto::log::v1::{FenceSale, MovePiece, OpenArrival};
+use onsale_cluster::map::{Assignment, MOVES_MAX, MapRejection, Move, MoveStage, SaleState};
+use onsale_cluster::node::MapFailure;
+use onsale_cluster::types::GroupId;
+use onsale_domain::Feature;
+use onsale_domain::ids::SaleId;
+use onsale_proto::log::v1::move_step::Step;
+use onsale_proto::log::v1::{FenceSale, MovePiece, OpenArrival};
 use tokio::time::{Instant, timeout};
 
 use super::{MoveFailure, MoveGuard, MoveStats, Mover, Rewrite, STEP_TIMEOUT};

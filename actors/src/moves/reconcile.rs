@@ -9,18 +9,17 @@ use std::collections::BTreeSet;
 use std::sync::Weak;
 use std::time::Duration;
 
-use cluster::machine::Machine as _;
-use cluster::map::{Assignment, MoveStage};
-use cluster::types::GroupId;
-use domain::ids::SaleId;
-use proto::log::v1::move_step::Step;
-use proto::log::v1::{DiscardCopy, FenceSale, LiftFence, OpenArrival};
+use onsale_cluster::machine::Machine as _;
+use onsale_cluster::map::{Assignment, MoveStage};
+use onsale_cluster::types::GroupId;
+use onsale_domain::ids::SaleId;
+use onsale_proto::log::v1::move_step::Step;
+use onsale_proto::log::v1::{DiscardCopy, FenceSale, LiftFence, OpenArrival};
 use tokio::time::{sleep, timeout};
 
 use super::step::{NextStep, next_step};
 use super::{MoveGuard, Mover, STEP_TIMEOUT};
 use crate::sales::CopyState;
-
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Sales with no move in progress are rarely checked, because only a restore can leave work for them.

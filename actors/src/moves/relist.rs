@@ -7,14 +7,14 @@
 
 use std::cmp::Reverse;
 
-use cluster::machine::Machine as _;
-use cluster::map::{Assignment, SaleEntry, SaleState};
-use cluster::node::MapFailure;
-use domain::ids::SaleId;
-use domain::rejection::Phase;
-use proto::cluster::v1::WholeSale;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{self as log, ReserveSale, SetSaleState};
+use onsale_cluster::machine::Machine as _;
+use onsale_cluster::map::{Assignment, SaleEntry, SaleState};
+use onsale_cluster::node::MapFailure;
+use onsale_domain::ids::SaleId;
+use onsale_domain::rejection::Phase;
+use onsale_proto::cluster::v1::WholeSale;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{self as log, ReserveSale, SetSaleState};
 
 use super::Mover;
 use crate::sales::GroupSales;

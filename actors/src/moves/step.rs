@@ -7,8 +7,8 @@
 //! A copy is `Arriving` while incomplete, `Arrived` when complete but not yet active, and `Fenced` once a move has
 //! stopped its writes. The *driver* is the task that copies the sale.
 
-use cluster::map::{Assignment, MoveStage};
-use cluster::types::GroupId;
+use onsale_cluster::map::{Assignment, MoveStage};
+use onsale_cluster::types::GroupId;
 
 use crate::sales::CopyState;
 

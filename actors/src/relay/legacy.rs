@@ -1,13 +1,13 @@
 //! The relay's jobs for work that began before log level 4, when each feature had a protocol of its own.
 
-use domain::Sale;
-use domain::after_sale::TradeIn;
-use domain::command::{RebookStep, Service};
-use domain::ids::{OrderId, SaleId};
-use domain::import::{Import, NO_HOME, Step};
-use domain::rejection::Rejection;
-use domain::season::{SeasonStep, StepReply};
 use futures::future::join_all;
+use onsale_domain::Sale;
+use onsale_domain::after_sale::TradeIn;
+use onsale_domain::command::{RebookStep, Service};
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::import::{Import, NO_HOME, Step};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::season::{SeasonStep, StepReply};
 
 use super::SaleClient;
 
@@ -32,7 +32,7 @@ pub(super) fn is_needed(sale: &Sale) -> bool {
 pub(super) fn keys(sale: &Sale) -> impl Iterator<Item = Key> {
     let rebookings = sale.after_sale_header().rebookings.iter();
     sale.seasons_due(OrderId(0))
-        .take_while(|_| !sale.has(domain::Feature::Protocol))
+        .take_while(|_| !sale.has(onsale_domain::Feature::Protocol))
         .map(Key::Season)
         .chain(rebookings.map(|it| Key::Exchange(it.trade_in.new_order)))
         .chain([Key::Import])

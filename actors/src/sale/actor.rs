@@ -9,10 +9,10 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
 
-use cluster::group::Group;
-use domain::Sale;
-use domain::change::Change;
-use domain::ids::{Revision, SaleId};
+use onsale_cluster::group::Group;
+use onsale_domain::Sale;
+use onsale_domain::change::Change;
+use onsale_domain::ids::{Revision, SaleId};
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SpawnErr};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
@@ -107,7 +107,7 @@ pub(crate) async fn spawn(
         origin,
     } = args;
     let mut recent = Vec::new();
-    let group_index = cluster::map::index_in_group(applied_index);
+    let group_index = onsale_cluster::map::index_in_group(applied_index);
     let mut feed_marks = FeedMarks::new(group_index);
     let state = match origin {
         Origin::Moved(sale, changes) => {

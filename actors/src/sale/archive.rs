@@ -6,13 +6,13 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
-use cluster::level::Level;
-use domain::ids::{PartnerId, SaleId};
-use domain::rejection::Phase;
-use domain::sale::partner_money::PartnerSummary;
-use domain::{OrderCursor, Sale, SaleImage};
+use onsale_cluster::level::Level;
+use onsale_domain::ids::{PartnerId, SaleId};
+use onsale_domain::rejection::Phase;
+use onsale_domain::sale::partner_money::PartnerSummary;
+use onsale_domain::{OrderCursor, Sale, SaleImage};
+use onsale_proto::log::v1 as log;
 use prost::Message as _;
-use proto::log::v1 as log;
 
 use super::handle::{ReadFailure, SaleHandle};
 use super::message::{Creation, Message};
@@ -24,7 +24,6 @@ use crate::archive::{ArchivedBytes, CachedSummary};
 use crate::codec::answer::FailureReason;
 use crate::codec::snapshot::{encode, read};
 use crate::sales::budget;
-
 
 /// An event that nobody has closed is over when this much time has passed since its start and the end of its entry.
 const OVER_AFTER_MS: u64 = 86_400_000;
@@ -187,9 +186,8 @@ impl ArchivedSale {
             let sale = read(it.contents.as_ref(), &it.chapters).map_err(io::Error::other)?;
             Ok((Box::new(sale), Bytes::copy_from_slice(&it.layout)))
         });
-        let loaded = loaded.inspect_err(
-            |error| tracing::error!(%error, "cannot load an archived sale"),
-        );
+        let loaded =
+            loaded.inspect_err(|error| tracing::error!(%error, "cannot load an archived sale"));
         loaded.ok()
     }
 

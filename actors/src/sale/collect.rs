@@ -5,14 +5,14 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use cluster::group::ProposalOutcome;
-use domain::Feature;
-use domain::command::{Command, Request, SeatEffect, Service};
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use domain::outcome::Outcome;
-use domain::rejection::Rejection;
+use onsale_cluster::group::ProposalOutcome;
+use onsale_domain::Feature;
+use onsale_domain::command::{Command, Request, SeatEffect, Service};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::rejection::Rejection;
+use onsale_proto::log::v1 as log;
 use prost::Message as _;
-use proto::log::v1 as log;
 use tokio::time::Instant;
 
 use super::future_keys::AHEAD_OF_LOG_MAX_MS;

@@ -5,8 +5,8 @@
 //! so the leader rejects that server's keys here. It compares them with wall time, because log time lags while the
 //! node's clock is provisional.
 
-use domain::Feature;
-use domain::ids::{IdempotencyKey, PartnerId};
+use onsale_domain::Feature;
+use onsale_domain::ids::{IdempotencyKey, PartnerId};
 
 use super::owner::{Owner, State};
 

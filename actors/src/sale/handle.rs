@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
-use cluster::group::{BarrierFailure, Group};
-use cluster::types::{GroupId, Term};
-use domain::ids::{Revision, SaleId};
-use proto::log::v1 as log;
+use onsale_cluster::group::{BarrierFailure, Group};
+use onsale_cluster::types::{GroupId, Term};
+use onsale_domain::ids::{Revision, SaleId};
+use onsale_proto::log::v1 as log;
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 

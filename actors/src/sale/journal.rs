@@ -10,8 +10,8 @@ use std::hint::black_box;
 use std::sync::Arc;
 
 use bytes::{Buf as _, Bytes};
-use domain::rejection::Phase;
-use domain::{Payment, Sale, SaleImage};
+use onsale_domain::rejection::Phase;
+use onsale_domain::{Payment, Sale, SaleImage};
 
 use super::archive::ArchivedSale;
 use super::view::FreezeState;
@@ -189,8 +189,8 @@ fn split(mut entries: Bytes) -> Vec<JournalEntry> {
 
 #[cfg(test)]
 mod tests {
-    use domain::rules::SaleRules;
-    use domain::venue::{SectionPlan, Venue};
+    use onsale_domain::rules::SaleRules;
+    use onsale_domain::venue::{SectionPlan, Venue};
 
     use super::*;
 
@@ -257,12 +257,12 @@ mod tests {
         assert_eq!(journal.freeze(freeze_state()).journal.len(), 1, "not full");
         let mut journal = Journal::new(&sale, 1 << 20);
         journal.add(1, &vec![0; LIMIT_MIN]);
-        let sweep = domain::command::Request {
-            partner: domain::ids::PartnerId(0),
-            channel: domain::ids::ChannelId(0),
-            key: domain::ids::IdempotencyKey(0),
+        let sweep = onsale_domain::command::Request {
+            partner: onsale_domain::ids::PartnerId(0),
+            channel: onsale_domain::ids::ChannelId(0),
+            key: onsale_domain::ids::IdempotencyKey(0),
             hash: 0,
-            command: domain::command::Command::ExpireHolds,
+            command: onsale_domain::command::Command::ExpireHolds,
         };
         sale.apply(77, &sweep, &mut Vec::new());
         journal.checkpoint_if_full(&sale);

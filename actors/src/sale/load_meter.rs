@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
-use domain::Sale;
-use domain::ids::{BuyerId, PartnerId, Revision, VisitorId};
-use domain::outcome::Outcome;
-use domain::waiting_room::QueueState;
+use onsale_domain::Sale;
+use onsale_domain::ids::{BuyerId, PartnerId, Revision, VisitorId};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::waiting_room::QueueState;
 
 /// The maximum number of pass uses per sample. It is more than a sale serves in a second.
 const USED_MAX: usize = 1 << 16;

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use cluster::group::BarrierFailure;
-use cluster::level::Level;
-use cluster::types::Term;
-use domain::ids::SaleId;
-use proto::log::v1 as log;
+use onsale_cluster::group::BarrierFailure;
+use onsale_cluster::level::Level;
+use onsale_cluster::types::Term;
+use onsale_domain::ids::SaleId;
+use onsale_proto::log::v1 as log;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 

@@ -6,11 +6,11 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use cluster::group::Group;
-use cluster::types::Term;
-use domain::change::Change;
-use domain::ids::{Revision, SaleId};
-use domain::{Feature, Sale};
+use onsale_cluster::group::Group;
+use onsale_cluster::types::Term;
+use onsale_domain::change::Change;
+use onsale_domain::ids::{Revision, SaleId};
+use onsale_domain::{Feature, Sale};
 use tokio::time::Instant;
 use xxhash_rust::xxh3::Xxh3;
 
@@ -448,7 +448,7 @@ impl Owner {
         self.applied_index = applied_index;
         self.feed_marks = feed_marks;
         self.shared.delivered_index.store(
-            cluster::map::index_in_group(applied_index),
+            onsale_cluster::map::index_in_group(applied_index),
             Ordering::Relaxed,
         );
         self.creation = creation;
@@ -492,7 +492,7 @@ impl State {
         }
     }
 
-    pub fn feed_end(&self) -> Option<domain::OrderCursor> {
+    pub fn feed_end(&self) -> Option<onsale_domain::OrderCursor> {
         match self {
             State::Live { sale, .. } => Some(sale.feed_end()),
             State::Frozen(_) | State::Archived(_) => None,

@@ -8,11 +8,11 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use domain::ids::{HoldId, OrderId, PartnerId, Revision, VisitorId};
-use domain::order::Order;
-use domain::price::PurchaseOptions;
-use domain::sale::HoldLookup;
-use domain::{Earnings, Sale};
+use onsale_domain::ids::{HoldId, OrderId, PartnerId, Revision, VisitorId};
+use onsale_domain::order::Order;
+use onsale_domain::price::PurchaseOptions;
+use onsale_domain::sale::HoldLookup;
+use onsale_domain::{Earnings, Sale};
 
 use super::change_log::{ChangeFeed, WatchFailure, WatchedChange};
 use super::handle::{ReadFailure, SaleHandle};

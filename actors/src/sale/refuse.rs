@@ -13,8 +13,8 @@ use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use domain::command::{Command, SeatEffect};
-use domain::rejection::{Phase, Rejection};
+use onsale_domain::command::{Command, SeatEffect};
+use onsale_domain::rejection::{Phase, Rejection};
 use tokio::time::Instant;
 
 use super::message::Message;
@@ -288,7 +288,7 @@ fn only_requests_seats(calls: &Calls) -> bool {
 /// Returns the rejection that a record is certain to get. If the check panics, it returns `None`, so that the command
 /// goes through the log and is rejected there as a bug.
 fn certain_rejection(
-    sale: &mut domain::Sale,
+    sale: &mut onsale_domain::Sale,
     bytes: &[u8],
     now_ms: u64,
     scratch: &mut Scratch,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use domain::ids::SaleId;
+use onsale_domain::ids::SaleId;
 
 use super::archive::ArchivedSale;
 use super::handle::{SaleHandle, Shared};

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use domain::outcome::{Done, Outcome};
-use domain::price::Price;
-use proto::channel::v1::Payment;
+use onsale_domain::outcome::{Done, Outcome};
+use onsale_domain::price::Price;
+use onsale_proto::channel::v1::Payment;
 use tokio::time::Instant;
 
 use crate::calls::{AnswerReceiver, CallIds, Calls};

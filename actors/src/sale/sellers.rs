@@ -4,10 +4,10 @@
 
 use std::sync::{Arc, OnceLock};
 
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::SaleId;
-use domain::sellers::Sellers;
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::SaleId;
+use onsale_domain::sellers::Sellers;
 
 use super::owner::{Owner, State};
 

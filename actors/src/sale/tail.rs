@@ -3,10 +3,10 @@
 
 use std::sync::{Arc, Weak};
 
-use cluster::level::Level;
-use domain::command::CommandKind;
+use onsale_cluster::level::Level;
+use onsale_domain::command::CommandKind;
+use onsale_proto::log::v1 as log;
 use prost::Message as _;
-use proto::log::v1 as log;
 
 use super::handle::SaleHandle;
 use super::message::{Delivery, DeliveryBody, SalePart};

@@ -1,15 +1,15 @@
 //! The read-only views of a sale that `SaleHandle` returns.
 
 use bytes::Bytes;
-use domain::after_sale::EventStatus;
-use domain::hold::Hold;
-use domain::ids::{ChannelId, Revision};
-use domain::order::Order;
-use domain::rejection::Phase;
-use domain::rules::SaleRules;
-use domain::sale::{Counts, PaymentCounts};
-use domain::state::SaleState;
-use domain::{Purpose, Sale, SaleImage, SectionPlanes};
+use onsale_domain::after_sale::EventStatus;
+use onsale_domain::hold::Hold;
+use onsale_domain::ids::{ChannelId, Revision};
+use onsale_domain::order::Order;
+use onsale_domain::rejection::Phase;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::sale::{Counts, PaymentCounts};
+use onsale_domain::state::SaleState;
+use onsale_domain::{Purpose, Sale, SaleImage, SectionPlanes};
 
 use super::waiting_room::RoomView;
 use crate::codec::snapshot::words_to_bytes;
@@ -66,7 +66,7 @@ pub struct SaleStats {
     /// Seats held and sold by channel, sorted.
     pub channel_seats: Vec<(ChannelId, u32)>,
     /// The counts of after-sale activity.
-    pub office: domain::sale::AfterSaleCounts,
+    pub office: onsale_domain::sale::AfterSaleCounts,
     pub payments: PaymentCounts,
     /// `None`: the sale has no waiting room.
     pub room: Option<RoomView>,

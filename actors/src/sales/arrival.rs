@@ -9,11 +9,11 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
-use cluster::level::{self, Level};
-use domain::Sale;
-use domain::change::Change;
+use onsale_cluster::level::{self, Level};
+use onsale_domain::Sale;
+use onsale_domain::change::Change;
+use onsale_proto::log::v1 as log;
 use prost::Message as _;
-use proto::log::v1 as log;
 use tokio::sync::{oneshot, watch};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 

@@ -4,12 +4,12 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use cluster::level::{self, FIRST, Level};
-use domain::Feature;
+use onsale_cluster::level::{self, FIRST, Level};
+use onsale_domain::Feature;
 
 // `cluster` cannot depend on `domain`, so it repeats the levels that it needs.
 const _: () = {
-    assert!(FIRST == domain::sale::FIRST_LEVEL);
+    assert!(FIRST == onsale_domain::sale::FIRST_LEVEL);
     assert!(level::HIGHEST == Feature::HIGHEST_LEVEL);
     assert!(level::AUDIT_LOG == Feature::AuditLog.level());
     assert!(level::MOVES == Feature::Moves.level());
@@ -18,8 +18,12 @@ const _: () = {
     assert!(level::UPLOAD_FILES == Feature::UploadFiles.level());
     assert!(level::OPEN_ENDED_EVENTS == Feature::OpenEndedEvents.level());
     assert!(level::ORGANISERS == Feature::Organisers.level());
-    assert!(domain::ids::SaleId(cluster::map::Map::ORGANISER_IDS.start).is_organiser());
-    assert!(domain::ids::SaleId(cluster::map::Map::ORGANISER_IDS.end - 1).is_organiser());
+    assert!(
+        onsale_domain::ids::SaleId(onsale_cluster::map::Map::ORGANISER_IDS.start).is_organiser()
+    );
+    assert!(
+        onsale_domain::ids::SaleId(onsale_cluster::map::Map::ORGANISER_IDS.end - 1).is_organiser()
+    );
 };
 
 /// The level never decreases. A sale may read it before applying earlier entries, which is safe: anything that it then

@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use cluster::types::GroupId;
-use domain::ids::SaleId;
+use onsale_cluster::types::GroupId;
+use onsale_domain::ids::SaleId;
 
 use crate::sale::SaleHandle;
 

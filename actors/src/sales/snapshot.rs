@@ -7,12 +7,12 @@ use std::io;
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
-use cluster::level::Level;
-use cluster::machine::{Captured, MachineError};
-use domain::ids::SaleId;
+use onsale_cluster::level::Level;
+use onsale_cluster::machine::{Captured, MachineError};
+use onsale_domain::ids::SaleId;
+use onsale_proto::log::v1 as log;
 use prost::Message as _;
 use prost::encoding::{DecodeContext, decode_key, skip_field};
-use proto::log::v1 as log;
 
 use super::budget::GROUP_ALLOWANCE;
 use crate::codec::snapshot::chapters::encode_prices;
@@ -126,7 +126,7 @@ pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::Sa
         feed_marks,
         body,
     } = part;
-    let feed_marks = if domain::Feature::PartnerFeed.is_active_at(level) {
+    let feed_marks = if onsale_domain::Feature::PartnerFeed.is_active_at(level) {
         feed_marks.to_words()
     } else {
         Vec::new()
@@ -197,7 +197,7 @@ fn part_from_proto(
         feed_marks,
     } = snapshot;
     let mut feed_marks = FeedMarks::from_words(&feed_marks)
-        .unwrap_or_else(|| FeedMarks::new(cluster::map::index_in_group(applied_index)));
+        .unwrap_or_else(|| FeedMarks::new(onsale_cluster::map::index_in_group(applied_index)));
     if archived.is_some() {
         feed_marks.shrink_for_archive();
     }

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::Cluster;
-use cluster::types::GroupId;
-use domain::ids::SaleId;
+use onsale_cluster::Cluster;
+use onsale_cluster::types::GroupId;
+use onsale_domain::ids::SaleId;
 
 use super::Sales;
 use crate::sale::SaleHandle;

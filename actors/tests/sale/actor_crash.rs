@@ -7,15 +7,15 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use actors::calls::{AnswerReceiver, Calls};
-use actors::codec::answer::{Answer, FailureReason};
-use actors::faults::Faults;
-use actors::sale::ReadFailure;
-use actors::{Config, SaleHandle};
 use bytes::Bytes;
-use domain::ids::{HoldId, IdempotencyKey, SaleId};
-use domain::rules::SaleRules;
-use domain::sale::HoldLookup;
+use onsale_actors::calls::{AnswerReceiver, Calls};
+use onsale_actors::codec::answer::{Answer, FailureReason};
+use onsale_actors::faults::Faults;
+use onsale_actors::sale::ReadFailure;
+use onsale_actors::{Config, SaleHandle};
+use onsale_domain::ids::{HoldId, IdempotencyKey, SaleId};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::sale::HoldLookup;
 use tokio::time::Instant;
 
 use crate::solo::*;

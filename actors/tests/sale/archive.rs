@@ -4,18 +4,18 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use actors::archive::{Archive, ArchivedBytes, CachedSummary};
-use actors::codec::answer::Answer;
-use actors::faults::Faults;
-use actors::sales::sweep::{Scope, Sweep};
-use actors::{Config, SaleHandle};
 use bytes::Bytes;
-use cluster::level::{FIRST, HIGHEST};
-use domain::command::Command;
-use domain::ids::{OrderId, SaleId};
-use domain::rules::SaleRules;
-use domain::{Feature, Sale};
 use futures::{FutureExt as _, stream};
+use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary};
+use onsale_actors::codec::answer::Answer;
+use onsale_actors::faults::Faults;
+use onsale_actors::sales::sweep::{Scope, Sweep};
+use onsale_actors::{Config, SaleHandle};
+use onsale_cluster::level::{FIRST, HIGHEST};
+use onsale_domain::command::Command;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::{Feature, Sale};
 
 use crate::idle::visit;
 use crate::solo::{NOW_MS, TestNode, confirm, hold_one};

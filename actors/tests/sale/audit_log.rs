@@ -4,18 +4,18 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::codec::answer::{Answer, FailureReason};
-use actors::codec::{document, record};
-use actors::faults::Faults;
-use actors::sales::AuditScope;
-use actors::{Config, SaleHandle};
-use cluster::author::{self, Author};
-use domain::audit_log::DELETION;
-use domain::command::{Command, CommandKind, Request};
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use domain::rules::SaleRules;
+use onsale_actors::codec::answer::{Answer, FailureReason};
+use onsale_actors::codec::{document, record};
+use onsale_actors::faults::Faults;
+use onsale_actors::sales::AuditScope;
+use onsale_actors::{Config, SaleHandle};
+use onsale_cluster::author::{self, Author};
+use onsale_domain::audit_log::DELETION;
+use onsale_domain::command::{Command, CommandKind, Request};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use onsale_domain::rules::SaleRules;
+use onsale_proto::log::v1::Byline;
 use prost::Message as _;
-use proto::log::v1::Byline;
 use tokio::time::Instant;
 
 use crate::levels::raise_log_level;

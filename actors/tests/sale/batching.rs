@@ -3,10 +3,10 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use actors::faults::Faults;
-use actors::sale::Summary;
-use actors::{Config, SaleHandle};
-use domain::rules::SaleRules;
+use onsale_actors::faults::Faults;
+use onsale_actors::sale::Summary;
+use onsale_actors::{Config, SaleHandle};
+use onsale_domain::rules::SaleRules;
 
 use crate::solo::*;
 

@@ -1,14 +1,14 @@
 //! Tests the digests that replicas compare, and the integrity checks of snapshots.
 
-use actors::Config;
-use actors::codec::answer::Answer;
-use actors::codec::snapshot;
-use actors::faults::Faults;
-use domain::command::{Command, HoldLine};
-use domain::ids::{HoldId, IdempotencyKey, SaleId, SeatRef};
-use domain::rules::SaleRules;
+use onsale_actors::Config;
+use onsale_actors::codec::answer::Answer;
+use onsale_actors::codec::snapshot;
+use onsale_actors::faults::Faults;
+use onsale_domain::command::{Command, HoldLine};
+use onsale_domain::ids::{HoldId, IdempotencyKey, SaleId, SeatRef};
+use onsale_domain::rules::SaleRules;
+use onsale_proto::log::v1 as log;
 use prost::Message as _;
-use proto::log::v1 as log;
 
 use crate::solo::*;
 

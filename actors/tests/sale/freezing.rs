@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use actors::Config;
-use actors::codec::answer::{Answer, FailureReason};
-use actors::faults::Faults;
-use actors::sale::ReadFailure;
-use domain::command::Service;
-use domain::ids::{HoldId, IdempotencyKey, OrderId, PartnerId, SaleId, VisitorId};
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::vault::Envelope;
+use onsale_actors::Config;
+use onsale_actors::codec::answer::{Answer, FailureReason};
+use onsale_actors::faults::Faults;
+use onsale_actors::sale::ReadFailure;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{HoldId, IdempotencyKey, OrderId, PartnerId, SaleId, VisitorId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::vault::Envelope;
 
 use crate::solo::*;
 
@@ -123,7 +123,7 @@ async fn a_panic_while_changing_freezes_that_sale_alone_until_it_is_released() {
         let result = node.sales.unfreeze(sale).await;
         assert!(matches!(
             result,
-            cluster::group::ProposalOutcome::Committed { .. }
+            onsale_cluster::group::ProposalOutcome::Committed { .. }
         ));
         assert_eq!(sale.summary().await.unwrap().frozen, None);
         assert_eq!(node.metric("onsale_sale_frozen"), 0.0);

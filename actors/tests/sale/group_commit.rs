@@ -2,11 +2,11 @@
 
 use std::sync::atomic::Ordering::SeqCst;
 
-use actors::faults::Faults;
-use actors::{Config, SaleHandle};
-use domain::command::Command;
-use domain::ids::VisitorId;
 use futures::future::join_all;
+use onsale_actors::faults::Faults;
+use onsale_actors::{Config, SaleHandle};
+use onsale_domain::command::Command;
+use onsale_domain::ids::VisitorId;
 use tokio::time::{Duration, Instant, sleep};
 
 use crate::solo::*;

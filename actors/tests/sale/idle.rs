@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use actors::Config;
-use actors::faults::Faults;
-use actors::sales::sweep::{Scope, Sweep};
-use domain::command::Command;
-use domain::rules::SaleRules;
+use onsale_actors::Config;
+use onsale_actors::faults::Faults;
+use onsale_actors::sales::sweep::{Scope, Sweep};
+use onsale_domain::command::Command;
+use onsale_domain::rules::SaleRules;
 use tokio::time::sleep;
 
 use crate::levels::raise_log_level;

@@ -3,12 +3,12 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use actors::Config;
-use actors::codec::answer::{Answer, FailureReason};
-use actors::faults::Faults;
 use bytes::Bytes;
-use cluster::group::Group as _;
-use domain::rules::SaleRules;
+use onsale_actors::Config;
+use onsale_actors::codec::answer::{Answer, FailureReason};
+use onsale_actors::faults::Faults;
+use onsale_cluster::group::Group as _;
+use onsale_domain::rules::SaleRules;
 
 use crate::solo::*;
 

@@ -6,20 +6,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::Config;
-use actors::codec::answer::{Answer, FailureReason};
-use actors::codec::document;
-use actors::faults::Faults;
 use bytes::Bytes;
-use cluster::machine::MachineError;
-use domain::PriceList;
-use domain::command::{Command, Request};
-use domain::ids::{ChannelId, HoldId, OrderId, PartnerId, SaleId, SeatRef};
-use domain::price::{List, ShortString};
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
+use onsale_actors::Config;
+use onsale_actors::codec::answer::{Answer, FailureReason};
+use onsale_actors::codec::document;
+use onsale_actors::faults::Faults;
+use onsale_cluster::machine::MachineError;
+use onsale_domain::PriceList;
+use onsale_domain::command::{Command, Request};
+use onsale_domain::ids::{ChannelId, HoldId, OrderId, PartnerId, SaleId, SeatRef};
+use onsale_domain::price::{List, ShortString};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_proto::log::v1 as log;
 use prost::Message as _;
-use proto::log::v1 as log;
 use tokio::time::Instant;
 
 use crate::solo::*;
@@ -225,7 +225,7 @@ async fn a_level_of_a_later_version_stops_the_replica() {
         }],
     };
     let last = node.group.log().last().expect("entries").clone();
-    let delivered = node.machine.deliver(cluster::machine::Committed {
+    let delivered = node.machine.deliver(onsale_cluster::machine::Committed {
         payload: entry.encode_to_vec().into(),
         ..last
     });
@@ -290,7 +290,7 @@ async fn a_stadium_is_blocked_in_one_call_and_a_retry_gets_the_same_answer() {
 
 #[tokio::test]
 async fn voucher_with_a_balance_prevents_deletion() {
-    use domain::command::{Service, Transfer};
+    use onsale_domain::command::{Service, Transfer};
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.announce_sale(1, 1, &SaleRules::default()).await;
     raise_log_level(&node).await;

@@ -11,16 +11,16 @@ use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use actors::codec::answer::{Answer, FailureReason};
-use actors::moves::{ClusterAccess as _, MoveFailure};
-use actors::sale::{ReadFailure, WatchFailure};
-use cluster::map::{MapRejection, MoveStage};
-use cluster::node::MapFailure;
-use domain::command::Command;
-use domain::ids::HoldId;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::move_step::Step;
-use proto::log::v1::{FenceSale, MoveStep, RemoveSale};
+use onsale_actors::codec::answer::{Answer, FailureReason};
+use onsale_actors::moves::{ClusterAccess as _, MoveFailure};
+use onsale_actors::sale::{ReadFailure, WatchFailure};
+use onsale_cluster::map::{MapRejection, MoveStage};
+use onsale_cluster::node::MapFailure;
+use onsale_domain::command::Command;
+use onsale_domain::ids::HoldId;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::move_step::Step;
+use onsale_proto::log::v1::{FenceSale, MoveStep, RemoveSale};
 use tokio::time::sleep;
 
 use self::harness::{MoveFixture, POISON, SALE};
@@ -262,10 +262,10 @@ async fn rewrite_keeps_every_hold_and_one_that_fails_changes_nothing() {
     );
     assert_eq!(fixture.wait_for_move().await.group(), 1);
 
-    let rewrite = |image: &domain::SaleImage| {
+    let rewrite = |image: &onsale_domain::SaleImage| {
         let mut state = image.state();
         state.note = "rewritten".into();
-        Ok(domain::Sale::restore(state).unwrap())
+        Ok(onsale_domain::Sale::restore(state).unwrap())
     };
     movers[0]
         .rewrite_sale(SALE, 2, Box::new(rewrite))

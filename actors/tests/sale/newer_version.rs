@@ -2,15 +2,15 @@
 //!
 //! The tests edit command records, which start with a two-byte length and then the command's kind, at index 2.
 
-use actors::Config;
-use actors::faults::Faults;
 use bytes::Bytes;
-use cluster::machine::{Committed, MachineError};
-use domain::command::{Command, CommandKind};
-use domain::ids::{HoldId, SaleId};
-use domain::rules::SaleRules;
+use onsale_actors::Config;
+use onsale_actors::faults::Faults;
+use onsale_cluster::machine::{Committed, MachineError};
+use onsale_domain::command::{Command, CommandKind};
+use onsale_domain::ids::{HoldId, SaleId};
+use onsale_domain::rules::SaleRules;
+use onsale_proto::log::v1 as log;
 use prost::Message as _;
-use proto::log::v1 as log;
 
 use crate::solo::*;
 

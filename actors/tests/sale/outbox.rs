@@ -4,13 +4,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use actors::faults::Faults;
-use actors::outbox_worker::{DeliveryRound, Destinations};
-use actors::{Config, SaleHandle};
-use domain::after_sale::OutboxCursor;
-use domain::command::{Delivery, Service};
-use domain::policy::Policy;
-use domain::rules::SaleRules;
+use onsale_actors::faults::Faults;
+use onsale_actors::outbox_worker::{DeliveryRound, Destinations};
+use onsale_actors::{Config, SaleHandle};
+use onsale_domain::after_sale::OutboxCursor;
+use onsale_domain::command::{Delivery, Service};
+use onsale_domain::policy::Policy;
+use onsale_domain::rules::SaleRules;
 use tokio::time::{Instant, advance, sleep};
 
 use crate::solo::*;

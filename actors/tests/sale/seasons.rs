@@ -17,7 +17,7 @@ macro_rules! at_both_levels {
 
             #[test]
             fn protocol() {
-                super::$test(domain::Feature::Protocol.level());
+                super::$test(onsale_domain::Feature::Protocol.level());
             }
         }
     )*};
@@ -29,15 +29,15 @@ mod paid;
 mod simulation;
 mod upgrade;
 
-use domain::check_in::Scan;
-use domain::command::{Command, Service};
-use domain::ids::{HoldId, OrderId, PartnerId, SaleId};
-use domain::order::OrderState::{Cancelled, Paid};
-use domain::outcome::{SeatRun, SeatRuns};
-use domain::price::ShortString;
-use domain::rejection::Rejection;
-use domain::season::{DECIDE_WITHIN_MS, PINNED_MS, Refusal, SeasonStatus, StepReply};
-use domain::{Feature, Sale, TicketNumber};
+use onsale_domain::check_in::Scan;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::{HoldId, OrderId, PartnerId, SaleId};
+use onsale_domain::order::OrderState::{Cancelled, Paid};
+use onsale_domain::outcome::{SeatRun, SeatRuns};
+use onsale_domain::price::ShortString;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::season::{DECIDE_WITHIN_MS, PINNED_MS, Refusal, SeasonStatus, StepReply};
+use onsale_domain::{Feature, Sale, TicketNumber};
 
 use self::simulation::{
     CRASHES, Crash, EVENTS, HOLD, Interference, ORDER, PARTNER, START_MS, Simulation, TTL_MS, buy,
@@ -374,7 +374,7 @@ fn the_hash_covers_season_tickets_and_a_pin_without_its_record_is_not_restored()
     state.seasons.clear();
     assert_ne!(state.hash(), sim.sales[0].full_hash());
     let error = Sale::restore(state).err();
-    assert_eq!(error, Some(domain::state::StateError::Seasons));
+    assert_eq!(error, Some(onsale_domain::state::StateError::Seasons));
 }
 
 at_both_levels! {

@@ -4,17 +4,17 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use actors::Config;
-use actors::codec::answer::{Answer, FailureReason};
-use actors::faults::Faults;
-use cluster::machine::Committed;
-use domain::command::{Command, PaymentReference};
-use domain::ids::{HoldId, OrderId, SaleId};
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::sale::HoldLookup;
+use onsale_actors::Config;
+use onsale_actors::codec::answer::{Answer, FailureReason};
+use onsale_actors::faults::Faults;
+use onsale_cluster::machine::Committed;
+use onsale_domain::command::{Command, PaymentReference};
+use onsale_domain::ids::{HoldId, OrderId, SaleId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::sale::HoldLookup;
+use onsale_proto::log::v1 as log;
 use prost::Message as _;
-use proto::log::v1 as log;
 use tokio::time::Instant;
 
 use crate::solo::*;
@@ -163,7 +163,7 @@ async fn call_ids_that_repeat_do_not_mix_up_the_answers_of_others() {
     records.extend_from_slice(&bad);
     put_record(node.key(), hold_one(3), &mut records);
     let (collector, mut first) = AnswerStream::new();
-    let calls = actors::calls::Calls {
+    let calls = onsale_actors::calls::Calls {
         records: records.into(),
         call_ids: [7, 8, 7, 9].into_iter().collect(),
         deadline: Instant::now() + Duration::from_secs(30),
@@ -414,7 +414,7 @@ async fn full_queue_refuses_calls_and_expired_calls_are_not_proposed() {
     }
     let mut late = node.submit(&sale, records.clone(), Duration::ZERO);
     let (collector, _answers) = AnswerStream::new();
-    let calls = actors::calls::Calls {
+    let calls = onsale_actors::calls::Calls {
         records: records.into(),
         call_ids: (0..10).collect(),
         deadline: Instant::now(),

@@ -5,23 +5,25 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use actors::calls::{AnswerReceiver, Calls};
-use actors::clock::Clock;
-use actors::codec::answer::{Answer, FailureReason, decode};
-use actors::codec::record;
-use actors::faults::Faults;
-use actors::metrics::SaleMetrics;
-use actors::{Config, SaleHandle, SaleMachines, Sales};
 use async_trait::async_trait;
 use bytes::Bytes;
-use cluster::group::{BarrierFailure, Group, Leadership, ProposalOutcome, ProposeReply};
-use cluster::machine::{Committed, Machine, Machines};
-use cluster::types::{GroupId, Term};
-use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_actors::calls::{AnswerReceiver, Calls};
+use onsale_actors::clock::Clock;
+use onsale_actors::codec::answer::{Answer, FailureReason, decode};
+use onsale_actors::codec::record;
+use onsale_actors::faults::Faults;
+use onsale_actors::metrics::SaleMetrics;
+use onsale_actors::{Config, SaleHandle, SaleMachines, Sales};
+use onsale_cluster::group::{BarrierFailure, Group, Leadership, ProposalOutcome, ProposeReply};
+use onsale_cluster::machine::{Committed, Machine, Machines};
+use onsale_cluster::types::{GroupId, Term};
+use onsale_domain::command::{
+    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
+};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
@@ -252,8 +254,8 @@ impl TestNode {
 
     /// Sells a priced ticket, which creates a ledger posting.
     pub async fn sell_at_a_price(&self, sale: &SaleHandle, hold: u128) {
-        let prices = domain::PriceList {
-            list: domain::price::List::plain(&[1_000; 4]),
+        let prices = onsale_domain::PriceList {
+            list: onsale_domain::price::List::plain(&[1_000; 4]),
             source: String::new(),
         };
         for command in [

@@ -1,8 +1,8 @@
 //! Tests when cached statistics of a sale may be reused.
 
-use actors::Config;
-use actors::faults::Faults;
-use domain::rules::SaleRules;
+use onsale_actors::Config;
+use onsale_actors::faults::Faults;
+use onsale_domain::rules::SaleRules;
 
 use crate::solo::{NOW_MS, TestNode, hold_one};
 

@@ -6,14 +6,14 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use actors::faults::Faults;
-use actors::{Config, SaleHandle};
-use domain::command::Command;
-use domain::ids::VisitorId;
-use domain::rules::SaleRules;
-use domain::waiting_room::pace::AdmissionLimits;
-use domain::waiting_room::shuffle::Seed;
-use domain::waiting_room::{LaneRules, Plan};
+use onsale_actors::faults::Faults;
+use onsale_actors::{Config, SaleHandle};
+use onsale_domain::command::Command;
+use onsale_domain::ids::VisitorId;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::waiting_room::pace::AdmissionLimits;
+use onsale_domain::waiting_room::shuffle::Seed;
+use onsale_domain::waiting_room::{LaneRules, Plan};
 use tokio::time::sleep;
 
 use crate::solo::*;

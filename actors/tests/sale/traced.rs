@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::Config;
-use actors::calls::Calls;
-use actors::codec::answer::Answer;
-use actors::faults::Faults;
-use actors::trace::{CallTrace, Context, Stage};
-use domain::rules::SaleRules;
+use onsale_actors::Config;
+use onsale_actors::calls::Calls;
+use onsale_actors::codec::answer::Answer;
+use onsale_actors::faults::Faults;
+use onsale_actors::trace::{CallTrace, Context, Stage};
+use onsale_domain::rules::SaleRules;
 use tokio::time::Instant;
 
 use crate::solo::*;

@@ -1,11 +1,11 @@
 //! Tests the change feeds of a sale and of the whole node.
 
-use actors::Config;
-use actors::faults::Faults;
-use actors::feed::FeedItem;
-use actors::sale::WatchFailure;
-use domain::ids::Revision;
-use domain::rules::SaleRules;
+use onsale_actors::Config;
+use onsale_actors::faults::Faults;
+use onsale_actors::feed::FeedItem;
+use onsale_actors::sale::WatchFailure;
+use onsale_domain::ids::Revision;
+use onsale_domain::rules::SaleRules;
 
 use crate::solo::*;
 

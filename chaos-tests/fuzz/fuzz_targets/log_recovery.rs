@@ -1,3 +1,3 @@
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|data: &[u8]| chaos_tests::fuzz::run("log_recovery", data));
+libfuzzer_sys::fuzz_target!(|data: &[u8]| onsale_chaos_tests::fuzz::run("log_recovery", data));

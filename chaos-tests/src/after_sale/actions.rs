@@ -4,15 +4,15 @@
 
 use std::sync::Arc;
 
-use domain::Feature;
-use domain::after_sale::Deal;
-use domain::check_in::Scan;
-use domain::command::{
+use onsale_domain::Feature;
+use onsale_domain::after_sale::Deal;
+use onsale_domain::check_in::Scan;
+use onsale_domain::command::{
     CategoryChoice, Command, HoldLine, MakeDeal, Payer, PaymentReference, PlaceHold, Service,
     Transfer,
 };
-use domain::ids::{BuyerId, HoldId, OrderId};
-use domain::outcome::SeatRun;
+use onsale_domain::ids::{BuyerId, HoldId, OrderId};
+use onsale_domain::outcome::SeatRun;
 use rand::RngExt as _;
 
 use super::{ModelTicket, Simulation, provider};

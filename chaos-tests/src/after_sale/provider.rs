@@ -3,14 +3,16 @@
 
 use std::collections::BTreeMap;
 
-use domain::Feature;
-use domain::after_sale::FundSource;
-use domain::command::{Command, PaymentNote, PaymentReference, Service};
-use domain::ids::OrderId;
-use domain::ledger::Account;
-use domain::price::ShortString;
-use domain::sale::PaymentTask;
-use domain::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment};
+use onsale_domain::Feature;
+use onsale_domain::after_sale::FundSource;
+use onsale_domain::command::{Command, PaymentNote, PaymentReference, Service};
+use onsale_domain::ids::OrderId;
+use onsale_domain::ledger::Account;
+use onsale_domain::price::ShortString;
+use onsale_domain::sale::PaymentTask;
+use onsale_domain::{
+    ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment,
+};
 use rand::RngExt as _;
 
 use super::Simulation;

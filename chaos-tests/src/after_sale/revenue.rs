@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use domain::Feature;
-use domain::ledger::Account;
-use domain::sale::RevenueItem::{self, *};
-use domain::sale::partner_money::{AddItem, PartnerItem};
+use onsale_domain::Feature;
+use onsale_domain::ledger::Account;
+use onsale_domain::sale::RevenueItem::{self, *};
+use onsale_domain::sale::partner_money::{AddItem, PartnerItem};
 
 use super::Simulation;
 

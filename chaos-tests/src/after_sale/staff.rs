@@ -3,9 +3,9 @@
 //! A parameter named `at` is an index into the model's list of tickets, and `place` is a ticket's position in its
 //! order. A *leased* order holds the seats that a box office sells offline.
 
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::OrderId;
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::OrderId;
 use rand::RngExt as _;
 
 use super::Simulation;

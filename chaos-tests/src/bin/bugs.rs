@@ -37,10 +37,10 @@ mod search {
     use std::sync::Mutex;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    use chaos_tests::bugs::{
+    use clap::Parser;
+    use onsale_chaos_tests::bugs::{
         Case, Detection, layer1_cases, layer2_cases, median, protocol_cases, simulate_bug,
     };
-    use clap::Parser;
     use serde_json::json;
 
     /// Enable each deliberate bug in turn, and count the seeds needed to detect it.

@@ -6,10 +6,10 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use chaos_tests::layer1::faults::Counts;
-use chaos_tests::layer1::run::{Failure, Successes, run};
-use chaos_tests::layer1::shrink::{describe, shrink};
 use clap::Parser;
+use onsale_chaos_tests::layer1::faults::Counts;
+use onsale_chaos_tests::layer1::run::{Failure, Successes, run};
+use onsale_chaos_tests::layer1::shrink::{describe, shrink};
 use serde_json::json;
 
 /// Simulate replicas of one sale under faults, and compare them with a reference model.
@@ -119,7 +119,8 @@ fn cpu_seconds() -> f64 {
 
 fn print_failure(failure: &Failure) {
     let (seed, commands) = (failure.plan.seed, failure.plan.commands);
-    let command = format!("cargo run -p chaos-tests --release --bin domain -- --seed {seed}");
+    let command =
+        format!("cargo run -p onsale-chaos-tests --release --bin domain -- --seed {seed}");
     eprintln!("seed {seed}: {}", failure.violation);
     eprintln!("repeat it: {command} --commands {commands}");
     let (events, violation) = shrink(failure, Duration::from_secs(5));

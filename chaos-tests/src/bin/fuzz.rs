@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use chaos_tests::fuzz::drive::{Until, catch_panic, drive, from_hex, regressions, to_hex};
-use chaos_tests::fuzz::{TARGETS, Target, target};
 use clap::Parser;
+use onsale_chaos_tests::fuzz::drive::{Until, catch_panic, drive, from_hex, regressions, to_hex};
+use onsale_chaos_tests::fuzz::{TARGETS, Target, target};
 use serde_json::json;
 
 /// Fuzz the parsers of requests, files and stored data, without coverage guidance.

@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Instant;
 
-use chaos_tests::history::check::{Verdict, check};
-use chaos_tests::history::generate::{Options, generate};
-use chaos_tests::history::record::{read, write};
 use clap::Parser;
+use onsale_chaos_tests::history::check::{Verdict, check};
+use onsale_chaos_tests::history::generate::{Options, generate};
+use onsale_chaos_tests::history::record::{read, write};
 use serde_json::json;
 
 /// Check that a history of client calls is linearizable.

@@ -11,12 +11,12 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use chaos_tests::load::curve::{self, Curve, FACTORS};
-use chaos_tests::load::fixture::{Cluster, Target};
-use chaos_tests::load::run::capacity;
-use chaos_tests::load::soak::{self, Soak};
-use chaos_tests::load::storm::{self, Phases, Storm, Trigger};
 use clap::{Parser, ValueEnum};
+use onsale_chaos_tests::load::curve::{self, Curve, FACTORS};
+use onsale_chaos_tests::load::fixture::{Cluster, Target};
+use onsale_chaos_tests::load::run::capacity;
+use onsale_chaos_tests::load::soak::{self, Soak};
+use onsale_chaos_tests::load::storm::{self, Phases, Storm, Trigger};
 use serde::Serialize;
 
 /// Measure real nodes under overload, retry storms and sustained load.
@@ -70,7 +70,7 @@ struct Report {
 
 fn main() -> ExitCode {
     if std::env::args_os().nth(1).is_some_and(|it| it == "serve") {
-        return cli::Cli::run(std::env::args_os());
+        return onsale::Cli::run(std::env::args_os());
     }
     let args = Args::parse();
     let runtime = tokio::runtime::Builder::new_current_thread()

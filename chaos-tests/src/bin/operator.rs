@@ -8,8 +8,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
 use anyhow::{Context as _, Result, ensure};
-use chaos_tests::operator::{self, Features, Programs, Routine, Tally};
 use clap::{Parser, ValueEnum as _};
+use onsale_chaos_tests::operator::{self, Features, Programs, Routine, Tally};
 
 /// Run the manual's operating procedures in random order, on real nodes that sell and crash.
 #[derive(Parser)]

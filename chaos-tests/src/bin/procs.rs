@@ -7,13 +7,13 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use chaos_tests::history::record;
-use chaos_tests::procs::cluster::{self, Bootstrap, Plan};
-use chaos_tests::procs::facility::{Facilities, Requirement};
-use chaos_tests::procs::scenario::{self, Options, Scenario};
-use chaos_tests::procs::summary::{Outcome, Summary};
-use chaos_tests::procs::{BoxError, error_chain, leftovers, released};
 use clap::Parser;
+use onsale_chaos_tests::history::record;
+use onsale_chaos_tests::procs::cluster::{self, Bootstrap, Plan};
+use onsale_chaos_tests::procs::facility::{Facilities, Requirement};
+use onsale_chaos_tests::procs::scenario::{self, Options, Scenario};
+use onsale_chaos_tests::procs::summary::{Outcome, Summary};
+use onsale_chaos_tests::procs::{BoxError, error_chain, leftovers, released};
 
 /// Inject faults into real nodes while buyers use the public API.
 #[derive(Parser)]
@@ -71,7 +71,7 @@ struct Args {
 
 fn main() -> ExitCode {
     if std::env::args().nth(1).as_deref() == Some("serve") {
-        return cli::Cli::run(std::env::args_os());
+        return onsale::Cli::run(std::env::args_os());
     }
     match run(&Args::parse()) {
         Ok(true) => ExitCode::SUCCESS,

@@ -10,12 +10,12 @@ use std::sync::{Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use chaos_tests::product::memory;
-use chaos_tests::sim::fault::Kind;
-use chaos_tests::sim::plan::Plan;
-use chaos_tests::sim::run::{RunResult, run};
-use chaos_tests::sim::summary::Summary;
 use clap::Parser;
+use onsale_chaos_tests::product::memory;
+use onsale_chaos_tests::sim::fault::Kind;
+use onsale_chaos_tests::sim::plan::Plan;
+use onsale_chaos_tests::sim::run::{RunResult, run};
+use onsale_chaos_tests::sim::summary::Summary;
 
 /// Simulate whole clusters deterministically, with network, disk, process and clock faults.
 #[derive(Parser)]
@@ -405,8 +405,9 @@ fn print_outcome(args: &Args, plan: &Plan, outcome: &RunResult, elapsed: Duratio
             text.push_str("\n    ");
             text.push_str(violation);
         }
-        let mut command =
-            format!("cargo run -p chaos-tests --release --bin sim -- --seed {seed} --trace t.txt");
+        let mut command = format!(
+            "cargo run -p onsale-chaos-tests --release --bin sim -- --seed {seed} --trace t.txt"
+        );
         for argument in plan_arguments(args) {
             command.push(' ');
             command.push_str(&argument);

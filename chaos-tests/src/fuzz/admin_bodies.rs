@@ -1,7 +1,6 @@
 //! Fuzzes the JSON bodies and queries of the HTTP API. Each must convert to a valid value, or fail with a 4xx problem.
 
 use bytes::Bytes;
-use domain::ids::IdempotencyKey;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{
     self, AddKey, AddPartner, ArmQueue, Beacon, ChangeEvent, CreateEvent, CreateEventQuery,
@@ -9,7 +8,8 @@ use onsale_api::requests::{
     RemoveVisitor, Replace, Rules, SEATS_MAX, SearchQuery, SeatList, TicketCode, Transfer, Trust,
 };
 use onsale_api::timestamp;
-use proto::channel::v1::SeatMap;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_proto::channel::v1::SeatMap;
 use serde::Deserialize;
 
 /// The names of the fuzzed request types. An input's first byte is an index into this list.
@@ -208,7 +208,7 @@ pub fn run(data: &[u8]) {
             request.bounds().map(drop)
         }),
         30 => check(read::<requests::BookTransfer>(&body), |request| {
-            let euro = prices::Currency::from_code("EUR").expect("a valid currency");
+            let euro = onsale_prices::Currency::from_code("EUR").expect("a valid currency");
             request.into_service(&euro, None, None).map(drop)
         }),
         31 => check(read::<requests::Postpone>(&body), |request| {
@@ -320,8 +320,8 @@ pub fn run(data: &[u8]) {
 
 fn check_shared_limits(request: onsale_api::shared_codes::ShareCodes) -> Result<(), Problem> {
     let (kind, id) = requests::code_target(&request.rule, &request.ticket_type)?;
-    let mut terms = domain::shared_codes::Terms {
-        target: domain::promo_codes::Target::new(kind, id),
+    let mut terms = onsale_domain::shared_codes::Terms {
+        target: onsale_domain::promo_codes::Target::new(kind, id),
         series: None,
         uses: None,
         uses_per_code: None,

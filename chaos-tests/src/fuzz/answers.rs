@@ -1,13 +1,13 @@
 //! Fuzzes *packed answers*, the compact binary responses to commands. Three decoders must agree: the codec, the
 //! gateway's header scan and a partner's client.
 
-use actors::codec::answer::{self, Answer, DecidedAt};
-use domain::ids::Revision;
-use domain::outcome::{Done, SeatRun, SeatRuns};
-use domain::rejection::{Packed, Rejection};
+use onsale_actors::codec::answer::{self, Answer, DecidedAt};
+use onsale_domain::ids::Revision;
+use onsale_domain::outcome::{Done, SeatRun, SeatRuns};
+use onsale_domain::rejection::{Packed, Rejection};
 use onsale_engine::answers::iter_packed;
-use proto::channel::v1::FailureReason;
-use tools::load::packed::{Answers, Outcome};
+use onsale_proto::channel::v1::FailureReason;
+use onsale_tools::load::packed::{Answers, Outcome};
 
 /// The input is a sequence of packed answers.
 pub fn run(data: &[u8]) {

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt as _;
 
 use clap::Parser as _;
-use cli::Cli;
+use onsale::Cli;
 
 /// The input is a list of NUL-separated arguments.
 pub fn run(data: &[u8]) {

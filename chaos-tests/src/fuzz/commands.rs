@@ -1,10 +1,10 @@
 //! Fuzzes command records. Every record that decodes must survive a round trip, and apply to a sale without breaking an
 //! invariant.
 
-use actors::codec::command::{OPTIONS_LEVEL, Scratch, decode_body};
-use actors::codec::record::{self, Records};
-use domain::command::{CommandKind, Request};
-use domain::{Sale, invariants};
+use onsale_actors::codec::command::{OPTIONS_LEVEL, Scratch, decode_body};
+use onsale_actors::codec::record::{self, Records};
+use onsale_domain::command::{CommandKind, Request};
+use onsale_domain::{Sale, invariants};
 
 use super::samples::{self, START_MS};
 

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use onsale::config::{Config, ConfigError};
+use onsale_server::config::{Config, ConfigError};
 
 pub fn run(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else {

@@ -1,14 +1,14 @@
 //! Fuzzes log entries. A sale group's entries must survive a round trip, and create only valid sales. The cluster map's
 //! entries are applied to a map, which must then survive a round trip through its snapshot.
 
-use actors::codec::command::Scratch;
-use actors::codec::record::Records;
-use actors::codec::{document, rules, venue};
-use cluster::map::Map;
-use domain::{Sale, invariants};
+use onsale_actors::codec::command::Scratch;
+use onsale_actors::codec::record::Records;
+use onsale_actors::codec::{document, rules, venue};
+use onsale_cluster::map::Map;
+use onsale_domain::{Sale, invariants};
+use onsale_proto::log::v1 as log;
+use onsale_proto::log::v1::map_change::Change;
 use prost::Message;
-use proto::log::v1 as log;
-use proto::log::v1::map_change::Change;
 
 use super::commands::assert_restores;
 use super::partner_requests::tagged;

@@ -1,7 +1,7 @@
 //! Fuzzes stored seat maps: decompresses them within the size limit, decodes them, and exports them as a seating plan.
 
+use onsale_proto::channel::v1 as pb;
 use prost::Message;
-use proto::channel::v1 as pb;
 
 /// If the lowest bit of the first byte is set, the rest of the input is compressed first.
 pub fn run(data: &[u8]) {
@@ -12,17 +12,17 @@ pub fn run(data: &[u8]) {
         1 => zstd::bulk::compress(bytes, 1).expect("in memory"),
         _ => bytes.to_vec(),
     };
-    let Ok((_, layout)) = plan::layout_from_bytes(&packed) else {
+    let Ok((_, layout)) = onsale_plan::layout_from_bytes(&packed) else {
         return;
     };
-    let (etag, packed) = plan::layout_bytes(&layout).expect("in memory");
-    let (decoded_etag, decoded) = plan::layout_from_bytes(&packed).expect("packed by us");
+    let (etag, packed) = onsale_plan::layout_bytes(&layout).expect("in memory");
+    let (decoded_etag, decoded) = onsale_plan::layout_from_bytes(&packed).expect("packed by us");
     // Compare the encodings, because a NaN coordinate is not equal to itself.
     assert_eq!(decoded.encode_to_vec(), layout.encode_to_vec());
     assert_eq!(decoded_etag, etag);
-    let text = plan::write(&layout);
+    let text = onsale_plan::write(&layout);
     // The plan may be invalid, but reading it must not panic.
-    let _ = plan::read(&text, &plan::Options::default());
+    let _ = onsale_plan::read(&text, &onsale_plan::Options::default());
 }
 
 pub fn corpus() -> Vec<Vec<u8>> {

@@ -11,11 +11,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use cluster::components::{Halt, WorkerSpawner};
-use cluster::disk::memory::MemoryDisk;
-use cluster::log::{Config, Log, LogMetrics};
-use cluster::types::{Entry, GroupId};
 use futures::future::BoxFuture;
+use onsale_cluster::components::{Halt, WorkerSpawner};
+use onsale_cluster::disk::memory::MemoryDisk;
+use onsale_cluster::log::{Config, Log, LogMetrics};
+use onsale_cluster::types::{Entry, GroupId};
 
 use super::drive::from_hex;
 use super::reader::Reader;
@@ -86,7 +86,7 @@ fn all_bytes(disk: &MemoryDisk) -> BTreeMap<String, Vec<u8>> {
 type Contents = BTreeMap<GroupId, Vec<Entry>>;
 
 /// Opens the log, reads all of it and closes it.
-async fn contents(disk: &MemoryDisk) -> Result<Contents, cluster::log::OpenError> {
+async fn contents(disk: &MemoryDisk) -> Result<Contents, onsale_cluster::log::OpenError> {
     let config = Config {
         segment_bytes: 4096,
         cache_bytes: 1 << 16,
@@ -127,7 +127,7 @@ impl WorkerSpawner for TokioSpawner {
 }
 
 /// Repairs sector stamps and checksums, as far as the length fields allow. This is an independent implementation of the
-/// format that `cluster::log::format` describes.
+/// format that `onsale_cluster::log::format` describes.
 fn repair_files(files: &mut BTreeMap<u64, Vec<u8>>) {
     let mut chain = 0;
     let mut sequence = None;

@@ -3,15 +3,15 @@
 
 use std::fmt::Debug;
 
-use actors::codec::command::Scratch;
-use actors::codec::record::{self, Records};
-use domain::command::{CallerKind, Request, Retry};
-use domain::ids::{ChannelId, PartnerId};
+use onsale_actors::codec::command::Scratch;
+use onsale_actors::codec::record::{self, Records};
+use onsale_domain::command::{CallerKind, Request, Retry};
+use onsale_domain::ids::{ChannelId, PartnerId};
 use onsale_grpc::records::{CallerIdentity, ToRecord};
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::hold_line::Line;
+use onsale_proto::channel::v1::session_call::Call;
 use prost::Message;
-use proto::channel::v1 as pb;
-use proto::channel::v1::hold_line::Line;
-use proto::channel::v1::session_call::Call;
 
 /// The authenticated caller, which the gateway writes into every record.
 pub const STAMP: CallerIdentity = CallerIdentity {

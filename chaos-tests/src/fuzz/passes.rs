@@ -6,12 +6,12 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use domain::ids::{ChannelId, PartnerId, SaleId, VisitorId};
-use domain::waiting_room::Token;
 use ed25519_dalek::{Signer as _, SigningKey};
 use onsale_auth::enqueue::JoinPolicy;
 use onsale_auth::pass::{Claims, PASS_LEN_MAX, PassKey, PassKeys, Purpose, Trust, check, sign};
 use onsale_auth::token::read_token;
+use onsale_domain::ids::{ChannelId, PartnerId, SaleId, VisitorId};
+use onsale_domain::waiting_room::Token;
 use serde_json::Value;
 
 const EVENT: SaleId = SaleId(4_711);

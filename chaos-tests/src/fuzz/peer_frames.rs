@@ -5,12 +5,12 @@
 
 use std::fmt::Debug;
 
-use actors::codec::record::Records;
-use cluster::intake;
+use onsale_actors::codec::record::Records;
+use onsale_cluster::intake;
+use onsale_proto::cluster::v1 as pb;
+use onsale_proto::cluster::v1::{lane_request, lane_response, log_entry};
+use onsale_proto::log::v1 as log;
 use prost::Message;
-use proto::cluster::v1 as pb;
-use proto::cluster::v1::{lane_request, lane_response, log_entry};
-use proto::log::v1 as log;
 
 use super::partner_requests::tagged;
 use super::samples;

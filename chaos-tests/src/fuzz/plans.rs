@@ -3,9 +3,9 @@
 
 use std::fmt::Write as _;
 
-use domain::rules::SaleRules;
-use domain::{Sale, invariants};
-use plan::{self, Imported, Options, PlanError};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::{Sale, invariants};
+use onsale_plan::{self, Imported, Options, PlanError};
 
 const SEATS_MAX: u32 = 2_000;
 
@@ -19,7 +19,7 @@ pub fn run(data: &[u8]) {
         seats_max: SEATS_MAX,
         ..Options::default()
     };
-    match plan::read(text, &options) {
+    match onsale_plan::read(text, &options) {
         Ok(imported) => assert_valid(&imported),
         Err(error) => {
             let message = error.to_string();
@@ -47,10 +47,10 @@ fn assert_valid(imported: &Imported) {
     if let Ok(sale) = Sale::new(&imported.venue, SaleRules::default(), 1) {
         assert_eq!(invariants::check(&sale), []);
     }
-    let (etag, packed) = plan::layout_bytes(&imported.seat_map).expect("in memory");
-    let (decoded_etag, layout) = plan::layout_from_bytes(&packed).expect("packed by us");
+    let (etag, packed) = onsale_plan::layout_bytes(&imported.seat_map).expect("in memory");
+    let (decoded_etag, layout) = onsale_plan::layout_from_bytes(&packed).expect("packed by us");
     assert_eq!((decoded_etag, &layout), (etag, &imported.seat_map));
-    let _ = plan::write(&imported.seat_map);
+    let _ = onsale_plan::write(&imported.seat_map);
 }
 
 pub const WORDS: &[&str] = &[

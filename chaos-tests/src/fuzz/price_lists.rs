@@ -1,7 +1,7 @@
 //! Fuzzes price lists in TOML. A list must yield consistent quotes, or fail with errors that each have a valid line
 //! number.
 
-use prices::{Event, PriceList, QuoteRequest, Section, TicketRequest};
+use onsale_prices::{Event, PriceList, QuoteRequest, Section, TicketRequest};
 
 /// Parses a timestamp as the number YYYYMMDD, which is enough to order dates.
 fn parse_date(text: &str) -> Option<i64> {

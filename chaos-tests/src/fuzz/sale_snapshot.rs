@@ -1,12 +1,12 @@
 //! Fuzzes a sale's snapshot. Restoring must reject an invalid state. A restored sale must keep its invariants under
 //! further commands.
 
-use actors::codec::command::Scratch;
-use actors::codec::record::{self, Records};
-use actors::codec::snapshot::{SnapshotDecodeError, restore, to_proto};
-use domain::invariants;
+use onsale_actors::codec::command::Scratch;
+use onsale_actors::codec::record::{self, Records};
+use onsale_actors::codec::snapshot::{SnapshotDecodeError, restore, to_proto};
+use onsale_domain::invariants;
+use onsale_proto::log::v1 as log;
 use prost::Message;
-use proto::log::v1 as log;
 
 use super::commands::{apply_to_both, assert_restores};
 use super::reader::Reader;
@@ -49,7 +49,7 @@ pub fn restore_and_apply(mut contents: log::SaleContents, records: &[u8]) {
 }
 
 pub fn corpus() -> Vec<Vec<u8>> {
-    let input = |sale: &domain::Sale| {
+    let input = |sale: &onsale_domain::Sale| {
         let contents = to_proto(&sale.export()).encode_to_vec();
         let mut input = (contents.len() as u16).to_le_bytes().to_vec();
         input.extend(contents);

@@ -2,21 +2,21 @@
 
 use std::sync::LazyLock;
 
-use domain::command::{
+use onsale_domain::command::{
     CategoryChoice, Command, CommandKind, HoldLine, PaymentReference, PlaceHold, Request, Retry,
     SetRoom,
 };
-use domain::ids::{
+use onsale_domain::ids::{
     BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef, VisitorId,
 };
-use domain::outcome::{SeatRun, SeatRuns};
-use domain::price::{PurchaseOptions, ShortString, TicketChoice};
-use domain::rules::{ChannelRules, SaleRules};
-use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
-use domain::waiting_room::pace::AdmissionLimits;
-use domain::waiting_room::shuffle::Seed;
-use domain::waiting_room::{LaneRules, Plan, Token};
-use domain::{Money, Sale};
+use onsale_domain::outcome::{SeatRun, SeatRuns};
+use onsale_domain::price::{PurchaseOptions, ShortString, TicketChoice};
+use onsale_domain::rules::{ChannelRules, SaleRules};
+use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::waiting_room::pace::AdmissionLimits;
+use onsale_domain::waiting_room::shuffle::Seed;
+use onsale_domain::waiting_room::{LaneRules, Plan, Token};
+use onsale_domain::{Money, Sale};
 
 use crate::layer1::prices;
 
@@ -194,7 +194,7 @@ fn samples_of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
             (31, hold_with_options()),
         ],
         CommandKind::ChangeHold => {
-            let change = domain::command::ChangeHold {
+            let change = onsale_domain::command::ChangeHold {
                 hold: HoldId(2),
                 lines: &[HoldLine::Seats { count: 1 }],
                 seats: const { &[seat(9)] },
@@ -335,7 +335,7 @@ fn samples_of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
             };
             vec![(28, removal)]
         }
-        domain::service_kinds!() => {
+        onsale_domain::service_kinds!() => {
             // The after-sale commands follow all others, in the order of these lists.
             let all = (31..).zip(
                 services::all()
@@ -352,7 +352,7 @@ fn samples_of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
                     .chain(services::holders())
                     .chain(services::memberships())
                     .chain(services::invoices())
-                    .chain([domain::command::Service::LeaveTestMode { secret: [8; 32] }])
+                    .chain([onsale_domain::command::Service::LeaveTestMode { secret: [8; 32] }])
                     .chain(services::counter_sales())
                     .chain(services::gift_cards())
                     .chain(services::plan())
@@ -392,7 +392,7 @@ pub fn commands(visit: &mut dyn FnMut(Request<'_>)) {
 pub fn records() -> Vec<u8> {
     let mut records = Vec::new();
     commands(&mut |request| {
-        actors::codec::record::encode(&request, &mut records).expect("a short command");
+        onsale_actors::codec::record::encode(&request, &mut records).expect("a short command");
     });
     records
 }

@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use actors::codec::record::{self, Records};
-use domain::command::CallerKind;
+use onsale_actors::codec::record::{self, Records};
+use onsale_domain::command::CallerKind;
 use onsale_grpc::records::{NoPassKeys, Splitter, count};
-use tools::load::call::{Call, Line};
-use tools::load::packed::{Answers, CallHeader, Writer};
+use onsale_tools::load::call::{Call, Line};
+use onsale_tools::load::packed::{Answers, CallHeader, Writer};
 
 use super::partner_requests::STAMP;
 use super::reader::Reader;

@@ -3,16 +3,16 @@
 
 use std::ops::Range;
 
-use cluster::intake;
+use onsale_cluster::intake;
+use onsale_proto::log::v1 as log;
 use prost::Message;
-use proto::log::v1 as log;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::reader::Reader;
 use super::sale_snapshot;
 use super::samples;
 
-/// The length of the fixed header in `cluster::snapshot::format`.
+/// The length of the fixed header in `onsale_cluster::snapshot::format`.
 const HEADER: usize = 46;
 // Byte ranges of the header's fields.
 const META_LEN: Range<usize> = 14..18;
@@ -67,12 +67,12 @@ fn repair_checksums(file: &mut [u8]) {
 /// Builds a snapshot file. This is an independent implementation of the documented format.
 fn build_file(state: &[u8], state_len: u64) -> Vec<u8> {
     let compressed = zstd::bulk::compress(state, 1).unwrap_or_default();
-    let meta = proto::cluster::v1::SnapshotHeader {
-        last_log_id: Some(proto::cluster::v1::LogId { term: 2, index: 9 }),
-        membership: Some(proto::cluster::v1::Membership {
+    let meta = onsale_proto::cluster::v1::SnapshotHeader {
+        last_log_id: Some(onsale_proto::cluster::v1::LogId { term: 2, index: 9 }),
+        membership: Some(onsale_proto::cluster::v1::Membership {
             log_id: None,
-            configs: vec![proto::cluster::v1::VoterSet { node_ids: vec![1] }],
-            members: vec![proto::cluster::v1::Member {
+            configs: vec![onsale_proto::cluster::v1::VoterSet { node_ids: vec![1] }],
+            members: vec![onsale_proto::cluster::v1::Member {
                 node_id: 1,
                 peer_address: "a:1".to_owned(),
                 life: 7,
@@ -96,7 +96,7 @@ fn build_file(state: &[u8], state_len: u64) -> Vec<u8> {
 
 pub fn corpus() -> Vec<Vec<u8>> {
     let sale = samples::sale_with_orders();
-    let contents = actors::codec::snapshot::to_proto(&sale.export());
+    let contents = onsale_actors::codec::snapshot::to_proto(&sale.export());
     let state = log::GroupSnapshot {
         retired: Vec::new(),
         erased_index: 0,

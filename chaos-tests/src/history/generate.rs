@@ -3,12 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use domain::Sale;
-use domain::outcome::{self, SeatRuns};
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
-use domain::{SectionPlanes, command::CategoryChoice, command::HoldLine, ids::SeatRef};
+use onsale_domain::Sale;
+use onsale_domain::outcome::{self, SeatRuns};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::{SectionPlanes, command::CategoryChoice, command::HoldLine, ids::SeatRef};
 use rand::{RngExt as _, SeedableRng as _};
 
 use crate::history::record::{
@@ -384,7 +384,7 @@ impl Generator {
         });
         let orders = self.sale.orders().map(|order| FinalOrder {
             order: Id(order.id.0),
-            paid: order.state == domain::order::OrderState::Paid,
+            paid: order.state == onsale_domain::order::OrderState::Paid,
             runs: runs(&order.seats),
         });
         Final {

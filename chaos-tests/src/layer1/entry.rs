@@ -1,11 +1,13 @@
-//! The entries of the simulated log. They own the data that `domain::command::Request` only borrows.
+//! The entries of the simulated log. They own the data that `onsale_domain::command::Request` only borrows.
 
 use std::fmt;
 
-use domain::command::{Command, CommandKind, HoldLine, PaymentReference, PlaceHold, Request};
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use domain::outcome::SeatRuns;
-use domain::rules::SaleRules;
+use onsale_domain::command::{
+    Command, CommandKind, HoldLine, PaymentReference, PlaceHold, Request,
+};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use onsale_domain::outcome::SeatRuns;
+use onsale_domain::rules::SaleRules;
 
 use super::prices;
 
@@ -130,7 +132,7 @@ impl Action {
             // It needs log level 3. The policy tests of `prices` compare it with a release and a new hold.
             CommandKind::ChangeHold => false,
             // See `after_sale`.
-            domain::service_kinds!() => false,
+            onsale_domain::service_kinds!() => false,
             // The cluster simulation covers waiting rooms, through its operators, visitors and leaders.
             CommandKind::PlaceHoldWithPass
             | CommandKind::PlaceHoldWithToken

@@ -7,13 +7,13 @@ mod check;
 
 use std::collections::HashMap;
 
-use domain::Sale;
-use domain::change::Change;
-use domain::ids::HoldId;
-use domain::invariants;
-use domain::outcome::Outcome;
-use domain::rejection::Rejection;
-use domain::state::SaleState;
+use onsale_domain::Sale;
+use onsale_domain::change::Change;
+use onsale_domain::ids::HoldId;
+use onsale_domain::invariants;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::state::SaleState;
 
 use crate::layer1::entry::{Action, LogEntry};
 use crate::layer1::plan::Plan;

@@ -3,9 +3,9 @@
 //! This is swarm testing: each fault is disabled in about half of the seeds, and has a random rate in the others, so
 //! that no fault can mask a bug that appears only without it.
 
-use domain::ids::ChannelId;
-use domain::rules::{ChannelRules, SaleRules};
-use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::ids::ChannelId;
+use onsale_domain::rules::{ChannelRules, SaleRules};
+use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use rand::{RngExt as _, SeedableRng as _};
 
 use crate::layer1::Rng;

@@ -14,11 +14,11 @@ mod seating;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use domain::ids::{Revision, SeatRef};
-use domain::outcome::{Done, Outcome, SeatRun, SeatRuns};
-use domain::rejection::{Phase, Rejection};
-use domain::rules::SaleRules;
-use domain::venue::Venue;
+use onsale_domain::ids::{Revision, SeatRef};
+use onsale_domain::outcome::{Done, Outcome, SeatRun, SeatRuns};
+use onsale_domain::rejection::{Phase, Rejection};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::Venue;
 
 use crate::layer1::entry::{Action, Call, LogEntry};
 pub use crate::layer1::reference::keys::COMMANDS_MAX;

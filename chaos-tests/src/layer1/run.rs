@@ -2,8 +2,8 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use domain::command::CommandKind;
-use domain::outcome::Outcome;
+use onsale_domain::command::CommandKind;
+use onsale_domain::outcome::Outcome;
 use rand::{RngExt as _, SeedableRng as _};
 
 use crate::layer1::Rng;

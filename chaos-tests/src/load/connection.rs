@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use futures::FutureExt as _;
+use onsale_tools::load::connect::{self, Bearer};
+use onsale_tools::load::keys::IdGenerator;
+use onsale_tools::load::packed::{Answers, CallHeader, Outcome, Packed, Writer};
+use onsale_tools::load::session::Stream;
+use onsale_tools::load::slab::Slab;
 use rand::RngExt as _;
 use tokio::time::Instant;
-use tools::load::connect::{self, Bearer};
-use tools::load::keys::IdGenerator;
-use tools::load::packed::{Answers, CallHeader, Outcome, Packed, Writer};
-use tools::load::session::Stream;
-use tools::load::slab::Slab;
 
 use super::arrivals::Arrivals;
 use super::fixture::Target;

@@ -5,11 +5,11 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
-use cluster::components::{Net, WallClock};
-use tools::load::call::Line;
-use tools::load::connect::{Bearer, MachineClock, Tcp};
-use tools::local::api::{self, Api, NewEvent};
-use tools::local::{LocalCluster, Profile, Settings};
+use onsale_cluster::components::{Net, WallClock};
+use onsale_tools::load::call::Line;
+use onsale_tools::load::connect::{Bearer, MachineClock, Tcp};
+use onsale_tools::local::api::{self, Api, NewEvent};
+use onsale_tools::local::{LocalCluster, Profile, Settings};
 
 /// Enough places for all visitors who arrive during a hold's lifetime of just over a second.
 const PLACES: u32 = 400_000;

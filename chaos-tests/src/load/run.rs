@@ -4,10 +4,10 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
+use onsale_tools::load::keys::IdGenerator;
 use rand::SeedableRng as _;
 use tokio::task::{JoinSet, LocalSet};
 use tokio::time::Instant;
-use tools::load::keys::IdGenerator;
 
 use super::arrivals::{Arrivals, Step};
 use super::connection::{Connection, Pace, Retries, Shared};

@@ -5,10 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::ids::OrderId;
-use domain::ledger::{Account, Currency};
-use domain::order::OrderState;
-use domain::{ChargeDisposition, DisputeStage, Money};
+use onsale_domain::ids::OrderId;
+use onsale_domain::ledger::{Account, Currency};
+use onsale_domain::order::OrderState;
+use onsale_domain::{ChargeDisposition, DisputeStage, Money};
 
 use super::provider::{Charge, ChargeKey};
 use super::{PARTNER_PAYMENT, PROVIDERS, Simulation, Violation};

@@ -5,10 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::command::{Command, Service};
-use domain::ids::OrderId;
-use domain::sale::PaymentTask;
-use domain::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment};
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::OrderId;
+use onsale_domain::sale::PaymentTask;
+use onsale_domain::{
+    ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment,
+};
 use rand::RngExt as _;
 
 use super::{Message, PROVIDERS, Simulation, Violation, reference, short_string};

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use domain::command::{Command, PaymentNote, Service};
-use domain::ids::OrderId;
-use domain::policy::{BankTransferPolicy, Policy};
-use domain::{ChargeName, Money, Payment};
+use onsale_domain::command::{Command, PaymentNote, Service};
+use onsale_domain::ids::OrderId;
+use onsale_domain::policy::{BankTransferPolicy, Policy};
+use onsale_domain::{ChargeName, Money, Payment};
 use rand::RngExt as _;
 
 use super::{PROVIDERS, Simulation, Violation, reference, short_string};

@@ -11,11 +11,11 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
-use proto::channel::v1::PaymentState;
+use onsale_proto::channel::v1::PaymentState;
+use onsale_tools::load::Line;
+use onsale_tools::local::provider;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
-use tools::load::Line;
-use tools::local::provider;
 
 use super::purchase::{Fact, Purchase};
 use super::retry_until;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context as _, Result, ensure};
 use bytes::Bytes;
-use proto::channel::v1::FeedEntryKind;
+use onsale_proto::channel::v1::FeedEntryKind;
 
 use super::purchase::Purchase;
 use super::retry_until;

@@ -9,11 +9,11 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use onsale::config::Config;
 use onsale_api::responses::{GroupList, GroupView};
 use onsale_api::text::time_text;
-use tools::local::process::Process;
-use tools::local::provider::{Provider, RunningProvider};
+use onsale_server::config::Config;
+use onsale_tools::local::process::Process;
+use onsale_tools::local::provider::{Provider, RunningProvider};
 
 use super::network::{KEY, MACHINES, Network};
 use super::{TIMEOUT, now_ms, retry_until};

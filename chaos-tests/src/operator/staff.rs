@@ -6,8 +6,8 @@
 use std::sync::Arc;
 
 use anyhow::{Result, ensure};
-use mocks::http::Request;
-use mocks::{Server, accounts, listen, smtp};
+use onsale_mocks::http::Request;
+use onsale_mocks::{Server, accounts, listen, smtp};
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
 use serde_json::json;

@@ -5,14 +5,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::Context as _;
-use domain::{Feature, TicketNumber};
 use futures::future::join;
+use onsale_domain::{Feature, TicketNumber};
+use onsale_tools::load::counter::TicketClient;
+use onsale_tools::load::venue;
+use onsale_tools::local::api::{Api, NewEvent, run_blocking};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::time::sleep;
-use tools::load::counter::TicketClient;
-use tools::load::venue;
-use tools::local::api::{Api, NewEvent, run_blocking};
 
 use super::BoxError;
 use super::harness::Harness;

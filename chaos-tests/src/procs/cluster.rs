@@ -8,12 +8,12 @@ use std::process::ExitStatus;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use onsale::config::{Config, Founder};
+use onsale_server::config::{Config, Founder};
+use onsale_tools::local::api::{self, Api};
+use onsale_tools::local::ports;
 use rand::Rng as _;
 use rand::rngs::StdRng;
 use toml::{Table, Value};
-use tools::local::api::{self, Api};
-use tools::local::ports;
 
 use super::disk::Disk;
 use super::facility::Facilities;

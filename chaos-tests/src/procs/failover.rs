@@ -9,11 +9,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use cluster::components::WallClock;
+use onsale_cluster::components::WallClock;
+use onsale_tools::load::connect::MachineClock;
+use onsale_tools::load::keys::IdGenerator;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
-use tools::load::connect::MachineClock;
-use tools::load::keys::IdGenerator;
 
 use super::cluster::Plan;
 use super::facility::Facilities;

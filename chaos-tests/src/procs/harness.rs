@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use onsale_tools::load::venue;
+use onsale_tools::local::api::{Api, NewEvent};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
-use tools::load::venue;
-use tools::local::api::{Api, NewEvent};
 
 use super::check_in_sale::CheckInSale;
 use super::cluster::{Cluster, Plan, READY_TIMEOUT};

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use tools::local::api::Api;
+use onsale_tools::local::api::Api;
 
 use super::cluster::Plan;
 use super::facility::Facilities;

@@ -8,7 +8,7 @@ use std::process::{Child, ExitStatus};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use tools::local::process::child_command;
+use onsale_tools::local::process::child_command;
 
 use super::leftovers::{self, CleanupList, Leftover};
 use super::limits::Limits;

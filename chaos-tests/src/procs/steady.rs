@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use tools::local::{api, metrics};
+use onsale_tools::local::{api, metrics};
 
 use super::cluster::Plan;
 use super::facility::Facilities;

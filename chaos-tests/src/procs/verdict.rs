@@ -6,16 +6,16 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use actors::codec::snapshot;
-use domain::SectionPlanes;
-use domain::order::OrderState;
-use domain::outcome::SeatRuns;
-use domain::state::SaleState;
+use onsale_actors::codec::snapshot;
+use onsale_domain::SectionPlanes;
+use onsale_domain::order::OrderState;
+use onsale_domain::outcome::SeatRuns;
+use onsale_domain::state::SaleState;
+use onsale_proto::log::v1::SaleSnapshot;
+use onsale_tools::demo::audit::{self, Replica};
+use onsale_tools::demo::ledger::ConfirmedOrder;
+use onsale_tools::load;
 use prost::Message as _;
-use proto::log::v1::SaleSnapshot;
-use tools::demo::audit::{self, Replica};
-use tools::demo::ledger::ConfirmedOrder;
-use tools::load;
 
 use super::check_in_sale::CheckInSale;
 use super::harness::Harness;
@@ -170,7 +170,7 @@ fn dump_replicas(harness: &Harness, event: u64) -> Result<Vec<ReplicaDump>, BoxE
             .ok_or_else(|| box_error("an empty snapshot"))?;
         // Restoring also verifies the hash of the full state.
         let sale = snapshot::restore(&contents)?;
-        let errors = domain::invariants::check(&sale);
+        let errors = onsale_domain::invariants::check(&sale);
         dumps.push(ReplicaDump {
             replica,
             index: decoded.applied_index,

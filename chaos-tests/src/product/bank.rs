@@ -1,9 +1,9 @@
 //! Writes credits and reversals to the organiser's bank book, and checks that each reaches its order once.
 
-use domain::Money;
-use domain::command::Service;
-use domain::ids::OrderId;
-use domain::organiser::bank::{Booking, Share, Transfer};
+use onsale_domain::Money;
+use onsale_domain::command::Service;
+use onsale_domain::ids::OrderId;
+use onsale_domain::organiser::bank::{Booking, Share, Transfer};
 
 use super::Actors;
 use super::draw::Draw;

@@ -3,14 +3,16 @@
 use std::collections::BTreeSet;
 use std::convert::Infallible;
 
-use domain::Sale;
-use domain::command::{Request, Service};
-use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
-use domain::organiser::customers::consents::Source;
-use domain::organiser::customers::tags::{Tag, TagChange};
-use domain::organiser::customers::{Customer, FindCustomers, GetChecksums, Key, Lookup, updates};
-use domain::organiser::{Organiser, Query as _};
-use domain::vault::Envelope;
+use onsale_domain::Sale;
+use onsale_domain::command::{Request, Service};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
+use onsale_domain::organiser::customers::consents::Source;
+use onsale_domain::organiser::customers::tags::{Tag, TagChange};
+use onsale_domain::organiser::customers::{
+    Customer, FindCustomers, GetChecksums, Key, Lookup, updates,
+};
+use onsale_domain::organiser::{Organiser, Query as _};
+use onsale_domain::vault::Envelope;
 
 use super::draw::Draw;
 use super::{Actors, fixture};

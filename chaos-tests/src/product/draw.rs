@@ -4,17 +4,19 @@ use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use actors::codec::record;
 use bytes::Bytes;
-use domain::command::{Command, CounterCart, HoldLine, PaymentReference, PlaceHold, Request};
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, SaleId, SeatRef};
-use domain::order::OrderState;
-use domain::organiser::Organiser;
-use domain::outcome::SeatRun;
-use domain::price::{PurchaseOptions, ShortString};
-use domain::till::{Method, Tender};
-use domain::vault::{Envelope, Tags};
-use domain::{ChargeName, Money, Sale, Ticket};
+use onsale_actors::codec::record;
+use onsale_domain::command::{
+    Command, CounterCart, HoldLine, PaymentReference, PlaceHold, Request,
+};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, SaleId, SeatRef};
+use onsale_domain::order::OrderState;
+use onsale_domain::organiser::Organiser;
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::price::{PurchaseOptions, ShortString};
+use onsale_domain::till::{Method, Tender};
+use onsale_domain::vault::{Envelope, Tags};
+use onsale_domain::{ChargeName, Money, Sale, Ticket};
 use rand::{RngExt as _, SeedableRng as _};
 
 use super::Actors;
@@ -101,8 +103,8 @@ impl<'a> Draw<'a> {
         (command.level() <= self.sale.level()).then(|| {
             let key = self.id();
             let has_reference = (key as u64).is_multiple_of(3)
-                && self.sale.has(domain::Feature::PartnerReferences)
-                && domain::references::applies_to(&command);
+                && self.sale.has(onsale_domain::Feature::PartnerReferences)
+                && onsale_domain::references::applies_to(&command);
             let mut bytes = encode(key, command);
             if has_reference {
                 let referenced = record::with_reference(&bytes, &key.to_string());
@@ -210,7 +212,7 @@ impl<'a> Draw<'a> {
     pub fn answers(&self) -> Vec<(u16, Arc<Envelope>)> {
         let mut envelope = Envelope::clone(&self.person());
         envelope.tags = Tags::default();
-        envelope.tags.invoice_to = domain::answers::MARKER;
+        envelope.tags.invoice_to = onsale_domain::answers::MARKER;
         vec![(0, Arc::new(envelope.clone())), (1, Arc::new(envelope))]
     }
 

@@ -3,17 +3,17 @@
 use std::sync::{Arc, LazyLock};
 
 use bytes::Bytes;
-use domain::ids::{PartnerId, SaleId};
-use domain::outcome::SeatRun;
-use domain::policy::{
+use onsale_domain::ids::{PartnerId, SaleId};
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::policy::{
     GroupBuyingPolicy, Policy, RefundTier, ReturnPolicy, Seller, SellerKind, TransferPolicy,
 };
-use domain::promo_codes::{Target, TargetKind};
-use domain::rules::SaleRules;
-use domain::shared_codes::Terms;
-use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
-use domain::{PriceList, Sale};
-use proto::channel::v1 as pb;
+use onsale_domain::promo_codes::{Target, TargetKind};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::shared_codes::Terms;
+use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::{PriceList, Sale};
+use onsale_proto::channel::v1 as pb;
 
 pub use crate::fuzz::samples::START_MS;
 
@@ -100,7 +100,9 @@ pub fn layout() -> Bytes {
     });
     map.sections[1].capacity = STANDING;
     map.sections[2].capacity = ADD_ONS;
-    plan::layout_bytes(&map).expect("it compresses in memory").1
+    onsale_plan::layout_bytes(&map)
+        .expect("it compresses in memory")
+        .1
 }
 
 pub fn rules(event: SaleId) -> SaleRules {
@@ -130,7 +132,7 @@ fn read_prices(adult: i64) -> Arc<PriceList> {
         );
     }
     source += "[[rule]]\nid = 'members'\nkind = 'percent'\noff = 10\nmembers = ['club']\n";
-    let list = prices::PriceList::read(&source, |_| None)
+    let list = onsale_prices::PriceList::read(&source, |_| None)
         .expect("a valid price list")
         .list;
     Arc::new(PriceList { list, source })
@@ -157,7 +159,7 @@ pub fn policy(refund_percent: u32) -> Arc<Policy> {
             share_ppm: 50_000,
             per_ticket: 0,
         }],
-        referrals: vec![domain::policy::Referral {
+        referrals: vec![onsale_domain::policy::Referral {
             code: "radio".into(),
             partner: PARTNER,
             share_ppm: 20_000,
@@ -179,7 +181,7 @@ pub fn policy_of(event: SaleId, refund_percent: u32) -> Arc<Policy> {
     let mut policy = Arc::unwrap_or_clone(policy(refund_percent));
     if event == DATES[2] {
         let (section, with) = (ADD_ON, Vec::new());
-        policy.inventory.additions = vec![domain::inventory::AddOn { section, with }];
+        policy.inventory.additions = vec![onsale_domain::inventory::AddOn { section, with }];
     }
     Arc::new(policy)
 }

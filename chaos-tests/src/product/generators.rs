@@ -15,7 +15,7 @@ mod selling;
 mod tickets;
 mod transactions;
 
-use domain::command::{Command, CommandKind, Service};
+use onsale_domain::command::{Command, CommandKind, Service};
 
 pub(crate) use self::organiser::{run_admin_tasks, share_offers};
 use super::draw::Draw;

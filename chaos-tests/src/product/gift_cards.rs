@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::after_sale::Deal;
-use domain::command::{Command, MakeDeal, Payer, Service, Transfer};
-use domain::gift_cards::{CardKey, CardView, EntryKind, Issue, ListCards};
-use domain::ids::{BuyerId, HoldId, OrderId, SaleId};
-use domain::organiser::Query as _;
-use domain::price::PurchaseOptions;
-use domain::{Money, PriceList, Sale};
+use onsale_domain::after_sale::Deal;
+use onsale_domain::command::{Command, MakeDeal, Payer, Service, Transfer};
+use onsale_domain::gift_cards::{CardKey, CardView, EntryKind, Issue, ListCards};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId, SaleId};
+use onsale_domain::organiser::Query as _;
+use onsale_domain::price::PurchaseOptions;
+use onsale_domain::{Money, PriceList, Sale};
 
 use super::draw::{Draw, provider, reference};
 use super::fixture::{self, DATES};

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use domain::ids::{OrderId, SeatRef};
-use domain::plan::SectionStatus;
-use domain::venue::SectionPlan;
-use domain::{Sale, Ticket};
+use onsale_domain::ids::{OrderId, SeatRef};
+use onsale_domain::plan::SectionStatus;
+use onsale_domain::venue::SectionPlan;
+use onsale_domain::{Sale, Ticket};
 
 fn tickets(sale: &Sale) -> impl Iterator<Item = Ticket> {
     let orders = (0..sale.orders_placed()).filter_map(|it| sale.nth_order(it));

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::after_sale::Invoice;
-use domain::command::Service;
-use domain::ids::{OrderId, SaleId};
-use domain::invoicing::{Document, Filed, balance};
-use domain::organiser::invoices::{Filing, GetInvoices, ListInvoices, PAGE_MAX, Record};
-use domain::organiser::{Organiser, Query as _};
-use domain::vault::Envelope;
+use onsale_domain::Sale;
+use onsale_domain::after_sale::Invoice;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::invoicing::{Document, Filed, balance};
+use onsale_domain::organiser::invoices::{Filing, GetInvoices, ListInvoices, PAGE_MAX, Record};
+use onsale_domain::organiser::{Organiser, Query as _};
+use onsale_domain::vault::Envelope;
 
 use super::draw::Draw;
 use super::fixture;

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::command::Service;
-use domain::ids::HoldId;
-use domain::memberships::{CardChange, Member, MembershipChange, Plan, Term, Visit};
-use domain::price::PurchaseOptions;
+use onsale_domain::Sale;
+use onsale_domain::command::Service;
+use onsale_domain::ids::HoldId;
+use onsale_domain::memberships::{CardChange, Member, MembershipChange, Plan, Term, Visit};
+use onsale_domain::price::PurchaseOptions;
 
 use super::draw::{Draw, standing, word};
 use super::fixture::REHEARSAL;

@@ -9,13 +9,13 @@ mod relays;
 use std::collections::BTreeMap;
 use std::panic::catch_unwind;
 
-use actors::codec::command::Scratch;
-use actors::codec::record;
-use actors::codec::snapshot::chapters;
-use domain::ids::SaleId;
-use domain::outcome::Outcome;
-use domain::protocol::DECIDE_WITHIN_MS;
-use domain::{Feature, Sale};
+use onsale_actors::codec::command::Scratch;
+use onsale_actors::codec::record;
+use onsale_actors::codec::snapshot::chapters;
+use onsale_domain::ids::SaleId;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::protocol::DECIDE_WITHIN_MS;
+use onsale_domain::{Feature, Sale};
 use rand::{RngExt as _, SeedableRng as _};
 
 use super::draw::{Draw, Script, Workload};
@@ -254,7 +254,7 @@ impl Simulation {
             .actors
             .get_mut(&actor)
             .expect("an actor of the fixture");
-        let is_revision = request.command.kind() == domain::command::CommandKind::RevisePlan;
+        let is_revision = request.command.kind() == onsale_domain::command::CommandKind::RevisePlan;
         let codes = |sale: &Sale| is_revision.then(|| super::inventory::codes(sale));
         let before = codes(sale);
         let outcome = self.monitor.apply(

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use domain::Sale;
-use domain::command::{Command, Request, Service};
-use domain::ids::SaleId;
-use domain::outcome::Outcome;
-use domain::protocol::{Channel, DIRECTORY, Serial};
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::ids::SaleId;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::protocol::{Channel, DIRECTORY, Serial};
 
 /// Lists of packets, by their sender and receiver.
 type Packets = BTreeMap<(SaleId, SaleId), Vec<Serial>>;

@@ -6,15 +6,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 
-use domain::Sale;
-use domain::after_sale::TradeIn;
-use domain::ids::{OrderId, SaleId};
-use domain::ledger::Account;
-use domain::order::OrderState;
-use domain::protocol::{Discrepancy, Finding};
-use domain::rejection::Rejection;
-use domain::season::{PINNED_MS, SeasonStatus};
-use domain::till::{Method, Purpose};
+use onsale_domain::Sale;
+use onsale_domain::after_sale::TradeIn;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::ledger::Account;
+use onsale_domain::order::OrderState;
+use onsale_domain::protocol::{Discrepancy, Finding};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::season::{PINNED_MS, SeasonStatus};
+use onsale_domain::till::{Method, Purpose};
 
 use super::Actors;
 use super::fixture::{self, DATES, DISCOUNT_EUROS, RULES, SERIES, SHARED_RULES};
@@ -68,7 +68,7 @@ pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<St
         violations.extend(lost.map(|it| format!("{id:?}: no person leads to envelope {it}")));
         violations.extend(super::inventory::oversold(sale).map(|it| format!("{id:?}: {it}")));
         violations.extend(super::members::check(sale).filter(|_| !has_lost_data));
-        let broken = domain::invariants::check(sale);
+        let broken = onsale_domain::invariants::check(sale);
         violations.extend(broken.iter().map(|it| format!("{id:?}: {it:?}")));
     }
     let found = Vec::from_iter(discrepancies(actors));
@@ -114,7 +114,7 @@ pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<St
     violations.extend(check_limits(actors));
     violations.extend(super::gift_cards::check(actors, has_lost_data));
     violations.extend(super::bank::check(actors));
-    violations.extend(domain::shared_codes::check(
+    violations.extend(onsale_domain::shared_codes::check(
         &actors.iter().map(|(id, sale)| (*id, sale)).collect(),
     ));
     violations.extend(check_series(actors));

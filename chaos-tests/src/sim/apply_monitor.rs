@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use actors::{SaleMachines, Sales};
 use async_trait::async_trait;
 use bytes::Bytes;
-use cluster::group::Group;
-use cluster::machine::{Committed, Encode, Machine, MachineError, Machines};
-use cluster::types::{GroupId, Term};
 use futures::future::BoxFuture;
-use proto::cluster::v1::Inventory;
+use onsale_actors::{SaleMachines, Sales};
+use onsale_cluster::group::Group;
+use onsale_cluster::machine::{Committed, Encode, Machine, MachineError, Machines};
+use onsale_cluster::types::{GroupId, Term};
+use onsale_proto::cluster::v1::Inventory;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::computer::host_name;

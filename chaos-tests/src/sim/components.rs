@@ -6,9 +6,11 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use async_trait::async_trait;
-use cluster::components::{Halt, InboundConnection, Incoming, Io, Net, WallClock, WorkerSpawner};
 use futures::future::BoxFuture;
 use futures::stream::StreamExt as _;
+use onsale_cluster::components::{
+    Halt, InboundConnection, Incoming, Io, Net, WallClock, WorkerSpawner,
+};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use turmoil::net::{TcpListener, TcpStream};
 

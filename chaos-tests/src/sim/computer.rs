@@ -3,11 +3,11 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use actors::Sales;
-use cluster::Cluster;
-use cluster::disk::memory::MemoryDisk;
-use cluster::types::NodeId;
 use futures::future::BoxFuture;
+use onsale_actors::Sales;
+use onsale_cluster::Cluster;
+use onsale_cluster::disk::memory::MemoryDisk;
+use onsale_cluster::types::NodeId;
 use onsale_engine::gateway::Gateway;
 use tokio::sync::mpsc;
 
@@ -35,7 +35,7 @@ pub struct NodeHandle {
     pub sales: Arc<Sales>,
     pub gateway: Gateway,
     pub organisers: onsale_engine::organisers::Organisers,
-    pub mover: Arc<actors::moves::Mover>,
+    pub mover: Arc<onsale_actors::moves::Mover>,
 }
 
 /// A task to spawn inside a node's process.

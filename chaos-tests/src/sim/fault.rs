@@ -1,7 +1,7 @@
 //! Lists the kinds of simulated fault, and the idempotency keys that trigger faults in a sale's logic.
 
-use cluster::types::NodeId;
-use domain::ids::IdempotencyKey;
+use onsale_cluster::types::NodeId;
+use onsale_domain::ids::IdempotencyKey;
 
 use super::counts::{self, kinds};
 use super::shop::key;

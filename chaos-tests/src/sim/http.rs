@@ -5,7 +5,6 @@ use std::future::Future;
 use std::io;
 
 use bytes::Bytes;
-use cluster::components::Net as _;
 use futures::StreamExt as _;
 use http_body_util::{BodyExt as _, Full};
 use hyper::body::Incoming;
@@ -13,6 +12,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
+use onsale_cluster::components::Net as _;
 
 use super::components::SimNet;
 

@@ -4,9 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use domain::inventory::{self, Inventory, Pass, Slot};
-use domain::policy::Policy;
-use domain::venue::{SectionPlan, Venue};
+use onsale_domain::inventory::{self, Inventory, Pass, Slot};
+use onsale_domain::policy::Policy;
+use onsale_domain::venue::{SectionPlan, Venue};
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 

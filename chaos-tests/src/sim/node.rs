@@ -5,12 +5,12 @@ pub mod webhook;
 
 use std::sync::Arc;
 
-use cluster::Cluster;
-use cluster::components::Components;
-use cluster::seeded::SeededScope;
-use onsale::services::{Engine, Settings};
+use onsale_cluster::Cluster;
+use onsale_cluster::components::Components;
+use onsale_cluster::seeded::SeededScope;
 use onsale_engine::hold_outcomes::follow;
 use onsale_engine::organisers::Organisers;
+use onsale_server::services::{Engine, Settings};
 use prometheus::Registry;
 use tokio::sync::mpsc;
 use xxhash_rust::xxh3::xxh3_64_with_seed;

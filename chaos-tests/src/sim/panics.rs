@@ -6,7 +6,7 @@ use std::sync::Once;
 
 use turmoil::Sim;
 
-/// The prefix of the panic messages that `actors::Faults` injects.
+/// The prefix of the panic messages that `onsale_actors::Faults` injects.
 const INJECTED_PREFIX: &str = "fault switch:";
 
 thread_local! {

@@ -4,13 +4,13 @@
 use std::fmt;
 use std::time::Duration;
 
-use actors::faults::Faults as LogicFaults;
-use cluster::Founder;
-use cluster::disk::memory::Faults;
-use cluster::types::{GroupId, NodeId};
-use onsale::services::Settings;
+use onsale_actors::faults::Faults as LogicFaults;
 use onsale_auth::risk::RiskLimits;
+use onsale_cluster::Founder;
+use onsale_cluster::disk::memory::Faults;
+use onsale_cluster::types::{GroupId, NodeId};
 use onsale_engine::providers::Providers;
+use onsale_server::services::Settings;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
@@ -661,7 +661,7 @@ impl Plan {
             election_max,
         } = self.timers;
         Settings {
-            cluster: cluster::Config {
+            cluster: onsale_cluster::Config {
                 node_id: id,
                 // A founder gets the whole list. A node that joins later gets an empty one.
                 founders: founders.take_while(|_| is_founder).collect(),
@@ -690,12 +690,12 @@ impl Plan {
                 entry_bytes_max: 32 << 10,
                 digest_entries: self.digest_entries(),
                 is_always_busy: self.seed % 3 == 2,
-                log: cluster::log::Config {
+                log: onsale_cluster::log::Config {
                     segment_bytes: self.segment_bytes,
                     cache_bytes: self.cache_bytes,
-                    ..cluster::log::Config::default()
+                    ..onsale_cluster::log::Config::default()
                 },
-                ..cluster::Config::default()
+                ..onsale_cluster::Config::default()
             },
             partners: onsale_grpc::Config {
                 risk: if self.detects_bots() {
@@ -710,10 +710,10 @@ impl Plan {
                 },
                 ..onsale_grpc::Config::default()
             },
-            sales: actors::Config {
+            sales: onsale_actors::Config {
                 // A sale should be able to move several times in a short run.
                 move_keep_ms: 500,
-                ..actors::Config::default()
+                ..onsale_actors::Config::default()
             },
             partner_address: partner_address(id),
             // A command with the first key panics on every replica. Only this node skips one with the second.
@@ -731,7 +731,7 @@ impl Plan {
         if self.faults.contains(&Kind::ReplicaDiffers) {
             DIGEST_ENTRIES
         } else {
-            cluster::Config::default().digest_entries
+            onsale_cluster::Config::default().digest_entries
         }
     }
 

@@ -6,11 +6,11 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::time::Duration;
 
-use cluster::map::NodeState;
-use cluster::node::AdminFailure;
-use cluster::types::{GroupId, NodeId, ROOT_GROUP};
-use cluster::{Cluster, ReplicaState};
-use proto::log::v1::PutNode;
+use onsale_cluster::map::NodeState;
+use onsale_cluster::node::AdminFailure;
+use onsale_cluster::types::{GroupId, NodeId, ROOT_GROUP};
+use onsale_cluster::{Cluster, ReplicaState};
+use onsale_proto::log::v1::PutNode;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tokio::sync::oneshot::{Receiver, error::TryRecvError};

@@ -12,12 +12,12 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use cluster::types::NodeId;
 use ledger::ProviderLedger;
+use onsale_cluster::types::NodeId;
 use onsale_engine::forward::HttpForwarder;
 use onsale_engine::providers::{PaymentConfig, ProviderConfig};
-use payments::PaymentId;
-use payments::sandbox::{Charge, CreateRefund, PaymentRequest, RefundState};
+use onsale_payments::PaymentId;
+use onsale_payments::sandbox::{Charge, CreateRefund, PaymentRequest, RefundState};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::time::sleep;
@@ -400,9 +400,9 @@ impl ProviderState {
 
 #[cfg(test)]
 mod tests {
-    use domain::command::Command;
+    use onsale_domain::command::Command;
     use onsale_engine::providers::Providers;
-    use payments::signature::standard::{self, Headers};
+    use onsale_payments::signature::standard::{self, Headers};
 
     use super::*;
 

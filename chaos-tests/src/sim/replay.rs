@@ -13,20 +13,20 @@ mod moves;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use actors::codec::command::Scratch;
-use actors::codec::record::{self, Records};
-use actors::codec::{rules, venue};
 use bytes::Bytes;
-use cluster::level::Level;
-use cluster::types::GroupId;
-use domain::Sale;
-use domain::command::Command;
-use domain::ids::SaleId;
-use domain::waiting_room::VisitorPhase;
-use domain::waiting_room::shuffle::EvidenceEntry;
+use onsale_actors::codec::command::Scratch;
+use onsale_actors::codec::record::{self, Records};
+use onsale_actors::codec::{rules, venue};
+use onsale_cluster::level::Level;
+use onsale_cluster::types::GroupId;
+use onsale_domain::Sale;
+use onsale_domain::command::Command;
+use onsale_domain::ids::SaleId;
+use onsale_domain::waiting_room::VisitorPhase;
+use onsale_domain::waiting_room::shuffle::EvidenceEntry;
+use onsale_proto::log::v1 as log;
+use onsale_proto::log::v1::part::Body;
 use prost::Message as _;
-use proto::log::v1 as log;
-use proto::log::v1::part::Body;
 
 use super::coverage::{Activity, Counts};
 use super::fault::POISON_KEY;
@@ -320,9 +320,9 @@ impl AdmissionCheck<'_> {
 
 #[cfg(test)]
 mod tests {
-    use cluster::level::{self, FIRST, HIGHEST};
-    use domain::ids::VisitorId;
-    use domain::rules::SaleRules;
+    use onsale_cluster::level::{self, FIRST, HIGHEST};
+    use onsale_domain::ids::VisitorId;
+    use onsale_domain::rules::SaleRules;
 
     use super::*;
     use crate::sim::inventory;

@@ -12,7 +12,7 @@ mod state;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::types::NodeId;
+use onsale_cluster::types::NodeId;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 

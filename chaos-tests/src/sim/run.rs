@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::types::NodeId;
+use onsale_cluster::types::NodeId;
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 

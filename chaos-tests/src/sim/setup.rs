@@ -7,20 +7,20 @@ pub mod room;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::calls::{AnswerReceiver, Calls};
-use actors::codec::answer::{Answer, decode};
-use actors::codec::record;
 use bytes::Bytes;
-use cluster::types::GroupId;
-use domain::Feature;
-use domain::command::{Command, Request, Service};
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_actors::calls::{AnswerReceiver, Calls};
+use onsale_actors::codec::answer::{Answer, decode};
+use onsale_actors::codec::record;
 use onsale_auth::key::{self, NewKey};
-use proto::log::v1 as log;
-use proto::log::v1::map_change::Change;
+use onsale_cluster::types::GroupId;
+use onsale_domain::Feature;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_proto::log::v1 as log;
+use onsale_proto::log::v1::map_change::Change;
 use tokio::sync::mpsc;
 
 use super::computer::NodeHandle;
@@ -151,7 +151,7 @@ fn open_sale(sim: &mut Simulator, plan: &Arc<Plan>, sale: u64) -> Result<(), Str
         if sale != THEATRE && !plan.is_coupon_race {
             put_terms(sim, sale, || {
                 // Some simulated debits take longer than this limit.
-                let policy = Arc::new(domain::policy::Policy {
+                let policy = Arc::new(onsale_domain::policy::Policy {
                     slow_payment_ms: 9_000,
                     ..Default::default()
                 });

@@ -24,8 +24,8 @@ mod watcher;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use cluster::types::NodeId;
 use futures::future::BoxFuture;
+use onsale_cluster::types::NodeId;
 use tokio::sync::mpsc;
 
 use super::computer::{START_MS, SimTime};

@@ -6,8 +6,8 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::types::NodeId;
 use futures::FutureExt as _;
+use onsale_cluster::types::NodeId;
 use tokio::sync::oneshot;
 use turmoil::Sim;
 

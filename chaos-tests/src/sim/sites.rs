@@ -5,9 +5,9 @@
 
 use std::collections::BTreeSet;
 
-use cluster::ReplicaState;
-use cluster::node::AcceptedLoss;
-use cluster::types::{NodeId, ROOT_GROUP};
+use onsale_cluster::ReplicaState;
+use onsale_cluster::node::AcceptedLoss;
+use onsale_cluster::types::{NodeId, ROOT_GROUP};
 
 use super::apply_monitor::ApplyMonitor;
 use super::computer::{NodeHandle, START_MS};

@@ -8,11 +8,11 @@ pub mod tickets;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use actors::sale::Summary;
-use cluster::types::NodeId;
-use domain::Sale;
-use domain::ids::SaleId;
-use domain::state::ActorState;
+use onsale_actors::sale::Summary;
+use onsale_cluster::types::NodeId;
+use onsale_domain::Sale;
+use onsale_domain::ids::SaleId;
+use onsale_domain::state::ActorState;
 
 use super::computer::{NodeHandle, START_MS};
 use super::fault::Kind;
@@ -62,7 +62,7 @@ pub async fn inspect(handle: NodeHandle) -> Vec<Replica> {
             let (orders, payments) = (state.orders.clone(), state.payments.clone());
             match Sale::from_state(*state) {
                 Ok(sale) => {
-                    let violations = domain::invariants::check(&sale);
+                    let violations = onsale_domain::invariants::check(&sale);
                     broken.extend(violations.iter().map(|it| format!("{it:?}")));
                     room = RoomView::new(&sale, &orders);
                     money = MoneyView::new(&sale, payments);

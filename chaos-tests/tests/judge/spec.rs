@@ -9,7 +9,7 @@
 
 use std::collections::BTreeMap;
 
-use chaos_tests::history::record::{Call, Id, Op, Outcome, Reason, Run};
+use onsale_chaos_tests::history::record::{Call, Id, Op, Outcome, Reason, Run};
 use stateright::semantics::SequentialSpec;
 
 #[derive(Clone, Copy, Debug, PartialEq)]

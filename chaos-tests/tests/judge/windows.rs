@@ -5,11 +5,13 @@
 
 use std::collections::BTreeMap;
 
-use chaos_tests::history::check::{Verdict, check};
-use chaos_tests::history::generate::{Options, generate};
-use chaos_tests::history::mutate::{Mutation, mutate};
-use chaos_tests::history::record::{Call, Id, Op, Outcome, Reason, Record, Rejected, SectionSize};
-use chaos_tests::layer1::Rng;
+use onsale_chaos_tests::history::check::{Verdict, check};
+use onsale_chaos_tests::history::generate::{Options, generate};
+use onsale_chaos_tests::history::mutate::{Mutation, mutate};
+use onsale_chaos_tests::history::record::{
+    Call, Id, Op, Outcome, Reason, Record, Rejected, SectionSize,
+};
+use onsale_chaos_tests::layer1::Rng;
 use rand::SeedableRng as _;
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 

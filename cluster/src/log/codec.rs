@@ -4,9 +4,9 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use onsale_proto::cluster::v1 as wire;
 use openraft::Membership;
 use prost::Message;
-use proto::cluster::v1 as wire;
 
 use super::format::{COUNT_MAX, Kind, u64_at};
 use crate::types::{CommittedLeaderId, Entry, EntryPayload, LogId, NodeId, Payload, Peer, Vote};

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use proto::cluster::v1::{Inventory, ListedSale};
-use proto::log::v1 as pb;
+use onsale_proto::cluster::v1::{Inventory, ListedSale};
+use onsale_proto::log::v1 as pb;
 
 use super::{Map, MapRejection, SaleState};
 use crate::level::{self, Level};

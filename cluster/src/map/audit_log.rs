@@ -7,9 +7,9 @@ use std::fmt;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{AuditRecord, AuditSnapshot, MapChange};
 use prost::Message as _;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{AuditRecord, AuditSnapshot, MapChange};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::MapRejection;
@@ -69,7 +69,7 @@ impl RootAuditLog {
             }
             let rejection = outcome
                 .err()
-                .map(|reason| proto::cluster::v1::MapRejection::from(reason) as i32);
+                .map(|reason| onsale_proto::cluster::v1::MapRejection::from(reason) as i32);
             self.push(AuditRecord {
                 at_ms,
                 rejection: rejection.unwrap_or(0),
@@ -230,7 +230,7 @@ fn name(change: &Change) -> String {
 
 #[cfg(test)]
 mod tests {
-    use proto::log::v1::{Byline, PutAuditKey, RevokeKey};
+    use onsale_proto::log::v1::{Byline, PutAuditKey, RevokeKey};
 
     use super::*;
     use crate::author::Author;

@@ -1,6 +1,6 @@
 //! The backup that an operator has set up through the API. The proposing node tests it and encrypts its secrets.
 
-use proto::log::v1::PutBackup;
+use onsale_proto::log::v1::PutBackup;
 
 use super::{Map, MapRejection};
 

@@ -4,9 +4,9 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{AuditRecord, MapChange, MapEntry};
 use prost::Message;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{AuditRecord, MapChange, MapEntry};
 use tokio::sync::oneshot;
 
 use super::machine::SharedMap;

@@ -4,7 +4,7 @@
 //! create now. Expiry needs no clock, because nothing derived lasts longer than its source. A key's source is always a
 //! team member, however many keys lie between them. Entries of older log levels name no source, and never change here.
 
-use proto::log::v1::{Access, Role};
+use onsale_proto::log::v1::{Access, Role};
 
 use super::{ApiKey, Map};
 
@@ -77,7 +77,7 @@ fn shorten(key: &mut ApiKey, limit_ms: u64) {
 
 #[cfg(test)]
 mod tests {
-    use proto::log::v1::{PairingLimits, PutKey, ReplaceKey, RevokeKey};
+    use onsale_proto::log::v1::{PairingLimits, PutKey, ReplaceKey, RevokeKey};
 
     use super::*;
 

@@ -2,7 +2,7 @@
 //! each node's API layer interprets them.
 
 use bytes::Bytes;
-use proto::log::v1::PutRelease;
+use onsale_proto::log::v1::PutRelease;
 
 use super::{Map, MapRejection};
 
@@ -72,7 +72,7 @@ pub(super) fn audit_subject(put: &PutRelease) -> String {
 
 #[cfg(test)]
 mod tests {
-    use proto::log::v1::map_change::Change;
+    use onsale_proto::log::v1::map_change::Change;
 
     use super::*;
 

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use proto::log::v1 as pb;
+use onsale_proto::log::v1 as pb;
 
 use super::{Map, MapRejection, NodeState};
 use crate::types::{NodeId, ROOT_GROUP};

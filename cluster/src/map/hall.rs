@@ -10,8 +10,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use onsale_proto::log::v1::{PutHall, RemoveHall};
 use prost::Message as _;
-use proto::log::v1::{PutHall, RemoveHall};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::MapRejection;

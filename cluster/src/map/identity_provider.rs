@@ -1,6 +1,6 @@
 //! The OpenID Connect providers that were set up in the console, one for each organiser.
 
-use proto::log::v1::PutIdentityProvider;
+use onsale_proto::log::v1::PutIdentityProvider;
 
 use super::{Map, MapRejection};
 

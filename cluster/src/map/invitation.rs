@@ -1,7 +1,7 @@
 //! Single-use invitations for joining nodes. Each holds the node's certificates, encrypted with a secret that only the
 //! invitee knows.
 
-use proto::log::v1 as pb;
+use onsale_proto::log::v1 as pb;
 
 use super::{Map, MapRejection};
 

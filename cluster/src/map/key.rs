@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use proto::log::v1 as pb;
+use onsale_proto::log::v1 as pb;
 
 use super::{Map, MapRejection};
 

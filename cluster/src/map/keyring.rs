@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use proto::log::v1::{PutKeyring, ReplaceSecret};
+use onsale_proto::log::v1::{PutKeyring, ReplaceSecret};
 
 use super::{ApiKey, Map, MapRejection};
 
@@ -66,7 +66,7 @@ impl Map {
 
 #[cfg(test)]
 mod tests {
-    use proto::log::v1::Keyring;
+    use onsale_proto::log::v1::Keyring;
 
     use super::*;
 

@@ -8,10 +8,10 @@ use arc_swap::ArcSwap;
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::future::BoxFuture;
+use onsale_proto::cluster::v1::Inventory;
+use onsale_proto::log::v1::MapEntry;
+use onsale_proto::log::v1::map_change::Change;
 use prost::Message;
-use proto::cluster::v1::Inventory;
-use proto::log::v1::MapEntry;
-use proto::log::v1::map_change::Change;
 use tokio::sync::{oneshot, watch};
 
 use super::{Map, MapRejection, RootAuditLog};
@@ -252,7 +252,7 @@ impl Machine for RootMachine {
 
 #[cfg(test)]
 mod tests {
-    use proto::log::v1::{MapChange, NodeState, PutNode, RemoveSale};
+    use onsale_proto::log::v1::{MapChange, NodeState, PutNode, RemoveSale};
 
     use super::*;
 

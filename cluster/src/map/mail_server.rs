@@ -1,6 +1,6 @@
 //! The mail servers that organisers have entered. The node that proposes one checks it and encrypts its password.
 
-use proto::log::v1::PutMailServer;
+use onsale_proto::log::v1::PutMailServer;
 
 use super::{Map, MapRejection};
 

@@ -1,6 +1,6 @@
 //! The cluster's nodes, with their addresses and states.
 
-use proto::log::v1 as pb;
+use onsale_proto::log::v1 as pb;
 
 use super::{Map, MapRejection};
 use crate::types::NodeId;

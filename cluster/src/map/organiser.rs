@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use proto::log::v1 as pb;
+use onsale_proto::log::v1 as pb;
 
 use super::{Map, MapRejection, SaleEntry, SaleState};
 use crate::types::GroupId;

@@ -1,7 +1,7 @@
 //! Temporary manual overrides (`PutBrake`), with which an operator sheds classes of partner calls, or opens the circuit
 //! breaker of an external service. Each node checks their expiry against its own clock.
 
-use proto::log::v1::PutBrake;
+use onsale_proto::log::v1::PutBrake;
 
 use super::{Map, MapRejection};
 
@@ -46,7 +46,7 @@ pub(super) fn audit_subject(put: &PutBrake) -> String {
 
 #[cfg(test)]
 mod tests {
-    use proto::log::v1::map_change::Change;
+    use onsale_proto::log::v1::map_change::Change;
 
     use super::*;
 

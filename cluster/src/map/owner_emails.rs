@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use onsale_proto::log::v1::change_owner_emails::Step;
+use onsale_proto::log::v1::{ChangeOwnerEmails, OwnerEmails};
 use prost::Message as _;
-use proto::log::v1::change_owner_emails::Step;
-use proto::log::v1::{ChangeOwnerEmails, OwnerEmails};
 
 use super::{Map, MapRejection};
 

@@ -1,6 +1,6 @@
 //! Channel partners and the sales channel each sells through.
 
-use proto::log::v1 as pb;
+use onsale_proto::log::v1 as pb;
 
 use super::{Map, MapRejection};
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use proto::log::v1::{BindPaymentAccounts, PutPaymentAccount};
+use onsale_proto::log::v1::{BindPaymentAccounts, PutPaymentAccount};
 
 use super::{Map, MapRejection};
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use proto::log::v1::{OfferLanguages, PutProfile};
+use onsale_proto::log::v1::{OfferLanguages, PutProfile};
 
 use super::{Map, MapRejection};
 

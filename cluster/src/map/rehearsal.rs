@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use onsale_proto::log::v1::PutRehearsal;
 use prost::Message as _;
-use proto::log::v1::PutRehearsal;
 
 use super::{Map, MapRejection};
 

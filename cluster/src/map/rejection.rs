@@ -1,6 +1,6 @@
 //! The reasons for rejecting a change to the cluster map. Every replica reaches the same result.
 
-use proto::cluster::v1 as pb;
+use onsale_proto::cluster::v1 as pb;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MapRejection {

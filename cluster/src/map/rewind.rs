@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use proto::log::v1 as pb;
+use onsale_proto::log::v1 as pb;
 
 use super::{ApiKey, Listing, Map, SaleEntry, SaleState, Uploads};
 use crate::level;

@@ -1,7 +1,7 @@
 //! The list of sales, and the group that holds each. A sale's state only advances: it is reserved in the map, opened
 //! once its group has created it, and finally closed. Every step is idempotent. Its description may change at any time.
 
-use proto::log::v1 as pb;
+use onsale_proto::log::v1 as pb;
 
 use super::{Map, MapRejection};
 use crate::types::GroupId;

@@ -1,6 +1,6 @@
 //! Which teams must have a second factor. A member's factor is part of their key, and the proposing node checks codes.
 
-use proto::log::v1 as pb;
+use onsale_proto::log::v1 as pb;
 
 use super::{ApiKey, Map, MapRejection};
 

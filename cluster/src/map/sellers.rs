@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use proto::log::v1::change_sellers::Action;
-use proto::log::v1::{Agent, AgentGrant, ChangeSellers};
+use onsale_proto::log::v1::change_sellers::Action;
+use onsale_proto::log::v1::{Agent, AgentGrant, ChangeSellers};
 
 use super::{Map, MapRejection, Partner, SaleEntry};
 

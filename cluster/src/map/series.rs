@@ -3,7 +3,7 @@
 //! A performance is entered here before its event is created. A repeated or concurrent request for the same date
 //! therefore finds it, and finishes that event instead of creating a second one.
 
-use proto::log::v1::PutSeriesMember;
+use onsale_proto::log::v1::PutSeriesMember;
 
 use super::{Map, MapRejection};
 

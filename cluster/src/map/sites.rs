@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use proto::log::v1 as pb;
+use onsale_proto::log::v1 as pb;
 
 use super::{Map, MapRejection, NodeEntry, NodeState};
 use crate::level::{self, Level};

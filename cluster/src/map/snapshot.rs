@@ -4,8 +4,8 @@
 //! manual overrides, `releases` are feature flags, and `seizure` is the state of forced takeovers.
 
 use bytes::Bytes;
+use onsale_proto::log::v1 as pb;
 use prost::Message;
-use proto::log::v1 as pb;
 
 use crate::level;
 

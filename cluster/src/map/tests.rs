@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use onsale_proto::log::v1 as pb;
+use onsale_proto::log::v1::map_change::Change;
 use prost::Message as _;
-use proto::log::v1 as pb;
-use proto::log::v1::map_change::Change;
 
 use super::*;
 use crate::level::SharedLevel;

@@ -8,8 +8,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use onsale_proto::log::v1::{Till, TillAction, TillStep};
 use prost::Message as _;
-use proto::log::v1::{Till, TillAction, TillStep};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::MapRejection;

@@ -1,6 +1,6 @@
 //! The partners' public keys that an event trusts, and the purpose for which it accepts tokens signed with them.
 
-use proto::log::v1 as pb;
+use onsale_proto::log::v1 as pb;
 
 use super::{Map, MapRejection};
 

@@ -1,7 +1,7 @@
 //! Payments received for unknown events (stored as `PutStray`). No sale can handle them, so the map lists them until
 //! they are refunded.
 
-use proto::log::v1 as pb;
+use onsale_proto::log::v1 as pb;
 
 use super::{Map, MapRejection};
 

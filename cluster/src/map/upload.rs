@@ -10,8 +10,8 @@ use std::fmt;
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
+use onsale_proto::log::v1::{PinUploads, PutUpload, RemoveUpload, UploadSettings};
 use prost::Message as _;
-use proto::log::v1::{PinUploads, PutUpload, RemoveUpload, UploadSettings};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::{Map, MapRejection};

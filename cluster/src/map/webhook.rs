@@ -4,8 +4,8 @@
 
 use std::sync::Arc;
 
+use onsale_proto::log::v1::{PartnerWebhook, WebhookProgress};
 use prost::Message as _;
-use proto::log::v1::{PartnerWebhook, WebhookProgress};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::{ApiKey, Map, MapRejection};
@@ -93,7 +93,7 @@ impl Map {
 
 #[cfg(test)]
 mod tests {
-    use proto::log::v1::{PutKey, RevokeKey};
+    use onsale_proto::log::v1::{PutKey, RevokeKey};
 
     use super::*;
 

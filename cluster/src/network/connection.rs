@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use proto::cluster::v1 as pb;
-use proto::cluster::v1::peer_service_client::PeerServiceClient;
+use onsale_proto::cluster::v1 as pb;
+use onsale_proto::cluster::v1::peer_service_client::PeerServiceClient;
 use tokio::sync::{Notify, mpsc, oneshot};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;

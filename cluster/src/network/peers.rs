@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
-use proto::cluster::v1 as pb;
-use proto::cluster::v1::peer_service_client::PeerServiceClient;
+use onsale_proto::cluster::v1 as pb;
+use onsale_proto::cluster::v1::peer_service_client::PeerServiceClient;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use tonic::service::interceptor::InterceptedService;
@@ -203,7 +203,7 @@ impl Peers {
         &self,
         address: &str,
         own_dir: &DataDir,
-        expelled: Option<proto::log::v1::ExpelledFolder>,
+        expelled: Option<onsale_proto::log::v1::ExpelledFolder>,
     ) -> Result<pb::MeetResponse, HandshakeError> {
         let dialing = &self.dialing;
         let handshake = async {

@@ -6,7 +6,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use futures::stream::{self, Stream, StreamExt};
-use proto::cluster::v1 as pb;
+use onsale_proto::cluster::v1 as pb;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, Sleep};
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use proto::cluster::v1 as pb;
-use proto::cluster::v1::peer_service_client::PeerServiceClient;
+use onsale_proto::cluster::v1 as pb;
+use onsale_proto::cluster::v1::peer_service_client::PeerServiceClient;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 

@@ -6,8 +6,8 @@ mod receive_snapshot;
 
 use std::sync::{Arc, Weak};
 
-use proto::cluster::v1 as pb;
-use proto::cluster::v1::peer_service_server::PeerService;
+use onsale_proto::cluster::v1 as pb;
+use onsale_proto::cluster::v1::peer_service_server::PeerService;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};

@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use proto::cluster::v1 as pb;
-use proto::log::v1::Byline;
-use proto::log::v1::map_change::Change;
+use onsale_proto::cluster::v1 as pb;
+use onsale_proto::log::v1::Byline;
+use onsale_proto::log::v1::map_change::Change;
 use tokio::time::Instant;
 
 use super::{Cluster, Node};

@@ -4,8 +4,8 @@
 
 use std::sync::Arc;
 
-use proto::cluster::v1 as pb;
-use proto::log::v1::map_change::Change;
+use onsale_proto::cluster::v1 as pb;
+use onsale_proto::log::v1::map_change::Change;
 use tokio::time::sleep;
 
 use super::{AdminFailure, Cluster, MapFailure, Node};

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use proto::cluster::v1 as pb;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{AuditRecord, MapChange, PutGroup, PutNode, RemoveNode};
+use onsale_proto::cluster::v1 as pb;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{AuditRecord, MapChange, PutGroup, PutNode, RemoveNode};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{Cluster, Node};
@@ -113,7 +113,7 @@ impl Cluster {
             return Err(AdminFailure::Refused(reason));
         }
         let node = PutNode {
-            state: proto::log::v1::NodeState::Learner as i32,
+            state: onsale_proto::log::v1::NodeState::Learner as i32,
             ..node
         };
         self.change_map(Change::PutNode(node)).await?;

@@ -5,8 +5,8 @@
 
 use std::sync::Arc;
 
-use proto::log::v1::PutGroup;
-use proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::PutGroup;
+use onsale_proto::log::v1::map_change::Change;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use super::Node;

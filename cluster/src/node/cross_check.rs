@@ -12,7 +12,7 @@ mod verdict;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 
-use proto::cluster::v1 as pb;
+use onsale_proto::cluster::v1 as pb;
 use tokio::time::{Instant, timeout};
 
 use super::Node;

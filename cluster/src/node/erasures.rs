@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use proto::cluster::v1 as pb;
+use onsale_proto::cluster::v1 as pb;
 
 use super::Cluster;
 use crate::snapshot::SnapshotStore;

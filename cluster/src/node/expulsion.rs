@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use futures::future::join_all;
-use proto::log::v1::ExpelledFolder;
+use onsale_proto::log::v1::ExpelledFolder;
 use tokio::time::sleep;
 
 use super::{Node, StartFailure};

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures::future::join_all;
-use proto::cluster::v1 as pb;
+use onsale_proto::cluster::v1 as pb;
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
 
 use super::Node;

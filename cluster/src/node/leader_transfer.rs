@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use proto::cluster::v1 as pb;
+use onsale_proto::cluster::v1 as pb;
 use tokio::time::{sleep, timeout};
 
 use super::admin::AdminFailure;

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::future::join_all;
-use proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::map_change::Change;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use super::{Cluster, MapFailure, Node};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::PoisonError;
 
-use proto::cluster::v1::ProblemReport;
+use onsale_proto::cluster::v1::ProblemReport;
 
 use super::Cluster;
 use crate::types::NodeId;

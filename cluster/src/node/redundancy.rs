@@ -1,7 +1,7 @@
 //! Guards the number of failures that each group tolerates, and reports groups that tolerate too few.
 
-use proto::log::v1::PutGroup;
-use proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::PutGroup;
+use onsale_proto::log::v1::map_change::Change;
 
 use super::{AdminFailure, Cluster, Node};
 use crate::map::{Map, NodeState};

@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 use std::sync::{MutexGuard, PoisonError};
 
 use futures::future::join_all;
-use proto::cluster::v1 as pb;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{PutGroup, PutNode};
+use onsale_proto::cluster::v1 as pb;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{PutGroup, PutNode};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::admin::AdminFailure;

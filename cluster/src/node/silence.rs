@@ -10,8 +10,8 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
-use proto::cluster::v1::GetClockRequest;
-use proto::cluster::v1::peer_service_client::PeerServiceClient;
+use onsale_proto::cluster::v1::GetClockRequest;
+use onsale_proto::cluster::v1::peer_service_client::PeerServiceClient;
 use tokio::time::{Duration, Instant, sleep_until, timeout};
 
 use super::Node;

@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use futures::future::BoxFuture;
+use onsale_proto::cluster::v1::peer_service_server::PeerServiceServer;
 use openraft::AsyncRuntime;
 use prometheus::Registry;
-use proto::cluster::v1::peer_service_server::PeerServiceServer;
 use tokio::sync::watch;
 use tonic::service::Routes;
 use tonic::transport::Server;

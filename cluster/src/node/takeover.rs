@@ -15,10 +15,10 @@ mod survey;
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::join_all;
-use proto::cluster::v1 as pb;
-use proto::cluster::v1::take_over_request::Step;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{PutGroup, SwitchSite};
+use onsale_proto::cluster::v1 as pb;
+use onsale_proto::cluster::v1::take_over_request::Step;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{PutGroup, SwitchSite};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{AdminFailure, Cluster, Node};

@@ -10,8 +10,8 @@
 use std::collections::BTreeMap;
 
 use futures::future::join_all;
-use proto::cluster::v1 as pb;
-use proto::cluster::v1::take_over_request::Step;
+use onsale_proto::cluster::v1 as pb;
+use onsale_proto::cluster::v1::take_over_request::Step;
 use tokio::time::timeout;
 
 use super::Node;

@@ -13,11 +13,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use bytes::Bytes;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
+use onsale_proto::cluster::v1 as pb;
+use onsale_proto::cluster::v1::upload_service_client::UploadServiceClient;
+use onsale_proto::log::v1::PutUpload;
+use onsale_proto::log::v1::map_change::Change;
 use prometheus::Registry;
-use proto::cluster::v1 as pb;
-use proto::cluster::v1::upload_service_client::UploadServiceClient;
-use proto::log::v1::PutUpload;
-use proto::log::v1::map_change::Change;
 use tokio::time::{Duration, Instant, sleep, timeout, timeout_at};
 use tonic::Code;
 

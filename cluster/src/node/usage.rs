@@ -3,7 +3,7 @@
 
 use std::sync::PoisonError;
 
-use proto::cluster::v1::Usage;
+use onsale_proto::cluster::v1::Usage;
 
 use super::Cluster;
 

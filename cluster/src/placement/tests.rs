@@ -5,9 +5,9 @@
 mod redundancy;
 mod sites;
 
+use onsale_proto::log::v1 as pb;
+use onsale_proto::log::v1::map_change::Change;
 use proptest::prelude::*;
-use proto::log::v1 as pb;
-use proto::log::v1::map_change::Change;
 
 use super::members::root_members;
 use super::*;

@@ -22,8 +22,8 @@ use std::io::{self, Write as _};
 
 use bytes::{Buf as _, Bytes};
 use futures::TryStreamExt as _;
+use onsale_proto::cluster::v1 as pb;
 use prost::Message;
-use proto::cluster::v1 as pb;
 use xxhash_rust::xxh3::Xxh3;
 use zstd::stream::raw::{self, InBuffer, Operation as _, OutBuffer};
 

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use proto::log::v1::PutUpload;
+use onsale_proto::log::v1::PutUpload;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Duration, Instant};
 

@@ -7,9 +7,9 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use cluster::disk::memory::MemoryDisk;
-use cluster::log::Log;
-use cluster::types::{GroupId, Vote};
+use onsale_cluster::disk::memory::MemoryDisk;
+use onsale_cluster::log::Log;
+use onsale_cluster::types::{GroupId, Vote};
 use openraft::storage::RaftLogStorage;
 
 use crate::log::support::{

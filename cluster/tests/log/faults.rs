@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::disk::memory::{Faults, MemoryDisk};
-use cluster::log::Log;
-use cluster::types::{GroupId, Vote};
+use onsale_cluster::disk::memory::{Faults, MemoryDisk};
+use onsale_cluster::log::Log;
+use onsale_cluster::types::{GroupId, Vote};
 use openraft::storage::RaftLogStorage;
 use tokio::time::timeout;
 

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use cluster::disk::memory::MemoryDisk;
-use cluster::log::LogMetrics;
-use cluster::types::{Entry, EntryPayload, Peer, Vote};
 use futures::FutureExt;
+use onsale_cluster::disk::memory::MemoryDisk;
+use onsale_cluster::log::LogMetrics;
+use onsale_cluster::types::{Entry, EntryPayload, Peer, Vote};
 use openraft::Membership;
 use openraft::storage::RaftLogStorage;
 

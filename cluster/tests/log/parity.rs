@@ -3,9 +3,9 @@
 use std::io;
 use std::sync::Arc;
 
-use cluster::disk::Disk;
-use cluster::disk::folder::DirectoryDisk;
-use cluster::disk::memory::MemoryDisk;
+use onsale_cluster::disk::Disk;
+use onsale_cluster::disk::folder::DirectoryDisk;
+use onsale_cluster::disk::memory::MemoryDisk;
 use openraft::storage::RaftLogStorage;
 
 use crate::log::support::{Content, Store, append, content, entries, log_config, log_id, open};

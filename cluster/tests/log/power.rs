@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use cluster::disk::memory::{Faults, MemoryDisk};
-use cluster::types::{Entry, GroupId, LogId, Vote};
 use futures::FutureExt;
+use onsale_cluster::disk::memory::{Faults, MemoryDisk};
+use onsale_cluster::types::{Entry, GroupId, LogId, Vote};
 use openraft::storage::RaftLogStorage;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};

@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use cluster::disk::memory::{Faults, MemoryDisk};
-use cluster::types::Vote;
+use onsale_cluster::disk::memory::{Faults, MemoryDisk};
+use onsale_cluster::types::Vote;
 use openraft::storage::RaftLogStorage;
 
 use crate::log::support::{Store, append, content, contents, entries, log_config, log_id, open};

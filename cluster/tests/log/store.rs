@@ -2,8 +2,8 @@
 //! `entries(term, first_index, count)`, `log_id(term, index)` and `Vote::new(term, node)`.
 
 use bytes::Bytes;
-use cluster::disk::memory::MemoryDisk;
-use cluster::types::{Entry, EntryPayload, Payload, Peer, Vote};
+use onsale_cluster::disk::memory::MemoryDisk;
+use onsale_cluster::types::{Entry, EntryPayload, Payload, Peer, Vote};
 use openraft::Membership;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
 
@@ -152,7 +152,7 @@ async fn a_forgotten_group_does_not_vote_twice_in_a_term() {
 async fn root_group_caches_only_its_newest_entries() {
     let disk = MemoryDisk::new(1);
     let log = open(disk.attach(), unmarked_config(LARGE)).await.unwrap();
-    let mut root: Store = log.group(cluster::types::ROOT_GROUP);
+    let mut root: Store = log.group(onsale_cluster::types::ROOT_GROUP);
     append(&mut root, entries(1, 0, 300)).await.unwrap();
     append(&mut root, entries(1, 300, 1)).await.unwrap();
     let calls = disk.calls();

@@ -3,9 +3,9 @@
 use std::io;
 use std::sync::Arc;
 
-use cluster::disk::memory::{Faults, MemoryDisk};
-use cluster::types::{LogId, StoredMembership, Types, Vote};
 use futures::{Stream, StreamExt};
+use onsale_cluster::disk::memory::{Faults, MemoryDisk};
+use onsale_cluster::types::{LogId, StoredMembership, Types, Vote};
 use openraft::impls::TokioRuntime;
 use openraft::storage::{
     EntryResponder, RaftLogStorage, RaftSnapshotBuilder, RaftStateMachine, StorageHelper,

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
-use cluster::components::{Halt, WorkerSpawner};
-use cluster::disk::Disk;
-use cluster::log::{Config, GroupLog, Log, LogMetrics, OpenError};
-use cluster::types::{
+use futures::future::BoxFuture;
+use onsale_cluster::components::{Halt, WorkerSpawner};
+use onsale_cluster::disk::Disk;
+use onsale_cluster::log::{Config, GroupLog, Log, LogMetrics, OpenError};
+use onsale_cluster::types::{
     CommittedLeaderId, Entry, EntryPayload, GroupId, LogId, Payload, Types, Vote,
 };
-use futures::future::BoxFuture;
 use openraft::impls::TokioRuntime;
 use openraft::storage::{IOFlushed, RaftLogReader, RaftLogStorage};
 use openraft::type_config::TypeConfigExt;

@@ -4,9 +4,9 @@
 
 use std::time::{Duration, Instant};
 
-use cluster::disk::memory::MemoryDisk;
-use cluster::node::{AdminFailure, Exclusion};
-use cluster::types::{GroupId, NodeId, ROOT_GROUP};
+use onsale_cluster::disk::memory::MemoryDisk;
+use onsale_cluster::node::{AdminFailure, Exclusion};
+use onsale_cluster::types::{GroupId, NodeId, ROOT_GROUP};
 
 use crate::nodes::harness::{Harness, TIMEOUT, address};
 

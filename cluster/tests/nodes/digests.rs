@@ -1,13 +1,13 @@
 //! Tests that a replica whose state digest differs from the majority's stops until it is rebuilt.
 
-use cluster::disk::memory::{Faults, MemoryDisk};
-use cluster::group::ProposalOutcome;
-use cluster::node::{AdminFailure, StartFailure};
-use cluster::types::{GroupId, NodeId, ROOT_GROUP};
-use cluster::{Config, DigestStatus, ReplicaState};
+use onsale_cluster::disk::memory::{Faults, MemoryDisk};
+use onsale_cluster::group::ProposalOutcome;
+use onsale_cluster::node::{AdminFailure, StartFailure};
+use onsale_cluster::types::{GroupId, NodeId, ROOT_GROUP};
+use onsale_cluster::{Config, DigestStatus, ReplicaState};
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{MapSnapshot, PutPartner};
 use prost::Message as _;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{MapSnapshot, PutPartner};
 
 use crate::nodes::harness::{Harness, propose};
 

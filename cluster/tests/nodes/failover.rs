@@ -4,7 +4,7 @@
 
 use std::time::{Duration, Instant};
 
-use cluster::disk::memory::Faults;
+use onsale_cluster::disk::memory::Faults;
 
 use crate::nodes::harness::{Harness, address};
 

@@ -4,10 +4,10 @@
 
 use std::cell::Cell;
 
-use cluster::disk::memory::Faults;
-use cluster::group::ProposalOutcome;
-use proto::log::v1::PutPartner;
-use proto::log::v1::map_change::Change;
+use onsale_cluster::disk::memory::Faults;
+use onsale_cluster::group::ProposalOutcome;
+use onsale_proto::log::v1::PutPartner;
+use onsale_proto::log::v1::map_change::Change;
 
 use crate::nodes::harness::Harness;
 

@@ -8,16 +8,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use cluster::components::{Components, Halt, WorkerSpawner};
-use cluster::disk::memory::MemoryDisk;
-use cluster::group::{Group, ProposalOutcome};
-use cluster::node::{AdminFailure, MapFailure, StartFailure};
-use cluster::production::{NoScope, SystemWallClock};
-use cluster::seeded::SeededScope;
-use cluster::types::{GroupId, NodeId};
-use cluster::{Cluster, Config, Founder, GroupStatus};
 use futures::future::BoxFuture;
-use proto::log::v1::PutNode;
+use onsale_cluster::components::{Components, Halt, WorkerSpawner};
+use onsale_cluster::disk::memory::MemoryDisk;
+use onsale_cluster::group::{Group, ProposalOutcome};
+use onsale_cluster::node::{AdminFailure, MapFailure, StartFailure};
+use onsale_cluster::production::{NoScope, SystemWallClock};
+use onsale_cluster::seeded::SeededScope;
+use onsale_cluster::types::{GroupId, NodeId};
+use onsale_cluster::{Cluster, Config, Founder, GroupStatus};
+use onsale_proto::log::v1::PutNode;
 use tokio::runtime::Runtime;
 use tokio::sync::oneshot;
 use tonic::service::Routes;
@@ -235,7 +235,7 @@ impl Harness {
             heartbeat_ms: 60,
             election_min_ms: 400,
             election_max_ms: 600,
-            log: cluster::log::Config {
+            log: onsale_cluster::log::Config {
                 segment_bytes: 1 << 20,
                 ..Default::default()
             },

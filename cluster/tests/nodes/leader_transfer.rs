@@ -2,9 +2,9 @@
 //!
 //! `commit(group, number)` appends a number to a group's test state machine, which `machines` gives access to.
 
-use cluster::Config;
-use cluster::node::AdminFailure;
-use cluster::types::{GroupId, NodeId, Term};
+use onsale_cluster::Config;
+use onsale_cluster::node::AdminFailure;
+use onsale_cluster::types::{GroupId, NodeId, Term};
 
 use crate::nodes::harness::Harness;
 

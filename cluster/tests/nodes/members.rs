@@ -3,11 +3,11 @@
 //! `commit(group, number)` appends a number to a group's test state machine. A membership is `settled` when no change
 //! of it is in progress.
 
-use cluster::ReplicaState;
-use cluster::map::NodeState;
-use cluster::types::ROOT_GROUP;
-use proto::log::v1::PutGroup;
-use proto::log::v1::map_change::Change;
+use onsale_cluster::ReplicaState;
+use onsale_cluster::map::NodeState;
+use onsale_cluster::types::ROOT_GROUP;
+use onsale_proto::log::v1::PutGroup;
+use onsale_proto::log::v1::map_change::Change;
 
 use crate::nodes::harness::{Harness, address};
 

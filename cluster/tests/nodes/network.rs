@@ -8,8 +8,8 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 
 use async_trait::async_trait;
-use cluster::components::{InboundConnection, Incoming, Io, Net};
 use futures::StreamExt;
+use onsale_cluster::components::{InboundConnection, Incoming, Io, Net};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;

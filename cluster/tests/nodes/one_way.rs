@@ -5,8 +5,8 @@
 use std::thread::sleep;
 use std::time::Duration;
 
-use cluster::group::Leadership;
-use cluster::types::{GroupId, NodeId, ROOT_GROUP};
+use onsale_cluster::group::Leadership;
+use onsale_cluster::types::{GroupId, NodeId, ROOT_GROUP};
 use tokio::time::Instant;
 
 use crate::nodes::harness::{Harness, address};

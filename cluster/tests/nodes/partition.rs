@@ -3,7 +3,7 @@
 //! `commit(group, number)` appends a number to a group's test state machine. That machine also records each change of
 //! its leadership: `Some(term)` when it starts leading, and `None` when it stops.
 
-use cluster::group::{BarrierFailure, ProposalOutcome};
+use onsale_cluster::group::{BarrierFailure, ProposalOutcome};
 
 use crate::nodes::harness::{Harness, address, propose};
 

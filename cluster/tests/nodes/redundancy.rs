@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use cluster::node::Exclusion;
-use cluster::types::{NodeId, ROOT_GROUP};
+use onsale_cluster::node::Exclusion;
+use onsale_cluster::types::{NodeId, ROOT_GROUP};
 
 use crate::nodes::harness::{Harness, address};
 

@@ -3,14 +3,14 @@
 //! `commit(group, number)` appends a number to a group's test state machine. That machine also records each change of
 //! its leadership: `Some(term)` when it starts leading, and `None` when it stops.
 
-use cluster::components::WallClock as _;
-use cluster::group::ProposalOutcome;
-use cluster::level::HIGHEST;
-use cluster::map::MapRejection::UnknownGroup;
-use cluster::node::MapFailure;
-use cluster::types::ROOT_GROUP;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{PutPartner, ReserveSale};
+use onsale_cluster::components::WallClock as _;
+use onsale_cluster::group::ProposalOutcome;
+use onsale_cluster::level::HIGHEST;
+use onsale_cluster::map::MapRejection::UnknownGroup;
+use onsale_cluster::node::MapFailure;
+use onsale_cluster::types::ROOT_GROUP;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{PutPartner, ReserveSale};
 
 use crate::nodes::harness::{Harness, RaftRuntime, propose};
 
@@ -170,7 +170,7 @@ fn leaders_are_balanced_and_clocks_are_exchanged() {
     test.wait_until("each node knows the others' clocks", |test| {
         (1..=3).all(|id| test.node(id).cluster.peer_clocks().len() == 2)
     });
-    let local_ms = cluster::production::SystemWallClock.now_ms();
+    let local_ms = onsale_cluster::production::SystemWallClock.now_ms();
     for (peer_ms, at) in test.node(1).cluster.peer_clocks().into_values() {
         let now_ms = peer_ms + at.elapsed().as_millis() as u64;
         let apart_ms = now_ms.abs_diff(local_ms);

@@ -1,9 +1,9 @@
 //! Tests authentication on the peer listener.
 
-use cluster::components::Net;
 use hyper_util::rt::TokioIo;
-use proto::cluster::v1::GetClockRequest;
-use proto::cluster::v1::peer_service_client::PeerServiceClient;
+use onsale_cluster::components::Net;
+use onsale_proto::cluster::v1::GetClockRequest;
+use onsale_proto::cluster::v1::peer_service_client::PeerServiceClient;
 use tonic::transport::Endpoint;
 use tonic::{Code, Request};
 use tower::service_fn;

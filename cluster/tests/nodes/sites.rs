@@ -6,13 +6,13 @@
 
 use std::collections::BTreeSet;
 
-use cluster::Config;
-use cluster::group::ProposalOutcome;
-use cluster::node::{AcceptedLoss, StartFailure};
-use cluster::restore::StandaloneRoot;
+use onsale_cluster::Config;
+use onsale_cluster::group::ProposalOutcome;
+use onsale_cluster::node::{AcceptedLoss, StartFailure};
+use onsale_cluster::restore::StandaloneRoot;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{MapChange, MapEntry, ReserveSale, SaleState, SetSaleState};
 use prost::Message as _;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{MapChange, MapEntry, ReserveSale, SaleState, SetSaleState};
 
 use crate::nodes::harness::{Harness, address};
 

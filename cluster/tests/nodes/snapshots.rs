@@ -3,7 +3,7 @@
 //! `commit(group, number)` appends a number to a group's test state machine, and `snapshot(node, group)` starts a
 //! snapshot. All tests use group 1.
 
-use cluster::disk::memory::{Call, Faults};
+use onsale_cluster::disk::memory::{Call, Faults};
 
 use crate::nodes::harness::{Harness, address};
 

@@ -1,8 +1,8 @@
 //! Tests that an oversized proposal is refused before it is appended, and that the node keeps running.
 
 use bytes::Bytes;
-use cluster::group::ProposalOutcome;
-use cluster::types::NodeId;
+use onsale_cluster::group::ProposalOutcome;
+use onsale_cluster::types::NodeId;
 use tokio::sync::oneshot;
 
 use crate::nodes::harness::Harness;

@@ -5,11 +5,11 @@ use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use cluster::group::Group;
-use cluster::machine::{Committed, Encode, Machine, MachineError};
-use cluster::node::Machines;
-use cluster::types::{GroupId, Term};
 use futures::future::BoxFuture;
+use onsale_cluster::group::Group;
+use onsale_cluster::machine::{Committed, Encode, Machine, MachineError};
+use onsale_cluster::node::Machines;
+use onsale_cluster::types::{GroupId, Term};
 
 #[derive(Default)]
 pub struct TestMachines {

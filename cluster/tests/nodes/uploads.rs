@@ -1,9 +1,9 @@
 //! Tests that the files of uploads are replicated, repaired, migrated and deleted.
 
-use cluster::types::{NodeId, ROOT_GROUP};
-use cluster::uploads::{UploadFailure, file_name, id_of};
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{PutProfile, PutUpload, UploadSettings};
+use onsale_cluster::types::{NodeId, ROOT_GROUP};
+use onsale_cluster::uploads::{UploadFailure, file_name, id_of};
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{PutProfile, PutUpload, UploadSettings};
 
 use crate::nodes::harness::Harness;
 use crate::nodes::redundancy::{all_vote, join};
@@ -48,7 +48,7 @@ fn read(test: &Harness, at: NodeId, upload: &PutUpload) -> Option<bytes::Bytes> 
 }
 
 fn limit_disk(test: &Harness, node: NodeId, capacity_bytes: Option<u64>) {
-    let faults = cluster::disk::memory::Faults {
+    let faults = onsale_cluster::disk::memory::Faults {
         capacity_bytes,
         ..Default::default()
     };

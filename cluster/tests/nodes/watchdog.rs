@@ -1,6 +1,6 @@
 //! Tests the watchdog for stuck log syncs.
 
-use cluster::disk::memory::Faults;
+use onsale_cluster::disk::memory::Faults;
 
 use crate::nodes::harness::Harness;
 

@@ -119,7 +119,7 @@ fn confirm(plan: &str) -> anyhow::Result<bool> {
     }
     eprint!(
         "{}\nApply these changes? [y/N] ",
-        units::text::safe_lines(plan)
+        onsale_units::text::safe_lines(plan)
     );
     std::io::stderr().flush()?;
     let mut answer = String::new();
@@ -159,7 +159,7 @@ fn find(client: &Client, spec: &EventFile) -> anyhow::Result<(Option<EventSummar
     let name = &spec.name;
     // A name that is only spelled differently is probably meant to be the same event, so it earns a warning.
     let is_similar = |event: &&EventEntry| {
-        units::text::same_in_order(&event.name, name)
+        onsale_units::text::same_in_order(&event.name, name)
             && (spec.starts_at.is_none() || unix_ms(&event.starts_at) == unix_ms(&spec.starts_at))
     };
     if matching.is_empty()

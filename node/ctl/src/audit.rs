@@ -107,7 +107,7 @@ fn table(page: &Page) -> String {
         let event = line.event_id.map(|id| id.to_string()).unwrap_or_default();
         let cells = [line.at.clone(), event].into_iter().chain(cells(line));
         // Names are user input, and must not inject terminal control sequences.
-        table.add_row(cells.map(|cell| cell.replace(units::text::is_unsafe, "\u{fffd}")));
+        table.add_row(cells.map(|cell| cell.replace(onsale_units::text::is_unsafe, "\u{fffd}")));
     }
     match &page.next_page {
         Some(next) => format!("{}\nmore: --page {next}", table.trim_fmt()),

@@ -65,8 +65,8 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
             secret_file,
             keep_days,
         } => {
-            let secret =
-                secret_file.map(|it| crate::files::read_text(&it, units::file::SETTINGS_BYTES_MAX));
+            let secret = secret_file
+                .map(|it| crate::files::read_text(&it, onsale_units::file::SETTINGS_BYTES_MAX));
             let destination = BackupDestination {
                 location,
                 endpoint: endpoint.unwrap_or_default(),

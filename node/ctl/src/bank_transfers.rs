@@ -5,9 +5,9 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, anyhow, bail};
 use clap::{Args, Subcommand};
+use onsale_statements::statement::Reading;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
-use statements::statement::Reading;
 
 use crate::client::Client;
 use crate::reports::report;
@@ -243,15 +243,16 @@ fn find(
     let response = list(client, event, Some(reference))?;
     let transfer = &response["transfers"][0];
     let text = |field: &str| transfer[field].as_str().unwrap_or_default();
-    let is_named = |field| units::text::fold(text(field)) == units::text::fold(reference);
+    let is_named =
+        |field| onsale_units::text::fold(text(field)) == onsale_units::text::fold(reference);
     if transfer.is_null() || !(is_named("reference") || is_named("order_id")) {
         bail!(
             "the event has no transfer {reference:?}. Find it with `bank-transfers list --search`"
         );
     }
-    let currency =
-        prices::Currency::from_code(text("currency")).context("the order's currency is unknown")?;
-    let amount = amount.map(|amount| prices::amount(&amount, &currency));
+    let currency = onsale_prices::Currency::from_code(text("currency"))
+        .context("the order's currency is unknown")?;
+    let amount = amount.map(|amount| onsale_prices::amount(&amount, &currency));
     let amount = amount
         .transpose()
         .map_err(|error| anyhow!("--amount: {error}"))?;

@@ -14,13 +14,13 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use clap::builder::PossibleValue;
-use domain::rejection::Rejection;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{Redeem, Upload};
 use onsale_auth::secret::random;
 use onsale_auth::trust::Trust;
+use onsale_domain::rejection::Rejection;
+use onsale_tickets::Verdict;
 use serde_json::{Value, json};
-use tickets::Verdict;
 
 use self::state::State;
 use crate::client::{self, Client};
@@ -160,8 +160,11 @@ pub fn run(args: Args) -> anyhow::Result<()> {
                 None => args.request(text)?,
             };
             let (mut verdict, is_offline) = gate.scan(&request)?;
-            let needs_document =
-                [tickets::DOCUMENT_NEEDED, tickets::DOCUMENT_DIFFERS].contains(&&*verdict.reason);
+            let needs_document = [
+                onsale_tickets::DOCUMENT_NEEDED,
+                onsale_tickets::DOCUMENT_DIFFERS,
+            ]
+            .contains(&&*verdict.reason);
             if needs_document && args.by != "code" {
                 verdict.advice += &format!(" (type {DOCUMENT_MARK} before the number)");
             }
@@ -222,7 +225,7 @@ impl Args {
         let unmarked = (self.by == "code").then_some(text);
         let number = text.strip_prefix(DOCUMENT_MARK).or(unmarked)?.trim();
         let fits = (1..=DOCUMENT_BYTES_MAX).contains(&number.len());
-        (fits && !number.contains(units::text::is_forbidden)).then_some(number)
+        (fits && !number.contains(onsale_units::text::is_forbidden)).then_some(number)
     }
 
     fn request(&self, text: &str) -> anyhow::Result<Redeem> {
@@ -245,7 +248,7 @@ impl Args {
         if self.json {
             let mut json = json!(verdict);
             json["is_offline"] = is_offline.into();
-            return units::text::safe_json(&json.to_string()).into_owned();
+            return onsale_units::text::safe_json(&json.to_string()).into_owned();
         }
         let (word, colour) = match (verdict.passes, self.exit) {
             (true, false) => ("ENTER", "\x1b[1;42m"),
@@ -261,7 +264,7 @@ impl Args {
             if is_offline { "offline" } else { "" },
         ];
         let parts: Vec<&str> = parts.into_iter().filter(|part| !part.is_empty()).collect();
-        let text = units::text::safe_line(&parts.join(" | ")).into_owned();
+        let text = onsale_units::text::safe_line(&parts.join(" | ")).into_owned();
         if std::io::stdout().is_terminal() {
             format!("{colour} {word} \x1b[0m {text}")
         } else {

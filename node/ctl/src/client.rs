@@ -47,12 +47,12 @@ impl Client {
         if !key.bytes().all(|byte| byte.is_ascii_graphic()) {
             bail!("--key contains invalid characters. Check it for spaces and line breaks");
         }
-        let options = outbound::Options {
+        let options = onsale_outbound::Options {
             tls: is_https.then(|| trust.config()).transpose()?,
             connect_timeout: Some(CONNECT_TIMEOUT),
             ..Default::default()
         };
-        let agent = outbound::agent(outbound::Destination::ClusterApi, options);
+        let agent = onsale_outbound::agent(onsale_outbound::Destination::ClusterApi, options);
         Ok(Client {
             timeout: CALL_TIMEOUT,
             agent,
@@ -301,7 +301,7 @@ fn hint(error: &str) -> &'static str {
 
 #[cfg(test)]
 mod tests {
-    use mocks::http::{Request, respond};
+    use onsale_mocks::http::{Request, respond};
 
     use super::*;
 
@@ -318,7 +318,7 @@ mod tests {
             (200, "7".to_owned()),
             (503, json(&no_leader)),
         ];
-        let listener = mocks::listen();
+        let listener = onsale_mocks::listen();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let node = std::thread::spawn(move || {
             responses.map(|(status, body)| {

@@ -9,8 +9,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use anyhow::{Context as _, bail, ensure};
 use clap::Command;
 use onsale_api::responses::{EventEntry, EventList};
+use onsale_units::text::{Search, same_in_order};
 use unicode_normalization::UnicodeNormalization as _;
-use units::text::{Search, same_in_order};
 
 use crate::catalogue::{local_start, start_ms};
 use crate::client::Client;

@@ -37,21 +37,22 @@ pub fn lock(file: &Path) -> anyhow::Result<File> {
 }
 
 pub fn read_bytes(file: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
-    units::file::read(file, bytes_max).with_context(|| format!("cannot read {}", file.display()))
+    onsale_units::file::read(file, bytes_max)
+        .with_context(|| format!("cannot read {}", file.display()))
 }
 
 /// Reads a file in UTF-8 or UTF-16.
 pub fn read_text(file: &Path, bytes_max: usize) -> anyhow::Result<String> {
-    plan::encoding::text(&read_bytes(file, bytes_max)?)
+    onsale_plan::encoding::text(&read_bytes(file, bytes_max)?)
         .map_err(|error| anyhow!("{}: {error}", file.display()))
 }
 
 /// Reads a policy. Only the cluster can check it fully, because it names partners and destinations.
 pub fn read_policy(file: &Path) -> anyhow::Result<String> {
     // UTF-16 takes up to twice the bytes.
-    let text = price_list::policy_text(&read_bytes(file, 2 * prices::policy::BYTES_MAX)?);
+    let text = price_list::policy_text(&read_bytes(file, 2 * onsale_prices::policy::BYTES_MAX)?);
     let text = text.map_err(|problem| anyhow!("{}: {}", file.display(), problem.detail))?;
-    if let Some(warning) = prices::policy::warning(&text) {
+    if let Some(warning) = onsale_prices::policy::warning(&text) {
         eprintln!("warning: {}: {warning}", file.display());
     }
     Ok(text)

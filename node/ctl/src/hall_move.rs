@@ -31,7 +31,7 @@ pub(crate) fn relocate(client: &Client, args: Relocate) -> anyhow::Result<Output
         ..MoveToHall::default()
     };
     if let Some(file) = args.plan {
-        let json = serde_json::from_slice(&plan::encoding::utf8(&plans::read(&file)?));
+        let json = serde_json::from_slice(&onsale_plan::encoding::utf8(&plans::read(&file)?));
         request.plan = Some(json.with_context(|| format!("{} is not valid JSON", file.display()))?);
     }
     if let Some(hall) = args.hall {
@@ -40,8 +40,8 @@ pub(crate) fn relocate(client: &Client, args: Relocate) -> anyhow::Result<Output
     if let Some(file) = args.assign {
         let bytes =
             std::fs::read(&file).with_context(|| format!("cannot read {}", file.display()))?;
-        let saved: Proposal =
-            serde_json::from_slice(&plan::encoding::utf8(&bytes)).with_context(|| {
+        let saved: Proposal = serde_json::from_slice(&onsale_plan::encoding::utf8(&bytes))
+            .with_context(|| {
                 format!("{} is not a proposal. Save one with --json", file.display())
             })?;
         request.parties = saved.parties;

@@ -195,7 +195,7 @@ fn sell(file: &Path, numbers: &[String], draw: Option<&Path>) -> anyhow::Result<
     for (dir, position) in sold.iter().filter_map(|position| draw.zip(Some(position))) {
         let ticket = &lease.tickets[position - 1];
         let text = |field| ticket[field].as_str().unwrap_or_default();
-        let picture = tickets::svg(text("code")).unwrap_or_default();
+        let picture = onsale_tickets::svg(text("code")).unwrap_or_default();
         let number = text("number");
         let path = dir.join(format!("{}.svg", percent_encode(number)));
         if let Err(error) = std::fs::write(path, picture) {
@@ -228,8 +228,8 @@ impl Lease {
             "this computer's clock is behind. Correct it before selling"
         );
         let requested = numbers.iter().map(|number| {
-            let short = tickets::TicketId::parse_display_number(self.event_id, number)
-                .map(tickets::TicketId::short);
+            let short = onsale_tickets::TicketId::parse_display_number(self.event_id, number)
+                .map(onsale_tickets::TicketId::short);
             let short = short.with_context(|| format!("ticket {number}"))?;
             let position = self
                 .unsold()

@@ -87,7 +87,7 @@ pub struct Reconcile {
     reference_column: Option<String>,
     /// Meaning of dates such as 01/09/2026: day-first or month-first.
     #[arg(long)]
-    date_order: Option<statements::DateOrder>,
+    date_order: Option<onsale_statements::DateOrder>,
     /// Currency of a bank's CSV statement that names none.
     #[arg(long)]
     currency: Option<String>,
@@ -240,7 +240,7 @@ fn reconcile(client: &Client, args: Reconcile, as_json: bool) -> anyhow::Result<
     let (from_ms, until_ms) = args.period.bounds()?;
     // A provider's statement has the payments of other events too, so filter by the references' event prefix.
     let is_subset = args.by.partner_id.is_none() && !args.events.eq_ignore_ascii_case("all");
-    let options = statements::Options {
+    let options = onsale_statements::Options {
         from_ms,
         until_ms,
         prefixes: events
@@ -252,7 +252,7 @@ fn reconcile(client: &Client, args: Reconcile, as_json: bool) -> anyhow::Result<
         reference_column: args.reference_column,
         date_order: args.date_order,
         currency: args.currency,
-        ..statements::Options::default()
+        ..onsale_statements::Options::default()
     };
     let query = format!("/movements?{}", serde_urlencoded::to_string(&args.by)?);
     // Fetch one event's JSON lines at a time. A failed request becomes an error item in the stream.
@@ -269,14 +269,17 @@ fn reconcile(client: &Client, args: Reconcile, as_json: bool) -> anyhow::Result<
         let line = if as_json { json.to_string() } else { text };
         drop(crate::terminal::print(&line, as_json))
     };
-    let mappings = sheets::mapping::Mappings {
+    let mappings = onsale_sheets::mapping::Mappings {
         given: args.map.mapping()?,
         ..Default::default()
     };
-    let (summary, readings) =
-        statements::reconcile_mapped(&args.files, orders, &options, &mappings, |difference| {
-            print(json!(difference), difference.to_string())
-        })?;
+    let (summary, readings) = onsale_statements::reconcile_mapped(
+        &args.files,
+        orders,
+        &options,
+        &mappings,
+        |difference| print(json!(difference), difference.to_string()),
+    )?;
     for (file, reading) in args.files.iter().zip(readings).filter(|_| !as_json) {
         for line in reading.lines() {
             print(Value::Null, format!("{}: {line}", file.display()));

@@ -1,7 +1,7 @@
 //! The `--map` flag of the commands that read a table.
 
 use clap::Args;
-use sheets::mapping::Mapping;
+use onsale_sheets::mapping::Mapping;
 
 #[derive(Args, Debug)]
 pub struct MapArgs {

@@ -52,7 +52,7 @@ fn details(columns: &Value, row: &Value) -> (String, Details) {
         let mut columns = columns.as_array().into_iter().flatten();
         let at = columns.position(|it| it["name"] == name);
         let text = at.and_then(|at| row[at].as_str()).unwrap_or_default();
-        units::text::safe_line(text).into_owned()
+        onsale_units::text::safe_line(text).into_owned()
     };
     let details = Details {
         name: cell("name"),

@@ -85,7 +85,7 @@ fn retry_all(client: &Client, event: u64) -> anyhow::Result<Output> {
     for payment in &list.payments {
         // A bank transfer has no provider to ask again. Its refund must be made by hand.
         let needs_retry = |it: &&responses::Charge| {
-            !it.stopped_refunds.is_empty() && it.provider != domain::Payment::BANK_TRANSFER
+            !it.stopped_refunds.is_empty() && it.provider != onsale_domain::Payment::BANK_TRANSFER
         };
         for charge in payment.charges.iter().filter(needs_retry) {
             retry(client, event, &payment.order_id, Some(&charge.charge))?;
@@ -108,7 +108,7 @@ fn minor_units(
     let mut charges = payment.charges.iter();
     let charge = charges.find(|it| charge.is_none_or(|name| it.charge == name.trim()));
     let charge = charge.context("the order has no such charge. See `onsale ctl payments show`")?;
-    let currency = prices::Currency::from_code(&charge.currency)
+    let currency = onsale_prices::Currency::from_code(&charge.currency)
         .context("the charge's currency is unknown. Omit --amount")?;
-    prices::amount(text, &currency).map_err(|error| anyhow::anyhow!("--amount: {error}"))
+    onsale_prices::amount(text, &currency).map_err(|error| anyhow::anyhow!("--amount: {error}"))
 }

@@ -6,7 +6,7 @@ use anyhow::anyhow;
 
 use super::args::Plan;
 use super::{Output, files, tables};
-use plan::{self, Options, StageChoice};
+use onsale_plan::{self, Options, StageChoice};
 
 pub fn run(verb: Plan) -> anyhow::Result<Output> {
     match verb {
@@ -28,7 +28,7 @@ fn convert(file: &Path, dedupe: bool, is_for_pretix: bool) -> anyhow::Result<Out
         dedupe,
         ..Options::default()
     };
-    let parsed = plan::normalise(&read(file)?, &options)
+    let parsed = onsale_plan::normalise(&read(file)?, &options)
         .map_err(|error| anyhow!("{}: {error}", file.display()))?;
     crate::terminal::warn(&parsed.report.warnings);
     let plan = if is_for_pretix {
@@ -37,7 +37,7 @@ fn convert(file: &Path, dedupe: bool, is_for_pretix: bool) -> anyhow::Result<Out
         parsed.plan
     };
     let json = serde_json::to_string(&plan)?;
-    Output::new(&plan, units::text::safe_json(&json).to_string())
+    Output::new(&plan, onsale_units::text::safe_json(&json).to_string())
 }
 
 fn check(file: &Path, dedupe: bool, stage: Option<&str>) -> anyhow::Result<Output> {
@@ -48,13 +48,14 @@ fn check(file: &Path, dedupe: bool, stage: Option<&str>) -> anyhow::Result<Outpu
         stage: stage.map(StageChoice::from),
         ..Options::default()
     };
-    let imported = plan::read(&bytes, &options).map_err(|error| anyhow!("{name}: {error}"))?;
+    let imported =
+        onsale_plan::read(&bytes, &options).map_err(|error| anyhow!("{name}: {error}"))?;
     Output::new(&imported.report, tables::plan(&imported.report))
 }
 
 /// Reads a plan file up to the size limit. A sketch or a seat list is converted to a JSON plan.
 pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
     let name = file.display();
-    let bytes = files::read_bytes(file, plan::BYTES_MAX)?;
-    plan::to_plan_json(bytes).map_err(|error| anyhow!("{name}: {error}"))
+    let bytes = files::read_bytes(file, onsale_plan::BYTES_MAX)?;
+    onsale_plan::to_plan_json(bytes).map_err(|error| anyhow!("{name}: {error}"))
 }

@@ -7,9 +7,9 @@ use anyhow::anyhow;
 use onsale_api::price_preview::{self, Question};
 use onsale_api::responses::{self, Applied, Earnings};
 use onsale_api::timestamp;
-use plan::Options;
-use prices::{BYTES_MAX, PriceList};
-use proto::channel::v1::SeatMap;
+use onsale_plan::Options;
+use onsale_prices::{BYTES_MAX, PriceList};
+use onsale_proto::channel::v1::SeatMap;
 
 use super::args::{Explain, Prices};
 use super::{Output, plans, tables};
@@ -95,7 +95,7 @@ fn seat_map(plan: &Path) -> anyhow::Result<SeatMap> {
         dedupe: true,
         ..Options::default()
     };
-    let parsed = plan::read(&plans::read(plan)?, &options);
+    let parsed = onsale_plan::read(&plans::read(plan)?, &options);
     let map = parsed.map_err(|error| anyhow!("{}: {error}", plan.display()))?;
     Ok(map.seat_map)
 }

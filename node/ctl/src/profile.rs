@@ -7,8 +7,8 @@ use clap::{Args, Subcommand};
 use onsale_api::profile::{LanguageChoice, OfferedLanguages, OrganiserQuery, Profile};
 use onsale_api::requests;
 use onsale_api::responses::EventList;
+use onsale_tickets::pdf::Logo;
 use serde_json::Value;
-use tickets::pdf::Logo;
 
 use crate::client::Client;
 use crate::{Output, tables, uploads};
@@ -191,9 +191,12 @@ fn legal_text(file: &str) -> anyhow::Result<String> {
         return Ok(String::new());
     }
     let unreadable = || format!("cannot read the file {file}");
-    let bytes = units::file::read(std::path::Path::new(file), units::file::SETTINGS_BYTES_MAX)
-        .with_context(unreadable)?;
-    plan::encoding::text(&bytes)
+    let bytes = onsale_units::file::read(
+        std::path::Path::new(file),
+        onsale_units::file::SETTINGS_BYTES_MAX,
+    )
+    .with_context(unreadable)?;
+    onsale_plan::encoding::text(&bytes)
         .map_err(anyhow::Error::msg)
         .with_context(unreadable)
 }

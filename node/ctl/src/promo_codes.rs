@@ -158,7 +158,7 @@ fn show_shared(shared: &SharedOffers) -> anyhow::Result<Output> {
             "all events"
         };
         let mode = if offer.test_mode { " (test mode)" } else { "" };
-        let currency = prices::Currency {
+        let currency = onsale_prices::Currency {
             code: offer.currency.clone(),
             exponent: offer.decimals.into(),
             step: 1,

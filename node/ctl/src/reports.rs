@@ -124,7 +124,7 @@ fn plain(value: &Value) -> String {
     match value {
         Value::Null => String::new(),
         Value::Bool(flag) => if *flag { "yes" } else { "no" }.into(),
-        Value::String(text) => units::text::safe_line(text).into_owned(),
+        Value::String(text) => onsale_units::text::safe_line(text).into_owned(),
         Value::Array(items) => items.iter().map(plain).collect::<Vec<_>>().join(", "),
         other => other.to_string(),
     }

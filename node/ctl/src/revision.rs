@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use onsale_api::revision::{CategoryPrice, NewCapacity, RevisePlan, Revised, SectionChoice};
-use proto::channel::v1::SeatMap;
+use onsale_proto::channel::v1::SeatMap;
 use serde_json::Value;
 
 use crate::args::Revise;
@@ -28,7 +28,7 @@ pub(crate) fn revise(client: &Client, args: Revise) -> anyhow::Result<Output> {
         ..RevisePlan::default()
     };
     if let Some(file) = args.plan {
-        let json = serde_json::from_slice(&plan::encoding::utf8(&plans::read(&file)?));
+        let json = serde_json::from_slice(&onsale_plan::encoding::utf8(&plans::read(&file)?));
         request.plan = Some(json.with_context(|| format!("{} is not valid JSON", file.display()))?);
     }
     if let Some(hall) = args.hall {
@@ -56,7 +56,7 @@ pub(crate) fn set_capacity(
 /// Returns whether an event sells exactly the places of a map. Their indices may differ after a revision.
 pub(crate) fn has_places(client: &Client, event: u64, map: &SeatMap) -> anyhow::Result<bool> {
     let request = RevisePlan {
-        plan: Some(serde_json::from_slice(&plan::write(map))?),
+        plan: Some(serde_json::from_slice(&onsale_plan::write(map))?),
         preview: true,
         ..RevisePlan::default()
     };
@@ -71,7 +71,7 @@ pub(crate) fn hall_id(client: &Client, text: &str) -> anyhow::Result<String> {
         Vec::from_iter(halls.filter_map(|it| it["hall_id"].as_str().zip(it["name"].as_str())));
     let mut found = halls
         .iter()
-        .filter(|(id, name)| *id == text || units::text::same_in_order(name, text));
+        .filter(|(id, name)| *id == text || onsale_units::text::same_in_order(name, text));
     let only = found.next().filter(|_| found.next().is_none());
     only.map(|(id, _)| (*id).to_owned()).with_context(|| {
         let known = Vec::from_iter(halls.iter().map(|(id, name)| format!("{name} ({id})")));

@@ -120,7 +120,7 @@ impl Runner {
             bail!("there is no node {unknown}. List nodes with `onsale ctl nodes list`");
         }
         // The log level is the version of the replicated log's format, which older releases cannot read.
-        let oldest: Version = cluster::level::first_release(health.log_level).parse()?;
+        let oldest: Version = onsale_cluster::level::first_release(health.log_level).parse()?;
         ensure!(
             to.as_ref().is_none_or(|to| !to.is_older_than(&oldest)),
             "the upgrade was finished, and versions before {oldest} cannot read the cluster's log"

@@ -137,7 +137,7 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> 
             send_until_done(|| client.post(&path, &rule), json)
         }
         Series::Set(set) => {
-            let read_prices = |file: &PathBuf| files::read_text(file, 2 * prices::BYTES_MAX);
+            let read_prices = |file: &PathBuf| files::read_text(file, 2 * onsale_prices::BYTES_MAX);
             let change = ChangeSeries {
                 prices: set.prices.as_ref().map(read_prices).transpose()?,
                 policy: set.policy.as_deref().map(files::read_policy).transpose()?,

@@ -86,7 +86,7 @@ pub fn classes(last: Option<Class>) -> String {
 
 /// Parses a duration. The unit is required, because a bare number would be ambiguous.
 fn seconds(text: &str) -> Result<u32, String> {
-    units::duration::seconds(text)
+    onsale_units::duration::seconds(text)
         .and_then(|seconds| seconds.try_into().ok())
         .ok_or_else(|| "must be a whole number with a unit, such as 90s, 10min or 1d".into())
 }

@@ -14,7 +14,7 @@ use onsale_api::responses::{
     EventEntry, EventList, EventSummary, FatalZone, GroupList, KeyList, NodeList, NodeView,
     PartnerList, PassKeyList, Queue, Upgrade,
 };
-use plan::Report;
+use onsale_plan::Report;
 use serde_json::Value;
 
 use crate::catalogue::{Catalogue, local_start, start_ms};

@@ -2,12 +2,12 @@
 
 use std::io::{self, Write as _};
 
-use units::text::{safe_json, safe_lines};
+use onsale_units::text::{safe_json, safe_lines};
 
 /// Shadows the standard macro in this crate, so that no warning can bypass the filter.
 macro_rules! eprintln {
     ($($argument:tt)+) => {
-        std::eprintln!("{}", units::text::safe_lines(&format!($($argument)+)))
+        std::eprintln!("{}", onsale_units::text::safe_lines(&format!($($argument)+)))
     };
 }
 

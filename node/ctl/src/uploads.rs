@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use clap::Subcommand;
 use onsale_api::profile::OrganiserQuery;
 use onsale_api::uploads::{UploadList, UploadQuery, UploadSettings, UploadedPicture};
-use tickets::picture::Picture;
+use onsale_tickets::picture::Picture;
 
 use crate::client::Client;
 use crate::{Output, files, tables};
@@ -125,7 +125,7 @@ fn settings(client: &Client, change: &UploadSettings) -> anyhow::Result<Output> 
 
 /// Reads a file that must be a picture.
 pub fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
-    let content = files::read_bytes(file, cluster::map::Uploads::FILE_BYTES_MAX)?;
+    let content = files::read_bytes(file, onsale_cluster::map::Uploads::FILE_BYTES_MAX)?;
     Picture::identify(&content).with_context(|| file.display().to_string())?;
     Ok(content)
 }

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::bail;
-use cluster::components::WallClock;
 use futures::stream::{FuturesUnordered, StreamExt as _};
-use tools::load::connect::{Bearer, MachineClock, Tcp};
-use tools::load::keys::IdGenerator;
-use tools::load::{Answer, Call, Client, Line};
-use tools::local::{LocalCluster, Profile, Settings};
+use onsale_cluster::components::WallClock;
+use onsale_tools::load::connect::{Bearer, MachineClock, Tcp};
+use onsale_tools::load::keys::IdGenerator;
+use onsale_tools::load::{Answer, Call, Client, Line};
+use onsale_tools::local::{LocalCluster, Profile, Settings};
 
 const CONCURRENT_BUYERS: usize = 512;
 pub const TIMEOUT: Duration = Duration::from_secs(120);
@@ -18,7 +18,7 @@ pub const TIMEOUT: Duration = Duration::from_secs(120);
 /// Runs `measure` and prints its result. `LocalCluster` starts this same executable with `serve`, which runs a node instead.
 pub fn run(measure: fn() -> anyhow::Result<serde_json::Value>) -> anyhow::Result<ExitCode> {
     if std::env::args().nth(1).as_deref() == Some("serve") {
-        return Ok(cli::Cli::run(std::env::args_os()));
+        return Ok(onsale::Cli::run(std::env::args_os()));
     }
     println!("{:#}", measure()?);
     Ok(ExitCode::SUCCESS)

@@ -42,7 +42,7 @@ pub struct Config {
     pub index: IndexConfig,
     pub trace: TraceConfig,
     pub payment: PaymentConfig,
-    pub post: post::Config,
+    pub post: onsale_post::Config,
     pub wallet: WalletConfig,
     pub privacy: PrivacyConfig,
     pub tls: TlsConfig,
@@ -356,8 +356,9 @@ impl Config {
             file: path.into(),
             source,
         };
-        let bytes = units::file::read(path, units::file::SETTINGS_BYTES_MAX).map_err(unreadable)?;
-        let text = plan::encoding::text(&bytes);
+        let bytes = onsale_units::file::read(path, onsale_units::file::SETTINGS_BYTES_MAX)
+            .map_err(unreadable)?;
+        let text = onsale_plan::encoding::text(&bytes);
         text.map_err(|error| unreadable(std::io::Error::other(error)))
     }
 

@@ -19,8 +19,8 @@ use std::net::TcpListener;
 use std::sync::Arc;
 
 use anyhow::{Context as _, anyhow};
-use cluster::socket::listen;
 use onsale_admin::Admin;
+use onsale_cluster::socket::listen;
 use rustls::ServerConfig;
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
@@ -31,7 +31,6 @@ use self::sites::Sites;
 use self::store::{Certificate, Store};
 use crate::config::Config;
 use crate::config::https::{HttpsConfig, Site};
-
 
 /// A domain that this node serves.
 #[derive(Debug)]
@@ -96,7 +95,7 @@ pub fn start(
         settings,
         console: console.local_addr()?,
     });
-    let mut tls = ServerConfig::builder_with_provider(tls::cryptography())
+    let mut tls = ServerConfig::builder_with_provider(onsale_tls::cryptography())
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()
         .with_cert_resolver(Arc::clone(&hosts) as _);

@@ -4,19 +4,18 @@ use std::time::Duration;
 
 use anyhow::bail;
 use bytes::Bytes;
-use cluster::Cluster;
 use onsale_admin::Admin;
 use onsale_api::problem::Problem;
 use onsale_api::requests::Join;
 use onsale_auth::key;
 use onsale_auth::secret::random;
+use onsale_cluster::Cluster;
 use onsale_engine::forward::{ForwardedRequest, HttpForwarder};
-use proto::log::v1::PutKey;
-use proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::PutKey;
+use onsale_proto::log::v1::map_change::Change;
 use tokio::time::sleep;
 
 use crate::config::Config;
-
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -66,7 +65,11 @@ pub async fn join(
                         bail!("cluster.join: {address} refused this node: {problem}")
                     }
                     (status, _) => {
-                        tracing::warn!(address, status, "the cluster has not accepted this node yet; retrying");
+                        tracing::warn!(
+                            address,
+                            status,
+                            "the cluster has not accepted this node yet; retrying"
+                        );
                     }
                 }
             }

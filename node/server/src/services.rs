@@ -4,18 +4,18 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use actors::faults::Faults;
-use actors::metrics::SaleMetrics;
-use actors::moves::Mover;
-use actors::{SaleMachines, Sales};
 use anyhow::Context as _;
-use cluster::Cluster;
-use cluster::components::{Components, InboundConnection};
-use cluster::machine::Machines;
 use futures::{StreamExt as _, stream};
+use onsale_actors::faults::Faults;
+use onsale_actors::metrics::SaleMetrics;
+use onsale_actors::moves::Mover;
+use onsale_actors::{SaleMachines, Sales};
 use onsale_auth::Authenticator;
 use onsale_auth::issuer::Issuers;
 use onsale_auth::risk::RiskScorer;
+use onsale_cluster::Cluster;
+use onsale_cluster::components::{Components, InboundConnection};
+use onsale_cluster::machine::Machines;
 use onsale_engine::clock::NodeClock;
 use onsale_engine::clock_sync;
 use onsale_engine::forward::HttpForwarder;
@@ -29,18 +29,18 @@ use onsale_engine::shedding::Shedder;
 use onsale_engine::trace::{self, Tracer};
 use onsale_engine::wait_times::WaitTimes;
 use onsale_grpc::{Partners, RpcMetrics};
+use onsale_proto::cluster::v1::move_service_server::MoveServiceServer;
+use onsale_proto::cluster::v1::notice_service_server::NoticeServiceServer;
+use onsale_tls::{Listener, Tls};
 use prometheus::Registry;
-use proto::cluster::v1::move_service_server::MoveServiceServer;
-use proto::cluster::v1::notice_service_server::NoticeServiceServer;
-use tls::{Listener, Tls};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 
 /// The settings of an [`Engine`].
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
-    pub cluster: cluster::Config,
-    pub sales: actors::Config,
+    pub cluster: onsale_cluster::Config,
+    pub sales: onsale_actors::Config,
     pub gateway: gateway::Config,
     pub partners: onsale_grpc::Config,
     pub tracing: trace::Settings,
@@ -54,7 +54,7 @@ pub struct Settings {
     /// The master key, which encrypts personal data.
     pub master: Arc<onsale_engine::privacy::MasterKeyFile>,
     /// The archive for finished sales. Without one, they stay in memory.
-    pub shelf: Option<Arc<dyn actors::archive::Archive>>,
+    pub shelf: Option<Arc<dyn onsale_actors::archive::Archive>>,
 }
 
 /// A running engine. To stop it, first set `going_down`, and then call `Cluster::shutdown` to stop the replicas.
@@ -97,7 +97,7 @@ impl Engine {
     /// Works like [`Engine::start`], but the caller supplies how the cluster starts and how its state machines are
     /// built.
     pub async fn start_with(
-        start: cluster::StartCluster,
+        start: onsale_cluster::StartCluster,
         settings: Settings,
         components: &Components,
         registry: &Registry,

@@ -9,11 +9,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use cluster::components::Io;
-pub use cluster::socket::listen;
 use futures::TryFutureExt as _;
 use futures::future::BoxFuture;
 use hyper_util::rt::TokioIo;
+use onsale_cluster::components::Io;
+pub use onsale_cluster::socket::listen;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tonic::transport::{Channel, Endpoint, Uri};
 

@@ -3,11 +3,10 @@
 
 use std::time::Duration;
 
-use cluster::{Cluster, GroupStatus, ReplicaState};
 use futures::future::join_all;
+use onsale_cluster::{Cluster, GroupStatus, ReplicaState};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::{sleep, timeout};
-
 
 /// How long to wait for followers to take over.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);

@@ -6,12 +6,9 @@ mod settings;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::Sales;
-use actors::feed::FeedItem;
 use anyhow::{Context as _, anyhow, bail};
-use cluster::Cluster;
-use cluster::components::{Components, Net};
-use index::{Index, IndexMetrics, SaleActors, SledOpener};
+use onsale_actors::Sales;
+use onsale_actors::feed::FeedItem;
 use onsale_admin::logging::Logs;
 use onsale_admin::notifications::Dispatcher;
 use onsale_admin::{Admin, Parts};
@@ -21,15 +18,18 @@ use onsale_auth::risk::RiskScorer;
 use onsale_auth::trust::Trust;
 use onsale_backup::Store;
 use onsale_backup::service::BackupService;
+use onsale_cluster::Cluster;
+use onsale_cluster::components::{Components, Net};
 use onsale_engine::forward::HttpForwarder;
 use onsale_engine::monitoring;
 use onsale_engine::shedding::{self, ShedMetrics};
 use onsale_engine::trace::Tracer;
 use onsale_engine::{feature_flag_watch, forecast, hold_outcomes};
 use onsale_http::Http;
+use onsale_index::{Index, IndexMetrics, SaleActors, SledOpener};
+use onsale_tls::Tls;
+use onsale_tls::directory::TlsSettings;
 use prometheus::Registry;
-use tls::Tls;
-use tls::directory::TlsSettings;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
@@ -40,7 +40,6 @@ use crate::joining;
 use crate::services::Engine;
 use crate::shop::embedded;
 use crate::shutdown::{self, Signals};
-
 
 /// Partners' streams may take this long to end after leadership has moved.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
@@ -329,9 +328,9 @@ fn watch_on_sales(config: &Config, admin: &Arc<Admin>) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn warn_without_email(config: &post::Config) {
+fn warn_without_email(config: &onsale_post::Config) {
     let mut destinations = config.destinations.iter();
-    if !destinations.any(|it| it.carries == post::PayloadKind::Mail) {
+    if !destinations.any(|it| it.carries == onsale_post::PayloadKind::Mail) {
         tracing::warn!(
             "no email is being sent unless a mail server is set up under Settings in the console, because \
              notifications.destinations has none. The console shows each event's emails"
@@ -370,7 +369,9 @@ fn start_tls(
     monitoring::Certificates::register(registry, Arc::clone(&tls), Arc::clone(&components.wall))?;
     tokio::spawn(Arc::clone(&tls).reload_periodically(|result| match result {
         Ok(()) => tracing::info!("certificates were renewed"),
-        Err(fault) => tracing::warn!(%fault, "the new certificates cannot be used; keeping the previous ones"),
+        Err(fault) => {
+            tracing::warn!(%fault, "the new certificates cannot be used; keeping the previous ones")
+        }
     }));
     Ok(Some(tls))
 }
@@ -386,12 +387,12 @@ fn forwarding_net(components: &Components, tls: Option<&Arc<Tls>>) -> Arc<dyn Ne
 
 /// Downloads an OpenID Connect provider's keys. This blocks.
 fn fetch_issuer_keys(address: &str) -> anyhow::Result<String> {
-    let options = outbound::Options {
+    let options = onsale_outbound::Options {
         tls: Some(Trust::default().config()?),
         timeout: Some(FETCH_TIMEOUT),
         ..Default::default()
     };
-    let agent = outbound::agent(outbound::Destination::IssuerKeys, options);
+    let agent = onsale_outbound::agent(onsale_outbound::Destination::IssuerKeys, options);
     let mut response = agent.get(address).call()?;
     let body = response.body_mut().with_config().limit(KEYS_BYTES_MAX);
     Ok(body.read_to_string()?)
@@ -511,7 +512,7 @@ fn start_index(
     let dir = config.node.data_dir.join("index");
     let (lanes, niceness) = (&components.lanes, config.node.background_niceness);
     let index = Index::start(
-        index::Config {
+        onsale_index::Config {
             rows_per_s_max: config.index.rows_per_s_max,
         },
         Box::new(SledOpener::new(&dir, config.index.cache_mib)),

@@ -3,15 +3,15 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use onsale::config::Config;
-use proto::channel::v1 as pb;
-use proto::channel::v1::FeedEntryKind::{self, *};
-use proto::channel::v1::account_service_client::AccountServiceClient;
-use proto::channel::v1::tickets_service_client::TicketsServiceClient;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::FeedEntryKind::{self, *};
+use onsale_proto::channel::v1::account_service_client::AccountServiceClient;
+use onsale_proto::channel::v1::tickets_service_client::TicketsServiceClient;
+use onsale_server::config::Config;
+use onsale_tools::local::LocalCluster;
 use serde_json::json;
 use tokio::runtime::Runtime;
 use tonic::{Code, Request, Status};
-use tools::local::LocalCluster;
 
 use crate::admin::backup::{metric, open_event};
 use crate::admin::client::until;

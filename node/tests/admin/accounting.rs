@@ -23,7 +23,7 @@ prices = { Any = 5000 }
 
 /// Creates an event and sells two tickets. Returns its ID, its path and the order's path.
 fn sell(node: &TestNode, prices: &str, starts_ms: u64, test_mode: bool) -> (u64, String, String) {
-    let plan = String::from_utf8(tools::load::venue::plan("Hall", 1, 600)).unwrap();
+    let plan = String::from_utf8(onsale_tools::load::venue::plan("Hall", 1, 600)).unwrap();
     let create = format!(
         "/v1/events?name=Aida&organiser={OPERA}&test_mode={test_mode}&starts_at={}",
         rfc3339(starts_ms)
@@ -163,7 +163,8 @@ fn closed_period_survives_a_refund_and_archiving() {
 
     node.post(&format!("{path}/close"), "");
     let is_archived = || {
-        let metrics = tools::local::api::metrics(&node.local.nodes()[0].http_address).unwrap();
+        let metrics =
+            onsale_tools::local::api::metrics(&node.local.nodes()[0].http_address).unwrap();
         metrics.lines().any(|line| line == "onsale_sale_resting 1")
     };
     until(
@@ -228,7 +229,7 @@ fn closed_period_keeps_its_time_zone_and_organiser() {
 #[test]
 fn event_with_a_balance_or_a_closed_period_cannot_be_deleted() {
     let node = TestNode::start();
-    let plan = String::from_utf8(tools::load::venue::plan("Hall", 1, 600)).unwrap();
+    let plan = String::from_utf8(onsale_tools::load::venue::plan("Hall", 1, 600)).unwrap();
     for (amounts, closes, is_kept) in [
         (&["10"][..], false, true),
         (&["10", "-10"], true, true),

@@ -25,13 +25,13 @@ use std::io::Write as _;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
 
-use onsale::config::Config;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
+use onsale_server::config::Config;
+use onsale_tools::load::{TicketClient, venue};
+use onsale_tools::local::LocalCluster;
+use onsale_tools::local::provider::{Provider, RunningProvider, pay_on_page};
 use serde_json::Value;
 use tokio::runtime::Runtime;
-use tools::load::{TicketClient, venue};
-use tools::local::LocalCluster;
-use tools::local::provider::{Provider, RunningProvider, pay_on_page};
 
 use crate::admin::client::until;
 use crate::support::nodes::new_event;

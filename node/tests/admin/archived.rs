@@ -6,7 +6,7 @@ use crate::admin::client::until;
 use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, now_ms, rfc3339};
 
 fn metric(node: &TestNode, name: &str) -> usize {
-    let metrics = tools::local::api::metrics(&node.local.nodes()[0].http_address).unwrap();
+    let metrics = onsale_tools::local::api::metrics(&node.local.nodes()[0].http_address).unwrap();
     let value = |line: &str| line.strip_prefix(name)?.trim().parse::<usize>().ok();
     metrics.lines().find_map(value).unwrap()
 }

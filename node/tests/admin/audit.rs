@@ -5,9 +5,9 @@
 
 use std::time::Duration;
 
-use onsale::config::Config;
+use onsale_server::config::Config;
+use onsale_tools::local::LocalCluster;
 use serde_json::{Value, json};
-use tools::local::LocalCluster;
 
 use crate::admin::HALL;
 use crate::admin::client::{ApiCall, until};

@@ -23,15 +23,15 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use cluster::components::WallClock as _;
-use onsale::config::Config;
 use onsale_api::timestamp;
 use onsale_backup::{Backup, Store};
+use onsale_cluster::components::WallClock as _;
+use onsale_server::config::Config;
+use onsale_tools::load::connect::MachineClock;
+use onsale_tools::load::venue;
+use onsale_tools::local::api::{self, NewEvent};
+use onsale_tools::local::{LocalCluster, metrics};
 use serde_json::{Value, json};
-use tools::load::connect::MachineClock;
-use tools::load::venue;
-use tools::local::api::{self, NewEvent};
-use tools::local::{LocalCluster, metrics};
 
 use crate::admin::client::{ApiCall, until};
 use crate::support::nodes::new_event;

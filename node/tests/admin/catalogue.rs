@@ -1,8 +1,8 @@
 //! The event catalogue for partners and staff, including events that another node hosts.
 
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
+use onsale_tools::local::LocalCluster;
 use serde_json::json;
-use tools::local::LocalCluster;
 
 use crate::admin::client::{create_event, get, post, put, until};
 use crate::admin::matrix::fixture::{

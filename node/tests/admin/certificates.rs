@@ -4,16 +4,16 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 
-use cluster::components::{Net as _, WallClock as _};
-use onsale::config::Config;
+use onsale_cluster::components::{Net as _, WallClock as _};
 use onsale_engine::providers::ProviderConfig;
-use payments::sandbox::{PAGE, PaymentRequest};
-use payments::signature::standard::Key;
-use tls::provision::{Authorities, CALLER_KEY};
+use onsale_payments::sandbox::{PAGE, PaymentRequest};
+use onsale_payments::signature::standard::Key;
+use onsale_server::config::Config;
+use onsale_tls::provision::{Authorities, CALLER_KEY};
+use onsale_tools::load::connect::{MachineClock, Tcp};
+use onsale_tools::local::{LocalCluster, ports};
+use onsale_tools::sandbox;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tools::load::connect::{MachineClock, Tcp};
-use tools::local::{LocalCluster, ports};
-use tools::sandbox;
 
 use crate::admin::client::until;
 use crate::admin::start;
@@ -71,7 +71,7 @@ impl TlsNode {
     /// status line.
     async fn forward_as(&self, dir: &Path, key_id: &str) -> String {
         let (certificate, key) = (dir.join("peer.pem"), dir.join("peer.key"));
-        let client = tls::Client::new(
+        let client = onsale_tls::Client::new(
             Arc::new(Tcp),
             &dir.join("nodes.pem"),
             Some((&certificate, &key)),
@@ -195,7 +195,7 @@ fn sandbox_webhook_arrives_over_tls() {
     };
     std::thread::spawn(move || sandbox::run(args).unwrap());
     let request = PaymentRequest {
-        payment: payments::PaymentId {
+        payment: onsale_payments::PaymentId {
             event: 404,
             order: 7,
         }

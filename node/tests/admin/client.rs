@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use onsale_tools::local::LocalCluster;
 use serde_json::Value;
-use tools::local::LocalCluster;
 use ureq::http::{HeaderMap, Request, Response};
 use ureq::{Agent, Body};
 

@@ -9,9 +9,15 @@ mod shedding;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::components::Net;
-use onsale::config::Config;
-use proto::channel::v1 as pb;
+use onsale_cluster::components::Net;
+use onsale_proto::channel::v1 as pb;
+use onsale_server::config::Config;
+use onsale_tools::load::connect::{Bearer, Tcp, connect};
+use onsale_tools::load::packed::{Answers, CallHeader, Outcome, Writer};
+use onsale_tools::load::session::Stream;
+use onsale_tools::load::venue;
+use onsale_tools::local::LocalCluster;
+use onsale_tools::local::api::{NewEvent, time_in};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 use tonic::codegen::http::uri::PathAndQuery;
@@ -20,12 +26,6 @@ use tonic::transport::Channel;
 use tonic::{Code, Request, Status};
 use tonic_prost::ProstCodec;
 use tonic_types::StatusExt as _;
-use tools::load::connect::{Bearer, Tcp, connect};
-use tools::load::packed::{Answers, CallHeader, Outcome, Writer};
-use tools::load::session::Stream;
-use tools::load::venue;
-use tools::local::LocalCluster;
-use tools::local::api::{NewEvent, time_in};
 
 use crate::admin::client::{ApiCall, until};
 use crate::admin::matrix::fixture::{best_hold, id};
@@ -121,7 +121,7 @@ impl Shop {
         Q: prost::Message + 'static,
         A: prost::Message + Default + 'static,
     {
-        let mut methods = proto::ALL_PARTNER_METHODS.into_iter();
+        let mut methods = onsale_proto::ALL_PARTNER_METHODS.into_iter();
         let path = methods.find(|method| method.label == label).unwrap().path;
         let service = InterceptedService::new(self.channel.clone(), self.key.clone());
         self.runtime.block_on(async {

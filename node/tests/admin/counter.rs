@@ -1,6 +1,6 @@
 //! Permissions for reservations and complimentary tickets at the box office, and retries of a sale.
 
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use crate::admin::client::ApiCall;

@@ -4,13 +4,13 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-use onsale::config::Config;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
+use onsale_server::config::Config;
+use onsale_tools::load::TicketClient;
+use onsale_tools::local::LocalCluster;
+use onsale_tools::local::api::time_in;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
-use tools::load::TicketClient;
-use tools::local::LocalCluster;
-use tools::local::api::time_in;
 
 use crate::admin::client::until;
 use crate::support::partner::rpc;

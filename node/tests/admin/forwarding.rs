@@ -5,8 +5,8 @@ use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::time::Duration;
 
-use onsale::config::Config;
-use tools::local::LocalCluster;
+use onsale_server::config::Config;
+use onsale_tools::local::LocalCluster;
 
 use crate::admin::client::{ApiCall, create_event, get, post, until};
 use crate::admin::{CLUSTER, HALL, start};

@@ -1,9 +1,9 @@
 //! Imports through the HTTP API: imported tickets at check-in, in refunds and in erasures, and a crash during an
 //! import.
 
-use onsale::config::Config;
+use onsale_server::config::Config;
+use onsale_tools::load::venue;
 use serde_json::{Value, json};
-use tools::load::venue;
 
 use crate::admin::client::{ApiCall, create_event, get, patch, post, put, until};
 
@@ -147,7 +147,7 @@ fn old_barcode_admits_until_its_ticket_is_reissued_or_refunded() {
     call("POST", "/v1/subjects/erase", subject);
     let bundle = call("GET", &path("gate/bundle"), "");
     assert!(!bundle.to_string().contains("Byron"));
-    let offline = tickets::Scanner::new(serde_json::from_value(bundle).unwrap()).unwrap();
+    let offline = onsale_tickets::Scanner::new(serde_json::from_value(bundle).unwrap()).unwrap();
     let reasons = ["0555", "77-123"].map(|code| {
         offline
             .decide(&offline.read(code, 0).unwrap(), &Default::default())
@@ -180,10 +180,10 @@ fn cluster_ends_the_import_of_a_node_that_died() {
         "Name\n{}",
         String::from_iter((0..GUESTS).map(|number| format!("Guest{number}\n")))
     );
-    let import = |local: &tools::local::LocalCluster| {
+    let import = |local: &onsale_tools::local::LocalCluster| {
         ApiCall::new(local, "POST", &format!("{path}/imports?kind=guests")).body(&file)
     };
-    let held_and_sold = |local: &tools::local::LocalCluster| {
+    let held_and_sold = |local: &onsale_tools::local::LocalCluster| {
         let summary = ApiCall::new(local, "GET", &path).send_to(survivor).json();
         summary["seats"]["held"]
             .as_u64()
@@ -200,7 +200,7 @@ fn cluster_ends_the_import_of_a_node_that_died() {
     });
     // An undecided import is aborted only after this delay. Sleep through it, or the next `until` could time out.
     std::thread::sleep(std::time::Duration::from_millis(
-        domain::import::ABORT_AFTER_MS,
+        onsale_domain::import::ABORT_AFTER_MS,
     ));
     let (_, sold) = until("no seat is held", || {
         held_and_sold(&local).filter(|(held, _)| *held == 0)

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use mocks::smtp::{PASSWORD, Smtp};
-use onsale::config::Config;
+use onsale_mocks::smtp::{PASSWORD, Smtp};
+use onsale_server::config::Config;
 use serde_json::{Value, json};
 
 use crate::admin::HALL;
@@ -21,13 +21,13 @@ fn with_oauth(server: &Smtp, token_url: &str, secret: &str) -> Value {
 }
 
 fn token_endpoint() -> String {
-    let address = mocks::http::serve(|request, stream| {
+    let address = onsale_mocks::http::serve(|request, stream| {
         assert!(
             request
                 .text()
                 .ends_with("refresh_token=HUSH&client_id=onsale&client_secret=hush")
         );
-        mocks::http::respond(stream, 200, r#"{"access_token": "token"}"#)
+        onsale_mocks::http::respond(stream, 200, r#"{"access_token": "token"}"#)
     });
     format!("http://{address}/token")
 }
@@ -175,7 +175,7 @@ fn sign_in_links_avoid_an_organisers_server_once_it_has_a_competitor() {
     let response = node.call_as(&key, "PUT", "/v1/mail-server", &own.settings().to_string());
     assert_eq!(response.status, 200);
     let sign_in = |email: &str, server: &Smtp| {
-        let request = proto::channel::v1::SendLinkRequest {
+        let request = onsale_proto::channel::v1::SendLinkRequest {
             event_id,
             idempotency_key: id(),
             mail: email.into(),

@@ -1,6 +1,6 @@
 //! Messages to buyers and reminders, from the HTTP API to a mail server.
 
-use mocks::smtp::Smtp;
+use onsale_mocks::smtp::Smtp;
 use serde_json::{Value, json};
 
 use crate::admin::client::{ApiCall, until};

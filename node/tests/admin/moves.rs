@@ -6,11 +6,11 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
-use onsale::config::Config;
+use onsale_server::config::Config;
+use onsale_tools::load::connect::{Bearer, Tcp};
+use onsale_tools::load::{Answer, Call, Client, Line, venue};
+use onsale_tools::local::LocalCluster;
 use serde_json::{Value, json};
-use tools::load::connect::{Bearer, Tcp};
-use tools::load::{Answer, Call, Client, Line, venue};
-use tools::local::LocalCluster;
 
 use crate::admin::backup::{confirm, hold, open_event};
 use crate::admin::client::{ApiCall, until};

@@ -1,7 +1,7 @@
 //! The *offer*, which is the data that a shop reads before placing a hold: all-in prices (including fees), its
 //! channel's availability, pictures and related events.
 
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use serde_json::json;
 
 use crate::admin::client::until;
@@ -231,7 +231,8 @@ fn archived_offers_are_complete_unless_skipped(node: &TestNode) {
     let before = get_offer(node, event_id, "");
     let brief = until("the event is archived", || {
         // `onsale_sale_resting` counts the archived events.
-        let metrics = tools::local::api::metrics(&node.local.nodes()[0].http_address).ok()?;
+        let metrics =
+            onsale_tools::local::api::metrics(&node.local.nodes()[0].http_address).ok()?;
         metrics
             .lines()
             .find(|line| *line == "onsale_sale_resting 1")?;

@@ -3,10 +3,10 @@
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::sync::{Arc, LazyLock, Mutex};
 
-use mocks::http::{self, Request};
-use payments::signature::standard::{Key, sign};
-use proto::channel::v1 as pb;
-use proto::channel::v1::redeliver_webhook_request::Start;
+use onsale_mocks::http::{self, Request};
+use onsale_payments::signature::standard::{Key, sign};
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::redeliver_webhook_request::Start;
 use serde_json::{Value, json};
 use tonic::Status;
 
@@ -102,8 +102,8 @@ pub fn add_only(node: &TestNode, auth: Option<&str>) -> Option<String> {
 struct Partner<'a>(&'a TestNode, &'a str);
 
 impl Partner<'_> {
-    fn call<R: proto::Rpc>(&self, request: R) -> Result<R::Response, Status> {
-        let label = proto::ALL_PARTNER_METHODS[R::METHOD].label;
+    fn call<R: onsale_proto::Rpc>(&self, request: R) -> Result<R::Response, Status> {
+        let label = onsale_proto::ALL_PARTNER_METHODS[R::METHOD].label;
         self.0
             .rpc(Some(&format!("Bearer {}", self.1)), label, request)
     }

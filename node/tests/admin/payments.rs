@@ -4,21 +4,21 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::components::{Net, WallClock as _};
-use onsale::config::Config;
+use onsale_cluster::components::{Net, WallClock as _};
 use onsale_engine::providers::ProviderConfig;
-use payments::PaymentId;
-use payments::sandbox::{PAGE, PaymentRequest};
-use payments::signature::standard::{self, Key};
-use proto::channel::v1::{Payment, PaymentState};
+use onsale_payments::PaymentId;
+use onsale_payments::sandbox::{PAGE, PaymentRequest};
+use onsale_payments::signature::standard::{self, Key};
+use onsale_proto::channel::v1::{Payment, PaymentState};
+use onsale_server::config::Config;
+use onsale_tools::load::call::Id;
+use onsale_tools::load::connect::{Bearer, MachineClock, Tcp};
+use onsale_tools::load::keys::IdGenerator;
+use onsale_tools::load::{Answer, Client, Line, Payments};
+use onsale_tools::local::api::NewEvent;
+use onsale_tools::local::{LocalCluster, ports};
+use onsale_tools::sandbox;
 use serde_json::{Value, json};
-use tools::load::call::Id;
-use tools::load::connect::{Bearer, MachineClock, Tcp};
-use tools::load::keys::IdGenerator;
-use tools::load::{Answer, Client, Line, Payments};
-use tools::local::api::NewEvent;
-use tools::local::{LocalCluster, ports};
-use tools::sandbox;
 
 use crate::admin::client::{ApiCall, until};
 use crate::admin::{HALL, start};

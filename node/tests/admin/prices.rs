@@ -1,7 +1,7 @@
 //! Setting, checking and explaining price lists through the admin API, and the quotes that partners get from them.
 
-use proto::channel::v1::prices_service_client::PricesServiceClient;
-use proto::channel::v1::{QuoteLine, QuoteTicketsRequest, SkipReason, TicketCount};
+use onsale_proto::channel::v1::prices_service_client::PricesServiceClient;
+use onsale_proto::channel::v1::{QuoteLine, QuoteTicketsRequest, SkipReason, TicketCount};
 use tonic::Request;
 use tonic::transport::Endpoint;
 

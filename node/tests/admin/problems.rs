@@ -2,10 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use mocks::smtp::Smtp;
-use onsale::config::Config;
+use onsale_mocks::smtp::Smtp;
+use onsale_server::config::Config;
+use onsale_tools::local::LocalCluster;
 use serde_json::{Value, json};
-use tools::local::LocalCluster;
 
 use crate::admin::client::{ApiCall, until};
 use crate::support::nodes::start;

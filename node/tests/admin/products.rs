@@ -15,7 +15,7 @@ fn example(node: &TestNode, name: &str) -> String {
     };
     let query =
         "name=Example&test_mode=true&time_zone=Europe/Berlin&starts_at=2083-07-09T10:00:00Z";
-    let plan = plan::to_plan_json(read("plans").into_bytes()).unwrap();
+    let plan = onsale_plan::to_plan_json(read("plans").into_bytes()).unwrap();
     let event = node.post(
         &format!("/v1/events?{query}"),
         &String::from_utf8(plan).unwrap(),

@@ -1,7 +1,7 @@
 //! Profiles and uploads, as an organiser, its competitor and a shop see them.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use serde_json::json;
 
 use crate::admin::client::ApiCall;
@@ -17,7 +17,7 @@ pub fn upload(node: &TestNode) -> String {
 }
 
 pub fn picture() -> Vec<u8> {
-    tickets::png("logo").unwrap()
+    onsale_tickets::png("logo").unwrap()
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use crate::admin::client::{ApiCall, until};

@@ -1,10 +1,10 @@
 //! Partners' own references, seat labels and long buyer IDs, through the partner API.
 
 use bytes::Bytes;
-use proto::channel::v1 as pb;
-use proto::channel::v1::session_call::Call;
-use proto::channel::v1::session_result::Result as Outcome;
-use proto::channel::v1::session_service_client::SessionServiceClient;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::session_call::Call;
+use onsale_proto::channel::v1::session_result::Result as Outcome;
+use onsale_proto::channel::v1::session_service_client::SessionServiceClient;
 use serde_json::json;
 
 use crate::admin::client::until;
@@ -93,7 +93,7 @@ fn references_repeat_calls_and_find_only_the_callers_orders() {
     };
     let [opera, circus] = [OPERA, CIRCUS].map(|organiser| {
         // The usual hall repeats its labels.
-        let plan = String::from_utf8(tools::load::venue::plan("Hall", 1, 100)).unwrap();
+        let plan = String::from_utf8(onsale_tools::load::venue::plan("Hall", 1, 100)).unwrap();
         let created = node.post(
             &format!("/v1/events?name=Aida&test_mode=true&organiser={organiser}"),
             &plan,
@@ -176,7 +176,8 @@ fn references_repeat_calls_and_find_only_the_callers_orders() {
 
     node.post(&format!("/v1/events/{opera}/close"), "");
     until("the event is archived", || {
-        let metrics = tools::local::api::metrics(&node.local.nodes()[0].http_address).ok()?;
+        let metrics =
+            onsale_tools::local::api::metrics(&node.local.nodes()[0].http_address).ok()?;
         metrics
             .lines()
             .any(|line| line == "onsale_sale_resting 1")

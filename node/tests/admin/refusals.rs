@@ -1,6 +1,6 @@
 //! Every invalid body, query, path or key gets a 4xx response whose problem document explains the error.
 
-use tools::local::api::Partner;
+use onsale_tools::local::api::Partner;
 
 use crate::admin::CLUSTER;
 use crate::admin::client::{ApiCall, get, post};

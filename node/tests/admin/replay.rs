@@ -6,12 +6,12 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use cluster::components::Net;
-use onsale::config::Config;
+use onsale_cluster::components::Net;
+use onsale_server::config::Config;
+use onsale_tools::load::connect::{Bearer, Tcp};
+use onsale_tools::load::{Answer, Client, Line, venue};
+use onsale_tools::local::LocalCluster;
 use serde_json::{Value, json};
-use tools::load::connect::{Bearer, Tcp};
-use tools::load::{Answer, Client, Line, venue};
-use tools::local::LocalCluster;
 
 use crate::admin::client::{ApiCall, until};
 use crate::support::nodes::new_event;

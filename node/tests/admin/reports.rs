@@ -1,6 +1,6 @@
 //! Reports, lists and exports of one small sale with two sellers, a cancellation, a partial refund and an entry.
 
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use crate::admin::client::{ApiCall, until};
@@ -199,7 +199,7 @@ fn exports_have_the_same_rows_as_the_json_table() {
 #[test]
 fn export_spans_batches_and_events_without_a_gap() {
     let node = TestNode::start();
-    let plan = String::from_utf8(tools::load::venue::plan("Hall", 1, 700)).unwrap();
+    let plan = String::from_utf8(onsale_tools::load::venue::plan("Hall", 1, 700)).unwrap();
     for orders in [2, 0, 601] {
         let event = node.post("/v1/events?name=Derby", &plan)["event_id"]
             .as_u64()

@@ -9,7 +9,8 @@ pub fn sketch(sections: &[&str]) -> Value {
     let tables = sections
         .iter()
         .map(|it| format!("[[section]]\n{}\n", it.replace("; ", "\n")));
-    serde_json::from_slice(&plan::to_plan_json(tables.collect::<String>().into()).unwrap()).unwrap()
+    serde_json::from_slice(&onsale_plan::to_plan_json(tables.collect::<String>().into()).unwrap())
+        .unwrap()
 }
 
 #[test]

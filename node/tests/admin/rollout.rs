@@ -9,11 +9,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use cluster::components::Net;
+use onsale_cluster::components::Net;
+use onsale_tools::load::connect::{Bearer, Tcp};
+use onsale_tools::load::{Answer, Client, Line, venue};
+use onsale_tools::local::{LocalCluster, ports};
 use tempfile::TempDir;
-use tools::load::connect::{Bearer, Tcp};
-use tools::load::{Answer, Client, Line, venue};
-use tools::local::{LocalCluster, ports};
 
 use crate::admin::client::{ApiCall, until};
 use crate::support::nodes::new_event;
@@ -270,7 +270,7 @@ fn upgrade_roll_back_and_finish(commit: &str, released_version: &str) {
     until("the first node knows the new level", || {
         let request = ApiCall::new(&cluster.local, "GET", "/v1/nodes");
         let response = request.send_to(&cluster.local.nodes()[0].http_address);
-        (response.json()["log_level"] == domain::Feature::HIGHEST_LEVEL).then_some(())
+        (response.json()["log_level"] == onsale_domain::Feature::HIGHEST_LEVEL).then_some(())
     });
     let refused = cluster
         .roll_out(Some(&released), &["--to", released_version])

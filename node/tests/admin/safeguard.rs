@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::net::TcpListener;
 use std::sync::LazyLock;
 
-use mocks::smtp::{PASSWORD, Smtp};
 use onsale_audit::verify::verify;
 use onsale_auth::role::Right;
 use onsale_http::policies;
+use onsale_mocks::smtp::{PASSWORD, Smtp};
 use serde_json::{Value, json};
 
 use crate::admin::client::{self, ApiCall, until};
@@ -375,7 +375,8 @@ fn owners_email_survives_a_crash_and_uses_the_replaced_server() {
     std::thread::spawn(move || {
         // The first attempt after the restart fails.
         for stream in old.incoming().flatten().skip(1) {
-            let _closed = mocks::smtp::run_session(&stream, |email| drop(sender.send(email)));
+            let _closed =
+                onsale_mocks::smtp::run_session(&stream, |email| drop(sender.send(email)));
         }
     });
     node.local.restart(0).unwrap();

@@ -1,10 +1,10 @@
 //! Season tickets through the HTTP API: one card for all matches, the counter, and renewals. The shared cluster keeps
 //! the matches on different nodes.
 
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
+use onsale_tickets::Scanner;
+use onsale_tickets::kit::Passage;
 use serde_json::{Value, json};
-use tickets::Scanner;
-use tickets::kit::Passage;
 
 use crate::admin::CLUSTER;
 use crate::admin::client::{ApiCall, Reply, create_event, until};

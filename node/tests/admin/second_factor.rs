@@ -57,7 +57,8 @@ fn required_factor_guards_every_way_into_an_account() {
     let secret = secret["secret"].as_str().unwrap();
     let key = data_encoding::BASE32.decode(secret.as_bytes()).unwrap();
     let step = now_ms() / 30_000;
-    let [now, next] = [step, step + 1].map(|step| tickets::rotating::password(&key, step, 6));
+    let [now, next] =
+        [step, step + 1].map(|step| onsale_tickets::rotating::password(&key, step, 6));
     let enrol = |token: &str, code: &str| {
         post(
             token,

@@ -1,10 +1,10 @@
 //! Series whose performances are spread over the nodes of a cluster. A *series* is a set of events (performances) that
 //! are copied from the first one and changed together.
 
-use onsale::config::Config;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
+use onsale_server::config::Config;
+use onsale_tools::local::LocalCluster;
 use serde_json::{Value, json};
-use tools::local::LocalCluster;
 
 use super::client::{ApiCall, until};
 use super::matrix::fixture::{OPERA, PRICES, TestNode, id, id_text};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use tools::local::api;
+use onsale_tools::local::api;
 
 use super::shop_health::until_health;
 use crate::admin::client::{ApiCall, Reply, until};

@@ -1,9 +1,9 @@
 //! The `ProbeSales` rpc, which checks that holds can be placed, and the shop's health check that reports its result.
 
-use onsale::config::Config;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
+use onsale_server::config::Config;
+use onsale_tools::local::{LocalCluster, api};
 use tonic_types::StatusExt as _;
-use tools::local::{LocalCluster, api};
 
 use crate::admin::client::{ApiCall, until};
 use crate::admin::matrix::fixture::{OPERA, ROOM, TestNode, best_hold, id, now_ms};

@@ -1,7 +1,7 @@
 //! The shop inside a node, its reserved partner, and the parts of the API that let it start without any setup.
 
-use onsale::config::Config;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
+use onsale_server::config::Config;
 use serde_json::json;
 
 use crate::admin::HALL;

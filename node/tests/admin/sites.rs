@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use onsale::config::Config;
-use tools::local::LocalCluster;
+use onsale_server::config::Config;
+use onsale_tools::local::LocalCluster;
 
 use crate::admin::backup::{metric, until_backed_up};
 use crate::support::program::{as_operator, output_of};

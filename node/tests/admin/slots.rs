@@ -1,6 +1,6 @@
 //! A calendar of more than 1,000 time slots is created, extended and read by day.
 
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use crate::admin::matrix::fixture::{OPERA, TestNode};

@@ -1,6 +1,6 @@
 //! Editing an event's terms (prices, policy and sales window): concurrent saves, and previews that match real orders.
 
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use super::client::{create_event, get, patch, put, until};

@@ -293,7 +293,7 @@ fn clerks_cash_is_owed_and_settled_like_the_organisers() {
 
 #[test]
 fn till_spans_nodes_and_can_be_closed_while_one_is_down() {
-    let mut base = onsale::config::Config::default();
+    let mut base = onsale_server::config::Config::default();
     base.cluster.replicas = 1;
     let mut local = super::start(3, base);
     let nodes = Vec::from_iter(local.nodes().iter().map(|node| Staff {

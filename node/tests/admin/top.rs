@@ -7,9 +7,9 @@ use std::os::fd::{AsRawFd as _, FromRawFd as _};
 use std::process::Command;
 use std::ptr::null_mut;
 
-use onsale::config::Config;
+use onsale_server::config::Config;
+use onsale_tools::local::LocalCluster;
 use serde_json::Value;
-use tools::local::LocalCluster;
 
 use crate::admin::client::{ApiCall, until};
 use crate::admin::{HALL, start};

@@ -7,14 +7,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::StreamExt as _;
-use proto::channel::v1::JoinManyRequest;
-use proto::channel::v1::admission_service_client::AdmissionServiceClient;
+use onsale_proto::channel::v1::JoinManyRequest;
+use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
+use onsale_tools::load::call::Line;
+use onsale_tools::load::packed::{CallHeader, Writer};
+use onsale_tools::load::venue;
+use onsale_tools::local::api;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic_prost::ProstCodec;
-use tools::load::call::Line;
-use tools::load::packed::{CallHeader, Writer};
-use tools::load::venue;
-use tools::local::api;
 
 use crate::edge::client::Session;
 use crate::edge::metrics::{lint, parse_scrape};

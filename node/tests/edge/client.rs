@@ -4,19 +4,19 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use proto::channel::v1::session_call::Call as Nested;
-use proto::channel::v1::session_result::Result as Kind;
-use proto::channel::v1::session_service_client::SessionServiceClient;
-use proto::channel::v1::*;
+use onsale_proto::channel::v1::session_call::Call as Nested;
+use onsale_proto::channel::v1::session_result::Result as Kind;
+use onsale_proto::channel::v1::session_service_client::SessionServiceClient;
+use onsale_proto::channel::v1::*;
+use onsale_tools::load::call::{Call, Id};
+use onsale_tools::load::packed::{Answers, CallHeader, Outcome, Writer};
+use onsale_tools::load::unary::{self, Sales};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 use tonic::{Code, Status, Streaming};
 use tonic_types::StatusExt as _;
-use tools::load::call::{Call, Id};
-use tools::load::packed::{Answers, CallHeader, Outcome, Writer};
-use tools::load::unary::{self, Sales};
 
 use crate::edge::node::Node;
 

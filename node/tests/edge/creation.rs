@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
-use cluster::components::WallClock as _;
-use plan::{self, Plan};
+use onsale_cluster::components::WallClock as _;
+use onsale_plan::{self, Plan};
+use onsale_tools::load::call::Id;
+use onsale_tools::load::connect::MachineClock;
 use serde_json::Value;
-use tools::load::call::Id;
-use tools::load::connect::MachineClock;
 
 use crate::edge::node::{Node, id_at};
 
@@ -48,7 +48,7 @@ fn write_plan(dir: &Path, name: &str, plan: &Plan) -> std::path::PathBuf {
 fn refused_creation_leaves_nothing_and_retries_must_be_identical() {
     let node = Node::start(|_| {});
     let dir = tempfile::tempdir().unwrap();
-    let plan = write_plan(dir.path(), "plan.json", &plan::bowl(500));
+    let plan = write_plan(dir.path(), "plan.json", &onsale_plan::bowl(500));
     let key = id_at(MachineClock.now_ms());
     let request = |plan, rules| Creation { key, plan, rules };
 
@@ -67,7 +67,7 @@ fn refused_creation_leaves_nothing_and_retries_must_be_identical() {
     let retry = first.run(&node).unwrap();
     assert_eq!(retry["event_id"], event);
 
-    let mut blocked = plan::bowl(500);
+    let mut blocked = onsale_plan::bowl(500);
     block_a_seat(&mut blocked);
     let blocked = write_plan(dir.path(), "blocked.json", &blocked);
     for other in [
@@ -99,7 +99,7 @@ fn refused_creation_leaves_nothing_and_retries_must_be_identical() {
 fn partly_created_event_cannot_go_on_sale() {
     let node = Node::start(|_| {});
     let dir = tempfile::tempdir().unwrap();
-    let mut plan = plan::bowl(500);
+    let mut plan = onsale_plan::bowl(500);
     block_a_seat(&mut plan);
     let plan = write_plan(dir.path(), "plan.json", &plan);
     // Creation fails halfway: blocking the seats reuses this key, and the sale rejects a key from the future.
@@ -121,7 +121,7 @@ fn partly_created_event_cannot_go_on_sale() {
 }
 
 fn block_a_seat(plan: &mut Plan) {
-    plan.categories.push(plan::Category {
+    plan.categories.push(onsale_plan::Category {
         name: "blocked".into(),
         ..Default::default()
     });
@@ -137,8 +137,8 @@ fn plan_larger_than_a_log_entry_is_refused_without_harm() {
         config.raft.entry_bytes_max = 64 << 10;
     });
     let dir = tempfile::tempdir().unwrap();
-    let large = write_plan(dir.path(), "large.json", &plan::bowl(100_000));
-    let small = write_plan(dir.path(), "small.json", &plan::bowl(500));
+    let large = write_plan(dir.path(), "large.json", &onsale_plan::bowl(100_000));
+    let small = write_plan(dir.path(), "small.json", &onsale_plan::bowl(500));
     let request = |plan| Creation {
         key: id_at(MachineClock.now_ms()),
         plan,

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use tools::local::api;
+use onsale_tools::local::api;
 
 use super::node::Node;
 use crate::support::program::ONSALE;

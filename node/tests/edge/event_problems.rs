@@ -3,11 +3,11 @@
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use proto::channel::v1::JoinManyRequest;
-use proto::channel::v1::admission_service_client::AdmissionServiceClient;
+use onsale_proto::channel::v1::JoinManyRequest;
+use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
+use onsale_tools::load::venue;
+use onsale_tools::local::api::time_in;
 use serde_json::Value;
-use tools::load::venue;
-use tools::local::api::time_in;
 
 use crate::edge::node::Node;
 use crate::support::nodes::new_event;

@@ -2,10 +2,10 @@
 
 use std::time::{Duration, Instant};
 
+use onsale_tools::load::keys::IdGenerator;
+use onsale_tools::load::{Answer, Call, Client, Line};
+use onsale_tools::local::api::time_in;
 use serde_json::Value;
-use tools::load::keys::IdGenerator;
-use tools::load::{Answer, Call, Client, Line};
-use tools::local::api::time_in;
 
 use crate::edge::node::Node;
 use crate::support::partner::confirm_call;
@@ -52,7 +52,7 @@ async fn until(node: &Node, args: &[&str], condition: impl Fn(&Value) -> bool) -
 fn open_event(node: &Node, name: &str, seats: u32) -> u64 {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("plan.json");
-    std::fs::write(&file, plan::bowl(seats).to_json()).unwrap();
+    std::fs::write(&file, onsale_plan::bowl(seats).to_json()).unwrap();
     let (file, starts) = (file.to_string_lossy(), time_in(Duration::from_secs(120)));
     let create = ["events", "create", "--name", name];
     let args = [create, ["--plan", &file, "--starts-at", &starts]].concat();

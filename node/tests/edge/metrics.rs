@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
-use tools::local::api;
+use onsale_tools::local::api;
 
 use super::node::Node;
 

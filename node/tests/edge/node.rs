@@ -4,23 +4,23 @@ use std::path::PathBuf;
 use std::process::{Command, Output};
 use std::sync::Arc;
 
-use cluster::components::Net;
-use onsale::config::Config;
+use onsale_cluster::components::Net;
+use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
+use onsale_proto::channel::v1::{GetSeatMapRequest, SeatMap};
+use onsale_server::config::Config;
+use onsale_tools::load::call::{Id, Line};
+use onsale_tools::load::connect::{self, Bearer, Tcp};
+use onsale_tools::load::keys::IdGenerator;
+use onsale_tools::load::unary::{self, Sales};
+use onsale_tools::local::api::{self, Api, NewEvent};
+use onsale_tools::local::provider::{Provider, RunningProvider};
+use onsale_tools::local::{LocalCluster, metrics};
 use prost::Message as _;
-use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
-use proto::channel::v1::{GetSeatMapRequest, SeatMap};
 use serde_json::Value;
 use tonic::Request;
 use tonic::service::Interceptor as _;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
-use tools::load::call::{Id, Line};
-use tools::load::connect::{self, Bearer, Tcp};
-use tools::load::keys::IdGenerator;
-use tools::load::unary::{self, Sales};
-use tools::local::api::{self, Api, NewEvent};
-use tools::local::provider::{Provider, RunningProvider};
-use tools::local::{LocalCluster, metrics};
 
 use crate::support::nodes::new_event;
 use crate::support::partner::{hold_call, new_keys};
@@ -49,7 +49,7 @@ impl Node {
         let partner = api.create_partner("Edge").unwrap();
         let event = api.open_event(&NewEvent {
             test_mode: true,
-            ..new_event("Edge", "Bowl", 1800, &plan::bowl(PLACES).to_json())
+            ..new_event("Edge", "Bowl", 1800, &onsale_plan::bowl(PLACES).to_json())
         });
         Node {
             event: event.unwrap().event_id,

@@ -2,9 +2,9 @@
 
 use std::time::{Duration, Instant};
 
+use onsale_tools::load::call::Id;
+use onsale_tools::load::{Answer, Call, Client, Line};
 use serde_json::{Value, json};
-use tools::load::call::Id;
-use tools::load::{Answer, Call, Client, Line};
 
 use crate::edge::node::Node;
 use crate::support::partner::{confirm_call, hold_call};

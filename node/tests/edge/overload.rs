@@ -3,10 +3,10 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use onsale_tools::load::call::{Call, Id, Line};
+use onsale_tools::load::keys::IdGenerator;
+use onsale_tools::load::packed::{CallHeader, Writer};
 use tokio::time::Instant;
-use tools::load::call::{Call, Id, Line};
-use tools::load::keys::IdGenerator;
-use tools::load::packed::{CallHeader, Writer};
 
 use crate::edge::client::{Reply, Session, nested};
 use crate::edge::node::Node;

@@ -9,16 +9,16 @@ mod documented;
 use std::time::Duration;
 
 use bytes::Bytes;
-use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::seats_service_client::SeatsServiceClient;
-use proto::channel::v1::session_service_client::SessionServiceClient;
-use proto::channel::v1::*;
+use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
+use onsale_proto::channel::v1::session_service_client::SessionServiceClient;
+use onsale_proto::channel::v1::*;
+use onsale_tools::load::call::{Call, Id, Line};
+use onsale_tools::load::connect::MachineClock;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Status};
 use tonic_types::StatusExt as _;
-use tools::load::call::{Call, Id, Line};
-use tools::load::connect::MachineClock;
 
 use crate::edge::client::{FORMS, Form, Partner, Reply, Session};
 use crate::edge::node::{Node, id_at};
@@ -187,7 +187,7 @@ async fn check_bad_keys(
     form: Form,
     key: &mut impl FnMut() -> Id,
 ) {
-    use cluster::components::WallClock as _;
+    use onsale_cluster::components::WallClock as _;
     let now_ms = MachineClock.now_ms();
     let hour_ms = 3_600_000;
     let missing = if form == Form::Packed {

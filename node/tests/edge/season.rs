@@ -7,16 +7,16 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use proto::channel::v1 as pb;
-use proto::channel::v1::SeasonState;
-use proto::channel::v1::hold_line::Line;
-use proto::channel::v1::payments_service_client::PaymentsServiceClient;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::season_service_client::SeasonServiceClient;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::SeasonState;
+use onsale_proto::channel::v1::hold_line::Line;
+use onsale_proto::channel::v1::payments_service_client::PaymentsServiceClient;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::season_service_client::SeasonServiceClient;
+use onsale_tools::local::provider::{self, Provider};
 use serde_json::Value;
 use tonic::Status;
 use tonic_types::StatusExt as _;
-use tools::local::provider::{self, Provider};
 
 use super::node::Node;
 use crate::support::nodes::new_event;

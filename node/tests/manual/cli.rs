@@ -14,7 +14,7 @@ fn cli_reference_is_up_to_date() {
     let current = page(PAGE);
     let (introduction, _) = current.split_once(MARKER).expect("has the marker");
     let mut text = format!("{introduction}{MARKER}");
-    for (path, command) in commands("onsale", &::cli::Cli::command()) {
+    for (path, command) in commands("onsale", &onsale::Cli::command()) {
         text += &section(&path, &command);
     }
     assert_generated(PAGE, &text);
@@ -23,7 +23,7 @@ fn cli_reference_is_up_to_date() {
 #[test]
 fn every_command_argument_and_value_has_help() {
     let mut missing = Vec::new();
-    for (path, command) in commands("onsale", &::cli::Cli::command()) {
+    for (path, command) in commands("onsale", &onsale::Cli::command()) {
         if command.get_about().is_none() {
             missing.push(path.clone());
         }

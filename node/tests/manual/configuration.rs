@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use onsale::config::Config;
+use onsale_server::config::Config;
 
 use super::{assert_generated, page};
 

@@ -6,8 +6,8 @@
 use std::collections::BTreeSet;
 use std::process::Command;
 
-use domain::ids::PartnerId;
 use onsale_api::timestamp;
+use onsale_domain::ids::PartnerId;
 use toml::{Table, Value};
 
 use super::page;
@@ -49,8 +49,8 @@ fn policy_reference_has_every_key() {
     let names = |names: &str| names.split(',').map(String::from).collect::<Vec<_>>();
     let seated = names("Terrace,Coach 1 (Hamburg – Hannover),Coach 1 (Hannover – Kassel)");
     let standing = names("Weekend,Friday,Saturday,Sunday,Camping,Yearly card,2083-03-02 10:00");
-    let context = prices::policy::PolicyContext {
-        currency: prices::Currency::from_code("EUR"),
+    let context = onsale_prices::policy::PolicyContext {
+        currency: onsale_prices::Currency::from_code("EUR"),
         types: names("adult,child,press,crew"),
         rules: names("friends"),
         seats: [vec![Some(80); seated.len()], vec![None; standing.len()]].concat(),
@@ -69,7 +69,7 @@ fn policy_reference_has_every_key() {
         "box-office/offline-box-office",
     ];
     assert_complete(&pages, |text| {
-        let policy = prices::policy::read(text, &context, timestamp::parse);
+        let policy = onsale_prices::policy::read(text, &context, timestamp::parse);
         policy.map(drop).map_err(|errors| errors.to_string())
     });
 }
@@ -77,8 +77,8 @@ fn policy_reference_has_every_key() {
 #[test]
 fn sketch_reference_has_every_key() {
     assert_complete(&["reference/seating-plans"], |text| {
-        let plan = plan::to_plan_json(text.into())
-            .and_then(|json| plan::read(&json, &plan::Options::default()));
+        let plan = onsale_plan::to_plan_json(text.into())
+            .and_then(|json| onsale_plan::read(&json, &onsale_plan::Options::default()));
         plan.map(drop).map_err(|error| error.to_string())
     });
 }
@@ -108,7 +108,7 @@ fn event_file_reference_has_every_key() {
 }
 
 fn read_prices(text: &str) -> Result<(), String> {
-    let list = prices::PriceList::read(text, timestamp::parse);
+    let list = onsale_prices::PriceList::read(text, timestamp::parse);
     list.map(drop).map_err(|errors| errors.to_string())
 }
 

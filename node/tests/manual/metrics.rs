@@ -7,13 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use onsale::config::Config;
+use onsale_server::config::Config;
+use onsale_tools::load::call::Line;
+use onsale_tools::load::connect::{self, Bearer};
+use onsale_tools::load::unary::{self, Sales};
+use onsale_tools::local::LocalCluster;
+use onsale_tools::local::api::{self, NewEvent};
 use tonic::service::interceptor::InterceptedService;
-use tools::load::call::Line;
-use tools::load::connect::{self, Bearer};
-use tools::load::unary::{self, Sales};
-use tools::local::LocalCluster;
-use tools::local::api::{self, NewEvent};
 
 use super::{assert_generated, in_repository};
 use crate::support::nodes::new_event;
@@ -108,7 +108,12 @@ async fn hold_a_seat(local: &LocalCluster) {
     let partner = api.create_partner("Shop").unwrap();
     let event = api.open_event(&NewEvent {
         test_mode: true,
-        ..new_event("Metrics", "Bowl", 1800, &plan::bowl(10_000).to_json())
+        ..new_event(
+            "Metrics",
+            "Bowl",
+            1800,
+            &onsale_plan::bowl(10_000).to_json(),
+        )
     });
     let event = event.unwrap().event_id;
     let net = local.net().unwrap();

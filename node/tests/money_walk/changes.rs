@@ -6,7 +6,7 @@
 //! the provider, with `n` cents under dispute. An `Err` skips a step, whereas a panic fails the test.
 
 use anyhow::{Result, ensure};
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use rand::RngExt as _;
 use serde_json::json;
 

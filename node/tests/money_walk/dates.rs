@@ -2,7 +2,7 @@
 
 use anyhow::{Context as _, Result};
 use bytes::Bytes;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use serde_json::json;
 
 use super::Walk;

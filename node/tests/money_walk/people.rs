@@ -1,7 +1,7 @@
 //! The steps of the random walk that concern people: gifts and erasure. None of them may move money or end a ticket.
 
 use anyhow::Result;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 
 use super::{Order, Walk};
 use crate::support::partner::rpc;

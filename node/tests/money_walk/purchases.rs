@@ -2,11 +2,11 @@
 
 use anyhow::Result;
 use bytes::Bytes;
-use proto::channel::v1 as pb;
-use proto::channel::v1::make_deal_request::Deal;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::make_deal_request::Deal;
+use onsale_tools::local::provider::submit;
 use rand::RngExt as _;
 use serde_json::json;
-use tools::local::provider::submit;
 
 use super::site::decimal;
 use super::{Order, Walk};

@@ -5,14 +5,14 @@ use std::time::{Duration, Instant};
 
 use anyhow::ensure;
 use bytes::Bytes;
-use onsale::config::Config;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
+use onsale_server::config::Config;
+use onsale_tools::load::{TicketClient, venue};
+use onsale_tools::local::LocalCluster;
+use onsale_tools::local::api::time_in;
+use onsale_tools::local::provider::{Provider, RunningProvider, pay_on_page};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
-use tools::load::{TicketClient, venue};
-use tools::local::LocalCluster;
-use tools::local::api::time_in;
-use tools::local::provider::{Provider, RunningProvider, pay_on_page};
 
 use super::Order;
 use crate::admin::client::ApiCall;

@@ -6,11 +6,11 @@
 use std::time::Duration;
 
 use onsale_grpc::Config;
-use proto::channel::v1::admission_service_client::AdmissionServiceClient;
-use proto::channel::v1::hold_line::Line;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::seats_service_client::SeatsServiceClient;
-use proto::channel::v1::*;
+use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
+use onsale_proto::channel::v1::hold_line::Line;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
+use onsale_proto::channel::v1::*;
 use tonic::metadata::MetadataMap;
 use tonic::{Code, Request, Status};
 use tonic_health::pb::HealthCheckRequest;
@@ -120,7 +120,7 @@ async fn an_oversized_message_is_refused() {
         message_bytes_max: 4096,
         ..Config::default()
     };
-    let node = TestNode::open_with(config, actors::Config::default(), 1, 5).await;
+    let node = TestNode::open_with(config, onsale_actors::Config::default(), 1, 5).await;
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let mut request = new_hold(&node, best(1));
     request.buyer = vec![0; 8192].into();
@@ -221,7 +221,7 @@ async fn uncommitted_call_times_out_with_unknown_outcome() {
         timeout: Duration::from_millis(300),
         ..Config::default()
     };
-    let node = TestNode::open_with(config, actors::Config::default(), 1, 5).await;
+    let node = TestNode::open_with(config, onsale_actors::Config::default(), 1, 5).await;
     let mut sales = SalesServiceClient::new(node.channel.clone());
     node.set_committing(false);
     let request = node.auth(new_hold(&node, best(1)));
@@ -236,7 +236,7 @@ async fn rate_limited_partner_gets_a_retry_delay() {
         calls_per_s: 2,
         ..Config::default()
     };
-    let node = TestNode::open_with(config, actors::Config::default(), 2, 5).await;
+    let node = TestNode::open_with(config, onsale_actors::Config::default(), 2, 5).await;
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let mut refused = None;
     for _ in 0..10 {
@@ -281,7 +281,7 @@ async fn health_reports_readiness_and_idle_node_shuts_down() {
 #[tokio::test]
 async fn paused_sale_reports_its_phase() {
     let node = TestNode::open(1, 5).await;
-    node.apply(domain::command::Command::PauseSale).await;
+    node.apply(onsale_domain::command::Command::PauseSale).await;
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let request = node.auth(new_hold(&node, best(1)));
     let status = sales.place_hold(request).await.unwrap_err();
@@ -307,7 +307,7 @@ async fn a_flood_of_reads_does_not_stop_the_same_partner_from_selling() {
         reports_per_s: 1,
         ..Config::default()
     };
-    let node = TestNode::open_with(config, actors::Config::default(), 2, 5).await;
+    let node = TestNode::open_with(config, onsale_actors::Config::default(), 2, 5).await;
     let read = || async {
         let mut seats = SeatsServiceClient::new(node.channel.clone());
         let request = GetSeatsRequest {
@@ -322,7 +322,7 @@ async fn a_flood_of_reads_does_not_stop_the_same_partner_from_selling() {
     assert!(refused.get_details_retry_info().is_some());
     let mut sales = SalesServiceClient::new(node.channel.clone());
     // A search settles unknown outcomes, so it is admitted. It then fails because this fixture has no cluster.
-    let search = node.auth(proto::channel::v1::FindOrdersRequest::default());
+    let search = node.auth(onsale_proto::channel::v1::FindOrdersRequest::default());
     assert_eq!(
         sales.find_orders(search).await.unwrap_err().code(),
         Code::Unavailable

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use domain::PriceList;
-use domain::command::Command;
-use domain::price::List;
-use proto::channel::v1::payments_service_client::PaymentsServiceClient;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::seats_service_client::SeatsServiceClient;
-use proto::channel::v1::*;
+use onsale_domain::PriceList;
+use onsale_domain::command::Command;
+use onsale_domain::price::List;
+use onsale_proto::channel::v1::payments_service_client::PaymentsServiceClient;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
+use onsale_proto::channel::v1::*;
 use tonic::Code;
 
 use super::fixture::{EVENT, TestNode};

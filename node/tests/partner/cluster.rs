@@ -5,30 +5,30 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use actors::clock::DisciplinedClock;
-use actors::faults::Faults;
-use actors::metrics::SaleMetrics;
-use actors::{SaleMachines, Sales};
 use bytes::Bytes;
-use cluster::components::{InboundConnection, WallClock as _};
-use cluster::production::{SystemWallClock, production};
-use cluster::{Cluster, Config, Founder};
-use domain::ids::SaleId;
-use domain::rules::SaleRules;
 use futures::StreamExt as _;
+use onsale_actors::clock::DisciplinedClock;
+use onsale_actors::faults::Faults;
+use onsale_actors::metrics::SaleMetrics;
+use onsale_actors::{SaleMachines, Sales};
 use onsale_auth::{Authenticator, key};
+use onsale_cluster::components::{InboundConnection, WallClock as _};
+use onsale_cluster::production::{SystemWallClock, production};
+use onsale_cluster::{Cluster, Config, Founder};
+use onsale_domain::ids::SaleId;
+use onsale_domain::rules::SaleRules;
 use onsale_engine::gateway::{self, Forwarding, Gateway, GatewayMetrics};
 use onsale_engine::routing::ClusterRouter;
 use onsale_engine::trace::{self, Tracer};
 use onsale_engine::wait_times::WaitTimes;
 use onsale_grpc::{Partners, RpcMetrics};
-use proto::channel::v1::admission_service_client::AdmissionServiceClient;
-use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::seats_service_client::SeatsServiceClient;
-use proto::channel::v1::*;
-use proto::log::v1 as log;
-use proto::log::v1::map_change::Change;
+use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
+use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
+use onsale_proto::channel::v1::*;
+use onsale_proto::log::v1 as log;
+use onsale_proto::log::v1::map_change::Change;
 use tokio::sync::watch;
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::transport::{Channel, Endpoint};
@@ -58,7 +58,7 @@ impl Node {
         let clock = Arc::new(DisciplinedClock::new(SystemWallClock.now_ms()));
         clock.steer_towards(SystemWallClock.now_ms());
         let sales = Sales::start(
-            actors::Config::default(),
+            onsale_actors::Config::default(),
             clock,
             SaleMetrics::new(&registry).unwrap(),
             Faults::default(),
@@ -156,7 +156,7 @@ impl TestCluster {
     /// Starts a cluster with one event that is open for sale.
     pub async fn open(nodes: u64, replicas: usize) -> TestCluster {
         let cluster = TestCluster::start(nodes, replicas).await;
-        let open = domain::command::Command::OpenSale;
+        let open = onsale_domain::command::Command::OpenSale;
         super::fixture::apply(&cluster.nodes[0].gateway, EVENT, cluster.key_array(), open).await;
         cluster
     }
@@ -166,7 +166,8 @@ impl TestCluster {
         // Founders must be known before any of them starts.
         let founders: Vec<_> = (1..=nodes)
             .map(|id| {
-                let [port, ..] = tools::local::ports::reserve(|_| false).expect("a port is free");
+                let [port, ..] =
+                    onsale_tools::local::ports::reserve(|_| false).expect("a port is free");
                 Founder {
                     id,
                     peer_address: format!("127.0.0.1:{port}"),
@@ -247,7 +248,7 @@ impl TestCluster {
                 let map = node.cluster.map();
                 let sale = map.sales.get(&EVENT);
                 map.keys.len() == 1
-                    && sale.is_some_and(|it| it.state == cluster::map::SaleState::Opened)
+                    && sale.is_some_and(|it| it.state == onsale_cluster::map::SaleState::Opened)
             };
             self.nodes.iter().all(knows).then_some(())
         })
@@ -461,8 +462,8 @@ async fn calls_succeed_during_leader_transfers() {
 /// result (`Nothing`). Only one that the root group's cluster map lacks is reported as deleted (`Gone`).
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_event_of_a_season_is_gone_only_if_the_root_group_says_so() {
-    use actors::relay::SaleClient as _;
-    use domain::season::StepReply;
+    use onsale_actors::relay::SaleClient as _;
+    use onsale_domain::season::StepReply;
     use onsale_engine::season::{OtherEvents, SaleAccess};
 
     let cluster = TestCluster::open(2, 1).await;
@@ -475,8 +476,8 @@ async fn an_event_of_a_season_is_gone_only_if_the_root_group_says_so() {
         ..log::ReserveSale::default()
     };
     first.change_map(Change::ReserveSale(reserve)).await;
-    let command = domain::command::Service::FinishSeason {
-        order: domain::ids::OrderId(1),
+    let command = onsale_domain::command::Service::FinishSeason {
+        order: onsale_domain::ids::OrderId(1),
         round: 0,
     };
     for node in &cluster.nodes {

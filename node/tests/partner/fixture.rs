@@ -6,33 +6,33 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
-use actors::calls::{AnswerReceiver, Calls};
-use actors::clock::Clock;
-use actors::codec::answer::{Answer, decode};
-use actors::faults::Faults;
-use actors::metrics::SaleMetrics;
-use actors::{SaleHandle, SaleMachines, Sales};
 use async_trait::async_trait;
 use bytes::Bytes;
-use cluster::components::{InboundConnection, WallClock};
-use cluster::group::{BarrierFailure, Group, Leadership, ProposalOutcome, ProposeReply};
-use cluster::level::{self, Level};
-use cluster::machine::{Committed, Machine, Machines};
-use cluster::types::{GroupId, NodeId, Term};
-use domain::command::Command;
-use domain::ids::{ChannelId, PartnerId, SaleId};
-use domain::rules::SaleRules;
-use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use futures::StreamExt as _;
+use onsale_actors::calls::{AnswerReceiver, Calls};
+use onsale_actors::clock::Clock;
+use onsale_actors::codec::answer::{Answer, decode};
+use onsale_actors::faults::Faults;
+use onsale_actors::metrics::SaleMetrics;
+use onsale_actors::{SaleHandle, SaleMachines, Sales};
 use onsale_auth::pass::{PassKey, PassKeys, Trust};
 use onsale_auth::{Authenticator, KeyRecord, Keys, PartnerRecord, key};
+use onsale_cluster::components::{InboundConnection, WallClock};
+use onsale_cluster::group::{BarrierFailure, Group, Leadership, ProposalOutcome, ProposeReply};
+use onsale_cluster::level::{self, Level};
+use onsale_cluster::machine::{Committed, Machine, Machines};
+use onsale_cluster::types::{GroupId, NodeId, Term};
+use onsale_domain::command::Command;
+use onsale_domain::ids::{ChannelId, PartnerId, SaleId};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use onsale_engine::gateway::{self, Directory, Gateway, GatewayMetrics, PeerChannel, Route};
 use onsale_engine::routing::{EventEntry, LeaderLocation, Router};
 use onsale_engine::trace::{self, Sink, TraceMetrics, TracePart, Tracer};
 use onsale_engine::wait_times::WaitTimes;
 use onsale_grpc::{Partners, RpcMetrics};
+use onsale_proto::channel::v1 as pb;
 use prost::Message as _;
-use proto::channel::v1 as pb;
 use tokio::sync::{mpsc, watch};
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::Request;
@@ -314,7 +314,7 @@ impl TestNode {
 
     pub async fn open_with(
         config: onsale_grpc::Config,
-        actors_config: actors::Config,
+        actors_config: onsale_actors::Config,
         rows: usize,
         standing: u32,
     ) -> TestNode {
@@ -552,16 +552,16 @@ pub async fn apply(gateway: &Gateway, event: u64, key: [u8; 16], command: Comman
             self.0.try_send(packed).unwrap();
         }
     }
-    let request = domain::command::Request {
+    let request = onsale_domain::command::Request {
         // Partner 0 and channel 0 stand for the organiser.
         partner: PartnerId(0),
         channel: ChannelId(0),
-        key: domain::ids::IdempotencyKey(u128::from_be_bytes(key)),
+        key: onsale_domain::ids::IdempotencyKey(u128::from_be_bytes(key)),
         hash: 0,
         command,
     };
     let mut record = Vec::new();
-    actors::codec::record::encode(&request, &mut record).unwrap();
+    onsale_actors::codec::record::encode(&request, &mut record).unwrap();
     let (sender, mut receiver) = mpsc::channel(1);
     let calls = Calls {
         records: record.into(),

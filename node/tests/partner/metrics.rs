@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::session_call::Call;
-use proto::channel::v1::*;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::session_call::Call;
+use onsale_proto::channel::v1::*;
 use tonic::Request;
 
 use super::fixture::TestNode;

@@ -5,8 +5,8 @@ use std::time::Duration;
 use futures::future::join_all;
 use onsale_client::{Client, Error, Hold, Rpc, api};
 use onsale_grpc::Config;
+use onsale_proto::channel::v1::multiplex_service_client::MultiplexServiceClient;
 use prost::Message as _;
-use proto::channel::v1::multiplex_service_client::MultiplexServiceClient;
 use tonic::Code;
 use tonic::transport::Channel;
 
@@ -30,7 +30,7 @@ fn hold(node: &TestNode) -> api::PlaceHoldRequest {
 
 fn call<R: Rpc>(request: R) -> api::MultiplexCall {
     api::MultiplexCall {
-        path: proto::ALL_PARTNER_METHODS[R::METHOD].path.into(),
+        path: onsale_proto::ALL_PARTNER_METHODS[R::METHOD].path.into(),
         request: request.encode_to_vec().into(),
         ..Default::default()
     }

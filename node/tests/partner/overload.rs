@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use actors::codec::answer::Answer;
+use onsale_actors::codec::answer::Answer;
 use onsale_grpc::Config;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::seats_service_client::SeatsServiceClient;
-use proto::channel::v1::session_call::Call;
-use proto::channel::v1::session_result::Result as Outcome;
-use proto::channel::v1::*;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
+use onsale_proto::channel::v1::session_call::Call;
+use onsale_proto::channel::v1::session_result::Result as Outcome;
+use onsale_proto::channel::v1::*;
 use tokio::task::JoinSet;
 use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
@@ -83,11 +83,11 @@ async fn full_disk_refuses_writes_but_serves_reads() {
 async fn unary_calls_beyond_the_queue_are_refused_with_a_retry_delay() {
     const QUEUE: usize = 100;
     const FLOOD: usize = 10 * QUEUE;
-    let actors_config = actors::Config {
+    let actors_config = onsale_actors::Config {
         queue_commands: QUEUE,
         batch_commands: 10,
         in_flight: 2,
-        ..actors::Config::default()
+        ..onsale_actors::Config::default()
     };
     let node = TestNode::open_with(Config::default(), actors_config, 200, 5).await;
     node.set_committing(false);

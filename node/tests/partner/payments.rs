@@ -4,16 +4,16 @@
 //! payment is `Closing` while its outcome is unknown, and `Over` once it has ended without a valid order.
 
 use bytes::Bytes;
-use domain::command::{Command, PaymentReference};
-use domain::ids::OrderId;
-use domain::price::ShortString;
-use domain::{ChargeName, Money};
+use onsale_domain::command::{Command, PaymentReference};
+use onsale_domain::ids::OrderId;
+use onsale_domain::price::ShortString;
+use onsale_domain::{ChargeName, Money};
 use onsale_engine::providers::{PaymentConfig, ProviderConfig, Providers};
-use proto::channel::v1::payments_service_client::PaymentsServiceClient;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::session_call::Call as Nested;
-use proto::channel::v1::session_result::Result as Outcome;
-use proto::channel::v1::*;
+use onsale_proto::channel::v1::payments_service_client::PaymentsServiceClient;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::session_call::Call as Nested;
+use onsale_proto::channel::v1::session_result::Result as Outcome;
+use onsale_proto::channel::v1::*;
 use tonic::Status;
 use tonic_types::StatusExt as _;
 
@@ -38,7 +38,7 @@ async fn start_node() -> TestNode {
         providers: Providers::from(&payment),
         ..onsale_grpc::Config::default()
     };
-    with_prices(TestNode::open_with(config, actors::Config::default(), 2, 50).await).await
+    with_prices(TestNode::open_with(config, onsale_actors::Config::default(), 2, 50).await).await
 }
 
 async fn hold(node: &TestNode) -> Bytes {
@@ -109,10 +109,10 @@ async fn hold_can_be_paid_by_bank_transfer_after_an_abandoned_payment() {
         "BANK_TRANSFER_NOT_OFFERED"
     );
     let text = "bank_transfer = { account_holder = 'A', iban = 'GB82WEST12345698765432', pay_within = '1 h' }";
-    let policy = prices::policy::read(text, &Default::default(), |_| None)
+    let policy = onsale_prices::policy::read(text, &Default::default(), |_| None)
         .unwrap()
         .into();
-    node.apply(domain::command::Service::SetPolicy { policy }.into())
+    node.apply(onsale_domain::command::Service::SetPolicy { policy }.into())
         .await;
     let started = payments.start_payment(node.auth(transfer())).await;
     let started = started.unwrap().into_inner().payment.unwrap();

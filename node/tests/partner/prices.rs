@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use domain::PriceList;
-use domain::command::Command;
-use domain::price::{Audience, Fee, FeePer, Kind, Limits, List, Rule, Terms};
-use proto::channel::v1::prices_service_client::PricesServiceClient;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::session_call::Call;
-use proto::channel::v1::session_result::Result as Outcome;
-use proto::channel::v1::*;
+use onsale_domain::PriceList;
+use onsale_domain::command::Command;
+use onsale_domain::price::{Audience, Fee, FeePer, Kind, Limits, List, Rule, Terms};
+use onsale_proto::channel::v1::prices_service_client::PricesServiceClient;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::session_call::Call;
+use onsale_proto::channel::v1::session_result::Result as Outcome;
+use onsale_proto::channel::v1::*;
 use tonic::Code;
 use tonic_types::StatusExt as _;
 

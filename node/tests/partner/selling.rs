@@ -4,11 +4,11 @@
 //! the first partner, and `auth_as(1, …)` as another.
 
 use bytes::Bytes;
+use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
+use onsale_proto::channel::v1::hold_line::Line;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::*;
 use prost::Message as _;
-use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
-use proto::channel::v1::hold_line::Line;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::*;
 use tonic::Code;
 use tonic_types::StatusExt as _;
 

@@ -5,15 +5,15 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use actors::codec::answer::{Answer, decode};
 use bytes::Bytes;
-use domain::rejection::Rejection;
+use onsale_actors::codec::answer::{Answer, decode};
+use onsale_domain::rejection::Rejection;
 use onsale_grpc::Config;
-use proto::channel::v1::seats_service_client::SeatsServiceClient;
-use proto::channel::v1::session_call::Call;
-use proto::channel::v1::session_result::Result as Outcome;
-use proto::channel::v1::session_service_client::SessionServiceClient;
-use proto::channel::v1::*;
+use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
+use onsale_proto::channel::v1::session_call::Call;
+use onsale_proto::channel::v1::session_result::Result as Outcome;
+use onsale_proto::channel::v1::session_service_client::SessionServiceClient;
+use onsale_proto::channel::v1::*;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
@@ -276,7 +276,7 @@ async fn a_flood_is_answered_busy_and_nothing_is_lost() {
         session_calls: 64,
         ..Config::default()
     };
-    let node = TestNode::open_with(config, actors::Config::default(), 10, 5).await;
+    let node = TestNode::open_with(config, onsale_actors::Config::default(), 10, 5).await;
     let mut session = Session::open(&node).await;
     node.set_committing(false);
     let packed = (0..1000).flat_map(|id| hold_one(id, &node.key())).collect();
@@ -305,9 +305,9 @@ async fn refused_session_is_throttled_to_the_refusal_rate() {
         refusals_per_s: PER_S,
         ..Config::default()
     };
-    let actors_config = actors::Config {
+    let actors_config = onsale_actors::Config {
         queue_commands: 10,
-        ..actors::Config::default()
+        ..onsale_actors::Config::default()
     };
     let node = TestNode::open_with(config, actors_config, 10, 5).await;
     let mut session = Session::open(&node).await;
@@ -331,9 +331,9 @@ async fn throttled_session_does_not_slow_other_partners() {
         refusals_per_s: 100,
         ..Config::default()
     };
-    let actors_config = actors::Config {
+    let actors_config = onsale_actors::Config {
         queue_commands: 10,
-        ..actors::Config::default()
+        ..onsale_actors::Config::default()
     };
     let node = TestNode::open_with(config, actors_config, 10, 5).await;
     let mut flood = Session::open(&node).await;
@@ -379,9 +379,9 @@ async fn throttled_session_does_not_slow_other_partners() {
 
 #[tokio::test]
 async fn sale_with_a_full_queue_answers_busy() {
-    let actors_config = actors::Config {
+    let actors_config = onsale_actors::Config {
         queue_commands: 100,
-        ..actors::Config::default()
+        ..onsale_actors::Config::default()
     };
     let node = TestNode::open_with(Config::default(), actors_config, 10, 5).await;
     let mut session = Session::open(&node).await;

@@ -4,9 +4,9 @@
 //! "1-3" is place 3 of order 1. `draw` requests each code as an SVG image.
 
 use bytes::Bytes;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::tickets_service_client::TicketsServiceClient;
-use proto::channel::v1::*;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::tickets_service_client::TicketsServiceClient;
+use onsale_proto::channel::v1::*;
 use tonic::Status;
 use tonic::transport::Channel;
 

@@ -4,11 +4,11 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use domain::ids::SaleId;
+use onsale_domain::ids::SaleId;
 use onsale_engine::trace::{Kind, Span, TracePart, Value, context};
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::session_service_client::SessionServiceClient;
-use proto::channel::v1::*;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::session_service_client::SessionServiceClient;
+use onsale_proto::channel::v1::*;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::codegen::http::uri::PathAndQuery;
@@ -258,7 +258,7 @@ async fn each_message_of_a_sampled_session_has_a_span() {
         let (mut packed, mut nested) = (0, 0);
         while packed < 4 || nested < 1 {
             let next = answers.message().await.unwrap().unwrap();
-            packed += actors::codec::answer::decode(&next.packed).count();
+            packed += onsale_actors::codec::answer::decode(&next.packed).count();
             nested += next.results.len();
         }
     }

@@ -5,27 +5,27 @@
 //! permission to join, whereas a *pass* lets an admitted visitor hold seats. Calls name a partner by its index, 0 or 1,
 //! but `trust` takes its ID, 1 or 2.
 
-use actors::codec::answer::Answer;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::Bytes;
-use domain::command::Command;
-use domain::rejection::{PassFault, Rejection};
-use domain::rules::SaleRules;
-use domain::waiting_room::pace::AdmissionLimits;
-use domain::waiting_room::shuffle::Seed;
-use domain::waiting_room::{LaneRules, Plan};
 use ed25519_dalek::{Signer as _, SigningKey};
+use onsale_actors::codec::answer::Answer;
 use onsale_auth::pass::{Purpose, Trust};
-use proto::channel::v1::admission_service_client::AdmissionServiceClient;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::session_call::Call;
-use proto::channel::v1::session_result::Result as Outcome;
-use proto::channel::v1::*;
+use onsale_domain::command::Command;
+use onsale_domain::rejection::{PassFault, Rejection};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::waiting_room::pace::AdmissionLimits;
+use onsale_domain::waiting_room::shuffle::Seed;
+use onsale_domain::waiting_room::{LaneRules, Plan};
+use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::session_call::Call;
+use onsale_proto::channel::v1::session_result::Result as Outcome;
+use onsale_proto::channel::v1::*;
+use onsale_tools::load::call::Id;
+use onsale_tools::load::packed::{CallHeader, Writer};
 use tonic::transport::Channel;
 use tonic_types::StatusExt as _;
-use tools::load::call::Id;
-use tools::load::packed::{CallHeader, Writer};
 
 use super::fixture::{NOW_MS, TestNode};
 use super::selling::{best, new_hold};

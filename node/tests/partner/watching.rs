@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use futures::StreamExt as _;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::seats_service_client::SeatsServiceClient;
-use proto::channel::v1::*;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
+use onsale_proto::channel::v1::*;
 use tonic::Code;
 
 use super::fixture::{EVENT, TestNode};
@@ -107,9 +107,9 @@ async fn replica_serves_no_reads_while_catching_up() {
 
 #[tokio::test]
 async fn watch_from_a_compacted_or_future_revision_is_refused() {
-    let actors_config = actors::Config {
+    let actors_config = onsale_actors::Config {
         changes_kept: 4,
-        ..actors::Config::default()
+        ..onsale_actors::Config::default()
     };
     let node = TestNode::open_with(onsale_grpc::Config::default(), actors_config, 4, 5).await;
     for _ in 0..8 {

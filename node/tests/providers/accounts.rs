@@ -10,10 +10,10 @@ use std::io::Read as _;
 use std::path::Path;
 use std::sync::LazyLock;
 
-use payments::PaymentId;
-use payments::account::PaymentTerms;
-use payments::sandbox::RefundState;
-use proto::channel::v1::{Payment, PaymentState};
+use onsale_payments::PaymentId;
+use onsale_payments::account::PaymentTerms;
+use onsale_payments::sandbox::RefundState;
+use onsale_proto::channel::v1::{Payment, PaymentState};
 use serde_json::Value::Null;
 use serde_json::{Value, json};
 

@@ -1,7 +1,7 @@
 //! Simulates the parts of a buyer's browser and phone that a payment needs. It connects only to loopback addresses.
 
-use payments::account::NextAction;
-use payments::account::wire::Message;
+use onsale_payments::account::NextAction;
+use onsale_payments::account::wire::Message;
 
 use crate::providers::server::{BUYER, Reply};
 use crate::providers::test_env::TIMEOUT;

@@ -4,11 +4,11 @@
 use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
-use payments::account::wire::Message;
-use proto::channel::v1::admission_service_client::AdmissionServiceClient;
-use proto::channel::v1::{JoinManyRequest, Payment};
+use onsale_payments::account::wire::Message;
+use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
+use onsale_proto::channel::v1::{JoinManyRequest, Payment};
+use onsale_tools::local::api::time_in;
 use serde_json::json;
-use tools::local::api::time_in;
 
 use crate::providers::browser;
 use crate::providers::fixture::Venue;

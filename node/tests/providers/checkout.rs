@@ -13,19 +13,19 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::sync::{Arc, LazyLock, Mutex};
 
-use cluster::components::Net;
-use onsale::config::Config;
-use payments::account::NextAction;
-use payments::account::wire::Message;
-use proto::channel::v1::payments_service_client::PaymentsServiceClient;
-use proto::channel::v1::{Payment, PaymentState, StartPaymentRequest};
+use onsale_cluster::components::Net;
+use onsale_payments::account::NextAction;
+use onsale_payments::account::wire::Message;
+use onsale_proto::channel::v1::payments_service_client::PaymentsServiceClient;
+use onsale_proto::channel::v1::{Payment, PaymentState, StartPaymentRequest};
+use onsale_server::config::Config;
+use onsale_tools::load::call::Id;
+use onsale_tools::load::connect::{Bearer, Tcp};
+use onsale_tools::load::keys::IdGenerator;
+use onsale_tools::load::{Answer, Client, Line, Payments};
+use onsale_tools::local::LocalCluster;
+use onsale_tools::local::api::NewEvent;
 use serde_json::{Value, json};
-use tools::load::call::Id;
-use tools::load::connect::{Bearer, Tcp};
-use tools::load::keys::IdGenerator;
-use tools::load::{Answer, Client, Line, Payments};
-use tools::local::LocalCluster;
-use tools::local::api::NewEvent;
 
 use crate::providers::browser::{self, next_step};
 use crate::providers::mock_apis::{PUBLIC_URL, SECRET, State};
@@ -175,7 +175,7 @@ impl TestNode {
 fn write_config(env: &TestEnv) -> PathBuf {
     let (mut config, file) = (Config::default(), env.dir.path().join("node.toml"));
     config.payment.providers = vec![env.config.clone()];
-    let [port, ..] = tools::local::ports::reserve(|_| false).unwrap();
+    let [port, ..] = onsale_tools::local::ports::reserve(|_| false).unwrap();
     config.node.http_address = format!("127.0.0.1:{port}");
     std::fs::write(&file, toml::to_string(&config).unwrap()).unwrap();
     file

@@ -4,9 +4,9 @@
 //! carries the payment's current status. A charge lists Onsale's refunds in `refunds` and all others in `outside`. In
 //! the mock, `quirk` selects a special behaviour, and `settled` is the amount for which a dispute was settled.
 
-use payments::account::wire::Message;
-use payments::account::{RefundRequest, WebhookEvent};
-use payments::sandbox::{Charge, DisputeState, RefundState};
+use onsale_payments::account::wire::Message;
+use onsale_payments::account::{RefundRequest, WebhookEvent};
+use onsale_payments::sandbox::{Charge, DisputeState, RefundState};
 use serde_json::json;
 
 use crate::providers::mock_apis::{now_s, paypal, stripe};

@@ -5,16 +5,16 @@ use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 
-use cluster::components::Net;
 use futures::StreamExt as _;
-use onsale::config::Config;
-use payments::account::wire::Message;
-use proto::channel::v1::Payment;
+use onsale_cluster::components::Net;
+use onsale_payments::account::wire::Message;
+use onsale_proto::channel::v1::Payment;
+use onsale_server::config::Config;
+use onsale_tools::load::connect::{Bearer, Tcp};
+use onsale_tools::load::keys::IdGenerator;
+use onsale_tools::load::{Answer, Client, Line, Payments};
+use onsale_tools::local::LocalCluster;
 use serde_json::Value;
-use tools::load::connect::{Bearer, Tcp};
-use tools::load::keys::IdGenerator;
-use tools::load::{Answer, Client, Line, Payments};
-use tools::local::LocalCluster;
 
 use crate::providers::browser;
 use crate::providers::mock_apis::PUBLIC_URL;
@@ -143,7 +143,7 @@ impl Venue {
     /// Sums one series over all nodes.
     pub fn metric(&self, series: &str) -> u64 {
         let values = self.local.nodes().iter().map(|node| {
-            let text = tools::local::api::metrics(&node.http_address).unwrap();
+            let text = onsale_tools::local::api::metrics(&node.http_address).unwrap();
             let value = text.lines().find_map(|line| line.strip_prefix(series));
             value.expect(series).trim().parse::<u64>().unwrap()
         });

@@ -7,8 +7,10 @@ use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use payments::account::{AccountConfig, Connect, NextAction, PaymentTerms, Purchase, WebhookEvent};
-use payments::link::Link;
+use onsale_payments::account::{
+    AccountConfig, Connect, NextAction, PaymentTerms, Purchase, WebhookEvent,
+};
+use onsale_payments::link::Link;
 
 use crate::providers::mock_apis::{now_s, stripe};
 use crate::providers::quirks::new_client;

@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use payments::account::AccountConfig;
-use payments::account::wire::Message;
+use onsale_payments::account::AccountConfig;
+use onsale_payments::account::wire::Message;
 use serde_json::json;
 
 use crate::providers::mock_apis::paypal::Paypal;

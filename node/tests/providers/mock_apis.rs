@@ -16,10 +16,10 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use jiff::tz::Offset;
 use onsale_engine::providers::ProviderConfig;
-use payments::PaymentId;
-use payments::account::AccountConfig;
-use payments::account::wire::Message;
-use payments::sandbox::RefundState;
+use onsale_payments::PaymentId;
+use onsale_payments::account::AccountConfig;
+use onsale_payments::account::wire::Message;
+use onsale_payments::sandbox::RefundState;
 use serde_json::Value;
 
 use crate::providers::keys::{Key, MERCHANT, PROVIDER};

@@ -1,7 +1,7 @@
 //! Tests the page that a node serves at a payment link, and how rejected webhooks are reported to operators.
 
-use payments::account::wire::Message;
-use proto::channel::v1::PaymentState;
+use onsale_payments::account::wire::Message;
+use onsale_proto::channel::v1::PaymentState;
 
 use crate::providers::fixture::Venue;
 use crate::providers::server::{Fault, Reply};

@@ -1,7 +1,7 @@
 //! Tests that the probes name each fault of an account, and that a webhook survives the faults which it can.
 
-use payments::account::probe::{Subject, Verdict};
-use payments::account::{Failure, WebhookEvent};
+use onsale_payments::account::probe::{Subject, Verdict};
+use onsale_payments::account::{Failure, WebhookEvent};
 use serde_json::json;
 
 use crate::providers::mock_apis::{State, paypal, stripe};

@@ -7,13 +7,13 @@
 
 use std::sync::Arc;
 
-use onsale::config::Config;
 use onsale_engine::providers::{PaymentConfig, Providers};
-use payments::account::wire::{Request, Response, Transport};
-use payments::account::{
+use onsale_payments::account::wire::{Request, Response, Transport};
+use onsale_payments::account::{
     Account, AccountContext, Failure, PaymentTerms, RefundRequest, WebhookEvent,
 };
-use payments::sandbox::{DisputeState, RefundState};
+use onsale_payments::sandbox::{DisputeState, RefundState};
+use onsale_server::config::Config;
 use serde_json::json;
 
 use crate::providers::browser;
@@ -247,7 +247,7 @@ fn message_to_another_merchant_cannot_be_resplit_into_one_to_us() {
         ("txnType", "01"),
     ];
     let mut forged = unionpay::sign(&env.server.store(), unionpay::fields(&original));
-    let genuine = payments::signature::unionpay::signed_text(&forged);
+    let genuine = onsale_payments::signature::unionpay::signed_text(&forged);
     // It then moves the field boundaries, so that the injected fields become the real ones.
     forged.remove("reqReserved");
     forged.insert(
@@ -256,7 +256,7 @@ fn message_to_another_merchant_cannot_be_resplit_into_one_to_us() {
     );
     forged.extend(unionpay::fields(&injected));
     assert_eq!(
-        payments::signature::unionpay::signed_text(&forged),
+        onsale_payments::signature::unionpay::signed_text(&forged),
         genuine,
         "the signature is still valid"
     );

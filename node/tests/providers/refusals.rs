@@ -3,8 +3,8 @@
 //! `new_client(env, hours)` is a fresh adapter whose clock is that far ahead. Its `ask` polls a payment, and `hear`
 //! parses a webhook, where `Stands` carries the payment's current status.
 
-use payments::account::{AccountConfig, Failure, NextAction, WebhookEvent};
-use payments::sandbox::RefundState;
+use onsale_payments::account::{AccountConfig, Failure, NextAction, WebhookEvent};
+use onsale_payments::sandbox::RefundState;
 
 use crate::providers::external_refunds::paid_order;
 use crate::providers::keys::PROVIDER;

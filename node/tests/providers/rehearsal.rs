@@ -7,11 +7,11 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-use mocks::smtp::Smtp;
-use onsale::config::Config;
+use onsale_mocks::smtp::Smtp;
+use onsale_server::config::Config;
+use onsale_tools::local::LocalCluster;
+use onsale_tools::local::api::time_in;
 use serde_json::{Value, json};
-use tools::local::LocalCluster;
-use tools::local::api::time_in;
 
 use self::proxy::Proxy;
 use crate::admin::client::ApiCall;
@@ -41,7 +41,7 @@ impl Venue {
     fn start() -> Venue {
         let ((shop, shop_url), (console, console_url)) = (Proxy::start(), Proxy::start());
         let mut config = Config::default();
-        config.shop.address = mocks::listen().local_addr().unwrap().to_string();
+        config.shop.address = onsale_mocks::listen().local_addr().unwrap().to_string();
         config.shop.public_url = shop_url;
         config.shop.trusted_proxies = vec!["127.0.0.1".into()];
         config.http.public_url = console_url.clone();

@@ -1,8 +1,8 @@
 //! Tests on a real node that money ends in tickets, a refund or an alert, and what a buyer without cookies then sees.
 
-use onsale::config::Config;
-use payments::account::wire::Message;
-use proto::channel::v1::{Payment, PaymentState};
+use onsale_payments::account::wire::Message;
+use onsale_proto::channel::v1::{Payment, PaymentState};
+use onsale_server::config::Config;
 use serde_json::{Value, json};
 
 use crate::admin::client::ApiCall;

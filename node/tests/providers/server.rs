@@ -4,9 +4,9 @@ use std::io;
 use std::net::TcpStream;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use mocks::http;
-pub use mocks::http::Request;
-use payments::account::wire::Message;
+use onsale_mocks::http;
+pub use onsale_mocks::http::Request;
+use onsale_payments::account::wire::Message;
 use serde_json::Value;
 
 use crate::providers::limits::Limits;
@@ -43,7 +43,7 @@ pub struct Server {
 impl Server {
     /// Serves until the process exits. `mock` builds the API, given the server's URL.
     pub fn start(mock: impl FnOnce(&str) -> Arc<dyn MockApi>) -> Server {
-        let listener = mocks::listen();
+        let listener = onsale_mocks::listen();
         let api = format!("http://{}", listener.local_addr().unwrap());
         let server = Server {
             mock: mock(&api),
@@ -51,7 +51,7 @@ impl Server {
             store: Arc::new(Mutex::new(Store::new(api))),
         };
         let serving = server.clone();
-        mocks::Server::start(listener, move |stream| serving.serve(stream)).detach();
+        onsale_mocks::Server::start(listener, move |stream| serving.serve(stream)).detach();
         server
     }
 

@@ -8,10 +8,10 @@
 //! `refund(terms, charge, number, amount)` is idempotent by `number`. It returns `Some(Some(succeeded))` once the
 //! refund has finished, and `Some(None)` until then.
 
-use payments::PaymentId;
-use payments::account::PaymentTerms;
-use payments::account::wire::Message;
-use payments::sandbox::RefundState;
+use onsale_payments::PaymentId;
+use onsale_payments::account::PaymentTerms;
+use onsale_payments::account::wire::Message;
+use onsale_payments::sandbox::RefundState;
 
 use crate::providers::mock_apis::Tally;
 use crate::providers::server::Fault;

@@ -7,20 +7,20 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use actors::payment_worker::{self, Providers as _};
-use domain::Money;
-use domain::command::{Command, PaymentReference};
-use domain::ids::{OrderId, SaleId};
-use domain::sale::PaymentTask;
+use onsale_actors::payment_worker::{self, Providers as _};
+use onsale_domain::Money;
+use onsale_domain::command::{Command, PaymentReference};
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::sale::PaymentTask;
 use onsale_engine::forward::HttpForwarder;
 use onsale_engine::providers::{
     PageOptions, PaymentConfig, Provider, ProviderClient, ProviderConfig, Providers,
 };
-use payments::PaymentId;
-use payments::account::wire::Message;
-use payments::account::{Failure, NextAction, PaymentTerms, WebhookEvent};
-use payments::signature::standard::Headers;
-use tools::load::connect::Tcp;
+use onsale_payments::PaymentId;
+use onsale_payments::account::wire::Message;
+use onsale_payments::account::{Failure, NextAction, PaymentTerms, WebhookEvent};
+use onsale_payments::signature::standard::Headers;
+use onsale_tools::load::connect::Tcp;
 
 use crate::providers::browser;
 use crate::providers::mock_apis::{self, Tally, now_s};

@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::path::PathBuf;
 use std::sync::{LazyLock, Mutex};
 
-use payments::account::wire::Message;
+use onsale_payments::account::wire::Message;
 use serde_json::{Value, json};
 
 use crate::providers::keys::{MERCHANT, PROVIDER};

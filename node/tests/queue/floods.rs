@@ -3,14 +3,14 @@
 
 use std::time::{Duration, Instant};
 
-use domain::ids::VisitorId;
 use onsale_auth::challenge::ProofOfWork;
-use proto::channel::v1::session_result::Result as Outcome;
-use proto::channel::v1::{JoinRequest, SessionCall, SessionRequest, session_call};
+use onsale_domain::ids::VisitorId;
+use onsale_proto::channel::v1::session_result::Result as Outcome;
+use onsale_proto::channel::v1::{JoinRequest, SessionCall, SessionRequest, session_call};
+use onsale_tools::load::call::Id;
+use onsale_tools::load::keys::IdGenerator;
+use onsale_tools::load::{Answer, Call, Pass};
 use tonic_types::StatusExt as _;
-use tools::load::call::Id;
-use tools::load::keys::IdGenerator;
-use tools::load::{Answer, Call, Pass};
 
 use super::session::exchange;
 use super::{Partner, TIMEOUT};

@@ -6,11 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use proto::channel::v1::{LeaveRequest, Place, ProofRequest, VisitorPhase, WatchPlaceRequest};
-use tools::load::Pass;
-use tools::load::call::Id;
-use tools::local::LocalCluster;
-use tools::local::api::Api;
+use onsale_proto::channel::v1::{
+    LeaveRequest, Place, ProofRequest, VisitorPhase, WatchPlaceRequest,
+};
+use onsale_tools::load::Pass;
+use onsale_tools::load::call::Id;
+use onsale_tools::local::LocalCluster;
+use onsale_tools::local::api::Api;
 
 use super::{CROWD, Partner, TIMEOUT, leader};
 use crate::support::partner::error_reason;

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use proto::channel::v1::session_result::Result as Outcome;
-use proto::channel::v1::{
+use onsale_proto::channel::v1::session_result::Result as Outcome;
+use onsale_proto::channel::v1::{
     JoinRequest, Place, RejectionReason, SessionCall, SessionRequest, StatusManyRequest,
     VisitorPhase, session_call,
 };
-use tools::load::call::Id;
-use tools::load::keys::IdGenerator;
-use tools::load::packed::{Answers, CallHeader, Writer};
-use tools::load::{Call, Line};
+use onsale_tools::load::call::Id;
+use onsale_tools::load::keys::IdGenerator;
+use onsale_tools::load::packed::{Answers, CallHeader, Writer};
+use onsale_tools::load::{Call, Line};
 
 use super::Partner;
 

@@ -5,17 +5,17 @@ use std::time::{Duration, Instant};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use cluster::components::WallClock as _;
 use ed25519_dalek::{Signer as _, SigningKey};
 use onsale_api::requests::TrustPurpose;
-use proto::channel::v1::{
+use onsale_cluster::components::WallClock as _;
+use onsale_proto::channel::v1::{
     JoinManyRequest, JoinManyResponse, JoinRequest, RejectionReason, VisitorPhase,
 };
-use tools::load::Pass;
-use tools::load::call::Id;
-use tools::load::connect::MachineClock;
-use tools::load::keys::IdGenerator;
-use tools::local::api::Api;
+use onsale_tools::load::Pass;
+use onsale_tools::load::call::Id;
+use onsale_tools::load::connect::MachineClock;
+use onsale_tools::load::keys::IdGenerator;
+use onsale_tools::local::api::Api;
 
 use super::{HoldResult, PASS_TICKETS, Partner, TIMEOUT};
 use crate::support::partner::error_reason;

@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use onsale::config::Config;
+use onsale_server::config::Config;
+use onsale_tools::local::LocalCluster;
 use serde_json::{Value, json};
-use tools::local::LocalCluster;
 
 use crate::released::fixture::{self, take_snapshots, wait_for_ports};
 use crate::released::http::HttpClient;

@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::time::Instant;
 
-use onsale::config::Config;
+use onsale_server::config::Config;
 use serde_json::json;
 
 use super::player::{Player, TIMEOUT, back_off};
@@ -42,7 +42,7 @@ fn initial_series_exist_on_a_new_node() {
 /// adds keys to `master.key`.
 pub fn start(release: Release, program: &Path) -> Player {
     let directory = tempfile::tempdir().unwrap();
-    let services = Services::start(mocks::listen());
+    let services = Services::start(onsale_mocks::listen());
     let mut base = Config::default();
     services.provider.configure(&mut base);
     services.configure_notifications(&mut base);

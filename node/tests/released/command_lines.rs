@@ -48,7 +48,7 @@ pub struct Argument {
 #[test]
 fn released_command_lines_are_accepted() {
     let released = LATEST.lines("commands.jsonl");
-    LATEST.assert_compatible(&differences(&released, cli::Cli::command()));
+    LATEST.assert_compatible(&differences(&released, onsale::Cli::command()));
 }
 
 /// Lists a command and all its subcommands.

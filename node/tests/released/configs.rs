@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use onsale::config::Config;
+use onsale_server::config::Config;
+use onsale_tools::local::{LocalCluster, ports};
 use toml::Value;
-use tools::local::{LocalCluster, ports};
 
 use super::release::{LATEST, Release};
 use crate::support::program::ONSALE;

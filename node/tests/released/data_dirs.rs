@@ -11,15 +11,12 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use onsale_audit::waiting_room::{Evidence, unhex};
 use onsale_proto::channel::v1::{GetOrderDetailsRequest, VisitorPhase};
+use onsale_server::evidence::{Evidence, unhex};
 use onsale_tools::load::call::Id;
 use onsale_tools::load::{Call, Line, Run};
 use onsale_tools::local::{LocalCluster, Node};
 use serde_json::{Value, json};
-use tools::load::call::Id;
-use tools::load::{Call, Line, Run};
-use tools::local::{LocalCluster, Node};
 
 use super::calls;
 use super::fixture::{Fixture, unpack};

@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use onsale::config::Config;
+use onsale_server::config::Config;
+use onsale_tools::local::LocalCluster;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use tempfile::TempDir;
-use tools::local::LocalCluster;
 
 use super::earlier_names;
 use super::http::HttpClient;

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tools::local::{LocalCluster, api};
+use onsale_tools::local::{LocalCluster, api};
 
 use super::release::Release;
 

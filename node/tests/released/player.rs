@@ -9,21 +9,16 @@ use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use onsale_audit::waiting_room::hex;
 use onsale_cluster::components::WallClock as _;
 use onsale_mocks::smtp::Smtp;
 use onsale_server::config::Config;
+use onsale_server::evidence::hex;
 use onsale_tools::load::connect::MachineClock;
 use onsale_tools::load::{Call, Line};
 use onsale_tools::local::LocalCluster;
 use onsale_tools::local::api::time_in;
 use onsale_tools::local::provider::{RunningProvider, pay_on_page};
 use serde_json::{Value, json};
-use tools::load::connect::MachineClock;
-use tools::load::{Call, Line};
-use tools::local::LocalCluster;
-use tools::local::api::time_in;
-use tools::local::provider::{RunningProvider, pay_on_page};
 
 use super::browser::Browser;
 use super::fixture::take_snapshots;
@@ -59,6 +54,23 @@ pub struct Player {
 }
 
 impl Player {
+    /// Starts a new node to play on.
+    pub fn start(release: Release, program: &Path) -> Player {
+        let directory = tempfile::tempdir().unwrap();
+        let services = Services::start(onsale_mocks::listen());
+        let mut base = Config::default();
+        services.configure(&mut base, &directory.path().join("backup"));
+        // Otherwise the second node could not be drained.
+        base.cluster.replicas = 1;
+        base.node.site = "west".into();
+        // Send emails at normal priority, because parallel tests leave no idle CPU time.
+        base.node.background_niceness = 0;
+        base.sale.move_pause_max_ms = 20_000;
+        base.sale.move_keep_s = 1;
+        let local = start_program(program, 1, base);
+        Player::new(release, program, local, services, directory)
+    }
+
     /// Plays on nodes that were configured with these services.
     pub fn new(
         release: Release,
@@ -274,7 +286,7 @@ impl Player {
         }
         match name {
             "plan" => self.release.json("plan.json"),
-            "large_plan" => serde_json::from_slice(&plan::bowl(10_000).to_json()).unwrap(),
+            "large_plan" => serde_json::from_slice(&onsale_plan::bowl(10_000).to_json()).unwrap(),
             "plan_file" => json!(self.release.path("plan.json")),
             "logo_file" => json!(self.release.path("logo.png")),
             "evidence_file" => json!("evidence.json"),

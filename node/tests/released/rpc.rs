@@ -15,7 +15,6 @@ use prost::encoding::{decode_varint, encode_varint};
 use serde_json::{Value, json};
 use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 use tonic::{Request, Response, Status};
-use tools::load::TicketClient;
 
 use super::release::Release;
 use crate::support::partner::new_runtime;

@@ -11,10 +11,6 @@ use onsale_tools::load::{Call, Line};
 use onsale_tools::local::LocalCluster;
 use onsale_tools::local::api::time_in;
 use serde_json::{Value, json};
-use tools::load::call::Id;
-use tools::load::{Call, Line};
-use tools::local::LocalCluster;
-use tools::local::api::time_in;
 
 use super::http::HttpClient;
 use super::shop::{self, Shop};

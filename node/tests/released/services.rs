@@ -8,14 +8,14 @@ use std::sync::{Arc, Mutex};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use cluster::components::WallClock as _;
-use mocks::http::{Request, respond};
-use mocks::{Server, accounts};
-use onsale::config::Config;
+use onsale_cluster::components::WallClock as _;
+use onsale_mocks::http::{Request, respond};
+use onsale_mocks::{Server, accounts};
+use onsale_server::config::Config;
+use onsale_tools::load::connect::MachineClock;
+use onsale_tools::local::provider::Provider;
 use ring::hmac;
 use serde_json::Value;
-use tools::load::connect::MachineClock;
-use tools::local::provider::Provider;
 
 /// One webhook destination for each kind of notification, named after that kind.
 const DESTINATIONS: [&str; 6] = ["orders", "mail", "sms", "paper", "invoices", "accounting"];

@@ -6,7 +6,6 @@ use std::time::{Duration, Instant};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use cluster::components::{Net, WallClock};
 use ed25519_dalek::{Signer as _, SigningKey};
 use onsale_audit::waiting_room::hex;
 use onsale_cluster::components::{Net, WallClock};

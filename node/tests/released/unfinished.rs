@@ -5,9 +5,9 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use cluster::components::WallClock as _;
+use onsale_cluster::components::WallClock as _;
+use onsale_tools::load::connect::MachineClock;
 use tempfile::TempDir;
-use tools::load::connect::MachineClock;
 
 use super::calls;
 use super::fixture::Fixture;

@@ -3,10 +3,10 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use onsale::config::Config;
 use onsale_api::requests::MoveQueue;
-use tools::local::api::{NewEvent, time_in};
-use tools::local::{Api, LocalCluster, Profile, Settings};
+use onsale_server::config::Config;
+use onsale_tools::local::api::{NewEvent, time_in};
+use onsale_tools::local::{Api, LocalCluster, Profile, Settings};
 
 use super::program::ONSALE;
 

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use cluster::components::WallClock;
-use proto::channel::v1 as pb;
+use onsale_cluster::components::WallClock;
+use onsale_proto::channel::v1 as pb;
+use onsale_tools::load::call::{Call, Id, Line};
+use onsale_tools::load::connect::MachineClock;
+use onsale_tools::load::keys::IdGenerator;
 use tokio::runtime::{Builder, Runtime};
 use tonic::Status;
 use tonic_types::StatusExt as _;
-use tools::load::call::{Call, Id, Line};
-use tools::load::connect::MachineClock;
-use tools::load::keys::IdGenerator;
 
 pub use pb::admission_service_client::AdmissionServiceClient as Admission;
 pub use pb::after_sale_service_client::AfterSaleServiceClient as AfterSale;

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use tools::local::LocalCluster;
+use onsale_tools::local::LocalCluster;
 
 pub const ONSALE: &str = env!("CARGO_BIN_EXE_onsale");
 

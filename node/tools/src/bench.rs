@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
-use onsale::config::TlsConfig;
+use onsale_server::config::TlsConfig;
 
 use crate::local::{LocalCluster, Profile, Settings};
 

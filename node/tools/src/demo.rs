@@ -60,7 +60,7 @@ pub struct Args {
     #[arg(long, requires = "plan")]
     dedupe: bool,
     /// Number of seats in the built-in arena.
-    #[arg(long, value_parser = clap::value_parser!(u32).range(100..=i64::from(plan::BOWL_SEATS_MAX)))]
+    #[arg(long, value_parser = clap::value_parser!(u32).range(100..=i64::from(onsale_plan::BOWL_SEATS_MAX)))]
     seats: Option<u32>,
     /// Number of visitors who join the waiting room. Defaults to five per seat.
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
@@ -194,26 +194,29 @@ fn load_venue(args: &Args) -> anyhow::Result<Venue> {
     let files = args.example.map(Files::load).transpose()?;
     let (bytes, source) = match (&args.plan, args.seats) {
         (Some(file), _) => {
-            let bytes = units::file::read(file, plan::BYTES_MAX)
+            let bytes = onsale_units::file::read(file, onsale_plan::BYTES_MAX)
                 .with_context(|| format!("cannot read the plan {}", file.display()))?;
             (bytes, file.display().to_string())
         }
         (None, Some(seats)) => (
-            plan::bowl(seats).to_json(),
+            onsale_plan::bowl(seats).to_json(),
             format!("for an arena of {seats} seats"),
         ),
         (None, None) => match &files {
             Some(files) => (files.sketch.clone().into(), "of the example".to_owned()),
-            None => (plan::BOWL.to_vec(), "of the built-in arena".to_owned()),
+            None => (
+                onsale_plan::BOWL.to_vec(),
+                "of the built-in arena".to_owned(),
+            ),
         },
     };
     let invalid = |error| anyhow::anyhow!("the plan {source} is not valid: {error}");
-    let bytes = plan::to_plan_json(bytes).map_err(invalid)?;
-    let options = plan::Options {
+    let bytes = onsale_plan::to_plan_json(bytes).map_err(invalid)?;
+    let options = onsale_plan::Options {
         dedupe: args.dedupe,
-        ..plan::Options::default()
+        ..onsale_plan::Options::default()
     };
-    let imported = plan::read(&bytes, &options).map_err(invalid)?;
+    let imported = onsale_plan::read(&bytes, &options).map_err(invalid)?;
     let kinds = files
         .as_ref()
         .map(|files| TicketKinds::new(files, &imported.seat_map));

@@ -8,9 +8,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
 
-use cluster::components::{Net, WallClock as _};
-use onsale::config::{Config, Founder, RaftConfig};
-use tls::provision::Authorities;
+use onsale_cluster::components::{Net, WallClock as _};
+use onsale_server::config::{Config, Founder, RaftConfig};
+use onsale_tls::provision::Authorities;
 
 use crate::load::connect::{MachineClock, Tcp};
 
@@ -87,7 +87,12 @@ pub struct LocalCluster {
 /// Issues a node's certificates, and returns their directory. Creates the CAs if necessary.
 pub fn certificates(base: &Config, node: u64) -> anyhow::Result<PathBuf> {
     let now_s = MachineClock.now_ms() / 1000;
-    let authorities = if base.tls.folder.join(tls::directory::NODE_CA_FILE).exists() {
+    let authorities = if base
+        .tls
+        .folder
+        .join(onsale_tls::directory::NODE_CA_FILE)
+        .exists()
+    {
         Authorities::read(&base.tls.folder)?
     } else {
         Authorities::make(&base.tls.folder, "local", now_s)?
@@ -452,8 +457,16 @@ impl LocalCluster {
         if !self.base.tls.is_on() {
             return Ok(Arc::new(Tcp));
         }
-        let ca_cert = self.base.tls.folder.join(tls::directory::NODE_CA_FILE);
-        Ok(Arc::new(tls::Client::new(Arc::new(Tcp), &ca_cert, None)?))
+        let ca_cert = self
+            .base
+            .tls
+            .folder
+            .join(onsale_tls::directory::NODE_CA_FILE);
+        Ok(Arc::new(onsale_tls::Client::new(
+            Arc::new(Tcp),
+            &ca_cert,
+            None,
+        )?))
     }
 
     /// Searches the node's log for a panic, because a panicking thread does not end the process.

@@ -18,8 +18,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use actix_web::web::{Data, get, post, put};
 use actix_web::{App, HttpServer};
 use anyhow::{Context as _, bail};
-use payments::sandbox::{PAGE, PAYMENTS, REFUNDS};
-use payments::signature::standard::Key;
+use onsale_payments::sandbox::{PAGE, PAYMENTS, REFUNDS};
+use onsale_payments::signature::standard::Key;
 
 use ledger::Ledger;
 pub use switches::Switches;
@@ -107,7 +107,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         ..Switches::default()
     };
     actix_web::rt::System::new().block_on(async move {
-        let listener = cluster::socket::listen(&listen)
+        let listener = onsale_cluster::socket::listen(&listen)
             .with_context(|| format!("cannot listen on {listen} (--listen)"))?;
         let key = Key::read(&secret);
         let sandbox = Data::new(Sandbox {

@@ -1,3 +1,5 @@
 //! The released paths of `onsale try-provider` and `onsale fetch-statement`.
 
-pub use onsale::commands::try_provider::{AccountArgs, Args, StatementArgs, fetch_statement, run};
+pub use onsale_server::commands::try_provider::{
+    AccountArgs, Args, StatementArgs, fetch_statement, run,
+};

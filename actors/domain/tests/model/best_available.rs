@@ -1,12 +1,12 @@
 //! Checks by brute force that best-available seating is optimal, both for adjacent seats and for split parties.
 
-use domain::command::CategoryChoice;
-use domain::ids::SeatRef;
-use domain::outcome::Outcome;
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
-use domain::{Feature, Sale};
+use onsale_domain::command::CategoryChoice;
+use onsale_domain::ids::SeatRef;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::{Feature, Sale};
 use proptest::prelude::*;
 
 use crate::model::random::{Rng, long_row, row};

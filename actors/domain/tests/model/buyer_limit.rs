@@ -2,10 +2,10 @@
 //!
 //! Buyer 0 is anonymous. `level` is the log level, the version of the sale's rules.
 
-use domain::Sale;
-use domain::outcome::Outcome;
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
+use onsale_domain::Sale;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
 
 use crate::model::steps::{Action, Step, key, standing_sale};
 
@@ -39,7 +39,7 @@ impl Shops {
             action,
         };
         let outcome = self.sale.apply(1_000, &step.request(), &mut Vec::new());
-        assert_eq!(domain::invariants::check(&self.sale), []);
+        assert_eq!(onsale_domain::invariants::check(&self.sale), []);
         match outcome {
             Outcome::Done(_) => Ok(self.calls),
             Outcome::Rejected(rejection) => Err(rejection),

@@ -3,10 +3,10 @@
 //! A key contains its creation time. Eviction raises the partner's *watermark*, and an unknown key that is not newer
 //! than the watermark is rejected as expired.
 
-use domain::Sale;
-use domain::outcome::Outcome;
-use domain::rejection::{Phase, Rejection};
-use domain::rules::SaleRules;
+use onsale_domain::Sale;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::rejection::{Phase, Rejection};
+use onsale_domain::rules::SaleRules;
 
 use crate::model::steps::{Action, Step, key, standing_sale};
 
@@ -105,7 +105,7 @@ fn rejections_are_kept_for_65536_entries() {
         );
     }
     assert_eq!(sale.counts().remembered, 65_537);
-    assert_eq!(domain::invariants::check(&sale), []);
+    assert_eq!(onsale_domain::invariants::check(&sale), []);
     let restored = Sale::restore(sale.export()).unwrap();
     assert_eq!(restored.full_hash(), sale.full_hash());
 }
@@ -153,7 +153,7 @@ fn confirmation_survives_evictions_caused_by_other_buyers() {
             if !use_rejections {
                 assert_eq!(apply(&mut sale, now, &paid), expired);
             }
-            assert_eq!(domain::invariants::check(&sale), []);
+            assert_eq!(onsale_domain::invariants::check(&sale), []);
         }
     }
 }
@@ -187,7 +187,7 @@ fn successes_are_kept_for_65536_entries() {
         apply(&mut sale, now, &last.unwrap()),
         Outcome::Done(_)
     ));
-    assert_eq!(domain::invariants::check(&sale), []);
+    assert_eq!(onsale_domain::invariants::check(&sale), []);
 }
 
 /// Log time is *provisional* while it lags behind the real clock, until the jump forward is confirmed. Keys that
@@ -195,7 +195,7 @@ fn successes_are_kept_for_65536_entries() {
 #[test]
 fn key_from_provisional_time_is_remembered_after_the_confirmation() {
     let (mut sale, real_ms) = (sale(), 400 * HOUR_MS);
-    sale.raise_level(domain::Feature::ProvisionalTime.level());
+    sale.raise_level(onsale_domain::Feature::ProvisionalTime.level());
     let open = step(real_ms, 1, Action::Open);
     let first = apply(&mut sale, HOUR_MS, &open);
     assert!(matches!(first, Outcome::Done(_)));
@@ -208,11 +208,11 @@ fn key_from_provisional_time_is_remembered_after_the_confirmation() {
 #[test]
 fn skipped_gap_expires_no_keys_of_the_provisional_time() {
     let (mut sale, since_ms, to_ms) = (sale(), 0, 400 * HOUR_MS);
-    sale.raise_level(domain::Feature::ProvisionalTime.level());
+    sale.raise_level(onsale_domain::Feature::ProvisionalTime.level());
     let open = step(HOUR_MS, 1, Action::Open);
     let first = apply(&mut sale, HOUR_MS, &open);
     let mut skip = open.request();
-    skip.command = domain::command::Service::SkipGap { since_ms, to_ms }.into();
+    skip.command = onsale_domain::command::Service::SkipGap { since_ms, to_ms }.into();
     sale.apply(HOUR_MS, &skip, &mut Vec::new());
     assert_eq!(apply(&mut sale, to_ms, &open), first);
     let derived = step(HOUR_MS, 2, Action::Pause);
@@ -225,7 +225,7 @@ fn skipped_gap_expires_no_keys_of_the_provisional_time() {
 #[test]
 fn forgotten_key_from_the_future_expires_no_new_keys() {
     let mut sale = sale();
-    sale.raise_level(domain::Feature::ProvisionalTime.level());
+    sale.raise_level(onsale_domain::Feature::ProvisionalTime.level());
     let future = step(20_000 * HOUR_MS, 1, Action::Open);
     apply(&mut sale, HOUR_MS, &future);
     let toggle = |n: u64| {

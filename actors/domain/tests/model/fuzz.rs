@@ -1,13 +1,13 @@
 //! Tests that `apply` and `restore` neither panic nor leave a sale inconsistent, whatever their input.
 
-use domain::Sale;
-use domain::change::Change;
-use domain::command::{CategoryChoice, HoldLine};
-use domain::ids::{ChannelId, Revision, SeatRef};
-use domain::invariants;
-use domain::outcome::{SeatRun, SeatRuns};
-use domain::rules::{ChannelRules, SaleRules};
-use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::Sale;
+use onsale_domain::change::Change;
+use onsale_domain::command::{CategoryChoice, HoldLine};
+use onsale_domain::ids::{ChannelId, Revision, SeatRef};
+use onsale_domain::invariants;
+use onsale_domain::outcome::{SeatRun, SeatRuns};
+use onsale_domain::rules::{ChannelRules, SaleRules};
+use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use proptest::prelude::*;
 
 use crate::model::random::{self, Rng};

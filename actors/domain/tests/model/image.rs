@@ -1,8 +1,8 @@
 //! Tests that an image (a copy-on-write snapshot of a sale) is unaffected by later commands.
 
-use domain::outcome::Outcome;
-use domain::rules::SaleRules;
-use domain::{Sale, invariants};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::{Sale, invariants};
 
 use crate::model::steps::{Action, Step, key, standing_sale};
 

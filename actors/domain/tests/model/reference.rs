@@ -9,12 +9,12 @@ mod revision;
 
 use std::collections::BTreeMap;
 
-use domain::command::HoldLine;
-use domain::ids::{ChannelId, HoldId, Revision, SeatRef};
-use domain::outcome::{Done, Outcome, SeatRun, SeatRuns};
-use domain::rejection::{Phase, Rejection};
-use domain::rules::{ChannelRules, SaleRules};
-use domain::venue::Venue;
+use onsale_domain::command::HoldLine;
+use onsale_domain::ids::{ChannelId, HoldId, Revision, SeatRef};
+use onsale_domain::outcome::{Done, Outcome, SeatRun, SeatRuns};
+use onsale_domain::rejection::{Phase, Rejection};
+use onsale_domain::rules::{ChannelRules, SaleRules};
+use onsale_domain::venue::Venue;
 
 use crate::model::seating::{self, Filter, Section, State, Stock};
 use crate::model::steps::{Action, Step};

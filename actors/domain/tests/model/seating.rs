@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use domain::command::CategoryChoice;
-use domain::venue::{Attributes, SectionPlan, Venue};
+use onsale_domain::command::CategoryChoice;
+use onsale_domain::venue::{Attributes, SectionPlan, Venue};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {

@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::change::Change;
-use domain::command::{
+use onsale_domain::Sale;
+use onsale_domain::change::Change;
+use onsale_domain::command::{
     CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request, Service,
 };
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use domain::invariants;
-use domain::outcome::Outcome;
-use domain::plan::PlanRevision;
-use domain::rules::SaleRules;
-use domain::venue::{SectionPlan, Venue};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use onsale_domain::invariants;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::plan::PlanRevision;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::{SectionPlan, Venue};
 
 #[derive(Clone, Debug)]
 pub enum Action {

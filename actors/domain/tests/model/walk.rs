@@ -3,15 +3,15 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::SectionPlanes;
-use domain::change::{Change, Fact};
-use domain::command::{CategoryChoice, HoldLine};
-use domain::ids::SeatRef;
-use domain::invariants;
-use domain::outcome::Outcome;
-use domain::plan::PlanRevision;
-use domain::venue::{SectionPlan, Venue};
+use onsale_domain::Sale;
+use onsale_domain::SectionPlanes;
+use onsale_domain::change::{Change, Fact};
+use onsale_domain::command::{CategoryChoice, HoldLine};
+use onsale_domain::ids::SeatRef;
+use onsale_domain::invariants;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::plan::PlanRevision;
+use onsale_domain::venue::{SectionPlan, Venue};
 use proptest::prelude::*;
 
 use crate::model::random::{self, Rng};

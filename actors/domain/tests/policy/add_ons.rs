@@ -1,12 +1,12 @@
 //! Tests add-ons that are bought after their tickets. In the festival example, camping needs a weekend pass.
 
-use domain::after_sale::Deal;
-use domain::command::{ChangeHold, Command, CounterCart, HoldLine, Service};
-use domain::ids::{BuyerId, HoldId, OrderId};
-use domain::outcome::SeatRuns;
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::{Sale, invariants};
+use onsale_domain::after_sale::Deal;
+use onsale_domain::command::{ChangeHold, Command, CounterCart, HoldLine, Service};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId};
+use onsale_domain::outcome::SeatRuns;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::{Sale, invariants};
 
 use crate::policy::festival::festival;
 use crate::policy::shop::DAY_MS;
@@ -91,7 +91,7 @@ fn preview_of_a_cancellation_includes_later_add_ons() {
     let camping = buy(&mut event, passes, 1).unwrap();
     let (sunday, status) = (
         event.section("Sunday"),
-        domain::plan::SectionStatus::Cancelled,
+        onsale_domain::plan::SectionStatus::Cancelled,
     );
     let preview = event
         .sale

@@ -6,16 +6,16 @@
 
 use std::sync::Arc;
 
-use domain::Feature;
-use domain::after_sale::GroupStage;
-use domain::command::{ChangeHold, Command, HoldLine, PaymentReference, Service};
-use domain::ids::{BuyerId, HoldId, OrderId};
-use domain::outcome::{SeatRun, SeatRuns};
-use domain::price::{PurchaseOptions, ShortString};
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::sale::HoldLookup;
-use domain::vault::{Envelope, Terms};
+use onsale_domain::Feature;
+use onsale_domain::after_sale::GroupStage;
+use onsale_domain::command::{ChangeHold, Command, HoldLine, PaymentReference, Service};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId};
+use onsale_domain::outcome::{SeatRun, SeatRuns};
+use onsale_domain::price::{PurchaseOptions, ShortString};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::sale::HoldLookup;
+use onsale_domain::vault::{Envelope, Terms};
 
 use crate::policy::contacts::email;
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, PRICES, Rng, Shop, charge};
@@ -247,7 +247,7 @@ fn with_high_demand(policy: &str) -> Shop {
     let mut state = shop.sale.export();
     let after_sale = state.office.as_mut().unwrap();
     after_sale.desk.room_options.is_high_demand = true;
-    shop.sale = domain::Sale::restore(state).unwrap();
+    shop.sale = onsale_domain::Sale::restore(state).unwrap();
     shop
 }
 

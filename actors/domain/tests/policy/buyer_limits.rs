@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use domain::after_sale::Deal;
-use domain::buyer_limits::BuyerCheck::{self, ReplaceUnpaid, Unverified, Verified};
-use domain::buyer_limits::Inbox;
-use domain::command::{Command, Correction, HoldLine, PlaceHold, Service};
-use domain::ids::{BuyerId, HoldId, OrderId};
-use domain::price::ShortString;
-use domain::rejection::Rejection::{self, *};
-use domain::vault::Envelope;
-use domain::{Payment, PaymentNote};
+use onsale_domain::after_sale::Deal;
+use onsale_domain::buyer_limits::BuyerCheck::{self, ReplaceUnpaid, Unverified, Verified};
+use onsale_domain::buyer_limits::Inbox;
+use onsale_domain::command::{Command, Correction, HoldLine, PlaceHold, Service};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId};
+use onsale_domain::price::ShortString;
+use onsale_domain::rejection::Rejection::{self, *};
+use onsale_domain::vault::Envelope;
+use onsale_domain::{Payment, PaymentNote};
 
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, Rng, Shop, charge};
 use crate::policy::vault::envelope;

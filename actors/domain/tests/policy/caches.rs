@@ -1,10 +1,10 @@
 //! Tests that the caches of prices and postings change no result when many buyers arrive in one millisecond.
 
-use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId};
-use domain::outcome::Outcome;
-use domain::price::{PurchaseOptions, ShortString, TicketChoice};
-use domain::{Sale, invariants};
+use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::price::{PurchaseOptions, ShortString, TicketChoice};
+use onsale_domain::{Sale, invariants};
 
 use crate::policy::shop::{NEWEST_LEVEL, PARTNER, Rng, Shop};
 

@@ -7,16 +7,16 @@
 
 use std::sync::Arc;
 
-use domain::after_sale::{Deal, OutboxTopic};
-use domain::command::{Command, MakeDeal, Payer, Service};
-use domain::ids::{BuyerId, HoldId, OrderId, VisitorId};
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::vault::{Envelope, Terms};
-use domain::venue::{SectionPlan, Venue};
-use domain::waiting_room::shuffle::Seed;
-use domain::waiting_room::{LaneRules, Plan};
-use domain::{Sale, TicketNumber};
+use onsale_domain::after_sale::{Deal, OutboxTopic};
+use onsale_domain::command::{Command, MakeDeal, Payer, Service};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId, VisitorId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::vault::{Envelope, Terms};
+use onsale_domain::venue::{SectionPlan, Venue};
+use onsale_domain::waiting_room::shuffle::Seed;
+use onsale_domain::waiting_room::{LaneRules, Plan};
+use onsale_domain::{Sale, TicketNumber};
 
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, START_MS, Shop, charge};
 use crate::policy::vault::{envelope, named};

@@ -4,11 +4,11 @@
 //! a set time. The *vault* stores personal data as encrypted, numbered *envelopes*, and its `live_count()` counts them.
 //! Amounts are in cents.
 
-use domain::command::{Command, CounterCart, HoldLine, Service};
-use domain::ids::{HoldId, OrderId, SeatRef, VisitorId};
-use domain::rejection::{Phase, Rejection};
-use domain::rules::SaleRules;
-use domain::till::Tender;
+use onsale_domain::command::{Command, CounterCart, HoldLine, Service};
+use onsale_domain::ids::{HoldId, OrderId, SeatRef, VisitorId};
+use onsale_domain::rejection::{Phase, Rejection};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::till::Tender;
 
 use crate::policy::shop::{DAY_MS, PARTNER};
 use crate::policy::test_event::{BasketItem, TestEvent};
@@ -220,11 +220,12 @@ fn reservation_lasts_until_it_is_collected_or_due() {
 
 #[test]
 fn partner_that_is_not_admitted_only_completes_its_holds_and_serves_its_orders() {
-    for (is_restricted, exception) in [(false, PARTNER), (true, domain::ids::PartnerId(99))] {
+    for (is_restricted, exception) in [(false, PARTNER), (true, onsale_domain::ids::PartnerId(99))]
+    {
         let mut event = crate::policy::festival::festival(SaleRules::default());
         let pass = [event.standing("Weekend", 1)];
         let held = event.hold(&pass).unwrap();
-        let sellers = domain::sellers::Sellers {
+        let sellers = onsale_domain::sellers::Sellers {
             is_restricted,
             exceptions: [exception].into(),
             ..Default::default()
@@ -258,7 +259,7 @@ fn older_directory_changes_the_sellers_only_after_a_restore() {
         (1, 11, true, false),
         (2, 5, true, true),
     ] {
-        let sellers = domain::sellers::Sellers {
+        let sellers = onsale_domain::sellers::Sellers {
             exceptions: excludes.then_some(PARTNER).into_iter().collect(),
             history,
             map_version,

@@ -8,16 +8,16 @@ mod other_date;
 
 use std::sync::Arc;
 
-use domain::Money;
-use domain::after_sale::{Creditor, Rebooking, TradeIn};
-use domain::command::{
+use onsale_domain::Money;
+use onsale_domain::after_sale::{Creditor, Rebooking, TradeIn};
+use onsale_domain::command::{
     CounterCart, CounterExchange, CounterRefund, HoldLine, RebookStep, RefundTerms, Service,
 };
-use domain::ids::{HoldId, OrderId, SaleId};
-use domain::outcome::SeatRun;
-use domain::rejection::Rejection;
-use domain::till::{Method, Tender};
-use domain::vault::Envelope;
+use onsale_domain::ids::{HoldId, OrderId, SaleId};
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::till::{Method, Tender};
+use onsale_domain::vault::Envelope;
 
 use crate::policy::shop::{NEWEST_LEVEL, PARTNER, Shop, charge};
 

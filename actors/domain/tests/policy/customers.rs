@@ -4,13 +4,15 @@ mod marketing;
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::command::{Correction, Request, Service};
-use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
-use domain::organiser::customers::{FindCustomers, FindEvents, GetChecksums, Key, Lookup, updates};
-use domain::organiser::{Organiser, Query as _};
-use domain::outcome::Outcome;
-use domain::stored::Stored as _;
+use onsale_domain::Sale;
+use onsale_domain::command::{Correction, Request, Service};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
+use onsale_domain::organiser::customers::{
+    FindCustomers, FindEvents, GetChecksums, Key, Lookup, updates,
+};
+use onsale_domain::organiser::{Organiser, Query as _};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::stored::Stored as _;
 
 use crate::policy::shop::{START_MS, Shop};
 use crate::policy::vault::envelope;
@@ -39,7 +41,7 @@ impl Host {
             command: command.into(),
         };
         let outcome = self.0.apply(START_MS, &request, &mut Vec::new());
-        assert!(domain::invariants::check(&self.0).is_empty());
+        assert!(onsale_domain::invariants::check(&self.0).is_empty());
         assert_eq!(
             Organiser::from_bytes(&self.state().to_bytes()).as_ref(),
             Some(self.state())

@@ -5,10 +5,10 @@
 //! one. The sender reports its results with `RecordAttempts`, staff correct or dismiss failures with `ResolveMessages`,
 //! and `RewindPost` redelivers from an index.
 
-use domain::after_sale::{OutboxCursor, UndeliveredMessage};
-use domain::command::Service::*;
-use domain::command::{Attempts, Command, Resolution};
-use domain::ids::OrderId;
+use onsale_domain::after_sale::{OutboxCursor, UndeliveredMessage};
+use onsale_domain::command::Service::*;
+use onsale_domain::command::{Attempts, Command, Resolution};
+use onsale_domain::ids::OrderId;
 
 use crate::policy::shop::{NEWEST_LEVEL, Shop};
 use crate::policy::vault::envelope;

@@ -3,9 +3,9 @@
 //! An `EntryViolation` is the reason why a scan is refused. In it, a `way` is the index of an entry rule, and `NoWay` means
 //! that no rule covers the ticket.
 
-use domain::TicketNumber;
-use domain::check_in::{EntryViolation, Scan, TicketClass};
-use domain::command::Service;
+use onsale_domain::TicketNumber;
+use onsale_domain::check_in::{EntryViolation, Scan, TicketClass};
+use onsale_domain::command::Service;
 use serde_json::Value;
 
 use crate::policy::shop::{DAY_MS, START_MS, Shop, parse_policy, parse_time};

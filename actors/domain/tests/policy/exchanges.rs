@@ -8,14 +8,14 @@ mod walk;
 
 use std::sync::Arc;
 
-use domain::TicketNumber;
-use domain::after_sale::Deal;
-use domain::command::{Command, MakeDeal, Payer, Service};
-use domain::ids::{BuyerId, HoldId, OrderId};
-use domain::inventory::Slot;
-use domain::ledger::Account;
-use domain::outcome::SeatRun;
-use domain::rejection::Rejection;
+use onsale_domain::TicketNumber;
+use onsale_domain::after_sale::Deal;
+use onsale_domain::command::{Command, MakeDeal, Payer, Service};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId};
+use onsale_domain::inventory::Slot;
+use onsale_domain::ledger::Account;
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::rejection::Rejection;
 
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, START_MS, Shop, charge, parse_policy};
 
@@ -153,7 +153,7 @@ fn limit_rules(shop: &mut Shop, sections: &[&[u16]]) {
         .terms
         .for_event(|at, _| (sections.get(at).map_or(vec![], |it| it.to_vec()), false));
     let source = "by section".into();
-    shop.run(Command::SetPrices(Arc::new(domain::PriceList {
+    shop.run(Command::SetPrices(Arc::new(onsale_domain::PriceList {
         list,
         source,
     })));

@@ -1,9 +1,9 @@
 //! Tests gifts that are offered, accepted, recalled and given back.
 
-use domain::TicketNumber;
-use domain::command::Service;
-use domain::ids::OrderId;
-use domain::rejection::Rejection;
+use onsale_domain::TicketNumber;
+use onsale_domain::command::Service;
+use onsale_domain::ids::OrderId;
+use onsale_domain::rejection::Rejection;
 
 use crate::policy::contacts::email;
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PRICES, START_MS, Shop};
@@ -109,7 +109,7 @@ fn pending_gift_is_refunded_to_its_giver_and_its_invitee_gets_no_code() {
 #[test]
 fn released_gift_keeps_its_refund_even_if_its_recipient_is_erased() {
     for is_erased in [false, true] {
-        let (mut shop, order) = bought(domain::Feature::OrderDetails.level());
+        let (mut shop, order) = bought(onsale_domain::Feature::OrderDetails.level());
         let paid = shop.sale.payment(order).unwrap().money.amount;
         shop.run(Service::SendTicket {
             order,
@@ -133,7 +133,7 @@ fn released_gift_keeps_its_refund_even_if_its_recipient_is_erased() {
 
 #[test]
 fn only_gifts_after_the_upgrade_change_the_number() {
-    let (mut shop, order) = bought(domain::Feature::OrderDetails.level());
+    let (mut shop, order) = bought(onsale_domain::Feature::OrderDetails.level());
     shop.run(Service::SendTicket {
         order,
         place: 0,
@@ -144,14 +144,14 @@ fn only_gifts_after_the_upgrade_change_the_number() {
     let before = shop.sale.actor_state();
     shop.sale.raise_level(NEWEST_LEVEL);
     let after = shop.sale.actor_state();
-    shop.sale = domain::Sale::from_state(after.clone()).unwrap();
+    shop.sale = onsale_domain::Sale::from_state(after.clone()).unwrap();
     assert_eq!(
         (generation(&shop), shop.sale.number_generation(FIRST)),
         (1, 0)
     );
 
     for recorded in [&before, &after] {
-        let mut merged = domain::Sale::from_state(domain::state::ActorState {
+        let mut merged = onsale_domain::Sale::from_state(onsale_domain::state::ActorState {
             sale: after.sale.clone(),
             extensions: Default::default(),
         })

@@ -5,11 +5,11 @@
 //! *sweep* is the background pass over the orders that issues the refunds and notices that are due. `TakeBack` is a
 //! refund by staff, regardless of the policy. An order's `case` is its after-sale record.
 
-use domain::after_sale::{Deal, GroupStage};
-use domain::command::{PaymentReference, Service};
-use domain::ids::{OrderId, SaleId};
-use domain::rejection::Rejection::{self, *};
-use domain::rules::SaleRules;
+use onsale_domain::after_sale::{Deal, GroupStage};
+use onsale_domain::command::{PaymentReference, Service};
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::rejection::Rejection::{self, *};
+use onsale_domain::rules::SaleRules;
 
 use crate::policy::festival::festival;
 use crate::policy::shop::{DAY_MS, PARTNER};

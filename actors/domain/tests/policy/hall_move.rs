@@ -7,14 +7,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use domain::command::{Command, Service};
-use domain::ids::{OrderId, SeatRef};
-use domain::plan::PlanRevision;
-use domain::rejection::Rejection;
-use domain::reseating::{Assignment, Obstacle, Party, TicketMoves};
-use domain::rules::SaleRules;
-use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan};
-use domain::{Sale, TicketNumber};
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::{OrderId, SeatRef};
+use onsale_domain::plan::PlanRevision;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::reseating::{Assignment, Obstacle, Party, TicketMoves};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan};
+use onsale_domain::{Sale, TicketNumber};
 
 use crate::policy::shop::{DAY_MS, PARTNER, Rng, charge, parse_time};
 use crate::policy::test_event::BasketItem::{Best, Seats, Standing};
@@ -68,7 +68,7 @@ fn event_in(hall: &str) -> TestEvent {
 }
 
 fn revision(event: &TestEvent, hall: &str, mut moves: TicketMoves) -> PlanRevision {
-    let mut venue = domain::venue::Venue::clone(event.sale.venue());
+    let mut venue = onsale_domain::venue::Venue::clone(event.sale.venue());
     let retired_sections =
         Vec::from_iter((0..venue.sections.len() as u16).filter(|it| *it != CAMPING));
     for index in &retired_sections {
@@ -251,15 +251,15 @@ fn discount_for_an_old_section_survives_a_later_return() {
     let text = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { A = 100, B = 50, C = 10 }\n\
                 rule = [{ id = 'half', kind = 'percent', off = 50, sections = 'B' }]";
     let names = &["A", "B", "C"];
-    let layout = prices::Event {
+    let layout = onsale_prices::Event {
         categories: names,
         sections: names,
         starts_at_ms: None,
     };
-    let (list, _) = prices::PriceList::read(text, parse_time)
+    let (list, _) = onsale_prices::PriceList::read(text, parse_time)
         .unwrap()
         .for_event(&layout);
-    event.run(Command::SetPrices(Arc::new(domain::PriceList {
+    event.run(Command::SetPrices(Arc::new(onsale_domain::PriceList {
         list,
         source: String::new(),
     })));

@@ -1,13 +1,13 @@
 //! Tests who holds an event's money, and who pays its refunds. A ticket costs 100.00, and amounts are in cents.
 
-use domain::after_sale::Creditor;
-use domain::command::{Command, CounterRefund, RefundTerms, Service, Transfer};
-use domain::ids::{OrderId, PartnerId};
-use domain::ledger::Account;
-use domain::ledger::holders::{Holding, PlatformFee};
-use domain::price::ShortString;
-use domain::till::Tender;
-use domain::{Dispute, DisputeStage, Money, Payment};
+use onsale_domain::after_sale::Creditor;
+use onsale_domain::command::{Command, CounterRefund, RefundTerms, Service, Transfer};
+use onsale_domain::ids::{OrderId, PartnerId};
+use onsale_domain::ledger::Account;
+use onsale_domain::ledger::holders::{Holding, PlatformFee};
+use onsale_domain::price::ShortString;
+use onsale_domain::till::Tender;
+use onsale_domain::{Dispute, DisputeStage, Money, Payment};
 
 use crate::policy::shop::{NEWEST_LEVEL, PARTNER, Shop, charge};
 

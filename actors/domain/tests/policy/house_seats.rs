@@ -1,11 +1,11 @@
 //! Tests house seats: seats that are blocked for a purpose, and that only staff can sell.
 
-use domain::after_sale::OCCUPIED;
-use domain::command::{Command, Service};
-use domain::ids::{HoldId, SeatRef};
-use domain::price::{ShortString, TicketChoice};
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
+use onsale_domain::after_sale::OCCUPIED;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::{HoldId, SeatRef};
+use onsale_domain::price::{ShortString, TicketChoice};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
 
 use crate::policy::counter;
 use crate::policy::test_event::{BasketItem, TestEvent};

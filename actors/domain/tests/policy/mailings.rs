@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::command::Service;
-use domain::ids::OrderId;
-use domain::options::EventOptions;
-use domain::organiser::mailings::Filter;
-use domain::rules::SaleRules;
+use onsale_domain::Sale;
+use onsale_domain::command::Service;
+use onsale_domain::ids::OrderId;
+use onsale_domain::options::EventOptions;
+use onsale_domain::organiser::mailings::Filter;
+use onsale_domain::rules::SaleRules;
 
 use crate::policy::contacts::email;
 use crate::policy::shop::{DAY_MS, Shop};

@@ -2,11 +2,13 @@
 
 use std::sync::Arc;
 
-use domain::command::{Command, HoldLine, PlaceHold, Service};
-use domain::ids::{BuyerId, HoldId, OrderId};
-use domain::memberships::{Card, CardChange, CardStatus, Member, MembershipChange, Plan, Term};
-use domain::price::ShortString;
-use domain::rejection::Rejection;
+use onsale_domain::command::{Command, HoldLine, PlaceHold, Service};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId};
+use onsale_domain::memberships::{
+    Card, CardChange, CardStatus, Member, MembershipChange, Plan, Term,
+};
+use onsale_domain::price::ShortString;
+use onsale_domain::rejection::Rejection;
 
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, Shop, charge};
 use crate::policy::vault::envelope;
@@ -147,7 +149,7 @@ fn restore_does_not_resume_an_ended_membership() {
     });
     Arc::make_mut(state.extensions.memberships.as_mut().unwrap())
         .keep_later(shop.sale.memberships().unwrap());
-    shop.sale = domain::Sale::from_state(state).unwrap();
+    shop.sale = onsale_domain::Sale::from_state(state).unwrap();
     assert_eq!(card(shop, order).status, CardStatus::Ended);
 }
 

@@ -3,8 +3,8 @@
 //! `TestEvent` is the fixture: `standing` makes a general-admission basket item, `left` counts a section's available
 //! tickets, and `enters` scans an order's nth ticket at a door.
 
-use domain::rejection::Rejection::{RulesInvalid, SectionNotOnSale};
-use domain::rules::SaleRules;
+use onsale_domain::rejection::Rejection::{RulesInvalid, SectionNotOnSale};
+use onsale_domain::rules::SaleRules;
 
 use crate::policy::test_event::{TestEvent, at, file};
 
@@ -100,7 +100,7 @@ fn long_calendar(policy: &str) -> TestEvent {
 #[test]
 fn long_calendar_needs_level_4() {
     let mut event = long_calendar("");
-    event.sale = domain::Sale::new(event.sale.venue(), SaleRules::default(), 1).unwrap();
+    event.sale = onsale_domain::Sale::new(event.sale.venue(), SaleRules::default(), 1).unwrap();
     event.sale.raise_level(3);
     assert_eq!(
         event.set_policy(&file("policies", "museum")),

@@ -1,6 +1,6 @@
 //! Tests the parsing of policy files, including its errors and warnings.
 
-use domain::stored::Stored as _;
+use onsale_domain::stored::Stored as _;
 
 use crate::policy::shop::{PRICES, Shop, context, parse_policy, parse_time};
 
@@ -126,12 +126,12 @@ fn empty_lists_and_impossible_periods_are_errors_only_in_strict_mode() {
     ] {
         let file = format!("\n{text}");
         let (policy, warnings) =
-            prices::policy::read_with_warnings(&file, &context(), parse_time).expect(text);
+            onsale_prices::policy::read_with_warnings(&file, &context(), parse_time).expect(text);
         assert!(
             policy.is_sound() && warnings[0].contains(expected),
             "{text}: {warnings:?}"
         );
-        let error = prices::policy::read_strictly(&file, &context(), &[], parse_time)
+        let error = onsale_prices::policy::read_strictly(&file, &context(), &[], parse_time)
             .expect_err(text)
             .to_string();
         assert!(
@@ -165,20 +165,24 @@ fn policy_that_allows_no_returns_has_a_warning() {
         ("returns.ladder.before = 0", false),
         ("transfer = 'none'", false),
     ] {
-        assert_eq!(prices::policy::warning(text).is_some(), warns, "{text}");
+        assert_eq!(
+            onsale_prices::policy::warning(text).is_some(),
+            warns,
+            "{text}"
+        );
     }
 }
 
 /// Comparing every name with every section would take a billion steps.
 #[test]
 fn unknown_names_do_not_scan_the_sections() {
-    let known = prices::policy::PolicyContext {
+    let known = onsale_prices::policy::PolicyContext {
         sections: (0..40_000).map(|at| format!("Block {at}")).collect(),
         ..Default::default()
     };
     let text = format!("entry.sections = [{}]", "'?',".repeat(25_000));
     let started = std::time::Instant::now();
-    let errors = prices::policy::read(&text, &known, |_| None).unwrap_err();
+    let errors = onsale_prices::policy::read(&text, &known, |_| None).unwrap_err();
     assert_eq!(errors.0.len(), 25_000);
     assert!(started.elapsed().as_secs() < 30);
 }

@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::check_in::Reason;
-use domain::command::Service;
-use domain::plan::{NewPolicy, NewPrices, PlanRevision, SectionStatus};
-use domain::policy::Policy;
-use domain::rejection::Rejection::*;
-use domain::rules::SaleRules;
-use domain::stored::Stored as _;
-use domain::venue::SectionPlan;
+use onsale_domain::Sale;
+use onsale_domain::check_in::Reason;
+use onsale_domain::command::Service;
+use onsale_domain::plan::{NewPolicy, NewPrices, PlanRevision, SectionStatus};
+use onsale_domain::policy::Policy;
+use onsale_domain::rejection::Rejection::*;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::stored::Stored as _;
+use onsale_domain::venue::SectionPlan;
 
 use crate::policy::festival::festival;
 use crate::policy::railway::train;
@@ -181,7 +181,7 @@ fn closed_section_honours_its_holds_and_can_be_reopened() {
     }
 }
 
-fn sections_of(event: &TestEvent, order: domain::ids::OrderId) -> Vec<u16> {
+fn sections_of(event: &TestEvent, order: onsale_domain::ids::OrderId) -> Vec<u16> {
     let tickets = event.sale.tickets(order).unwrap_or_default();
     tickets.iter().map(|it| it.place.section).collect()
 }
@@ -248,7 +248,7 @@ fn kept_pass_is_notified_once_of_each_cancelled_day() {
         let outbox = event.sale.export().office.unwrap().news;
         let sent = outbox
             .iter()
-            .filter(|it| it.what == domain::plan::PASS_SHORTENED);
+            .filter(|it| it.what == onsale_domain::plan::PASS_SHORTENED);
         assert_eq!(Vec::from_iter(sent.map(|it| it.subject)), vec![1; notices]);
         assert_eq!(
             event.sale.cancelled_days(event.section("Weekend")).count(),

@@ -8,11 +8,11 @@
 
 use std::collections::BTreeMap;
 
-use domain::after_sale::Deal;
-use domain::command::{Command, Service, Transfer};
-use domain::ids::OrderId;
-use domain::rejection::Rejection;
-use domain::{Dispute, DisputeStage, Money};
+use onsale_domain::after_sale::Deal;
+use onsale_domain::command::{Command, Service, Transfer};
+use onsale_domain::ids::OrderId;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{Dispute, DisputeStage, Money};
 
 use crate::policy::shop::{DAY_MS, PARTNER, Shop, charge};
 

@@ -8,13 +8,13 @@
 
 use std::sync::Arc;
 
-use domain::after_sale::Deal;
-use domain::command::Command;
-use domain::ids::{BuyerId, ChannelId};
-use domain::price::{PriceLocation, PurchaseOptions, ShortString, TicketChoice};
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::sale::QuoteQuery;
+use onsale_domain::after_sale::Deal;
+use onsale_domain::command::Command;
+use onsale_domain::ids::{BuyerId, ChannelId};
+use onsale_domain::price::{PriceLocation, PurchaseOptions, ShortString, TicketChoice};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::sale::QuoteQuery;
 
 use crate::policy::shop::{NEWEST_LEVEL, PARTNER, Shop, parse_time};
 use crate::policy::test_event::{TestEvent, at};
@@ -43,8 +43,10 @@ fn orders_keep_their_arithmetic_across_the_upgrade() {
     let before = shop.buy(5, "");
     shop.sale.raise_level(NEWEST_LEVEL);
     let between = shop.buy(5, "");
-    let list = prices::PriceList::read(&source, parse_time).unwrap().list;
-    let set = Command::SetPrices(Arc::new(domain::PriceList { list, source }));
+    let list = onsale_prices::PriceList::read(&source, parse_time)
+        .unwrap()
+        .list;
+    let set = Command::SetPrices(Arc::new(onsale_domain::PriceList { list, source }));
     assert_eq!(set.level(), 3);
     shop.run(set);
     let orders = [before, between, shop.buy(5, "")];
@@ -106,14 +108,14 @@ fn add_ons_count_only_for_rules_that_ask_for_them() {
 const TUESDAY: &str = "Entry 2083-03-02 10:00";
 const SATURDAY: &str = "Entry 2083-03-06 10:00";
 /// An exhibition that opens on Tuesday, 2 March 2083.
-const EXHIBITION: prices::Event<'_> = prices::Event {
+const EXHIBITION: onsale_prices::Event<'_> = onsale_prices::Event {
     categories: &["Entry", "Card", "Audio"],
     sections: &[TUESDAY, SATURDAY, "Card", "Audio"],
     starts_at_ms: Some(3_571_207_200_000),
 };
 
 /// Opens the exhibition's sale, with a half-price rule that has these conditions.
-fn exhibition(conditions: &str) -> (TestEvent, prices::PriceList) {
+fn exhibition(conditions: &str) -> (TestEvent, onsale_prices::PriceList) {
     let plan = "name = 'M'\n[[section]]\nname = 'Entry'\nplaces = 9\ndays = [2083-03-02, 2083-03-06]\ntimes = ['10:00']
 [[section]]\nname = 'Card'\nplaces = 9\n[[section]]\nname = 'Audio'\nplaces = 9";
     let policy = "time_zone = 'UTC'\nslots.lasts = '1 h'\naddition.section = 'Audio'";
@@ -121,9 +123,9 @@ fn exhibition(conditions: &str) -> (TestEvent, prices::PriceList) {
     let mut event = TestEvent::new("museum", plan, policy, SaleRules::default(), now).open();
     let source = format!("currency = 'EUR'\nzone = 'UTC'\ntype.id = 'adult'\nprices = {{ Entry = 20, Card = 100, Audio = 4 }}
 rule = {{ id = 'half', kind = 'percent', off = 50, {conditions} }}");
-    let parsed = prices::PriceList::read(&source, parse_time).unwrap();
+    let parsed = onsale_prices::PriceList::read(&source, parse_time).unwrap();
     let list = parsed.for_event(&EXHIBITION).0;
-    event.run(Command::SetPrices(Arc::new(domain::PriceList {
+    event.run(Command::SetPrices(Arc::new(onsale_domain::PriceList {
         list,
         source,
     })));
@@ -162,14 +164,14 @@ fn add_on_follows_the_slot_of_its_ticket_in_holds_and_previews() {
         ("min_count = 2", &[TUESDAY, "Audio"], 2_400),
     ] {
         let (mut event, list) = exhibition(conditions);
-        let ticket = |name: &&'static str| prices::TicketRequest {
+        let ticket = |name: &&'static str| onsale_prices::TicketRequest {
             category: name.split(' ').next().unwrap(),
             kind: None,
             section: Some(name),
         };
-        let request = prices::QuoteRequest {
+        let request = onsale_prices::QuoteRequest {
             tickets: sections.iter().map(ticket).collect(),
-            ..prices::QuoteRequest::default()
+            ..onsale_prices::QuoteRequest::default()
         };
         let preview = list
             .preview(&request, Some(&EXHIBITION))

@@ -7,14 +7,14 @@
 
 use std::sync::Arc;
 
-use domain::after_sale::Deal;
-use domain::command::{Command, HoldLine, PlaceHold, Service};
-use domain::ids::{BuyerId, HoldId};
-use domain::outcome::{SeatRun, SeatRuns};
-use domain::price::{PurchaseOptions, ShortString, Skip, TicketChoice};
-use domain::promo_codes::{CodeState, Target, TargetKind};
-use domain::rejection::Rejection;
-use domain::{Feature, PriceList, TicketNumber};
+use onsale_domain::after_sale::Deal;
+use onsale_domain::command::{Command, HoldLine, PlaceHold, Service};
+use onsale_domain::ids::{BuyerId, HoldId};
+use onsale_domain::outcome::{SeatRun, SeatRuns};
+use onsale_domain::price::{PurchaseOptions, ShortString, Skip, TicketChoice};
+use onsale_domain::promo_codes::{CodeState, Target, TargetKind};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{Feature, PriceList, TicketNumber};
 
 use super::shop::{DAY_MS, NEWEST_LEVEL, PRICES, Shop, parse_time};
 
@@ -41,7 +41,9 @@ fn uses(shop: &Shop, rule: &str, code: &str) -> u32 {
 }
 
 fn set_prices(shop: &mut Shop, text: &str, source: String) -> Result<(), Rejection> {
-    let mut list = prices::PriceList::read(text, parse_time).unwrap().list;
+    let mut list = onsale_prices::PriceList::read(text, parse_time)
+        .unwrap()
+        .list;
     list.terms
         .set_corrected(shop.sale.has(Feature::CorrectedPrices));
     shop.apply(Command::SetPrices(Arc::new(PriceList { list, source })))

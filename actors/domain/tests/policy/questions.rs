@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use domain::after_sale::Deal;
-use domain::answers::MARKER;
-use domain::command::{Command, Service};
-use domain::ids::OrderId;
-use domain::rejection::Rejection;
-use domain::vault::Envelope;
+use onsale_domain::after_sale::Deal;
+use onsale_domain::answers::MARKER;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::OrderId;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::vault::Envelope;
 
 use crate::policy::contacts::email;
 use crate::policy::shop::{Shop, charge, parse_policy};

@@ -11,15 +11,15 @@ mod other_date;
 
 use std::sync::Arc;
 
-use domain::command::{Command, Service};
-use domain::ids::VisitorId;
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::vault::Envelope;
-use domain::venue::{SectionPlan, Venue};
-use domain::waiting_room::shuffle::{self, Seed};
-use domain::waiting_room::{LaneRules, Plan, QueueState, Status, merkle};
-use domain::{Feature, Sale};
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::VisitorId;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::vault::Envelope;
+use onsale_domain::venue::{SectionPlan, Venue};
+use onsale_domain::waiting_room::shuffle::{self, Seed};
+use onsale_domain::waiting_room::{LaneRules, Plan, QueueState, Status, merkle};
+use onsale_domain::{Feature, Sale};
 
 use crate::policy::contacts::{email, guest_messages};
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, Shop};

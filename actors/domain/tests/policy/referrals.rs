@@ -1,12 +1,12 @@
 //! Tests the referral codes of holds, and their report. A ticket costs 110.00 with its fee, and 100.00 without fee and tax.
 
-use domain::after_sale::Deal;
-use domain::command::Service;
-use domain::exchange::queries::EventQuery as _;
-use domain::ids::{OrderId, PartnerId};
-use domain::ledger::Account;
-use domain::referrals::report::{ReferredSales, SumReferrals};
-use domain::rejection::Rejection;
+use onsale_domain::after_sale::Deal;
+use onsale_domain::command::Service;
+use onsale_domain::exchange::queries::EventQuery as _;
+use onsale_domain::ids::{OrderId, PartnerId};
+use onsale_domain::ledger::Account;
+use onsale_domain::referrals::report::{ReferredSales, SumReferrals};
+use onsale_domain::rejection::Rejection;
 
 use crate::policy::shop::{Shop, parse_policy};
 

@@ -11,12 +11,12 @@
 //! which sells them offline and reports its sales later. A *sweep* is the background pass over the orders that issues
 //! the refunds and notices that are due.
 
-use domain::TicketNumber;
-use domain::after_sale::{Anomaly, Deal, OutboxTopic};
-use domain::command::{Command, Service};
-use domain::ids::OrderId;
-use domain::outcome::SeatRun;
-use domain::rejection::Rejection::*;
+use onsale_domain::TicketNumber;
+use onsale_domain::after_sale::{Anomaly, Deal, OutboxTopic};
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::OrderId;
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::rejection::Rejection::*;
 
 use crate::policy::shop::{DAY_MS, START_MS, Shop, charge};
 use crate::policy::vault::{envelope, named};
@@ -146,10 +146,12 @@ fn exchange_keeps_the_holder_and_cannot_bypass_the_buyer_limit() {
         by_staff: false,
     };
     shop.run(name(old, "Buyer"));
-    shop.run(Command::SetRules(Box::new(domain::rules::SaleRules {
-        buyer_limit: 1,
-        ..shop.sale.rules().clone()
-    })));
+    shop.run(Command::SetRules(Box::new(
+        onsale_domain::rules::SaleRules {
+            buyer_limit: 1,
+            ..shop.sale.rules().clone()
+        },
+    )));
     let move_to = |count| Deal::Move {
         old,
         places: vec![],
@@ -289,8 +291,8 @@ fn lost_partial_dispute_refunds_only_the_remainder() {
         if is_returned_first {
             shop.refund(order, &[]).unwrap();
         }
-        let dispute = domain::Dispute {
-            stage: domain::DisputeStage::Lost,
+        let dispute = onsale_domain::Dispute {
+            stage: onsale_domain::DisputeStage::Lost,
             amount: 3_000,
             fee: 0,
         };
@@ -312,7 +314,7 @@ fn reissuing_a_scanned_ticket_keeps_it_used() {
         shop.now_ms += 1;
         shop.run(Command::ReissueTicket { order, place: 0 });
         shop.now_ms += DAY_MS;
-        let scan = domain::check_in::Scan {
+        let scan = onsale_domain::check_in::Scan {
             at_ms,
             is_offline: true,
             ..Default::default()
@@ -338,7 +340,7 @@ fn unmatched_payment_does_not_fund_a_partners_refund() {
     shop.run(Command::RecordCharge {
         order,
         charge: charge(),
-        money: domain::Money::new("EUR", 1),
+        money: onsale_domain::Money::new("EUR", 1),
         is_open: false,
     });
     shop.refund(order, &[]).unwrap();

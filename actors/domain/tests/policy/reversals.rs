@@ -10,14 +10,14 @@ mod outside;
 mod till;
 mod walk;
 
-use domain::after_sale::{Creditor, Deal};
-use domain::check_in::Scan;
-use domain::command::{Command, Service, Transfer};
-use domain::ids::OrderId;
-use domain::ledger::Account;
-use domain::outcome::SeatRun;
-use domain::rejection::Rejection::{self, *};
-use domain::{Dispute, DisputeStage, TicketNumber};
+use onsale_domain::after_sale::{Creditor, Deal};
+use onsale_domain::check_in::Scan;
+use onsale_domain::command::{Command, Service, Transfer};
+use onsale_domain::ids::OrderId;
+use onsale_domain::ledger::Account;
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::rejection::Rejection::{self, *};
+use onsale_domain::{Dispute, DisputeStage, TicketNumber};
 
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, PRICES, START_MS, Shop, charge};
 use crate::policy::test_event::{BasketItem, TestEvent, at};

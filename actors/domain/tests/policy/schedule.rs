@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::check_in::EntryRule;
-use domain::command::{CategoryChoice, Command, HoldLine, PlaceHold, Service};
-use domain::ids::{BuyerId, HoldId};
-use domain::policy::Policy;
-use domain::rejection::Phase;
-use domain::rejection::Rejection::EntryEnded;
-use domain::rules::SaleRules;
-use domain::schedule::Schedule;
-use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::Sale;
+use onsale_domain::check_in::EntryRule;
+use onsale_domain::command::{CategoryChoice, Command, HoldLine, PlaceHold, Service};
+use onsale_domain::ids::{BuyerId, HoldId};
+use onsale_domain::policy::Policy;
+use onsale_domain::rejection::Phase;
+use onsale_domain::rejection::Rejection::EntryEnded;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::schedule::Schedule;
+use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, START_MS, Shop, parse_policy, parse_time};
 use crate::policy::test_event::TestEvent;
@@ -186,7 +186,7 @@ fn entry_rules_move_unless_they_already_suit_the_new_date() {
         (&last_day, &last_day, 0),
         (&fridays, &fridays, 1),
     ] {
-        let moved = prices::policy::reschedule(
+        let moved = onsale_prices::policy::reschedule(
             &parse_policy(old).unwrap(),
             START_MS + 10 * DAY_MS,
             parse_time,
@@ -196,6 +196,10 @@ fn entry_rules_move_unless_they_already_suit_the_new_date() {
             (&moved.source, &moved.entry),
             (new, &parse_policy(new).unwrap().entry)
         );
-        assert_eq!(prices::policy::missed_rules(&moved, 0), missed, "{old}");
+        assert_eq!(
+            onsale_prices::policy::missed_rules(&moved, 0),
+            missed,
+            "{old}"
+        );
     }
 }

@@ -6,12 +6,12 @@ mod theatre;
 
 use std::sync::Arc;
 
-use domain::after_sale::Deal;
-use domain::command::{ChangeHold, Command, CounterCart, HoldLine, Service};
-use domain::ids::HoldId;
-use domain::outcome::SeatRun;
-use domain::promo_codes::{Target, TargetKind};
-use domain::rejection::Rejection;
+use onsale_domain::after_sale::Deal;
+use onsale_domain::command::{ChangeHold, Command, CounterCart, HoldLine, Service};
+use onsale_domain::ids::HoldId;
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::promo_codes::{Target, TargetKind};
+use onsale_domain::rejection::Rejection;
 
 use super::shop::DAY_MS;
 use theatre::{LIST, ORGANISER, Theatre, options, place};

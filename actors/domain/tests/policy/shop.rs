@@ -4,18 +4,18 @@
 
 use std::sync::Arc;
 
-use domain::after_sale::Deal;
-use domain::command::{
+use onsale_domain::after_sale::Deal;
+use onsale_domain::command::{
     Command, HoldLine, MakeDeal, Payer, PaymentReference, PlaceHold, Request, Service,
 };
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
-use domain::outcome::Outcome;
-use domain::price::{PurchaseOptions, ShortString};
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::venue::{SectionPlan, Venue};
-use domain::{ChargeName, Feature, Sale, invariants};
-use prices::policy::PolicyContext;
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::price::{PurchaseOptions, ShortString};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::{SectionPlan, Venue};
+use onsale_domain::{ChargeName, Feature, Sale, invariants};
+use onsale_prices::policy::PolicyContext;
 
 /// The log level of a new cluster.
 pub const NEWEST_LEVEL: u32 = Feature::HIGHEST_LEVEL;
@@ -36,15 +36,17 @@ rule = [
 ]
 "#;
 
-pub fn parse_policy(policy: &str) -> Result<domain::policy::Policy, prices::ParseErrors> {
-    prices::policy::read(policy, &context(), parse_time)
+pub fn parse_policy(
+    policy: &str,
+) -> Result<onsale_domain::policy::Policy, onsale_prices::ParseErrors> {
+    onsale_prices::policy::read(policy, &context(), parse_time)
 }
 
 /// Returns the facts about the event that a policy may refer to.
 pub fn context() -> PolicyContext {
     let names = |names: &str| names.split(',').map(String::from).collect();
     PolicyContext {
-        currency: prices::Currency::from_code("EUR"),
+        currency: onsale_prices::Currency::from_code("EUR"),
         types: names("adult,child,press,1,2,9"),
         rules: names("coupon,friends"),
         sections: names("A,B,C"),
@@ -111,9 +113,9 @@ impl Shop {
             now_ms: START_MS - 60 * DAY_MS,
             last_id: 0,
         };
-        let mut parsed = prices::PriceList::read(prices, parse_time).unwrap();
+        let mut parsed = onsale_prices::PriceList::read(prices, parse_time).unwrap();
         parsed.allow_corrected(shop.sale.has(Feature::CorrectedPrices));
-        shop.run(Command::SetPrices(Arc::new(domain::PriceList {
+        shop.run(Command::SetPrices(Arc::new(onsale_domain::PriceList {
             list: parsed.list,
             source: String::new(),
         })));
@@ -124,7 +126,7 @@ impl Shop {
 
     pub fn set_policy(&mut self, policy: &str) {
         let (policy, options, _) =
-            prices::policy::read_with_options(policy, &context(), parse_time).unwrap();
+            onsale_prices::policy::read_with_options(policy, &context(), parse_time).unwrap();
         self.run(Service::for_policy(Arc::new(policy), options));
     }
 

@@ -8,13 +8,13 @@ mod bank_book;
 mod changes;
 mod invoices;
 
-use domain::after_sale::SlowPaymentStage::{self, *};
-use domain::after_sale::{Deal, OutboxTopic};
-use domain::command::{Command, MakeDeal, Payer, PaymentReference, Service};
-use domain::ids::{BuyerId, HoldId, OrderId, SaleId};
-use domain::price::ShortString;
-use domain::rejection::Rejection;
-use domain::{Charge, ChargeName, Money, Payment, PaymentNote};
+use onsale_domain::after_sale::SlowPaymentStage::{self, *};
+use onsale_domain::after_sale::{Deal, OutboxTopic};
+use onsale_domain::command::{Command, MakeDeal, Payer, PaymentReference, Service};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId, SaleId};
+use onsale_domain::price::ShortString;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{Charge, ChargeName, Money, Payment, PaymentNote};
 
 use crate::policy::contacts::{email, guest_messages};
 use crate::policy::shop::{DAY_MS, PRICES, Rng, START_MS, Shop, charge, parse_policy};
@@ -76,9 +76,9 @@ fn cancelled_section_ends_the_wait_for_a_transfer() {
     shop.run(crate::policy::plan::cancel(0));
     assert!(shop.sale.hold(hold).is_none());
     let last = shop.sale.outbox_entry(shop.sale.outbox_len() - 1).unwrap();
-    let stage = domain::after_sale::SlowPaymentStage::Cancelled;
+    let stage = onsale_domain::after_sale::SlowPaymentStage::Cancelled;
     let order = order.0.to_be_bytes();
-    let topic = domain::after_sale::OutboxTopic::SlowPayment { order, stage };
+    let topic = onsale_domain::after_sale::OutboxTopic::SlowPayment { order, stage };
     assert_eq!(last.what, topic);
 }
 

@@ -4,20 +4,20 @@
 
 use std::sync::Arc;
 
-use domain::after_sale::Deal;
-use domain::check_in::Scan;
-use domain::command::{
+use onsale_domain::after_sale::Deal;
+use onsale_domain::check_in::Scan;
+use onsale_domain::command::{
     CategoryChoice, Command, HoldLine, MakeDeal, Payer, PaymentReference, PlaceHold, Request,
     Service,
 };
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, SeatRef};
-use domain::outcome::{Outcome, SeatRun, SeatRuns};
-use domain::policy::Policy;
-use domain::price::{PurchaseOptions, ShortString, TicketChoice};
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::{Sale, invariants};
-use prices::policy::PolicyContext;
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, SeatRef};
+use onsale_domain::outcome::{Outcome, SeatRun, SeatRuns};
+use onsale_domain::policy::Policy;
+use onsale_domain::price::{PurchaseOptions, ShortString, TicketChoice};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::{Sale, invariants};
+use onsale_prices::policy::PolicyContext;
 
 use crate::policy::shop::{NEWEST_LEVEL, PARTNER, parse_time};
 
@@ -69,20 +69,20 @@ impl TestEvent {
 
     /// Creates a sale with the prices of example `name`, and a custom policy and sketch (a seating plan in TOML).
     pub fn new(name: &str, sketch: &str, policy: &str, rules: SaleRules, now: &str) -> TestEvent {
-        let document = plan::to_plan_json(sketch.into()).unwrap();
-        let plan::Imported {
+        let document = onsale_plan::to_plan_json(sketch.into()).unwrap();
+        let onsale_plan::Imported {
             venue,
             seat_map: map,
             ..
-        } = plan::read(&document, &plan::Options::default()).unwrap();
+        } = onsale_plan::read(&document, &onsale_plan::Options::default()).unwrap();
         let categories: Vec<&str> = map.categories.iter().map(|it| it.name.as_str()).collect();
         let sections: Vec<&str> = map.sections.iter().map(|it| it.name.as_str()).collect();
-        let layout = prices::Event {
+        let layout = onsale_prices::Event {
             categories: &categories,
             sections: &sections,
             starts_at_ms: None,
         };
-        let (list, _) = prices::PriceList::read(&file("prices", name), parse_time)
+        let (list, _) = onsale_prices::PriceList::read(&file("prices", name), parse_time)
             .unwrap()
             .for_event(&layout);
         let seats = map
@@ -90,7 +90,7 @@ impl TestEvent {
             .iter()
             .map(|it| it.rows.iter().map(|row| row.seats.len() as u32).sum());
         let context = PolicyContext {
-            currency: prices::Currency::from_code("EUR"),
+            currency: onsale_prices::Currency::from_code("EUR"),
             types: list.types.iter().map(|kind| kind.id.clone()).collect(),
             sections: sections.iter().map(|name| (*name).to_owned()).collect(),
             seats: seats
@@ -114,7 +114,7 @@ impl TestEvent {
             last_id: 0,
         };
         let source = String::new();
-        event.run(Command::SetPrices(Arc::new(domain::PriceList {
+        event.run(Command::SetPrices(Arc::new(onsale_domain::PriceList {
             list,
             source,
         })));
@@ -128,12 +128,13 @@ impl TestEvent {
     }
 
     pub fn parse_policy(&self, policy: &str) -> Result<Policy, String> {
-        prices::policy::read(policy, &self.context, parse_time).map_err(|errors| errors.to_string())
+        onsale_prices::policy::read(policy, &self.context, parse_time)
+            .map_err(|errors| errors.to_string())
     }
 
     pub fn set_policy(&mut self, policy: &str) -> Result<SeatRuns, Rejection> {
         let (policy, options, _) =
-            prices::policy::read_with_options(policy, &self.context, parse_time).unwrap();
+            onsale_prices::policy::read_with_options(policy, &self.context, parse_time).unwrap();
         self.apply(Service::for_policy(Arc::new(policy), options))
     }
 

@@ -9,13 +9,13 @@
 
 use std::sync::Arc;
 
-use domain::TicketNumber;
-use domain::after_sale::hash_key;
-use domain::check_in::normalize_name;
-use domain::command::Service::{self, *};
-use domain::ids::OrderId;
-use domain::rejection::Rejection::*;
-use domain::vault::{Envelope, Tag, Tags, Terms};
+use onsale_domain::TicketNumber;
+use onsale_domain::after_sale::hash_key;
+use onsale_domain::check_in::normalize_name;
+use onsale_domain::command::Service::{self, *};
+use onsale_domain::ids::OrderId;
+use onsale_domain::rejection::Rejection::*;
+use onsale_domain::vault::{Envelope, Tag, Tags, Terms};
 
 use crate::policy::shop::{DAY_MS, START_MS, Shop};
 

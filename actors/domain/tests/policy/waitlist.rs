@@ -1,11 +1,11 @@
 //! Tests the waiting list that reserves tickets.
 
-use domain::command::{Command, Service};
-use domain::ids::{BuyerId, HoldId, SeatRef};
-use domain::price::ShortString;
-use domain::rejection::{Phase, Rejection};
-use domain::rules::SaleRules;
-use domain::waitlist::Wanted;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::{BuyerId, HoldId, SeatRef};
+use onsale_domain::price::ShortString;
+use onsale_domain::rejection::{Phase, Rejection};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::waitlist::Wanted;
 
 use crate::policy::railway::train;
 use crate::policy::test_event::{BasketItem, TestEvent, file};

@@ -6,16 +6,16 @@
 
 use std::collections::BTreeMap;
 
-use domain::after_sale::Deal;
-use domain::command::{Command, Service};
-use domain::ids::{HoldId, OrderId};
-use domain::outcome::{SeatRun, SeatRuns};
-use domain::rejection::Rejection;
-use domain::waiting_room::pace::AdmissionLimits;
-use domain::waiting_room::shuffle::Seed;
-use domain::waiting_room::{LaneRules, Plan};
+use onsale_domain::after_sale::Deal;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::{HoldId, OrderId};
+use onsale_domain::outcome::{SeatRun, SeatRuns};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::waiting_room::pace::AdmissionLimits;
+use onsale_domain::waiting_room::shuffle::Seed;
+use onsale_domain::waiting_room::{LaneRules, Plan};
 
-use domain::rules::SaleRules;
+use onsale_domain::rules::SaleRules;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{RngExt as _, SeedableRng as _};

@@ -3,11 +3,11 @@
 //! A `level` is the version of the log's rules; older levels keep their old results so that old logs replay. The ledger
 //! is part of the after-sale state (`office`).
 
-use domain::Feature;
-use domain::after_sale::AfterSaleState;
-use domain::command::Service;
-use domain::ledger::{Account, Cause, Leg};
-use domain::vault::Envelope;
+use onsale_domain::Feature;
+use onsale_domain::after_sale::AfterSaleState;
+use onsale_domain::command::Service;
+use onsale_domain::ledger::{Account, Cause, Leg};
+use onsale_domain::vault::Envelope;
 
 use super::*;
 

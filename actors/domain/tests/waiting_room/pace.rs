@@ -3,7 +3,7 @@
 //! In the seeded simulation, admitted visitors either never come, or buy one to four tickets after a delay. The sale
 //! serves a fixed number per second, and the rest queue. The pacer's rates are in thousandths of a visitor per second.
 //!
-//! `cargo test -p domain waiting_room::pace -- --nocapture` prints a table of the results.
+//! `cargo test -p onsale-domain waiting_room::pace -- --nocapture` prints a table of the results.
 
 // The tests print their results.
 #![allow(clippy::disallowed_macros)]
@@ -11,7 +11,7 @@
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
 
-use domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer, LoadSample};
+use onsale_domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer, LoadSample};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 

@@ -4,17 +4,19 @@
 //! `visitor_counts().released` is the number of visitors admitted. A *beacon* is a public random value for which the
 //! queue's shuffle can wait. The tests apply `ExpireHolds` to make the sale notice that time has passed.
 
-use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, SetRoom};
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId};
-use domain::invariants;
-use domain::outcome::Outcome;
-use domain::rejection::{Phase, Rejection};
-use domain::rules::SaleRules;
-use domain::venue::{SectionPlan, Venue};
-use domain::waiting_room::pace::AdmissionLimits;
-use domain::waiting_room::shuffle::Seed;
-use domain::waiting_room::{LaneRules, Plan, QueueState};
-use domain::{Feature, Sale};
+use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, SetRoom};
+use onsale_domain::ids::{
+    BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId,
+};
+use onsale_domain::invariants;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::rejection::{Phase, Rejection};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::{SectionPlan, Venue};
+use onsale_domain::waiting_room::pace::AdmissionLimits;
+use onsale_domain::waiting_room::shuffle::Seed;
+use onsale_domain::waiting_room::{LaneRules, Plan, QueueState};
+use onsale_domain::{Feature, Sale};
 
 const LOBBY_MS: u64 = 1_000_000;
 const OPEN_MS: u64 = 1_600_000;
@@ -451,7 +453,7 @@ fn changed_hold_needs_the_pass_only_for_additional_tickets() {
         (11, 4, Err(Rejection::PassExpired)),
     ] {
         event.now_ms = OPEN_MS + minutes * MINUTE_MS;
-        let change = domain::command::ChangeHold {
+        let change = onsale_domain::command::ChangeHold {
             hold: HoldId(1),
             lines: &[HoldLine::General {
                 section: 0,

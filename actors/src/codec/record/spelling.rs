@@ -5,8 +5,8 @@
 //! *principal*, the person who issued the command, may follow it. Bytes 0-1 of the record are its length, and byte 3
 //! has the flags for both trailers.
 
-use domain::Feature;
-use domain::command::Request;
+use onsale_domain::Feature;
+use onsale_domain::command::Request;
 
 use super::{
     HAS_NORMALIZATION, HAS_PRINCIPAL, HEADER_LEN, principal, split_principal, with_principal,
@@ -79,8 +79,8 @@ pub fn with_normalized_request(
 
 #[cfg(test)]
 mod tests {
-    use domain::command::Service;
-    use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
+    use onsale_domain::command::Service;
+    use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
 
     use super::*;
     use crate::codec::command::Scratch;

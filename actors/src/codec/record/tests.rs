@@ -5,17 +5,19 @@
 
 use std::sync::Arc;
 
-use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, SetRoom};
-use domain::ids::{BuyerId, HoldId, OrderId, SeatRef, VisitorId};
-use domain::price::{
+use onsale_domain::command::{
+    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, SetRoom,
+};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId, SeatRef, VisitorId};
+use onsale_domain::price::{
     Audience, Fee, FeePer, Kind, Limits, List, PurchaseOptions, Rule, ShortString, Terms,
     TicketChoice,
 };
-use domain::rules::SaleRules;
-use domain::waiting_room::pace::AdmissionLimits;
-use domain::waiting_room::shuffle::Seed;
-use domain::waiting_room::{LaneRules, Plan, Token};
-use domain::{ChargeName, Money, PriceList};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::waiting_room::pace::AdmissionLimits;
+use onsale_domain::waiting_room::shuffle::Seed;
+use onsale_domain::waiting_room::{LaneRules, Plan, Token};
+use onsale_domain::{ChargeName, Money, PriceList};
 use proptest::prelude::*;
 
 use super::*;

@@ -6,15 +6,15 @@
 
 use std::sync::Arc;
 
-use domain::extensions::Extensions;
-use domain::ids::{HoldId, OrderId, Revision};
-use domain::promo_codes::AddedCodes;
-use domain::rejection::Phase;
-use domain::state::{ActorState, SaleState};
-use domain::stored::Stored;
-use domain::{FeedState, PricesState, Purpose, Reissued, TicketCodes, TicketNumber};
+use onsale_domain::extensions::Extensions;
+use onsale_domain::ids::{HoldId, OrderId, Revision};
+use onsale_domain::promo_codes::AddedCodes;
+use onsale_domain::rejection::Phase;
+use onsale_domain::state::{ActorState, SaleState};
+use onsale_domain::stored::Stored;
+use onsale_domain::{FeedState, PricesState, Purpose, Reissued, TicketCodes, TicketNumber};
+use onsale_proto::log::v1 as log;
 use prost::Message;
-use proto::log::v1 as log;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::payments::{payment, put_payment};

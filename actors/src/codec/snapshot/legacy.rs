@@ -3,12 +3,12 @@
 //! `legacy_hash` and `legacy_ended_holds` reproduce the first release's hash and its order of ended holds. `planes` are
 //! the seat bitmaps. `successes`, `rejections` and `watermarks` make up the idempotency table.
 
-use domain::ids::Revision;
-use domain::rejection::Phase;
-use domain::sale::FIRST_LEVEL;
-use domain::state::SaleState;
-use domain::{FeedState, PricesState, Sale, TicketCodes};
-use proto::log::v1 as log;
+use onsale_domain::ids::Revision;
+use onsale_domain::rejection::Phase;
+use onsale_domain::sale::FIRST_LEVEL;
+use onsale_domain::state::SaleState;
+use onsale_domain::{FeedState, PricesState, Sale, TicketCodes};
+use onsale_proto::log::v1 as log;
 
 use super::{
     SnapshotDecodeError, ended_hold, hold, inconsistent, order, pack, planes_from_proto,

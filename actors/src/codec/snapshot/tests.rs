@@ -4,16 +4,16 @@
 
 use std::sync::Arc;
 
-use cluster::level;
-use domain::PriceList;
-use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
-use domain::ids::{PartnerId, SeatRef, VisitorId};
-use domain::price::List;
-use domain::rules::SaleRules;
-use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
-use domain::waiting_room::pace::AdmissionLimits;
-use domain::waiting_room::shuffle::Seed;
-use domain::waiting_room::{LaneRules, Plan};
+use onsale_cluster::level;
+use onsale_domain::PriceList;
+use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
+use onsale_domain::ids::{PartnerId, SeatRef, VisitorId};
+use onsale_domain::price::List;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::waiting_room::pace::AdmissionLimits;
+use onsale_domain::waiting_room::shuffle::Seed;
+use onsale_domain::waiting_room::{LaneRules, Plan};
 use proptest::prelude::*;
 use prost::Message as _;
 
@@ -83,7 +83,7 @@ impl Fixture {
         let lines = [match section {
             0 => HoldLine::BestAvailable {
                 quantity,
-                category: domain::command::CategoryChoice::Any,
+                category: onsale_domain::command::CategoryChoice::Any,
                 section_count: 0,
                 accessible: false,
                 split: true,
@@ -265,8 +265,8 @@ fn golden_chapters_of_level_2() {
 
 #[test]
 fn promo_codes_and_their_uses_are_restored() {
-    use domain::price::{PurchaseOptions, ShortString};
-    use domain::promo_codes::{Target, TargetKind};
+    use onsale_domain::price::{PurchaseOptions, ShortString};
+    use onsale_domain::promo_codes::{Target, TargetKind};
 
     let (mut fixture, mut list) = (Fixture::new(), List::plain(&[10, 10]));
     list.types[0].who.uses_per_code = Some(1);
@@ -278,7 +278,7 @@ fn promo_codes_and_their_uses_are_restored() {
     let target = || Target::new(TargetKind::TicketType, "adult");
     let codes = [("a1".into(), "A-1".into())].into();
     fixture.apply(
-        domain::command::Service::AddCodes {
+        onsale_domain::command::Service::AddCodes {
             target: target(),
             codes,
         }

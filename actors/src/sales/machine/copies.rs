@@ -10,14 +10,14 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
-use cluster::group::ProposalOutcome;
-use cluster::machine::{Machine as _, MachineError};
-use cluster::map::sale_index;
-use domain::Feature;
-use domain::ids::SaleId;
-use proto::cluster::v1::TakeStepResponse;
-use proto::log::v1 as log;
-use proto::log::v1::move_step::Step;
+use onsale_cluster::group::ProposalOutcome;
+use onsale_cluster::machine::{Machine as _, MachineError};
+use onsale_cluster::map::sale_index;
+use onsale_domain::Feature;
+use onsale_domain::ids::SaleId;
+use onsale_proto::cluster::v1::TakeStepResponse;
+use onsale_proto::log::v1 as log;
+use onsale_proto::log::v1::move_step::Step;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::{GroupSales, NEWER_VERSION_ERROR, Registry};

@@ -6,10 +6,10 @@
 
 use std::collections::BTreeMap;
 
-use proto::cluster::v1::{Inventory, WholeSale};
-use proto::log::v1 as log;
-use proto::log::v1::move_step::Step;
-use proto::log::v1::part::Body;
+use onsale_proto::cluster::v1::{Inventory, WholeSale};
+use onsale_proto::log::v1 as log;
+use onsale_proto::log::v1::move_step::Step;
+use onsale_proto::log::v1::part::Body;
 
 use super::Registry;
 

@@ -10,12 +10,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use actors::moves::ClusterAccess as _;
-use cluster::map::{Map, SaleState};
-use cluster::node::endangered;
-use domain::command::Command;
-use domain::ids::SaleId;
-use domain::rules::SaleRules;
+use onsale_actors::moves::ClusterAccess as _;
+use onsale_cluster::map::{Map, SaleState};
+use onsale_cluster::node::endangered;
+use onsale_domain::command::Command;
+use onsale_domain::ids::SaleId;
+use onsale_domain::rules::SaleRules;
 
 use super::harness::{LogLengths, MoveFixture, POISON, SALE};
 use super::is_last_piece;

@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use domain::basket::{Basket, BasketPart};
-use domain::command::{Command, Service};
-use domain::ids::{HoldId, SaleId};
-use domain::order::OrderState::{Cancelled, Paid};
-use domain::policy::{BankAccount, BankTransferPolicy, Policy};
-use domain::price::{List, ShortString};
-use domain::protocol::DECIDE_WITHIN_MS;
-use domain::rejection::Rejection;
-use domain::{ChargeName, DisputeStage, Feature, Money, Payment, PriceList};
-use proto::channel::v1::PaymentState;
+use onsale_domain::basket::{Basket, BasketPart};
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::{HoldId, SaleId};
+use onsale_domain::order::OrderState::{Cancelled, Paid};
+use onsale_domain::policy::{BankAccount, BankTransferPolicy, Policy};
+use onsale_domain::price::{List, ShortString};
+use onsale_domain::protocol::DECIDE_WITHIN_MS;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{ChargeName, DisputeStage, Feature, Money, Payment, PriceList};
+use onsale_proto::channel::v1::PaymentState;
 
 use super::crashes_at;
 use super::data_loss::cuts;

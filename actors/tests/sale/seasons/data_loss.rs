@@ -1,11 +1,11 @@
 //! Tests what the resolver makes of a season ticket whose events have each lost the end of their log.
 
-use domain::command::Service;
-use domain::ids::SaleId;
-use domain::order::OrderState::{Cancelled, Paid};
-use domain::protocol::Finding;
-use domain::rejection::Rejection;
-use domain::{DisputeStage, Feature, Sale};
+use onsale_domain::command::Service;
+use onsale_domain::ids::SaleId;
+use onsale_domain::order::OrderState::{Cancelled, Paid};
+use onsale_domain::protocol::Finding;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{DisputeStage, Feature, Sale};
 
 use super::CANCEL;
 use super::paid::{TOTAL, awaiting_payment, dispute, paid, take_back};

@@ -7,15 +7,15 @@
 
 use std::collections::BTreeMap;
 
-use domain::command::{Command, Service};
-use domain::ids::{HoldId, OrderId, SaleId};
-use domain::ledger::Account;
-use domain::order::OrderState::{Cancelled, Paid};
-use domain::price::ShortString;
-use domain::rejection::Rejection;
-use domain::sale::PaymentTask;
-use domain::{ChargeName, Dispute, DisputeStage, Feature, Money, Sale};
-use proto::channel::v1::PaymentState;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::{HoldId, OrderId, SaleId};
+use onsale_domain::ledger::Account;
+use onsale_domain::order::OrderState::{Cancelled, Paid};
+use onsale_domain::price::ShortString;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::sale::PaymentTask;
+use onsale_domain::{ChargeName, Dispute, DisputeStage, Feature, Money, Sale};
+use onsale_proto::channel::v1::PaymentState;
 
 use super::simulation::{
     Crash, EVENTS, HOLD, Interference, ORDER, PARTNER, Simulation, TTL_MS, buy, payment,
@@ -97,7 +97,7 @@ impl Simulation {
     }
 
     pub(super) fn payment_state(&self) -> PaymentState {
-        let status = actors::codec::payment::status(&self.sales[0], ORDER, PARTNER);
+        let status = onsale_actors::codec::payment::status(&self.sales[0], ORDER, PARTNER);
         status.unwrap().state()
     }
 
@@ -255,10 +255,10 @@ fn a_part_that_is_taken_back_during_a_cancellation_is_not_refunded_twice(level: 
 }
 
 fn outside_refund(amount: i64) -> Service {
-    let refund = domain::OutsideRefund {
+    let refund = onsale_domain::OutsideRefund {
         reference: amount.to_string(),
         amount,
-        kind: domain::OutsideKind::Refund,
+        kind: onsale_domain::OutsideKind::Refund,
         has_failed: false,
     };
     Service::RecordOutsideRefund {
@@ -333,7 +333,11 @@ fn resetting_a_test_sale_refunds_its_part_or_everything_if_it_coordinates(level:
     sim.fail_over(1);
     sim.finish();
     assert_eq!(sim.orders(), [Some(Paid), None, Some(Paid)]);
-    let left = |sim: &Simulation| sim.sales[0].payment(ORDER).map(domain::Payment::refundable);
+    let left = |sim: &Simulation| {
+        sim.sales[0]
+            .payment(ORDER)
+            .map(onsale_domain::Payment::refundable)
+    };
     assert_eq!(left(&sim), Some(2_000));
 
     let mut sim = paid(level);

@@ -4,23 +4,23 @@
 
 use std::sync::{Arc, Mutex};
 
-use actors::codec::command::Scratch;
-use actors::codec::record;
-use actors::codec::snapshot::chapters;
-use actors::relay::SaleClient;
-use actors::relay::legacy::take_season_step;
 use async_trait::async_trait;
-use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, Service};
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
-use domain::order::OrderState;
-use domain::outcome::Outcome;
-use domain::price::List;
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::season::{Season, StepReply};
-use domain::venue::{SectionPlan, Venue};
-use domain::{Feature, PriceList, Sale};
 use futures::FutureExt as _;
+use onsale_actors::codec::command::Scratch;
+use onsale_actors::codec::record;
+use onsale_actors::codec::snapshot::chapters;
+use onsale_actors::relay::SaleClient;
+use onsale_actors::relay::legacy::take_season_step;
+use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, Service};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
+use onsale_domain::order::OrderState;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::price::List;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::season::{Season, StepReply};
+use onsale_domain::venue::{SectionPlan, Venue};
+use onsale_domain::{Feature, PriceList, Sale};
 
 pub const START_MS: u64 = 1_795_000_000_000;
 pub const TTL_MS: u64 = 10_000;
@@ -173,7 +173,11 @@ impl Simulation {
         let request = record::decode(&bytes, &mut scratch).unwrap();
         let sale = &mut self.sales[event];
         let outcome = sale.apply(self.now_ms, &request, &mut Vec::new());
-        assert_eq!(domain::invariants::check(sale), [], "after {request:?}");
+        assert_eq!(
+            onsale_domain::invariants::check(sale),
+            [],
+            "after {request:?}"
+        );
         match outcome {
             Outcome::Done(_) => Ok(()),
             Outcome::Rejected(rejection) => Err(rejection),

@@ -1,9 +1,9 @@
 //! Tests that a round survives the change to transactions at any step, whichever event's group is raised first.
 
-use domain::command::{Command, Service};
-use domain::order::OrderState::{Cancelled, Paid};
-use domain::season::DECIDE_WITHIN_MS;
-use domain::{DisputeStage, Feature};
+use onsale_domain::command::{Command, Service};
+use onsale_domain::order::OrderState::{Cancelled, Paid};
+use onsale_domain::season::DECIDE_WITHIN_MS;
+use onsale_domain::{DisputeStage, Feature};
 
 use super::paid::{TOTAL, awaiting_payment, dispute, paid, take_back};
 use super::simulation::{Crash, EVENTS, HOLD, Interference, ORDER, Simulation, buy};

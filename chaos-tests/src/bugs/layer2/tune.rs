@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use cluster::disk::memory::Faults;
+use onsale_cluster::disk::memory::Faults;
 
 use crate::sim::plan::{Plan, RaftTimers};
 

@@ -2,14 +2,14 @@
 //!
 //! A season ticket spans several events, which agree on it by two-phase commit. The values only exercise the encoding.
 
-use domain::Money;
-use domain::basket::{Basket, BasketPart};
-use domain::command::{PaymentReference, Service};
-use domain::ids::{BuyerId, HoldId, OrderId, PartnerId, SaleId, SeatRef};
-use domain::outcome::SeatRun;
-use domain::rejection::Rejection;
-use domain::season::renewal::{Invitation, Offer, Period};
-use domain::season::{DisputeStatus, Refusal, Terms};
+use onsale_domain::Money;
+use onsale_domain::basket::{Basket, BasketPart};
+use onsale_domain::command::{PaymentReference, Service};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId, PartnerId, SaleId, SeatRef};
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::season::renewal::{Invitation, Offer, Period};
+use onsale_domain::season::{DisputeStatus, Refusal, Terms};
 
 use super::services::charge;
 

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use actors::codec::command::encode_body;
+use onsale_actors::codec::command::encode_body;
 
-use domain::PriceList;
-use domain::command::CommandKind;
-use domain::outcome::Outcome;
-use domain::price::List;
+use onsale_domain::PriceList;
+use onsale_domain::command::CommandKind;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::price::List;
 
 use super::services::{all, charge};
 use super::*;
@@ -54,7 +54,7 @@ fn sale_after_services() -> Sale {
         },
     ];
     let mut commands: Vec<Command<'_>> = all().into_iter().map(Command::from).collect();
-    let level = domain::Feature::Prices.level();
+    let level = onsale_domain::Feature::Prices.level();
     commands.retain(|command| command.level() <= level);
     // The samples need a paid order after the first one sets the policy, and a second order before `JoinGroup`.
     commands.splice(1..1, purchase);

@@ -2,11 +2,11 @@
 
 use std::collections::HashMap;
 
-use domain::change::Change;
-use domain::ids::OrderId;
-use domain::invariants;
-use domain::order::OrderState;
-use domain::{Sale, SectionPlanes};
+use onsale_domain::change::Change;
+use onsale_domain::ids::OrderId;
+use onsale_domain::invariants;
+use onsale_domain::order::OrderState;
+use onsale_domain::{Sale, SectionPlanes};
 
 use crate::layer1::harness::Violation;
 use crate::layer1::reference::{Reference, Section, State};

@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
-use domain::outcome::Outcome;
-use domain::rejection::Rejection;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::rejection::Rejection;
 
 use crate::layer1::entry::Call;
 

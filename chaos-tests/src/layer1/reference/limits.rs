@@ -4,10 +4,10 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use domain::ids::ChannelId;
-use domain::outcome::{Outcome, SeatRuns};
-use domain::rejection::Rejection;
-use domain::rules::{ChannelRules, SaleRules};
+use onsale_domain::ids::ChannelId;
+use onsale_domain::outcome::{Outcome, SeatRuns};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::{ChannelRules, SaleRules};
 
 use crate::layer1::reference::{Reference, State};
 

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use domain::Purpose;
-use domain::ids::SeatRef;
-use domain::outcome::{Outcome, SeatRuns};
-use domain::rejection::Rejection;
+use onsale_domain::Purpose;
+use onsale_domain::ids::SeatRef;
+use onsale_domain::outcome::{Outcome, SeatRuns};
+use onsale_domain::rejection::Rejection;
 
 use super::{Reference, State, merge_runs};
 

@@ -1,10 +1,10 @@
 //! The reference model of `PlaceHold`. It validates the request in the same order as the domain, and then picks seats
 //! line by line.
 
-use domain::command::HoldLine;
-use domain::ids::SeatRef;
-use domain::outcome::{Outcome, SeatRun};
-use domain::rejection::{Phase, Rejection};
+use onsale_domain::command::HoldLine;
+use onsale_domain::ids::SeatRef;
+use onsale_domain::outcome::{Outcome, SeatRun};
+use onsale_domain::rejection::{Phase, Rejection};
 
 use crate::layer1::entry::{Call, HoldRequest};
 use crate::layer1::reference::seating::{self, Filter};

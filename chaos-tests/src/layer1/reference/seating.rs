@@ -3,9 +3,9 @@
 //! The best window leaves the fewest isolated seats. Ties are broken by distance from the focal point, then by the
 //! number of runs left, and then by category, section and seat number.
 
-use domain::command::CategoryChoice;
-use domain::outcome::SeatRun;
-use domain::venue::{Attributes, SeatPlan, SectionPlan, Venue};
+use onsale_domain::command::CategoryChoice;
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::venue::{Attributes, SeatPlan, SectionPlan, Venue};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {

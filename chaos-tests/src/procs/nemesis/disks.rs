@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use tools::local::{api, metrics};
+use onsale_tools::local::{api, metrics};
 
 use super::{ActiveFault, FAULT_MAX, Harness};
 use crate::procs::cluster::READY_TIMEOUT;

@@ -4,7 +4,7 @@
 
 use std::time::{Duration, Instant};
 
-use tools::local::api::{Api, Group};
+use onsale_tools::local::api::{Api, Group};
 
 use super::{ActiveFault, Harness};
 use crate::procs::cluster::READY_TIMEOUT;

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use tools::local::api;
+use onsale_tools::local::api;
 
 use super::{ActiveFault, Harness};
 use crate::procs::cluster::READY_TIMEOUT;

@@ -5,8 +5,8 @@
 
 use std::path::{Path, PathBuf};
 
-use domain::Feature;
 use onsale_api::requests::Span;
+use onsale_domain::Feature;
 use serde_json::{Value, json};
 
 use super::operations::{EXIT_TIMEOUT, UPGRADE_ATTEMPTS_MAX};

@@ -4,13 +4,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::components::WallClock;
-use proto::channel::v1 as pb;
+use onsale_cluster::components::WallClock;
+use onsale_proto::channel::v1 as pb;
+use onsale_tools::load::connect::MachineClock;
+use onsale_tools::load::keys::IdGenerator;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::time::sleep;
-use tools::load::connect::MachineClock;
-use tools::load::keys::IdGenerator;
 
 use super::ShopContext;
 use super::call::{FinalOutcome, RetryPolicy, WriteRequest};

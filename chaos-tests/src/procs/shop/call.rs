@@ -6,9 +6,9 @@
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use proto::channel::v1 as pb;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::seats_service_client::SeatsServiceClient;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tonic::{Code, Status};

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use domain::basket::{Basket, BasketPart};
-use domain::command::{Command, Service};
-use domain::ids::{HoldId, OrderId};
-use domain::policy::{BankTransferPolicy, Policy};
-use domain::price::PurchaseOptions;
-use domain::{ChargeName, Feature, Payment};
+use onsale_domain::basket::{Basket, BasketPart};
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::{HoldId, OrderId};
+use onsale_domain::policy::{BankTransferPolicy, Policy};
+use onsale_domain::price::PurchaseOptions;
+use onsale_domain::{ChargeName, Feature, Payment};
 
 use super::Generator;
 use super::transactions::some_dates;

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use domain::command::{Command, Service};
-use domain::exchange::Exchange;
-use domain::exchange::queries::{CartCost, EventQuery as _, GetOldTickets};
-use domain::ids::{HoldId, OrderId};
-use domain::policy::{BankTransferPolicy, Policy};
-use domain::price::PurchaseOptions;
-use domain::{ChargeName, Feature, Money, Payment};
+use onsale_domain::command::{Command, Service};
+use onsale_domain::exchange::Exchange;
+use onsale_domain::exchange::queries::{CartCost, EventQuery as _, GetOldTickets};
+use onsale_domain::ids::{HoldId, OrderId};
+use onsale_domain::policy::{BankTransferPolicy, Policy};
+use onsale_domain::price::PurchaseOptions;
+use onsale_domain::{ChargeName, Feature, Money, Payment};
 
 use super::Generator;
 use crate::product::draw::{Draw, provider, reference, word};

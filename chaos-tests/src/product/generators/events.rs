@@ -1,14 +1,14 @@
 //! Generators for an event's settings, its life cycle and its waiting room.
 
-use domain::command::{Command, PlaceHold, Service, SetRoom};
-use domain::ids::{BuyerId, HoldId, SeatRef, VisitorId};
-use domain::ledger::holders::{Holding, PlatformFee};
-use domain::promo_codes::{Target, TargetKind};
-use domain::rejection::Phase;
-use domain::schedule::Schedule;
-use domain::waiting_room::pace::AdmissionLimits;
-use domain::waiting_room::shuffle::Seed;
-use domain::waiting_room::{LaneRules, Plan, Token};
+use onsale_domain::command::{Command, PlaceHold, Service, SetRoom};
+use onsale_domain::ids::{BuyerId, HoldId, SeatRef, VisitorId};
+use onsale_domain::ledger::holders::{Holding, PlatformFee};
+use onsale_domain::promo_codes::{Target, TargetKind};
+use onsale_domain::rejection::Phase;
+use onsale_domain::schedule::Schedule;
+use onsale_domain::waiting_room::pace::AdmissionLimits;
+use onsale_domain::waiting_room::shuffle::Seed;
+use onsale_domain::waiting_room::{LaneRules, Plan, Token};
 
 use super::Generator;
 use crate::product::draw::{Draw, cart, provider, standing};
@@ -51,7 +51,7 @@ fn change_settings(d: &Draw<'_>) -> Option<()> {
 
 /// Excludes the partner for a moment, while its other work is under way.
 fn exclude_partner(d: &Draw<'_>) -> Option<()> {
-    let sellers = std::sync::Arc::new(domain::sellers::Sellers {
+    let sellers = std::sync::Arc::new(onsale_domain::sellers::Sellers {
         exceptions: [PARTNER].into(),
         ..Default::default()
     });

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use domain::command::{Command, HoldLine, PlaceHold, Service};
-use domain::ids::{BuyerId, HoldId, SeatRef};
-use domain::plan::{PlanRevision, SectionStatus};
-use plan::revision::{Hints, Wanted, merge, retired};
-use proto::channel::v1 as pb;
+use onsale_domain::command::{Command, HoldLine, PlaceHold, Service};
+use onsale_domain::ids::{BuyerId, HoldId, SeatRef};
+use onsale_domain::plan::{PlanRevision, SectionStatus};
+use onsale_plan::revision::{Hints, Wanted, merge, retired};
+use onsale_proto::channel::v1 as pb;
 
 use super::Generator;
 use crate::product::draw::Draw;
@@ -19,7 +19,7 @@ pub(super) fn current_map(d: &Draw<'_>) -> Option<pb::SeatMap> {
         .sale
         .revised_layout()
         .map_or_else(|| fixture::layout().to_vec(), |it| it.to_vec());
-    Some(plan::layout_from_bytes(&layout).ok()?.1)
+    Some(onsale_plan::layout_from_bytes(&layout).ok()?.1)
 }
 
 /// Returns the revision that leads to an edited copy of the current map.
@@ -38,7 +38,7 @@ pub(super) fn revision_to(d: &Draw<'_>, wanted: pb::SeatMap) -> Option<PlanRevis
         .filter(|(_, it)| it.retired);
     Some(PlanRevision {
         replaces: d.sale.plan_version(),
-        layout: Arc::new(plan::layout_bytes(map).ok()?.1.into()),
+        layout: Arc::new(onsale_plan::layout_bytes(map).ok()?.1.into()),
         retired_seats: retired(map).collect(),
         retired_sections: sections.map(|(index, _)| index).collect(),
         venue: merged.venue,

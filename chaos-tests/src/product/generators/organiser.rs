@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use domain::command::Service;
-use domain::directory::{DirectoryEntry, NewSchedule};
-use domain::organiser::Query as _;
-use domain::organiser::halls::{GetHall, Hall};
-use domain::organiser::mailings::{Audience, Content, Filter, Progress, Retry};
-use domain::organiser::offers::ListOffers;
-use domain::organiser::series::SeriesChange;
-use domain::organiser::tills::{Action, Session, Step};
-use domain::schedule::Schedule;
+use onsale_domain::command::Service;
+use onsale_domain::directory::{DirectoryEntry, NewSchedule};
+use onsale_domain::organiser::Query as _;
+use onsale_domain::organiser::halls::{GetHall, Hall};
+use onsale_domain::organiser::mailings::{Audience, Content, Filter, Progress, Retry};
+use onsale_domain::organiser::offers::ListOffers;
+use onsale_domain::organiser::series::SeriesChange;
+use onsale_domain::organiser::tills::{Action, Session, Step};
+use onsale_domain::schedule::Schedule;
 
 use super::Generator;
 use crate::product::draw::Draw;
@@ -161,14 +161,14 @@ fn use_till(d: &Draw<'_>) -> Option<()> {
 }
 
 fn count_visits(d: &Draw<'_>) -> Option<()> {
-    let visits = domain::organiser::visits::Visits {
+    let visits = onsale_domain::organiser::visits::Visits {
         event_views: 3,
         ..Default::default()
     };
     d.organiser()?.0.send(Service::CountVisits {
         shop: PARTNER,
         report: d.below(8).into(),
-        events: vec![(domain::ids::SaleId(1), visits)],
+        events: vec![(onsale_domain::ids::SaleId(1), visits)],
     })
 }
 

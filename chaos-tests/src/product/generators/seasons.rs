@@ -1,8 +1,8 @@
 //! Generators for season cards, renewals, and season tickets at the counter.
 
-use domain::command::{Command, Service};
-use domain::ids::{BuyerId, HoldId, OrderId, SeatRef};
-use domain::season::renewal::{Invitation, Offer, Period};
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId, SeatRef};
+use onsale_domain::season::renewal::{Invitation, Offer, Period};
 
 use super::Generator;
 use super::transactions::some_dates;
@@ -79,7 +79,7 @@ fn change_card(d: &Draw<'_>) -> Option<()> {
     d.send(Command::SetTicketSecret {
         secret: [d.event.0 as u8; 32],
     })?;
-    if d.one_in(2) || !d.sale.has(domain::Feature::SeasonCards) {
+    if d.one_in(2) || !d.sale.has(onsale_domain::Feature::SeasonCards) {
         return d.send(Command::ReissueTicket { order, place });
     }
     let medium = Some(if d.one_in(4) {

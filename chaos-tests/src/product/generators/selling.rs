@@ -1,16 +1,16 @@
 //! Generators for holds, orders, payments and counter sales.
 
-use domain::after_sale::{Creditor, Deal};
-use domain::buyer_limits::{BuyerCheck, Inbox};
-use domain::command::{
+use onsale_domain::after_sale::{Creditor, Deal};
+use onsale_domain::buyer_limits::{BuyerCheck, Inbox};
+use onsale_domain::command::{
     ChangeHold, Command, CounterCart, CounterExchange, CounterRefund, HoldLine, MakeDeal, Payer,
     PaymentNote, RefundTerms, Service, Transfer,
 };
-use domain::ids::{BuyerId, HoldId, OrderId};
-use domain::outcome::SeatRuns;
-use domain::price::{PurchaseOptions, TicketChoice};
-use domain::sale::PaymentTask;
-use domain::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId};
+use onsale_domain::outcome::SeatRuns;
+use onsale_domain::price::{PurchaseOptions, TicketChoice};
+use onsale_domain::sale::PaymentTask;
+use onsale_domain::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund};
 
 use super::Generator;
 use crate::product::draw::{Draw, cart, charge, provider, reference, standing, word};

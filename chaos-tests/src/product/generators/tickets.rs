@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use domain::check_in::Scan;
-use domain::command::{Attempts, Command, Delivery, Resolution, Service};
-use domain::ids::{BuyerId, HoldId};
-use domain::options::EventOptions;
-use domain::vault::DisclosureKind;
-use domain::waitlist::Wanted;
+use onsale_domain::check_in::Scan;
+use onsale_domain::command::{Attempts, Command, Delivery, Resolution, Service};
+use onsale_domain::ids::{BuyerId, HoldId};
+use onsale_domain::options::EventOptions;
+use onsale_domain::vault::DisclosureKind;
+use onsale_domain::waitlist::Wanted;
 
 use super::Generator;
 use crate::product::draw::Draw;
@@ -44,7 +44,7 @@ fn wrong_address(d: &Draw<'_>) -> Option<()> {
             is_disowned: !d.one_in(4),
         });
     }
-    let correction = domain::command::Correction {
+    let correction = onsale_domain::command::Correction {
         order,
         replaces,
         contact: d.person(),

@@ -3,17 +3,17 @@
 
 use std::sync::Arc;
 
-use domain::after_sale::{Rebooking, TradeIn};
-use domain::command::{RebookStep, Service};
-use domain::exchange::Exchange;
-use domain::ids::{ChannelId, HoldId, OrderId, SaleId};
-use domain::import::{
+use onsale_domain::after_sale::{Rebooking, TradeIn};
+use onsale_domain::command::{RebookStep, Service};
+use onsale_domain::exchange::Exchange;
+use onsale_domain::ids::{ChannelId, HoldId, OrderId, SaleId};
+use onsale_domain::import::{
     ImportedOrder, ImportedTicket, Item, Manifest, NO_HOME, Places, StagedPart, Step,
 };
-use domain::outcome::SeatRun;
-use domain::price::PurchaseOptions;
-use domain::protocol::Finding;
-use domain::{Feature, Money};
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::price::PurchaseOptions;
+use onsale_domain::protocol::Finding;
+use onsale_domain::{Feature, Money};
 
 use super::Generator;
 use crate::product::draw::{Draw, cart, provider, reference};

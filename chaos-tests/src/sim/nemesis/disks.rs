@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use cluster::disk::memory::{Call, Faults, MemoryDisk};
-use cluster::types::NodeId;
+use onsale_cluster::disk::memory::{Call, Faults, MemoryDisk};
+use onsale_cluster::types::NodeId;
 use rand::RngExt as _;
 
 use super::{Nemesis, Undo};

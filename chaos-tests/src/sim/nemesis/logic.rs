@@ -13,9 +13,9 @@ mod poison_pill;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use cluster::types::NodeId;
-use domain::command::Command;
-use domain::ids::{HoldId, IdempotencyKey};
+use onsale_cluster::types::NodeId;
+use onsale_domain::command::Command;
+use onsale_domain::ids::{HoldId, IdempotencyKey};
 use tokio::sync::oneshot::{Receiver, error::TryRecvError};
 
 use super::Nemesis;

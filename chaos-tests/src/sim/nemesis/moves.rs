@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use cluster::types::GroupId;
-use domain::ids::SaleId;
+use onsale_cluster::types::GroupId;
+use onsale_domain::ids::SaleId;
 use rand::RngExt as _;
 use tokio::sync::oneshot::{Receiver, error::TryRecvError};
 

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use cluster::disk::memory::Faults;
-use cluster::types::NodeId;
 use futures::FutureExt as _;
+use onsale_cluster::disk::memory::Faults;
+use onsale_cluster::types::NodeId;
 use rand::RngExt as _;
 use tokio::sync::oneshot::error::TryRecvError;
 

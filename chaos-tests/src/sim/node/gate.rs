@@ -2,13 +2,13 @@
 //! as the HTTP API, but without checking them first, so that the log decides every race.
 
 use bytes::Bytes;
-use cluster::types::NodeId;
-use domain::check_in::Scan;
-use domain::command::Service;
-use domain::ids::{OrderId, SaleId};
-use domain::rejection::Rejection;
-use domain::{Feature, Sale, TicketNumber};
 use hyper::Request;
+use onsale_cluster::types::NodeId;
+use onsale_domain::check_in::Scan;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{Feature, Sale, TicketNumber};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 

@@ -2,11 +2,11 @@
 //! success only after the commands are committed.
 
 use bytes::Bytes;
-use cluster::types::NodeId;
-use domain::rejection::Rejection;
 use hyper::Request;
+use onsale_cluster::types::NodeId;
+use onsale_domain::rejection::Rejection;
 use onsale_engine::providers::Provider;
-use payments::signature::standard::Headers;
+use onsale_payments::signature::standard::Headers;
 
 use crate::sim::components::SimNet;
 use crate::sim::computer::{Computer, NodeHandle, host_name};

@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use actors::SaleMachines;
-use actors::codec::snapshot;
 use anyhow::{Context as _, anyhow};
-use cluster::machine::Machines as _;
-use cluster::types::GroupId;
-use domain::ids::SaleId;
+use onsale_actors::SaleMachines;
+use onsale_actors::codec::snapshot;
 use onsale_backup::{Leaderless, idle_sales, resolve_groups};
+use onsale_cluster::machine::Machines as _;
+use onsale_cluster::types::GroupId;
+use onsale_domain::ids::SaleId;
+use onsale_proto::log::v1::GroupSnapshot;
 use prost::Message as _;
-use proto::log::v1::GroupSnapshot;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;

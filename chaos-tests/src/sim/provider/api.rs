@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use hyper::Request;
-use payments::PaymentId;
-use payments::sandbox::{CreateRefund, PAYMENTS, REFUNDS, RefundState};
+use onsale_payments::PaymentId;
+use onsale_payments::sandbox::{CreateRefund, PAYMENTS, REFUNDS, RefundState};
 use rand::RngExt as _;
 
 use super::ledger::is_reversed_outside;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use payments::PaymentId;
-use payments::sandbox::{
+use onsale_payments::PaymentId;
+use onsale_payments::sandbox::{
     Charge, CreateRefund, Dispute, DisputeState, OutsideRefund, PaymentStatus, Refund, RefundState,
 };
 

@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::types::NodeId;
+use onsale_cluster::types::NodeId;
 use onsale_engine::forward::{ForwardedRequest, HttpForwarder};
-use payments::PaymentId;
-use payments::signature::standard;
+use onsale_payments::PaymentId;
+use onsale_payments::signature::standard;
 use rand::RngExt as _;
 use tokio::time::timeout;
 

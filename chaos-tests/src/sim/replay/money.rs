@@ -1,8 +1,8 @@
 //! Classifies the effect of each payment command during the replay, for the coverage report.
 
-use domain::command::{Command, PaymentReference};
-use domain::ids::OrderId;
-use domain::{ChargeDisposition, Sale, Stage};
+use onsale_domain::command::{Command, PaymentReference};
+use onsale_domain::ids::OrderId;
+use onsale_domain::{ChargeDisposition, Sale, Stage};
 
 use crate::sim::coverage::Activity;
 

@@ -7,12 +7,12 @@
 
 use std::collections::BTreeMap;
 
-use cluster::level::Level;
-use cluster::map::sale_index;
-use cluster::types::GroupId;
-use proto::log::v1 as log;
-use proto::log::v1::move_step::Step;
-use proto::log::v1::part::Body;
+use onsale_cluster::level::Level;
+use onsale_cluster::map::sale_index;
+use onsale_cluster::types::GroupId;
+use onsale_proto::log::v1 as log;
+use onsale_proto::log::v1::move_step::Step;
+use onsale_proto::log::v1::part::Body;
 
 #[derive(Default)]
 pub(super) struct MoveTracker {

@@ -6,9 +6,9 @@
 use std::fmt;
 use std::time::Duration;
 
-use domain::command::{Command, SetRoom};
-use domain::ids::VisitorId;
-use domain::waiting_room::merkle::Hash;
+use onsale_domain::command::{Command, SetRoom};
+use onsale_domain::ids::VisitorId;
+use onsale_domain::waiting_room::merkle::Hash;
 use rand::RngExt as _;
 use tokio::sync::oneshot::{Receiver, error::TryRecvError};
 

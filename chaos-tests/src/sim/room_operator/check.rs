@@ -4,10 +4,10 @@
 
 use std::time::Duration;
 
-use actors::sale::RoomReport;
-use cluster::types::NodeId;
-use domain::ids::SaleId;
-use domain::waiting_room::RoomPhase;
+use onsale_actors::sale::RoomReport;
+use onsale_cluster::types::NodeId;
+use onsale_domain::ids::SaleId;
+use onsale_domain::waiting_room::RoomPhase;
 use rand::RngExt as _;
 use tokio::sync::oneshot::{Receiver, error::TryRecvError};
 

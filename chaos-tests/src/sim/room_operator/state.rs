@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use actors::sale::RoomReport;
-use domain::waiting_room::pace::AdmissionLimits;
+use onsale_actors::sale::RoomReport;
+use onsale_domain::waiting_room::pace::AdmissionLimits;
 
 use super::action::PendingAction;
 use super::check::PendingCheck;

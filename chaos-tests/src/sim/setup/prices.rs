@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use domain::PriceList;
+use onsale_domain::PriceList;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
@@ -64,7 +64,7 @@ uses = {uses}
 }
 
 fn parse(source: String) -> Result<Arc<PriceList>, String> {
-    let parsed = prices::PriceList::read(&source, |_| None);
+    let parsed = onsale_prices::PriceList::read(&source, |_| None);
     let list = parsed.map_err(|errors| errors.to_string())?.list;
     Ok(Arc::new(PriceList { list, source }))
 }

@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use cluster::map::PassKey as StoredKey;
-use domain::command::Command;
-use domain::ids::ChannelId;
-use domain::waiting_room::pace::AdmissionLimits;
-use domain::waiting_room::shuffle::Seed;
-use domain::waiting_room::{LaneRules, Plan as RoomPlan};
 use onsale_auth::pass::PassKey;
-use proto::log::v1 as log;
-use proto::log::v1::map_change::Change;
+use onsale_cluster::map::PassKey as StoredKey;
+use onsale_domain::command::Command;
+use onsale_domain::ids::ChannelId;
+use onsale_domain::waiting_room::pace::AdmissionLimits;
+use onsale_domain::waiting_room::shuffle::Seed;
+use onsale_domain::waiting_room::{LaneRules, Plan as RoomPlan};
+use onsale_proto::log::v1 as log;
+use onsale_proto::log::v1::map_change::Change;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 

@@ -5,11 +5,11 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use cluster::types::NodeId;
-use proto::channel::v1 as pb;
-use proto::channel::v1::admission_service_client::AdmissionServiceClient;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::session_call::Call;
+use onsale_cluster::types::NodeId;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::session_call::Call;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tonic::Status;

@@ -6,8 +6,8 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::types::NodeId;
-use proto::channel::v1 as pb;
+use onsale_cluster::types::NodeId;
+use onsale_proto::channel::v1 as pb;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use ring::digest::{Context, SHA256};

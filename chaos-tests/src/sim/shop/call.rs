@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use cluster::types::NodeId;
+use onsale_cluster::types::NodeId;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tokio::time::{sleep, timeout};

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use cluster::components::Net as _;
-use cluster::types::NodeId;
 use hyper_util::rt::TokioIo;
+use onsale_cluster::components::Net as _;
+use onsale_cluster::types::NodeId;
 use tonic::Request;
 use tonic::codegen::http::Uri;
 use tonic::transport::{Channel, Endpoint};

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Range, RangeInclusive};
 
-use cluster::types::NodeId;
+use onsale_cluster::types::NodeId;
 
 use super::queue_history::QueueHistory;
 use crate::sim::coverage;

@@ -5,8 +5,8 @@ mod calls;
 
 use std::time::Duration;
 
-use domain::TicketNumber;
 use futures::future::{join, join_all};
+use onsale_domain::TicketNumber;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
 use rand::{RngExt as _, SeedableRng as _};

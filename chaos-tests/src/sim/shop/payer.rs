@@ -5,8 +5,8 @@ mod calls;
 
 use std::time::Duration;
 
-use proto::channel::v1::tickets_service_client::TicketsServiceClient;
-use proto::channel::v1::{GetTicketsRequest, PaymentState};
+use onsale_proto::channel::v1::tickets_service_client::TicketsServiceClient;
+use onsale_proto::channel::v1::{GetTicketsRequest, PaymentState};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::time::{Instant, sleep};
@@ -44,7 +44,7 @@ pub async fn run(shop: &Shop, number: u64) {
             paid.push((sale, order));
             if rng.random_bool(0.3) {
                 shop.note_cancel(sale, order);
-                provider.refund_or_dispute(payments::PaymentId { event: sale, order });
+                provider.refund_or_dispute(onsale_payments::PaymentId { event: sale, order });
             }
         }
         // Cancelling frees seats for others, and exercises refunds.

@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use domain::waiting_room::merkle::Hash;
+use onsale_domain::waiting_room::merkle::Hash;
 
 use super::connections::Partner;
 

@@ -4,12 +4,12 @@
 //! proof shows that a visitor is in the lobby's Merkle tree, and that the shuffle's seed matches its published hash.
 
 use bytes::Bytes;
-use cluster::types::NodeId;
-use domain::ids::VisitorId;
-use domain::waiting_room::merkle::{Hash, is_included};
-use domain::waiting_room::shuffle::{Seed, leaf};
-use proto::channel::v1 as pb;
-use proto::channel::v1::VisitorPhase;
+use onsale_cluster::types::NodeId;
+use onsale_domain::ids::VisitorId;
+use onsale_domain::waiting_room::merkle::{Hash, is_included};
+use onsale_domain::waiting_room::shuffle::{Seed, leaf};
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::VisitorPhase;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tokio::time::timeout;

@@ -1,7 +1,7 @@
 //! Converts a buyer's `Intent` into the protobuf request for a unary call or a session.
 
 use bytes::Bytes;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 
 use super::history::{Basket, Intent, Line, SEATED, STANDING};
 use crate::sim::inventory::STOPS;

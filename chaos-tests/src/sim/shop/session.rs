@@ -3,12 +3,12 @@
 
 use std::collections::HashMap;
 
-use cluster::types::NodeId;
 use futures::StreamExt as _;
-use proto::channel::v1 as pb;
-use proto::channel::v1::session_call::Call;
-use proto::channel::v1::session_result::Result as CallResult;
-use proto::channel::v1::session_service_client::SessionServiceClient;
+use onsale_cluster::types::NodeId;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::session_call::Call;
+use onsale_proto::channel::v1::session_result::Result as CallResult;
+use onsale_proto::channel::v1::session_service_client::SessionServiceClient;
 use tonic::{Code, Status};
 use tonic_types::{ErrorDetails, StatusExt as _};
 

@@ -1,9 +1,9 @@
 //! Signs the partners' own tokens for sales that trust their keys: enqueue tokens, which allow a visitor to join, and
 //! passes from the shop's own waiting room. Both have the same claims as an ordinary pass.
 
-use domain::ids::{ChannelId, PartnerId, SaleId, VisitorId};
 use onsale_auth::pass::{Claims, PassKey, sign};
-use proto::channel::v1 as pb;
+use onsale_domain::ids::{ChannelId, PartnerId, SaleId, VisitorId};
+use onsale_proto::channel::v1 as pb;
 use rand::rngs::StdRng;
 
 use super::Shop;

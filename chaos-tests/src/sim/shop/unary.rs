@@ -1,9 +1,9 @@
 //! Sends writes and reads as unary RPCs.
 
-use cluster::types::NodeId;
-use proto::channel::v1 as pb;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::seats_service_client::SeatsServiceClient;
+use onsale_cluster::types::NodeId;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
 use tonic::Status;
 
 use super::Shop;

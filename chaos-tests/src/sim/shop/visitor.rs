@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use proto::channel::v1::{Place, VisitorPhase};
+use onsale_proto::channel::v1::{Place, VisitorPhase};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::time::sleep;

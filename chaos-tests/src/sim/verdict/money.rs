@@ -3,12 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use domain::ids::OrderId;
-use domain::ledger::{Account, Leg};
-use domain::order::{Order, OrderState};
-use domain::price::Limits;
-use domain::{Charge, ChargeDisposition, Money, Payment, Sale};
-use payments::sandbox::{Charge as ProviderCharge, Refund, RefundState};
+use onsale_domain::ids::OrderId;
+use onsale_domain::ledger::{Account, Leg};
+use onsale_domain::order::{Order, OrderState};
+use onsale_domain::price::Limits;
+use onsale_domain::{Charge, ChargeDisposition, Money, Payment, Sale};
+use onsale_payments::sandbox::{Charge as ProviderCharge, Refund, RefundState};
 
 use super::Replica;
 use crate::sim::plan::{Plan, THEATRE};

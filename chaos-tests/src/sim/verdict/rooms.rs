@@ -6,12 +6,12 @@
 
 use std::collections::BTreeMap;
 
-use domain::Sale;
-use domain::ids::{PartnerId, VisitorId};
-use domain::order::Order;
-use domain::waiting_room::shuffle::{self, Evidence, EvidenceEntry};
-use domain::waiting_room::state::VisitorState;
-use domain::waiting_room::{Reason, VisitorCounts, VisitorPhase};
+use onsale_domain::Sale;
+use onsale_domain::ids::{PartnerId, VisitorId};
+use onsale_domain::order::Order;
+use onsale_domain::waiting_room::shuffle::{self, Evidence, EvidenceEntry};
+use onsale_domain::waiting_room::state::VisitorState;
+use onsale_domain::waiting_room::{Reason, VisitorCounts, VisitorPhase};
 
 use super::Replica;
 use crate::sim::setup::CLUB;
@@ -172,7 +172,7 @@ fn check_room(sale: u64, room: &RoomView, queue: &QueueHistory) -> Vec<String> {
     errors
 }
 
-fn slow_lane(plan: &domain::waiting_room::Plan) -> Option<u8> {
+fn slow_lane(plan: &onsale_domain::waiting_room::Plan) -> Option<u8> {
     let first = plan.lanes.get(usize::from(SLOW_LANE))?;
     (first.class == Some(SLOW_CLASS)).then_some(SLOW_LANE)
 }

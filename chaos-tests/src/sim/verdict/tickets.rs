@@ -6,9 +6,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::after_sale::{EventStatus, ReversalReason};
-use domain::ledger::Account;
-use domain::{Money, Sale, TicketNumber};
+use onsale_domain::after_sale::{EventStatus, ReversalReason};
+use onsale_domain::ledger::Account;
+use onsale_domain::{Money, Sale, TicketNumber};
 
 use crate::sim::coverage::{Activity, Counts};
 

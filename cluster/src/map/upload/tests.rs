@@ -1,7 +1,7 @@
 //! Tests of the quotas, the migration and the freeing of uploads.
 
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{FreeUploads, ListedMedium, PutListing, PutProfile, ReserveSale};
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{FreeUploads, ListedMedium, PutListing, PutProfile, ReserveSale};
 
 use super::*;
 use crate::map::{SaleEntry, SaleState};

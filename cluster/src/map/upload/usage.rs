@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use proto::log::v1::{FreeUploads, PinUploads, PutListing, PutUpload};
+use onsale_proto::log::v1::{FreeUploads, PinUploads, PutListing, PutUpload};
 
 use crate::map::{Map, MapRejection};
 

@@ -8,7 +8,7 @@
 
 use std::collections::BTreeMap;
 
-use proto::cluster::v1::{Inventory, ListedSale, WholeSale};
+use onsale_proto::cluster::v1::{Inventory, ListedSale, WholeSale};
 
 use crate::types::{GroupId, ROOT_GROUP};
 

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use proto::cluster::v1 as pb;
+use onsale_proto::cluster::v1 as pb;
 
 use super::{AcceptedLoss, endangered};
 use crate::map::{ExpelledDir, Fencing, Map};

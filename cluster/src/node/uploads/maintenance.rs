@@ -7,8 +7,8 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{FreeUploads, PutUpload};
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{FreeUploads, PutUpload};
 use tokio::time::sleep;
 
 use crate::map::Map;

@@ -2,9 +2,9 @@
 
 use std::sync::{Arc, Weak};
 
-use proto::cluster::v1 as pb;
-use proto::cluster::v1::upload_service_server::{UploadService, UploadServiceServer};
-use proto::log::v1::PutUpload;
+use onsale_proto::cluster::v1 as pb;
+use onsale_proto::cluster::v1::upload_service_server::{UploadService, UploadServiceServer};
+use onsale_proto::log::v1::PutUpload;
 use tonic::{Request, Response, Status};
 
 use crate::node::Node;

@@ -7,8 +7,8 @@ use onsale_api::listing::Listing;
 use onsale_api::performance::{Details, named_zone};
 use onsale_api::requests::{self, ArmQueue, Channel, Note, Rules};
 use onsale_api::{price_list, timestamp};
-use prices::PriceList;
-use proto::channel::v1::SeatMap;
+use onsale_prices::PriceList;
+use onsale_proto::channel::v1::SeatMap;
 use serde::Deserialize;
 use toml::de::{DeTable, DeValue};
 
@@ -168,8 +168,12 @@ pub fn read_with(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Re
     if text.trim().is_empty() {
         bail!("{name} is empty: an event file needs at least `name` and `plan`");
     }
-    let mut spec: EventFile = toml::from_str(&text)
-        .map_err(|error| anyhow!("{name}: {}", plan::encoding::toml_error(&text, &error)))?;
+    let mut spec: EventFile = toml::from_str(&text).map_err(|error| {
+        anyhow!(
+            "{name}: {}",
+            onsale_plan::encoding::toml_error(&text, &error)
+        )
+    })?;
     change(&mut spec);
     let source = Source {
         path: file.into(),
@@ -180,12 +184,12 @@ pub fn read_with(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Re
         .map_err(|error| source.locate(error))?;
     let dir = file.parent().unwrap_or(Path::new("."));
     let plan = dir.join(&spec.plan);
-    let options = plan::Options {
+    let options = onsale_plan::Options {
         dedupe: spec.dedupe,
-        stage: spec.stage.as_deref().map(plan::StageChoice::from),
-        ..plan::Options::default()
+        stage: spec.stage.as_deref().map(onsale_plan::StageChoice::from),
+        ..onsale_plan::Options::default()
     };
-    let parsed = plan::read(&plans::read(&plan)?, &options);
+    let parsed = onsale_plan::read(&plans::read(&plan)?, &options);
     let parsed = parsed.map_err(|error| anyhow!("{}: {error}", plan.display()))?;
     let policy = spec
         .policy
@@ -285,7 +289,7 @@ fn parse_time(field: &str, text: &str) -> anyhow::Result<i64> {
 }
 
 fn read_prices(file: &Path, map: &SeatMap) -> anyhow::Result<Prices> {
-    let text = files::read_text(file, prices::BYTES_MAX)?;
+    let text = files::read_text(file, onsale_prices::BYTES_MAX)?;
     let list = price_list::read(&text).and_then(|list| {
         // The start time does not affect validation, so any value will do.
         price_list::for_event(&list, map, 0)?;

@@ -8,7 +8,7 @@ use onsale_api::requests::{self, ChangeEvent};
 use onsale_api::responses::EventEntry;
 use onsale_api::time_zone::Zone;
 use onsale_api::timestamp;
-use prices::policy::suits_start;
+use onsale_prices::policy::suits_start;
 
 use super::file::EventFile;
 use crate::client::Client;

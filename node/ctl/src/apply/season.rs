@@ -4,8 +4,8 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
-use domain::season::EVENTS_MAX;
 use onsale_api::problem::Problem;
+use onsale_domain::season::EVENTS_MAX;
 use serde::Deserialize;
 use serde_json::json;
 

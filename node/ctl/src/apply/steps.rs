@@ -12,8 +12,8 @@ use onsale_api::listing::Listing;
 use onsale_api::requests::{ArmQueue, ChangeEvent, MoveQueue, Rules};
 use onsale_api::responses::{self, EventSummary, Queue};
 use onsale_api::{local_time, price_list, timestamp};
-use prices::PriceList;
-use proto::channel::v1::SeatMap;
+use onsale_prices::PriceList;
+use onsale_proto::channel::v1::SeatMap;
 
 use super::file::{DesiredEvent, Prices};
 use super::performance;
@@ -240,7 +240,7 @@ pub fn plan_update(
     );
     let mut to = spec.rules.apply_to(&event.rules);
     // High demand caps the buyer limit, where 0 means unlimited. The file's rules must not lift that cap.
-    let limit = u32::from(domain::waiting_room::options::HIGH_DEMAND_TICKETS);
+    let limit = u32::from(onsale_domain::waiting_room::options::HIGH_DEMAND_TICKETS);
     if spec.queue.as_ref().is_some_and(|queue| queue.high_demand)
         && !(1..=limit).contains(&to.buyer_limit)
     {
@@ -383,7 +383,7 @@ fn price_changes(from: &PriceList, to: &PriceList) -> Vec<String> {
         (list.categories.clone(), types.collect::<Vec<_>>())
     };
     // Compare every category and ticket type of either list, so that added and removed prices are reported too.
-    let [before, after] = [from, to].map(|list| units::text::Names::new(&list.categories));
+    let [before, after] = [from, to].map(|list| onsale_units::text::Names::new(&list.categories));
     let ((mut categories, mut types), (old_categories, old_types)) = (names(to), names(from));
     let old_categories = old_categories.into_iter();
     categories.extend(old_categories.filter(|name| after.find(name).is_none()));

@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use onsale_api::requests::{Redeem, UPLOAD_MAX};
+use onsale_tickets::kit::{OfflineBundle, Passage, Passed};
+use onsale_tickets::{Scanner, Verdict};
 use serde::{Deserialize, Serialize};
-use tickets::kit::{OfflineBundle, Passage, Passed};
-use tickets::{Scanner, Verdict};
 
 use crate::files;
 

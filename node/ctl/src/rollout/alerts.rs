@@ -48,13 +48,13 @@ impl Alerts {
             Some(("http", _)) => None,
             _ => bail!("--prometheus: {url:?} is not a valid URL, such as http://127.0.0.1:9090"),
         };
-        let options = outbound::Options {
+        let options = onsale_outbound::Options {
             tls,
             timeout: Some(TIMEOUT),
             ..Default::default()
         };
         Ok(Alerts {
-            agent: outbound::agent(outbound::Destination::Prometheus, options),
+            agent: onsale_outbound::agent(onsale_outbound::Destination::Prometheus, options),
             url: format!("{}/api/v1/rules?type=alert", url.trim_end_matches('/')),
             ignored: ignored.iter().map(|name| name.trim().to_owned()).collect(),
         })

@@ -3,7 +3,7 @@
 use comfy_table::CellAlignment;
 use onsale_api::price_preview::Report;
 use onsale_api::responses::Earnings;
-use prices::{Currency, Quote};
+use onsale_prices::{Currency, Quote};
 
 use super::{align_right, new_table};
 

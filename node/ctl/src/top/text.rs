@@ -38,7 +38,7 @@ pub fn draw(dashboard: &Dashboard) -> String {
 
 /// Replaces control characters, so that an event's name cannot inject terminal escape sequences.
 pub fn sanitise(text: &str) -> String {
-    units::text::safe_line(text).into_owned()
+    onsale_units::text::safe_line(text).into_owned()
 }
 
 /// Wraps a long message between words, because the screen truncates wide lines.

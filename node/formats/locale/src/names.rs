@@ -34,7 +34,7 @@ pub fn section(name: &str, translate: &dyn Fn(&str) -> String) -> String {
         Some(format!("{coach} ({from} – {to})"))
     };
     let slot = || {
-        let mut slot = units::slot::SlotStart::from_name(name)?;
+        let mut slot = onsale_units::slot::SlotStart::from_name(name)?;
         slot.product = translate(&slot.product);
         Some(slot.name())
     };
@@ -73,7 +73,7 @@ pub fn has_word(label: &str) -> bool {
 impl Language {
     /// Writes the date in a time slot's name, such as `Entry 2083-03-02 10:00`, in this language. Other names stay.
     pub fn dated_section(&self, name: &str) -> String {
-        let Some(slot) = units::slot::SlotStart::from_name(name) else {
+        let Some(slot) = onsale_units::slot::SlotStart::from_name(name) else {
             return name.to_owned();
         };
         self.list(&[slot.product, self.date(DateStyle::Short, slot.start)])

@@ -92,7 +92,7 @@ impl File {
         let tag = canonical_tag(stem).ok_or_else(|| {
             refuse("its name is not a language tag. Name it like it.ftl or pt-BR.ftl")
         })?;
-        let bytes = units::file::read(path, units::file::SETTINGS_BYTES_MAX)
+        let bytes = onsale_units::file::read(path, onsale_units::file::SETTINGS_BYTES_MAX)
             .map_err(|error| refuse(&error.to_string()))?;
         let source = decode(&bytes).map_err(|line| {
             refusal(path, line, "this is not UTF-8 text. Save the file as UTF-8")

@@ -1,6 +1,6 @@
 //! Measures how well best-available allocation keeps parties of 1 to 8 together in a hall that is half sold.
 //!
-//! `cargo run --release -p plan --example half_sold -- PLAN.json [PICTURE.svg]`
+//! `cargo run --release -p onsale-plan --example half_sold -- PLAN.json [PICTURE.svg]`
 //!
 //! Each run first sells half of the seats to parties that pick them at random. Further parties then ask for the best
 //! available seats until 90% are sold. A party is split if a member sits more than a row away from the others.
@@ -15,13 +15,13 @@
 use std::fmt::Write as _;
 use std::time::Instant;
 
-use domain::Sale;
-use domain::command::{CategoryChoice, Command, HoldLine, PlaceHold, Request};
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, PartnerId, SeatRef};
-use domain::outcome::{Outcome, SeatRun};
-use domain::rules::SaleRules;
-use domain::venue::Venue;
-use plan::Options;
+use onsale_domain::Sale;
+use onsale_domain::command::{CategoryChoice, Command, HoldLine, PlaceHold, Request};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, PartnerId, SeatRef};
+use onsale_domain::outcome::{Outcome, SeatRun};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::Venue;
+use onsale_plan::Options;
 
 const RUNS: u64 = 10;
 const NOW_MS: u64 = 1_000;
@@ -77,12 +77,12 @@ struct Hall {
 }
 
 impl Hall {
-    fn new(map: &proto::channel::v1::SeatMap) -> Hall {
+    fn new(map: &onsale_proto::channel::v1::SeatMap) -> Hall {
         let (mut sections, mut gaps) = (Vec::new(), Vec::new());
         for section in &map.sections {
             let mut seats = Vec::new();
             for (number, row) in section.rows.iter().enumerate() {
-                let position = |seat: &proto::channel::v1::Seat| (seat.x, seat.y);
+                let position = |seat: &onsale_proto::channel::v1::Seat| (seat.x, seat.y);
                 let points: Vec<(f64, f64)> = row.seats.iter().map(position).collect();
                 let spread = |axis: fn(&(f64, f64)) -> f64| {
                     let values = points.iter().map(axis);
@@ -246,7 +246,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         dedupe: true,
         ..Options::default()
     };
-    let imported = plan::read(&std::fs::read(&file)?, &options)?;
+    let imported = onsale_plan::read(&std::fs::read(&file)?, &options)?;
     let hall = Hall::new(&imported.seat_map);
     let runs = (1..=RUNS).map(|seed| sell(&imported.venue, &hall, seed));
     let runs = runs.collect::<Result<Vec<RunResult>, String>>()?;

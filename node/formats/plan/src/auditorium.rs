@@ -36,7 +36,7 @@ pub fn arrange(plan: &mut Plan, stage: &str) {
     // a side counts as the centre (1), and one without a tier sorts to the front.
     let (mut lines, mut line_by_name) = (Vec::new(), HashMap::new());
     for (index, zone) in plan.zones.iter().enumerate() {
-        let mut words = units::text::words(&zone.name);
+        let mut words = onsale_units::text::words(&zone.name);
         let side = take_word(&mut words, SIDES).unwrap_or(1);
         let line = *line_by_name.entry(words.concat()).or_insert(lines.len());
         if line == lines.len() {

@@ -12,7 +12,7 @@ mod tiers;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use domain::venue::Attributes;
+use onsale_domain::venue::Attributes;
 
 use super::convention;
 use super::model::{

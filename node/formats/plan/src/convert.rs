@@ -5,8 +5,8 @@ mod categories;
 mod section;
 mod shapes;
 
-use domain::venue::Venue;
-use proto::channel::v1::SeatMap;
+use onsale_domain::venue::Venue;
+use onsale_proto::channel::v1::SeatMap;
 
 use super::error::PlanError;
 use super::model::{Plan, Point};

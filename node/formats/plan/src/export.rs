@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::venue::Attributes;
-use proto::channel::v1;
+use onsale_domain::venue::Attributes;
+use onsale_proto::channel::v1;
 
 use super::model::{Area, Category, Plan, Point, Polygon, Row, Seat, Shape, Size, Text, Zone};
 use super::{adjacency, convention};

@@ -5,7 +5,7 @@
 
 use std::collections::HashMap;
 
-use proto::channel::v1::SeatMap;
+use onsale_proto::channel::v1::SeatMap;
 
 use crate::revision;
 
@@ -126,7 +126,7 @@ impl Labels {
 
 /// Splits a label into runs of letters and runs of digits, without case, accents or leading zeros.
 fn words(label: &str) -> Vec<String> {
-    let letters = Vec::from_iter(units::text::simplify(label).chars());
+    let letters = Vec::from_iter(onsale_units::text::simplify(label).chars());
     let kind = |it: &char| (it.is_alphanumeric(), it.is_ascii_digit());
     letters
         .chunk_by(|a, b| kind(a) == kind(b))
@@ -138,7 +138,7 @@ fn words(label: &str) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use proto::channel::v1::{Row, Seat, Section};
+    use onsale_proto::channel::v1::{Row, Seat, Section};
 
     use super::*;
 

@@ -3,8 +3,8 @@
 use std::io::Read as _;
 
 use bytes::Bytes;
+use onsale_proto::channel::v1::SeatMap;
 use prost::Message as _;
-use proto::channel::v1::SeatMap;
 
 /// The size limit of a decompressed layout. 200,000 seats need a tenth of it.
 const UNPACKED_MAX: u64 = 128 << 20;

@@ -1,6 +1,6 @@
 //! Reads, validates, writes and generates seating plans in the JSON format of seats.pretix.eu.
 //!
-//! An import produces a sale's inventory (`domain::venue::Venue`) and the `SeatMap` that partners draw, or fails as a
+//! An import produces a sale's inventory (`onsale_domain::venue::Venue`) and the `SeatMap` that partners draw, or fails as a
 //! whole with the location of the error. The crate does no I/O and knows nothing about events: callers pass it bytes.
 //!
 //! **Plans without extensions work unchanged.** A zone's rows form one section, however far apart they are. Rows with
@@ -49,9 +49,9 @@ mod theatre;
 
 use std::collections::BTreeMap;
 
-use domain::ids::SeatRef;
-use domain::venue::Venue;
-use proto::channel::v1::SeatMap;
+use onsale_domain::ids::SeatRef;
+use onsale_domain::venue::Venue;
+use onsale_proto::channel::v1::SeatMap;
 
 pub use bowl::{BOWL_SEATS_MAX, bowl};
 pub use error::PlanError;

@@ -6,7 +6,7 @@ use std::collections::{HashMap, HashSet};
 use std::fmt;
 use std::ops::Range;
 
-use proto::channel::v1::{Row, Seat, SeatMap, Section};
+use onsale_proto::channel::v1::{Row, Seat, SeatMap, Section};
 
 use crate::revision;
 
@@ -228,7 +228,7 @@ fn find_closest(map: &SeatMap, query: &str) -> Vec<Match> {
         .into_iter()
         .chain(respelled)
         .flatten();
-    let normalisers: [Normaliser; 2] = [fold, |name| fold(&units::text::simplify(name))];
+    let normalisers: [Normaliser; 2] = [fold, |name| fold(&onsale_units::text::simplify(name))];
     names
         .flat_map(|name| {
             normalisers
@@ -242,7 +242,7 @@ fn find_closest(map: &SeatMap, query: &str) -> Vec<Match> {
 /// Replaces the section in `query` with the plan's spelling of it.
 fn respell_section(map: &SeatMap, query: &str) -> Option<String> {
     let (typed, rest) = query.split_once(['/', '／'])?;
-    let at = units::text::find(map.sections.iter().map(|section| &section.name), typed)?;
+    let at = onsale_units::text::find(map.sections.iter().map(|section| &section.name), typed)?;
     Some(format!("{}/{rest}", map.sections[at].name))
 }
 

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use domain::ids::SeatRef;
-use proto::channel::v1::SeatMap;
+use onsale_domain::ids::SeatRef;
+use onsale_proto::channel::v1::SeatMap;
 
 use crate::convention::{self, SeatFlags};
 use crate::model::{Category, Plan, Point, Seat};

@@ -71,7 +71,7 @@ pub(super) fn check_format(bytes: &[u8]) -> Result<(), PlanError> {
 /// Replaces the parser's message if the file is empty, is markup, or has an unsupported encoding.
 fn with_likely_cause(mut error: PlanError, bytes: &[u8]) -> PlanError {
     let cause = match bytes.trim_ascii() {
-        [] => units::message!("import.empty"),
+        [] => onsale_units::message!("import.empty"),
         [b'<', ..] => "the file is HTML, SVG or XML, but a seating plan must be JSON",
         _ if std::str::from_utf8(bytes).is_err() => {
             "the text is neither UTF-8 nor UTF-16: save it as UTF-8"

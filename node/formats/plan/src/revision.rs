@@ -10,9 +10,9 @@ mod matching;
 
 use std::collections::HashSet;
 
-use domain::ids::SeatRef;
-use domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
-use proto::channel::v1::{Row, Seat, SeatMap, Section};
+use onsale_domain::ids::SeatRef;
+use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_proto::channel::v1::{Row, Seat, SeatMap, Section};
 
 pub use self::changes::{SectionChange, capacity};
 pub use self::compaction::{compact, compact_indices};

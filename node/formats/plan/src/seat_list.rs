@@ -5,7 +5,7 @@ mod positions;
 
 use std::collections::HashMap;
 
-use units::message;
+use onsale_units::message;
 
 use self::cells::{CellError, ID, SEAT, X};
 use crate::auditorium::standing_area;
@@ -95,7 +95,8 @@ pub fn to_plan(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
 
 /// Reads a file by its headings. Returns `None` if it is not a seat list.
 pub(crate) fn read(file: &[u8]) -> Option<Result<Plan, PlanError>> {
-    let table = sheets::Table::read(file, &COLUMNS, &sheets::Options::default()).ok()?;
+    let table =
+        onsale_sheets::Table::read(file, &COLUMNS, &onsale_sheets::Options::default()).ok()?;
     if !table.has("seat") && !table.has("places") {
         return None;
     }

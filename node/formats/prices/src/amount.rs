@@ -2,9 +2,9 @@
 
 mod released;
 
-use domain::price::{AMOUNT_MAX, WHOLE_PPM};
-use units::currency::signs;
-use units::message;
+use onsale_domain::price::{AMOUNT_MAX, WHOLE_PPM};
+use onsale_units::currency::signs;
+use onsale_units::message;
 
 use super::Currency;
 

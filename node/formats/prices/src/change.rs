@@ -37,7 +37,7 @@ impl PriceList {
             .iter()
             .map(|(name, row)| (name.get_ref().trim(), row));
         let rows: BTreeMap<&str, _> = rows.collect();
-        let categories = units::text::Names::new(&self.categories);
+        let categories = onsale_units::text::Names::new(&self.categories);
         let mut edits: Vec<(Range<usize>, String)> = Vec::new();
         for change in changes {
             let Change { category, from, to } = *change;

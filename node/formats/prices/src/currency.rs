@@ -16,7 +16,7 @@ impl Currency {
     /// Finds a currency by its code, ignoring case.
     pub fn from_code(code: &str) -> Option<Currency> {
         let code = code.trim().to_ascii_uppercase();
-        let exponent = units::currency::exponent(&code)?;
+        let exponent = onsale_units::currency::exponent(&code)?;
         Some(Currency {
             code,
             exponent,
@@ -38,7 +38,7 @@ impl Currency {
     /// Returns a message if an amount is not a multiple of the step.
     pub(crate) fn step_error(&self, amount: i64) -> Option<String> {
         (amount % self.step != 0).then(|| {
-            units::message!(
+            onsale_units::message!(
                 "terms.step",
                 self.format_amount(amount),
                 self.format_amount(self.step)

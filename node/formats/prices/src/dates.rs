@@ -40,7 +40,7 @@ pub struct MovedSlots(BTreeMap<String, String>);
 
 impl MovedSlots {
     /// Moves time slots by a difference of wall-clock times.
-    pub fn new(slots: &[Option<units::slot::SlotStart>], by_ms: i64) -> MovedSlots {
+    pub fn new(slots: &[Option<onsale_units::slot::SlotStart>], by_ms: i64) -> MovedSlots {
         let pairs = slots.iter().filter_map(|slot| {
             let old = slot.as_ref()?.start;
             let new = old.checked_add(SignedDuration::from_millis(by_ms)).ok()?;

@@ -1,6 +1,6 @@
 //! Reads the fees of a price list.
 
-use domain::price::{Fee, FeePer};
+use onsale_domain::price::{Fee, FeePer};
 
 use super::fields::{Reader, Value};
 use super::read::one_of;

@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use domain::price::ID_MAX;
+use onsale_domain::price::ID_MAX;
+use onsale_units::message;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
-use units::message;
 
 use super::amount::{amount, percent, stored_amount, stored_percent};
 use super::{Currency, Diagnostic, TimeParser};
@@ -179,8 +179,9 @@ impl<'t> Reader<'t> {
     /// Rejects characters that could disguise one name as another.
     fn check_name(&mut self, span: Range<usize>, name: &str) {
         // Control characters are left to `text`, which has its own error for them.
-        if name.contains(|letter: char| units::text::is_forbidden(letter) && !letter.is_control())
-            && !self.is_stored
+        if name.contains(|letter: char| {
+            onsale_units::text::is_forbidden(letter) && !letter.is_control()
+        }) && !self.is_stored
         {
             let message = format!("{name:?} contains a right-to-left override: remove it");
             self.error(span, message);

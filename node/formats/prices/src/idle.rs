@@ -4,9 +4,9 @@
 //! A rule's *slot* is the weekdays and hours in which a performance must start. The *floor* is the price below which no
 //! discount may take a ticket.
 
-use domain::price::{Audience, Kind, Limits, List, Rule};
-use units::message;
-use units::slot::SlotStart;
+use onsale_domain::price::{Audience, Kind, Limits, List, Rule};
+use onsale_units::message;
+use onsale_units::slot::SlotStart;
 
 use super::list::{Event, PriceList};
 

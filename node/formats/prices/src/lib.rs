@@ -1,5 +1,5 @@
 //! Parses price lists and event policies from TOML, and explains a quote ticket by ticket. All errors in a file are
-//! reported together, with line and column. The crate does no I/O, and the price calculation is in `domain::price`.
+//! reported together, with line and column. The crate does no I/O, and the price calculation is in `onsale_domain::price`.
 //!
 //! Amounts may use local formats: `65`, `"65.00"`, `"65,00 €"` or `"1.234,50"`. Ambiguous ones are rejected. After
 //! parsing, amounts are integers in minor units, never floating point.

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use onsale_units::message;
+use onsale_units::text::keys;
 use toml::de::DeTable;
-use units::message;
-use units::text::keys;
 
 use crate::TimeParser;
 use crate::fields::{Fields, Reader, Value};

@@ -1,9 +1,9 @@
 //! A parsed price list, which refers to categories and sections by name, and its resolution against an event's plan.
 
-use domain::price::{AddOnSlots, List};
 use jiff::civil::DateTime;
-use units::slot::SlotStart;
-use units::text::{self, Names};
+use onsale_domain::price::{AddOnSlots, List};
+use onsale_units::slot::SlotStart;
+use onsale_units::text::{self, Names};
 
 use super::slot::{Slot, Zone};
 use super::{Currency, Section};

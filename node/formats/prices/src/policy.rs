@@ -11,11 +11,11 @@ mod payments;
 mod questions;
 mod reschedule;
 
-use domain::ids::PartnerId;
-use domain::options::EventOptions;
-use domain::policy::{AnomalyThresholds, PARTNERS_MAX, Policy, ROWS_MAX, TransferPolicy};
+use onsale_domain::ids::PartnerId;
+use onsale_domain::options::EventOptions;
+use onsale_domain::policy::{AnomalyThresholds, PARTNERS_MAX, Policy, ROWS_MAX, TransferPolicy};
+use onsale_units::slot::SlotStart;
 use toml::de::DeTable;
-use units::slot::SlotStart;
 
 use self::names::Names;
 pub use self::reschedule::{missed_rules, named_zone, reschedule, shift, suits_start};
@@ -49,7 +49,7 @@ struct Parser<'t> {
     starts: &'t [Option<SlotStart>],
     products: std::collections::BTreeMap<String, Vec<u16>>,
     /// Two entries for each partner: its ID, then its name.
-    partners: units::text::Names,
+    partners: onsale_units::text::Names,
 }
 
 /// Parses a policy, or returns all of its errors.
@@ -110,7 +110,7 @@ fn read_with<'t>(
         sections: Names::new(&cx.sections),
         starts,
         products: inventory::timed_products(starts),
-        partners: units::text::Names::new(partners),
+        partners: onsale_units::text::Names::new(partners),
     };
     let (mut policy, mut options) = Default::default();
     match (text.len() <= BYTES_MAX).then(|| DeTable::parse(text)) {
@@ -253,7 +253,7 @@ impl Parser<'_> {
                 .warn(value.span(), "must be a table, not an empty list");
         }
         if let Some(extra) = values.get(max) {
-            self.error(extra.span(), units::message!("terms.many", max));
+            self.error(extra.span(), onsale_units::message!("terms.many", max));
         }
         let rows = values.into_iter().take(max).filter_map(|value| {
             let mut fields = self.reader.table(value)?;
@@ -327,7 +327,7 @@ impl Parser<'_> {
         else {
             return 0;
         };
-        let duration_ms = units::duration::seconds(&text).map(|seconds| seconds * 1_000);
+        let duration_ms = onsale_units::duration::seconds(&text).map(|seconds| seconds * 1_000);
         if duration_ms.is_none() {
             self.error(
                 value.span(),

@@ -4,16 +4,16 @@
 
 use std::borrow::Cow;
 
-use domain::ids::ChannelId;
-use domain::price::{
+use onsale_domain::ids::ChannelId;
+use onsale_domain::price::{
     Basket, List, Price, PriceLocation, PricingError, PurchaseOptions, RuleStock, Scratch,
     ShortString, Skip, Step, TICKETS_MAX, TicketChoice,
 };
-use domain::sale::Sale;
+use onsale_domain::sale::Sale;
+use onsale_units::message;
+use onsale_units::text::{Names, fold};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use units::message;
-use units::text::{Names, fold};
 
 use super::fields::lowercase_non_ascii;
 use super::list::{Event, PriceList};

@@ -3,13 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use domain::price::{
+use onsale_domain::price::{
     self, CATEGORIES_MAX, FEES_MAX, Limits, List, RULES_MAX, TYPES_MAX, TaxRounding,
     TaxRoundingLevel, Taxes, Terms, TicketType,
 };
+use onsale_units::message;
+use onsale_units::text::Names;
 use toml::de::DeTable;
-use units::message;
-use units::text::Names;
 
 use super::fields::{Fields, Reader, Value, lowercase_non_ascii};
 use super::list::PriceList;

@@ -7,8 +7,8 @@
 use std::cell::Cell;
 use std::collections::BTreeSet;
 
-use domain::price::{Audience, Kind, Limits, Rule, TicketType, WHOLE_PPM};
-use units::text::Names;
+use onsale_domain::price::{Audience, Kind, Limits, Rule, TicketType, WHOLE_PPM};
+use onsale_units::text::Names;
 
 use super::fields::{Fields, Reader, Value, lowercase_non_ascii};
 use super::section::Sections;
@@ -264,7 +264,7 @@ pub fn audience(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Audienc
             .get("uses_per_code")
             .and_then(|uses| match uses.get_ref().as_str() {
                 Some(word) if word.eq_ignore_ascii_case("unlimited") => {
-                    Some(domain::promo_codes::UNLIMITED)
+                    Some(onsale_domain::promo_codes::UNLIMITED)
                 }
                 _ => reader.count(uses, LIMIT_RANGE),
             }),

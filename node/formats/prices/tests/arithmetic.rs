@@ -1,7 +1,7 @@
 //! Tests fees, discounts and rounding. Totals come in pairs: with the calculation of release 0.2, and with the
 //! corrected one.
 
-use prices::{PriceList, QuoteRequest, TicketRequest};
+use onsale_prices::{PriceList, QuoteRequest, TicketRequest};
 
 const HEAD: &str = r#"currency = "EUR"
 type = [{ id = "adult" }, { id = "child" }, { id = "baby", most = 2, channels = 0, until = 2027-01-01T00:00:00Z }]
@@ -13,7 +13,7 @@ fn parse_time(text: &str) -> Option<i64> {
     Some(text.parse::<jiff::Timestamp>().ok()?.as_millisecond())
 }
 
-fn read(extra_toml: &str) -> Result<PriceList, prices::ParseErrors> {
+fn read(extra_toml: &str) -> Result<PriceList, onsale_prices::ParseErrors> {
     PriceList::read(&format!("{HEAD}{extra_toml}"), parse_time)
 }
 
@@ -313,7 +313,7 @@ fn fees_and_rules_are_described() {
 
 #[test]
 fn rules_that_give_no_discount_get_a_warning() {
-    let event = prices::Event {
+    let event = onsale_prices::Event {
         categories: &["A", "B", "C"],
         sections: &["Card", "Entry 2027-03-02 10:00"],
         starts_at_ms: parse_time("2027-03-01T10:00:00Z"),

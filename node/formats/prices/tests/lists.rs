@@ -1,6 +1,6 @@
 //! Tests that parse whole price lists, and check their errors and quotes.
 
-use prices::{Change, Event, PriceList, Quote, QuoteRequest, TicketRequest};
+use onsale_prices::{Change, Event, PriceList, Quote, QuoteRequest, TicketRequest};
 
 const THEATRE: &str = include_str!("../../../../config/prices/theatre.toml");
 
@@ -153,7 +153,7 @@ fn totals_saturate_and_long_error_lists_are_truncated() {
 fn malformed_or_oversized_lists_are_rejected() {
     assert!(parse_errors("currency = EUR\n[prices\n").starts_with("line 1, column 12: "));
     assert!(parse_errors("").contains("currency is missing"));
-    assert!(parse_errors(&" ".repeat(prices::BYTES_MAX + 1)).contains("bytes"));
+    assert!(parse_errors(&" ".repeat(onsale_prices::BYTES_MAX + 1)).contains("bytes"));
     let rule = |id| format!("[[rule]]\nid = \"{id}\"\nkind = \"set\"\nprice = 1\n");
     let rules = (0..65).map(|id| rule(id.max(1))).collect::<String>();
     let many = format!("currency = \"EUR\"\n[prices]\nA = 1\n[[type]]\nid = \"x\"\n{rules}");

@@ -33,7 +33,10 @@ pub(crate) fn read(file: &[u8]) -> io::Result<Sheet> {
             // The text ends with a newline, so a field is unfinished at the end only if a quote was never closed.
             _ if written == 0 => break,
             _ => {
-                return Err(io::Error::other(units::message!("import.quote", line)));
+                return Err(io::Error::other(onsale_units::message!(
+                    "import.quote",
+                    line
+                )));
             }
         };
         column += 1;

@@ -1,6 +1,6 @@
 //! Finds the currency that a number format displays.
 
-use units::currency::signs::is_sign;
+use onsale_units::currency::signs::is_sign;
 
 const FORMAT_BYTES_MAX: usize = 255;
 
@@ -24,5 +24,5 @@ pub(crate) fn of_format(format: &str) -> Option<String> {
             _ => shown.push(character),
         }
     }
-    (units::currency::exponent(&shown).is_some() || is_sign(&shown)).then_some(shown)
+    (onsale_units::currency::exponent(&shown).is_some() || is_sign(&shown)).then_some(shown)
 }

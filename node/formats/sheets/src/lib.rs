@@ -151,13 +151,13 @@ fn check_cell_count(count: usize) -> io::Result<()> {
 }
 
 fn too_large(limit: &str) -> io::Error {
-    io::Error::other(units::message!("import.large", limit))
+    io::Error::other(onsale_units::message!("import.large", limit))
 }
 
 fn damaged(cause: impl std::fmt::Display) -> io::Error {
-    io::Error::other(units::message!("import.damaged", cause))
+    io::Error::other(onsale_units::message!("import.damaged", cause))
 }
 
 fn unsupported(format: &str) -> io::Error {
-    io::Error::other(units::message!("import.format", format))
+    io::Error::other(onsale_units::message!("import.format", format))
 }

@@ -5,10 +5,10 @@
 
 use std::collections::BTreeMap;
 
+use onsale_units::message;
+use onsale_units::text::{fold, simplify};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use units::message;
-use units::text::{fold, simplify};
 
 /// The field of a dismissed column.
 pub const IGNORE: &str = "ignore";

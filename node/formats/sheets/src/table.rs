@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::ops::Range;
 
-use units::message;
-use units::text::fold;
+use onsale_units::message;
+use onsale_units::text::fold;
 
 use crate::totals::Totals;
 use crate::{Cell, Sheet, merged};

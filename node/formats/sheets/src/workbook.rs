@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
-use units::currency::signs::matches_currency;
+use onsale_units::currency::signs::matches_currency;
 
 use crate::merged::MergedRows;
 use crate::{Cell, Sheet, check_cell_count, currency, dates, too_large};

@@ -33,7 +33,7 @@ pub(crate) fn read(file: &[u8], book: &mut Workbook) -> io::Result<()> {
     };
     let mut container = cfb::CompoundFile::open(Cursor::new(file)).map_err(damaged)?;
     let stream = container.open_stream("Workbook").map_err(|_| foreign())?;
-    let stream = units::file::read_from(stream, BYTES_MAX).map_err(damaged)?;
+    let stream = onsale_units::file::read_from(stream, BYTES_MAX).map_err(damaged)?;
     // The first record is a BOF with the version.
     if !matches!(stream[..], [9, 8, _, _, 0, 6, ..]) {
         return Err(foreign());

@@ -6,7 +6,7 @@
 
 use std::sync::{LazyLock, Mutex};
 
-use units::qr::Matrix;
+use onsale_units::qr::Matrix;
 
 use crate::cache::{Cache, cached};
 

@@ -38,8 +38,8 @@ use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 
 use derived::Derived;
+use onsale_units::message;
 use rotating::Rotating;
-use units::message;
 
 /// The secret from which all of an event's ticket codes are derived.
 #[derive(Clone)]

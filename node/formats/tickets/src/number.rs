@@ -6,8 +6,8 @@
 //!
 //! A transfer or a reissue changes the last three. `generation` here is always `Sale::number_generation`.
 
-use domain::ids::OrderId;
-use domain::{Sale, TicketNumber};
+use onsale_domain::ids::OrderId;
+use onsale_domain::{Sale, TicketNumber};
 use sha2::{Digest as _, Sha256};
 
 use crate::{CodeError, TicketId, Verdict};
@@ -78,7 +78,7 @@ impl TicketId {
     pub fn bare_number_refusal(text: &str, generation: u16) -> Option<Verdict> {
         let (_, letters) = split(text)?;
         (letters.is_empty() && generation > 0).then(|| Verdict {
-            advice: units::message!("gate.renumbered").into(),
+            advice: onsale_units::message!("gate.renumbered").into(),
             ..Verdict::reissued()
         })
     }

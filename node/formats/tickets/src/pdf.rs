@@ -30,8 +30,8 @@ use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, LazyLock, Mutex};
 
+use onsale_units::color::Brand;
 use pdf_writer::{Filter, Name, Pdf, Rect, Ref, Settings, TextStr};
-use units::color::Brand;
 
 pub use self::badges::Badge;
 use self::fallback::MissingScripts;

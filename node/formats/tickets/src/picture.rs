@@ -16,9 +16,9 @@ pub struct Picture {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PictureError {
-    #[error("{}", units::message!("picture.format"))]
+    #[error("{}", onsale_units::message!("picture.format"))]
     UnsupportedType,
-    #[error("{}", units::message!("picture.damaged"))]
+    #[error("{}", onsale_units::message!("picture.damaged"))]
     Damaged,
     #[error("the picture is more than {0} pixels wide or high. Scale it down")]
     TooManyPixels(usize),

@@ -6,10 +6,10 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use domain::TicketNumber;
-use domain::check_in::{CheckInPolicy, Scan, normalize_name};
-use domain::import::barcode_key;
-use units::text::{normal_forms, person};
+use onsale_domain::TicketNumber;
+use onsale_domain::check_in::{CheckInPolicy, Scan, normalize_name};
+use onsale_domain::import::barcode_key;
+use onsale_units::text::{normal_forms, person};
 
 use crate::kit::{Kit, Listed, Passage, Passed};
 use crate::verdict::NAME_MATCHES_MAX;

@@ -5,10 +5,10 @@
 //!
 //! The door page repeats it in `node/interfaces/http/console/door/judge.js`, and a browser test compares the two.
 
-use domain::check_in::{CheckInPolicy, EntryViolation, Reason, Scan, TicketClass};
+use onsale_domain::check_in::{CheckInPolicy, EntryViolation, Reason, Scan, TicketClass};
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use units::message;
 
 use crate::kit::{Listed, Passage};
 use crate::{CodeError, TicketId};
@@ -49,7 +49,7 @@ pub enum DocumentError {
 pub enum Claim {
     /// A code whose signature was checked.
     Code(crate::VerifiedCode),
-    Number(domain::TicketNumber),
+    Number(onsale_domain::TicketNumber),
     /// The ID of a wristband or card.
     Medium(String),
     Name(String),
@@ -78,9 +78,9 @@ impl Claim {
     }
 
     /// Looks for a code that the event has not signed: an imported barcode or a season code.
-    pub fn unsigned_in(sale: &domain::Sale, text: &str) -> Option<Claim> {
+    pub fn unsigned_in(sale: &onsale_domain::Sale, text: &str) -> Option<Claim> {
         let Some((number, is_current)) = sale.read_season_code(text) else {
-            return Claim::imported_in(sale, domain::import::barcode_key(text));
+            return Claim::imported_in(sale, onsale_domain::import::barcode_key(text));
         };
         let Ok(ticket) = sale.ticket(number) else {
             return Some(Claim::Number(number));
@@ -94,7 +94,7 @@ impl Claim {
     }
 
     /// Looks for another system's barcode in a sale.
-    pub fn imported_in(sale: &domain::Sale, barcode_key: u64) -> Option<Claim> {
+    pub fn imported_in(sale: &onsale_domain::Sale, barcode_key: u64) -> Option<Claim> {
         let number = sale.imported_ticket(barcode_key)?;
         Some(match sale.ticket(number) {
             Ok(ticket) => Claim::imported(TicketId::from(&ticket)),

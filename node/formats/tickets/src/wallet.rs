@@ -9,9 +9,9 @@ mod icon;
 use std::fmt;
 
 use onsale_locale::Language;
+use onsale_units::color::Brand;
 use ring::rand::SystemRandom;
 use ring::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
-use units::color::Brand;
 
 /// The information on the face of a ticket's pass. Empty fields are omitted.
 #[derive(Clone, Default)]

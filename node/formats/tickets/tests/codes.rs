@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use domain::TicketNumber;
+use onsale_domain::TicketNumber;
+use onsale_tickets::rotating::{fill, password};
+use onsale_tickets::{CodeError, EventKey, TicketId, signed, svg};
 use serde_json::Value;
-use tickets::rotating::{fill, password};
-use tickets::{CodeError, EventKey, TicketId, signed, svg};
 
 const EVENT: u64 = 3_682_503_296_758_743;
 const NOW_MS: u64 = 1_800_000_000_000;

@@ -3,9 +3,9 @@
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
-use tickets::pdf::{Document, Fonts, Logo, Printer, Ticket};
-use tickets::picture::{Picture, PictureError};
-use tickets::{EventKey, TicketId};
+use onsale_tickets::pdf::{Document, Fonts, Logo, Printer, Ticket};
+use onsale_tickets::picture::{Picture, PictureError};
+use onsale_tickets::{EventKey, TicketId};
 
 fn code(number: u32) -> String {
     let id: TicketId = format!("{}-1-0-9f3a21", number + 1).parse().unwrap();
@@ -117,11 +117,11 @@ fn shaped_names_are_extracted_from_tickets_badges_and_invoices() {
             tickets: vec![Ticket::default()],
             ..Document::default()
         };
-        let badge = tickets::pdf::Badge {
+        let badge = onsale_tickets::pdf::Badge {
             name: name.into(),
             ..Default::default()
         };
-        let mut invoice = tickets::pdf::Invoice::default();
+        let mut invoice = onsale_tickets::pdf::Invoice::default();
         invoice.parties[1][1] = name.into();
         for pdf in [
             printer.print(&ticket),
@@ -168,7 +168,7 @@ fn configured_font_comes_before_those_of_the_system() {
 #[ignore = "external-tools: needs Poppler and ZBar"]
 fn logo_of_each_format_is_printed() {
     // The logo is a QR code, so scanning it shows that it was printed correctly.
-    let (printer, png) = (Printer::default(), tickets::png("logo").unwrap());
+    let (printer, png) = (Printer::default(), onsale_tickets::png("logo").unwrap());
     let corner = |logo: &[u8], format: &str| {
         let mut document = document(Some(logo));
         document.tickets.truncate(1);
@@ -191,7 +191,7 @@ fn logo_of_each_format_is_printed() {
 #[ignore = "external-tools: needs ZBar"]
 fn png_codes_scan() {
     for code in (0..20).map(code) {
-        assert_eq!(scan(&tickets::png(&code).unwrap()), code);
+        assert_eq!(scan(&onsale_tickets::png(&code).unwrap()), code);
     }
 }
 
@@ -221,7 +221,7 @@ fn damaged_logo_is_left_out() {
             ..Document::default()
         })
     };
-    let mut png = tickets::png("logo").unwrap();
+    let mut png = onsale_tickets::png("logo").unwrap();
     assert!(print(Some(&png)).len() > print(None).len());
     png[60] ^= 0xff;
     assert_eq!(Logo::decode(&png).err(), Some(PictureError::Damaged));
@@ -230,14 +230,14 @@ fn damaged_logo_is_left_out() {
 
 #[test]
 fn pictures_are_identified_by_content_and_bounded() {
-    let mut png = tickets::png("logo").unwrap();
+    let mut png = onsale_tickets::png("logo").unwrap();
     let picture = Picture::identify(&png).unwrap();
     assert_eq!(picture.media_type, "image/png");
     assert_eq!((picture.width, picture.height), (232, 232));
     for length in 0..png.len() {
         assert!(Picture::identify(&png[..length]).is_err(), "{length}");
     }
-    let svg = tickets::svg("logo").unwrap();
+    let svg = onsale_tickets::svg("logo").unwrap();
     let error = Picture::identify(svg.as_bytes()).unwrap_err();
     assert_eq!(error, PictureError::UnsupportedType);
     // Bytes 16 to 19 of a PNG hold its width.
@@ -254,7 +254,7 @@ fn pictures_are_identified_by_content_and_bounded() {
 #[test]
 #[ignore = "external-tools: needs Poppler and ZBar"]
 fn ninth_badge_starts_a_page_and_its_code_scans_beside_long_texts() {
-    let badge = |number| tickets::pdf::Badge {
+    let badge = |number| onsale_tickets::pdf::Badge {
         name: "Zoë Dvořák ".repeat(9),
         subtitle: "Engines ".repeat(25),
         code: code(number),

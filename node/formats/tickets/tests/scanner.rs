@@ -3,8 +3,8 @@
 //! A `Kit` is the scanner's offline bundle, and `Listed` is a ticket in it. A `Passage` is one scan, which `decide`
 //! decides and `record_scan` records. A *medium* is a wristband or card.
 
-use tickets::kit::{Kit, Listed, Passage, Passed};
-use tickets::{Claim, EventKey, Scanner, TicketId};
+use onsale_tickets::kit::{Kit, Listed, Passage, Passed};
+use onsale_tickets::{Claim, EventKey, Scanner, TicketId};
 
 const NOW_MS: u64 = 1_800_000_000_000;
 
@@ -124,7 +124,7 @@ fn names_media_and_numbers_are_found_as_people_type_them() {
 fn real_name_event_asks_for_an_id_check_and_refuses_nameless_tickets() {
     let scanner = scanner_for(true);
     let check = |place| {
-        let claim = Claim::Number(domain::TicketNumber { order: 0, place });
+        let claim = Claim::Number(onsale_domain::TicketNumber { order: 0, place });
         scanner.decide(&claim, &Passage::default())
     };
     assert!(check(0).passes && check(0).advice.contains("document"));

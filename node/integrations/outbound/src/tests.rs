@@ -3,7 +3,7 @@
 use std::io::Write as _;
 use std::net::TcpListener;
 
-use mocks::http::{Request, respond_with, serve};
+use onsale_mocks::http::{Request, respond_with, serve};
 use ureq::unversioned::resolver::DefaultResolver;
 
 use super::Destination::*;

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use payments::signature::standard::{self, Key};
-use payments::signature::{VerifyError, adyen, alipay, paypal, stripe, wechatpay};
+use onsale_payments::signature::standard::{self, Key};
+use onsale_payments::signature::{VerifyError, adyen, alipay, paypal, stripe, wechatpay};
 use serde_json::Value;
 
 fn text<'a>(vector: &'a Value, path: &str) -> &'a str {

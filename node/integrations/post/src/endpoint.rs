@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use payments::signature::standard::Key;
+use onsale_payments::signature::standard::Key;
 
 use crate::guard::Allowlist;
 use crate::route::Route;

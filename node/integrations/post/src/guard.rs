@@ -57,7 +57,7 @@ impl Guard {
     /// Checks an IP address immediately. A host name is checked whenever it is resolved.
     pub fn new(host: &str, port: u16, allowlist: &Allowlist) -> Result<Self, String> {
         let name = ServerName::try_from(host.to_owned())
-            .map_err(|_| units::message!("smtp.host", host))?;
+            .map_err(|_| onsale_units::message!("smtp.host", host))?;
         let guard = Self {
             host: name,
             port,

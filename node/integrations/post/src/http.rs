@@ -27,14 +27,14 @@ pub fn agent(config: &DestinationConfig, guard: Guard) -> Result<Agent, String> 
         .unversioned_rustls_crypto_provider(trust::crypto_provider())
         .root_certs(RootCerts::new_with_certs(&roots))
         .build();
-    let options = outbound::Options {
+    let options = onsale_outbound::Options {
         tls: Some(tls),
         timeout: Some(Duration::from_millis(config.timeout_ms)),
         idle_connections: Some(32),
         ..Default::default()
     };
-    let destination = outbound::Destination::Notification(Box::new(guard));
-    Ok(outbound::agent(destination, options))
+    let destination = onsale_outbound::Destination::Notification(Box::new(guard));
+    Ok(onsale_outbound::agent(destination, options))
 }
 
 impl Resolver for Guard {

@@ -39,11 +39,11 @@ impl MailServer<'_> {
         let guard = Guard::new(self.host, self.port, &allowlist)
             .map_err(|reason| format!("host: {reason}"))?;
         if self.security == Security::Plain && !guard.is_allowlisted() {
-            return Err(units::message!("smtp.plain").into());
+            return Err(onsale_units::message!("smtp.plain").into());
         }
         let from = Mailbox::parse(self.sender)
             .filter(|from| !from.needs_utf8())
-            .ok_or(units::message!("smtp.sender"))?;
+            .ok_or(onsale_units::message!("smtp.sender"))?;
         let config = DestinationConfig {
             name: name.into(),
             carries: PayloadKind::Mail,

@@ -5,7 +5,7 @@
 
 use std::path::PathBuf;
 
-use payments::signature::standard::Key;
+use onsale_payments::signature::standard::Key;
 use ureq::http::Uri;
 
 use crate::guard::{Allowlist, Guard};

@@ -4,7 +4,7 @@ use ring::digest::{SHA256, digest};
 
 /// Replaces line breaks and other control characters with spaces, and removes bidirectional controls.
 pub fn single_line(text: &str) -> String {
-    units::text::safe_line(text).into_owned()
+    onsale_units::text::safe_line(text).into_owned()
 }
 
 /// Returns the first 200 characters as one line.

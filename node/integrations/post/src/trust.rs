@@ -11,7 +11,7 @@ pub fn ca_certs(file: &str) -> Result<Vec<CertificateDer<'static>>, String> {
     if file.is_empty() {
         return Ok(rustls_native_certs::load_native_certs().certs);
     }
-    let pem = units::file::read(file, units::file::SETTINGS_BYTES_MAX)
+    let pem = onsale_units::file::read(file, onsale_units::file::SETTINGS_BYTES_MAX)
         .map_err(|error| format!("ca_cert: {file}: {error}"))?;
     let certs = CertificateDer::pem_slice_iter(&pem)
         .collect::<Result<Vec<_>, _>>()

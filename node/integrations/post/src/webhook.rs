@@ -1,7 +1,7 @@
 //! Delivers a notification as a signed HTTP request and interprets the response.
 
 use jiff::Timestamp;
-use payments::signature::standard::{Key, sign};
+use onsale_payments::signature::standard::{Key, sign};
 use serde_json::Value;
 use ureq::Agent;
 use ureq::http::Uri;

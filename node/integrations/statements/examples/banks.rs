@@ -1,9 +1,9 @@
 //! Reads a bank's file as an upload does, and prints the result as JSON: `banks FILE CURRENCY [RULE]...`.
 //! The rules are those of `--map`. `public_banks.py` calls it.
 
+use onsale_sheets::mapping::{Mapping, Mappings};
+use onsale_statements::{Options, statement};
 use serde_json::json;
-use sheets::mapping::{Mapping, Mappings};
-use statements::{Options, statement};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let arguments = Vec::from_iter(std::env::args().skip(1));
@@ -21,7 +21,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let read = statement::read(&std::fs::read(file)?, &options, &mappings)?;
     let bookings = read.bookings.iter().map(|it| {
         (
-            statements::transfers::day_of(&it.row).to_string(),
+            onsale_statements::transfers::day_of(&it.row).to_string(),
             it.row.amount,
             &it.row.currency,
         )

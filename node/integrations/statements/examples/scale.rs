@@ -1,12 +1,12 @@
 //! Generates N payments, reconciles them, and prints the time and the peak memory.
 //!
-//! `cargo run --release -p statements --example scale -- 1000000 [--by-id]`. With `--by-id` no row has our reference.
+//! `cargo run --release -p onsale-statements --example scale -- 1000000 [--by-id]`. With `--by-id` no row has our reference.
 
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader, BufWriter, Write};
 use std::time::Instant;
 
-use statements::{Kind, Movement, Options, Order, reconcile};
+use onsale_statements::{Kind, Movement, Options, Order, reconcile};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let count: u64 = std::env::args()

@@ -15,7 +15,7 @@ use std::collections::HashSet;
 use std::io::{self, BufRead};
 
 use jiff::tz::TimeZone;
-use sheets::mapping::Mappings;
+use onsale_sheets::mapping::Mappings;
 
 use crate::statement::{BalanceCheck, Booking, LINES_MAX, Reading, Skip};
 use crate::table::{Cells, Splitter, Table, normalize_column};
@@ -112,7 +112,7 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
 
 /// Expands the short payment ID that Alipay, WeChat Pay and UnionPay use. Any other text is returned unchanged.
 fn expand_reference(text: String) -> String {
-    payments::PaymentId::from_short(&text).map_or(text, |id| id.to_string())
+    onsale_payments::PaymentId::from_short(&text).map_or(text, |id| id.to_string())
 }
 
 /// Returns the ID of a batch's transfer that has none of its own.

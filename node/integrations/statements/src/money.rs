@@ -2,7 +2,7 @@
 
 /// Returns the decimals of a currency by ISO 4217. An unknown currency has two.
 pub fn decimals(currency: &str) -> usize {
-    units::currency::exponent(currency).unwrap_or(2) as usize
+    onsale_units::currency::exponent(currency).unwrap_or(2) as usize
 }
 
 pub fn parse_currency(text: &str) -> Result<String, String> {
@@ -37,8 +37,9 @@ impl Unit<'_> {
         parse(text, decimals).or_else(|cause| {
             let is_number = |letter: char| letter.is_ascii_digit() || "+-−()".contains(letter);
             let mut parts = text.split(is_number);
-            let symbol =
-                parts.find(|part| units::currency::signs::matches_currency(currency, part.trim()));
+            let symbol = parts.find(|part| {
+                onsale_units::currency::signs::matches_currency(currency, part.trim())
+            });
             // The symbol must not stand between digits: `-€50` and `(50€)` pass, but `12€50` does not.
             let (before, after) = symbol
                 .and_then(|symbol| text.split_once(symbol))

@@ -6,7 +6,7 @@ mod tally;
 use std::io;
 use std::path::PathBuf;
 
-use sheets::mapping::Mappings;
+use onsale_sheets::mapping::Mappings;
 
 use crate::coverage::{Coverage, Days};
 use crate::join::{Entry, Join};

@@ -6,8 +6,8 @@ use std::path::Path;
 
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use jiff::tz::TimeZone;
-use sheets::encoding;
-use sheets::mapping::Mappings;
+use onsale_sheets::encoding;
+use onsale_sheets::mapping::Mappings;
 
 use crate::formats::{self, Context, camt, unionpay};
 use crate::statement::Reading;
@@ -54,7 +54,7 @@ pub fn read_mapped(
 pub fn unpack(mut file: impl BufRead + Seek, context: &mut Context<'_>) -> io::Result<bool> {
     // The magic numbers are those of gzip, ZIP, XLS and PDF.
     match file.fill_buf()? {
-        [] => Err(io::Error::other(units::message!("import.empty"))),
+        [] => Err(io::Error::other(onsale_units::message!("import.empty"))),
         [0x1f, 0x8b, ..] => decode(&mut flate2::bufread::MultiGzDecoder::new(file), context),
         [b'P', b'K', 3, 4, ..] => unzip(file, context),
         [0xd0, 0xcf, 0x11, 0xe0, ..] => read_workbook(file, context),
@@ -67,7 +67,7 @@ pub fn unpack(mut file: impl BufRead + Seek, context: &mut Context<'_>) -> io::R
 
 fn unzip(file: impl Read + Seek, context: &mut Context<'_>) -> io::Result<bool> {
     let mut archive = zip::ZipArchive::new(file)?;
-    if archive.file_names().any(sheets::is_workbook_part) {
+    if archive.file_names().any(onsale_sheets::is_workbook_part) {
         let mut file = archive.into_inner();
         file.rewind()?;
         return read_workbook(file, context);
@@ -119,7 +119,10 @@ fn unzip(file: impl Read + Seek, context: &mut Context<'_>) -> io::Result<bool> 
 /// Reads the one sheet that holds a statement.
 fn read_workbook(file: impl Read, context: &mut Context<'_>) -> io::Result<bool> {
     let mut is_known = false;
-    for sheet in sheets::read_bookings(&units::file::read_from(file, sheets::BYTES_MAX)?)? {
+    for sheet in onsale_sheets::read_bookings(&onsale_units::file::read_from(
+        file,
+        onsale_sheets::BYTES_MAX,
+    )?)? {
         let text = workbook::to_csv(&sheet)?;
         let is_statement = decode(&mut text.as_bytes(), context)?;
         if is_statement && is_known {

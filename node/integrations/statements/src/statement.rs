@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::io::{self, Cursor};
 
 use jiff::tz::TimeZone;
+use onsale_sheets::mapping::{Mappings, Proposal};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sheets::mapping::{Mappings, Proposal};
 
 use crate::formats::Context;
 use crate::{Item, Options, Row, source};
@@ -130,7 +130,7 @@ impl Reading {
             proposal.missing.join(", "),
             Vec::from_iter(columns).join(", "),
         );
-        Some(units::message!("statement.missing", fields, columns))
+        Some(onsale_units::message!("statement.missing", fields, columns))
     }
 }
 
@@ -156,7 +156,9 @@ pub fn read(file: &[u8], options: &Options, mappings: &Mappings) -> io::Result<S
     let is_read = source::unpack(Cursor::new(file), &mut context)?;
     let (bookings, reading) = (context.bookings.unwrap_or_default(), context.reading);
     if !is_read && reading.refusal().is_none() {
-        return Err(io::Error::other(units::message!("statement.unknown")));
+        return Err(io::Error::other(onsale_units::message!(
+            "statement.unknown"
+        )));
     }
     if is_from_provider {
         return Err(io::Error::other(

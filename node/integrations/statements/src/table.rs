@@ -252,11 +252,14 @@ impl<'a> Cells<'a> {
 
     /// Returns whether a person has added the row as a total, a comment or a separator line.
     pub fn is_remark(self) -> bool {
-        let mut cells = self.values.iter().map(|cell| units::text::fold(cell));
+        let mut cells = self
+            .values
+            .iter()
+            .map(|cell| onsale_units::text::fold(cell));
         self.at(0).starts_with("# ")
             || cells
                 .find(|cell| !cell.is_empty())
-                .is_none_or(|first| sheets::TOTALS.split(' ').any(|word| word == first))
+                .is_none_or(|first| onsale_sheets::TOTALS.split(' ').any(|word| word == first))
     }
 
     /// Checks that no cell has slipped into another column.

@@ -33,7 +33,7 @@ impl std::str::FromStr for DateOrder {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        match units::text::fold(text).as_str() {
+        match onsale_units::text::fold(text).as_str() {
             "dayfirst" | "dmy" => Ok(Self::DayFirst),
             "monthfirst" | "mdy" => Ok(Self::MonthFirst),
             _ => Err(format!(
@@ -82,7 +82,7 @@ fn parse_numeric(text: &str, zone: &TimeZone) -> Option<(u64, i32)> {
     let text = text.replace(',', ".");
     // The magnitude gives the unit. The ranges cover roughly the years 2000 to 2100.
     match text.parse::<f64>().ok()? as u64 {
-        36_526..73_051 => parse_iso(&sheets::from_serial_rounded(&text, false, 1)?, zone),
+        36_526..73_051 => parse_iso(&onsale_sheets::from_serial_rounded(&text, false, 1)?, zone),
         at_s @ 1_000_000_000..4_000_000_000 => Some((at_s * 1000, 0)),
         at_ms @ 1_000_000_000_000..4_000_000_000_000 => Some((at_ms, 0)),
         _ => None,
@@ -102,7 +102,7 @@ fn parse_iso(text: &str, zone: &TimeZone) -> Option<(u64, i32)> {
 
 /// Rewrites `2026/9/1 8:00 +0200`, `2026年09月01日`, `1.9.26` and `Sep 1, 2026 8:00 PM` in the form of ISO 8601.
 fn to_iso(text: &str, order: DateOrder) -> Option<String> {
-    let text = units::text::simplify(text);
+    let text = onsale_units::text::simplify(text);
     // Split around the hour, which precedes the first colon: `2026/9/1 8:00 +0200` gives `2026/9/1`, 8 and `00 +0200`.
     // A date alone means midnight.
     let (date, hour, rest) = match text.split_once(':') {

@@ -8,10 +8,10 @@ pub(crate) mod references;
 
 use std::io;
 
-use domain::Money;
-use domain::ids::{OrderId, SaleId};
-use domain::organiser::bank::{Excerpt, Reason, Status, Transfer};
 use jiff::civil::Date;
+use onsale_domain::Money;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::organiser::bank::{Excerpt, Reason, Status, Transfer};
 
 use self::book::{Draft, Transfers};
 use crate::{Options, Row, statement, time};

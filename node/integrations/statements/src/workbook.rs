@@ -2,7 +2,7 @@
 
 use std::io;
 
-use sheets::{Cell, Sheet};
+use onsale_sheets::{Cell, Sheet};
 
 /// Limits the CSV, which a small workbook can inflate by repeating a long text or having one very distant cell.
 const TEXT_BYTES_MAX: usize = 64 << 20;

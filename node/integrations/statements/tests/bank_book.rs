@@ -1,12 +1,12 @@
 //! Each booking counts once in the bank book, and doubt leaves it open.
 
-use domain::Money;
-use domain::ids::{OrderId, SaleId};
-use domain::organiser::bank::Reason::{self, *};
-use domain::organiser::bank::{EventOrder, Excerpt, Transfer};
-use statements::transfers::book::{Decision, Draft, ManualEntry, Transfers};
-use statements::transfers::lines::{keys, lines};
-use statements::{Options, statement};
+use onsale_domain::Money;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::organiser::bank::Reason::{self, *};
+use onsale_domain::organiser::bank::{EventOrder, Excerpt, Transfer};
+use onsale_statements::transfers::book::{Decision, Draft, ManualEntry, Transfers};
+use onsale_statements::transfers::lines::{keys, lines};
+use onsale_statements::{Options, statement};
 
 const ORDER: EventOrder = (SaleId(1), OrderId(1));
 const REFERENCE: &str = "RF1834679ACDEFHJ";

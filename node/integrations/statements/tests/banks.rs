@@ -1,9 +1,9 @@
 //! Reads invented exports of banks, with and without a mapping.
 
-use sheets::mapping::{Mapping, Mappings};
-use statements::statement::{self, BalanceCheck, Skip, Statement};
-use statements::transfers::day_of;
-use statements::{Options, RowKind};
+use onsale_sheets::mapping::{Mapping, Mappings};
+use onsale_statements::statement::{self, BalanceCheck, Skip, Statement};
+use onsale_statements::transfers::day_of;
+use onsale_statements::{Options, RowKind};
 
 const IBAN: &str = "DE89370400440532013000";
 

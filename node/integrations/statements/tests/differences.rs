@@ -2,8 +2,10 @@
 //!
 //! Orders are our records, and CSV rows are the payment provider's. `theirs` is the provider's transaction ID.
 
-use statements::DifferenceKind::*;
-use statements::{Difference, DifferenceKind, Kind, Movement, Options, Order, Summary, reconcile};
+use onsale_statements::DifferenceKind::*;
+use onsale_statements::{
+    Difference, DifferenceKind, Kind, Movement, Options, Order, Summary, reconcile,
+};
 
 /// 2026-09-01 12:00 UTC.
 const NOON: u64 = 1_788_264_000_000;

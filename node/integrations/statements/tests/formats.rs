@@ -4,8 +4,8 @@ use std::io::{Read, Write};
 use std::path::{Path, PathBuf};
 
 use encoding_rs::{GBK, WINDOWS_1252};
+use onsale_statements::{Error, Item, Options, Row};
 use serde_json::{Value, json};
-use statements::{Error, Item, Options, Row};
 
 const SAMPLES: [(&str, &str); 5] = [
     ("stripe", "stripe_payout.csv"),
@@ -36,7 +36,7 @@ fn read(bytes: impl AsRef<[u8]>) -> Result<(Vec<Row>, Vec<Item>), Error> {
     let mut file = tempfile::NamedTempFile::new().unwrap();
     file.write_all(bytes.as_ref()).unwrap();
     let (mut rows, mut errors) = (Vec::new(), Vec::new());
-    statements::read(file.path(), &Options::default(), |item| match item {
+    onsale_statements::read(file.path(), &Options::default(), |item| match item {
         Item::Row(row) => rows.push(Row { line: 0, ..row }),
         Item::Period { .. } => {}
         error => errors.push(error),
@@ -150,7 +150,8 @@ fn fees_and_payouts_of_the_samples_add_up() {
     let dir = samples();
     let files = SAMPLES.map(|(_, file)| dir.join(file));
     let summary =
-        statements::reconcile(&files, std::iter::empty(), &Options::default(), drop).unwrap();
+        onsale_statements::reconcile(&files, std::iter::empty(), &Options::default(), drop)
+            .unwrap();
     assert_eq!(
         json!(summary.fees),
         json!({"CNY": 214 + 98, "EUR": 2773 + 284})
@@ -180,7 +181,8 @@ fn transfer_in_camt_version_02_is_matched_by_its_remittance_text() {
         "amount": 1250, "currency": "CHF", "at_ms": 1788264000000, "is_done": true}]}"#;
     let orders = std::iter::once(Ok(serde_json::from_str(order).unwrap()));
     let files = [file.path().to_owned()];
-    let summary = statements::reconcile(&files, orders, &Options::default(), |it| panic!("{it}"));
+    let summary =
+        onsale_statements::reconcile(&files, orders, &Options::default(), |it| panic!("{it}"));
     assert_eq!(summary.unwrap().matched, 1);
 }
 
@@ -193,7 +195,7 @@ fn unionpay_has_fixed_widths_no_year_and_short_references() {
              {gap:54}{original:<21} 售票处\r\n"
         )
     };
-    let payment = payments::PaymentId {
+    let payment = onsale_payments::PaymentId {
         event: 1 << 52,
         order: 7,
     };
@@ -269,7 +271,7 @@ fn wechat_refund_that_failed_is_not_pending() {
     let (rows, _) = read(&text).unwrap();
     assert!(rows[2].is_pending);
     let (rows, _) = read(text.replace("PROCESSING", "FAIL")).unwrap();
-    assert_eq!(rows[2].kind, statements::RowKind::RefundFailed);
+    assert_eq!(rows[2].kind, onsale_statements::RowKind::RefundFailed);
 }
 
 #[test]
@@ -304,7 +306,7 @@ fn one_clear_date_decides_the_order_of_the_others() {
         ))
         .unwrap();
         rows.first()
-            .map(|row| statements::transfers::day_of(row).to_string())
+            .map(|row| onsale_statements::transfers::day_of(row).to_string())
     };
     assert_eq!(first("13/09/2026").unwrap(), "2026-09-01");
     assert_eq!(first("01/13/2026").unwrap(), "2026-01-09");

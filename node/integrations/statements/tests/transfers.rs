@@ -1,8 +1,8 @@
 //! Matches bank statements with awaited transfers.
 
-use statements::Options;
-use statements::transfers::Verdict::{self, *};
-use statements::transfers::{Expected, match_statement};
+use onsale_statements::Options;
+use onsale_statements::transfers::Verdict::{self, *};
+use onsale_statements::transfers::{Expected, match_statement};
 
 const A: &str = "RF1834679ACDEFHJ";
 const B: &str = "RF10KMNPRTUVWXY3";

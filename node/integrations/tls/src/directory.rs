@@ -92,7 +92,7 @@ impl Files {
             (SERVER_CERTIFICATE, server),
             (SERVER_KEY, server_key),
         ] {
-            match units::file::read(&path, units::file::SETTINGS_BYTES_MAX) {
+            match onsale_units::file::read(&path, onsale_units::file::SETTINGS_BYTES_MAX) {
                 Ok(bytes) => files.insert(name, (path, bytes)),
                 Err(error) if name == CALLER_CA_FILE && error.kind() == io::ErrorKind::NotFound => {
                     None

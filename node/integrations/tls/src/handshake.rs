@@ -8,8 +8,8 @@ use std::sync::atomic::Ordering;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use cluster::components::{ClientIdentity, InboundConnection, Incoming};
 use futures::StreamExt as _;
+use onsale_cluster::components::{ClientIdentity, InboundConnection, Incoming};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, ReadBuf};
 use tokio_rustls::TlsAcceptor;
 

@@ -24,7 +24,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use cluster::components::{Incoming, Net, WallClock};
+use onsale_cluster::components::{Incoming, Net, WallClock};
 use rustls::crypto::CryptoProvider;
 
 use self::directory::{Certificates, Expiry, Files, LoadError, TlsSettings};

@@ -1,7 +1,7 @@
 //! The identity in a certificate: a node, a CA, or the holder of an API key. It is encoded as a URI, because the host
 //! names and addresses of nodes change.
 
-use cluster::components::ClientIdentity;
+use onsale_cluster::components::ClientIdentity;
 use rustls::pki_types::CertificateDer;
 use webpki::EndEntityCert;
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use cluster::components::{Incoming, Io, Net};
+use onsale_cluster::components::{Incoming, Io, Net};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::sign::CertifiedKey;
@@ -88,7 +88,8 @@ impl Client {
         identity: Option<(&Path, &Path)>,
     ) -> io::Result<Client> {
         let mut roots = RootCertStore::empty();
-        let read = |path: &Path| units::file::read(path, units::file::SETTINGS_BYTES_MAX);
+        let read =
+            |path: &Path| onsale_units::file::read(path, onsale_units::file::SETTINGS_BYTES_MAX);
         for certificate in CertificateDer::pem_slice_iter(&read(ca_cert)?) {
             roots
                 .add(certificate.map_err(io::Error::other)?)

@@ -62,7 +62,7 @@ impl Authorities {
         let read = |certificate: &str, key: &str| {
             let text = |name: &str| {
                 let path = dir.join(name);
-                units::file::read_to_string(&path, units::file::SETTINGS_BYTES_MAX)
+                onsale_units::file::read_to_string(&path, onsale_units::file::SETTINGS_BYTES_MAX)
                     .map_err(io_error(&path))
             };
             let pair = PemPair {
@@ -85,8 +85,9 @@ impl Authorities {
         let hosts = self.hosts(&dir, hosts)?;
         for name in [NODE_CA_FILE, CALLER_CA_FILE] {
             let path = self.dir.join(name);
-            let text = units::file::read_to_string(&path, units::file::SETTINGS_BYTES_MAX)
-                .map_err(io_error(&path))?;
+            let text =
+                onsale_units::file::read_to_string(&path, onsale_units::file::SETTINGS_BYTES_MAX)
+                    .map_err(io_error(&path))?;
             let path = dir.join(name);
             write(&path, &text).map_err(io_error(&path))?;
         }
@@ -117,7 +118,10 @@ impl Authorities {
     fn hosts(&self, dir: &Path, hosts: &[String]) -> Result<Vec<String>, Failed> {
         let path = dir.join("hosts");
         let mut hosts: Vec<String> = match hosts {
-            [] => match units::file::read_to_string(&path, units::file::SETTINGS_BYTES_MAX) {
+            [] => match onsale_units::file::read_to_string(
+                &path,
+                onsale_units::file::SETTINGS_BYTES_MAX,
+            ) {
                 Ok(text) => text.lines().map(str::to_owned).collect(),
                 Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
                 Err(error) => return Err(io_error(&path)(error)),

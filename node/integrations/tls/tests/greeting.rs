@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::components::{ClientIdentity, InboundConnection, Incoming, Io, Net, WallClock};
-use cluster::production::{SystemWallClock, Tcp};
 use futures::StreamExt as _;
-use tls::authority::{Authority, PemPair, Subject};
-use tls::directory::{self, TlsSettings};
-use tls::provision::{Authorities, CALLER_CERTIFICATE, CALLER_KEY};
-use tls::{Client, Listener, Tls};
+use onsale_cluster::components::{ClientIdentity, InboundConnection, Incoming, Io, Net, WallClock};
+use onsale_cluster::production::{SystemWallClock, Tcp};
+use onsale_tls::authority::{Authority, PemPair, Subject};
+use onsale_tls::directory::{self, TlsSettings};
+use onsale_tls::provision::{Authorities, CALLER_CERTIFICATE, CALLER_KEY};
+use onsale_tls::{Client, Listener, Tls};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 const YEAR_S: u64 = 365 * 86_400;
@@ -132,7 +132,7 @@ async fn node_of_another_cluster_is_refused_with_the_cause() {
     let (client, server) = ping(net.dial(&address), &mut incoming).await;
     assert!(client.is_err());
     assert_eq!(node_2.refused(), 1);
-    let reason = tls::explain(&server.unwrap_err());
+    let reason = onsale_tls::explain(&server.unwrap_err());
     let cause = "a CA that the other end does not trust";
     assert_contains(&reason, &[cause, "`onsale certs node`"]);
 }
@@ -150,7 +150,7 @@ async fn peer_listener_refuses_caller_certificate() {
     let caller = Client::new(net, &ca_cert, Some((&certificate, &key))).unwrap();
     let (client, server) = ping(caller.dial("peer.onsale:1"), &mut incoming).await;
     assert!(client.is_err());
-    let reason = tls::explain(&server.unwrap_err());
+    let reason = onsale_tls::explain(&server.unwrap_err());
     assert_contains(&reason, &["not a node certificate", "`onsale certs node`"]);
 }
 

@@ -3,15 +3,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use domain::Feature;
 use futures::stream::BoxStream;
 use futures::{StreamExt as _, TryStreamExt as _};
 use onsale_api::accounting::LocalPeriod;
 use onsale_api::ledger::statement::totals;
+use onsale_domain::Feature;
 use onsale_engine::account::{Account, AccountError};
 use onsale_engine::routing::Router;
-use proto::channel::v1 as pb;
-use proto::channel::v1::account_service_server::AccountService;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::account_service_server::AccountService;
 use tokio::time::{Instant, sleep};
 use tonic::{Request, Response, Status};
 

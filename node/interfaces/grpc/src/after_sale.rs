@@ -10,17 +10,17 @@ mod quotes;
 mod terms;
 mod waitlist;
 
-use actors::codec::answer::AnswerDetail;
-use domain::after_sale::TicketIndexKey;
-use domain::ids::{OrderId, SaleId};
-use domain::rejection::Rejection;
-use domain::{Sale, TicketNumber};
+use onsale_actors::codec::answer::AnswerDetail;
+use onsale_domain::after_sale::TicketIndexKey;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{Sale, TicketNumber};
 use onsale_engine::input::Violations;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
-use proto::channel::v1 as pb;
-use proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
-use proto::channel::v1::after_sale_service_server::AfterSaleService;
-use tickets::TicketId;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
+use onsale_proto::channel::v1::after_sale_service_server::AfterSaleService;
+use onsale_tickets::TicketId;
 use tonic::{Request, Response, Status};
 
 use crate::call::Call;

@@ -1,15 +1,15 @@
 //! Shows partners an event's questions, and checks and encrypts their answers.
 
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::{OrderId, SaleId};
-use domain::questions::{Question, QuestionKind};
 use onsale_api::privacy::Person;
 use onsale_api::privacy::answers::{self, NewAnswer, QuestionAnswer};
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::questions::{Question, QuestionKind};
 use onsale_engine::input::{Checkout, EncryptedCommand};
 use onsale_engine::routing::peer::peer_request;
-use proto::channel::v1 as pb;
-use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use tonic::{Request, Status};
 
 use crate::call::Call;
@@ -111,7 +111,7 @@ async fn questions(port: &Port, call: &Call, event_id: u64) -> Result<Vec<Questi
     }
 }
 
-pub(crate) fn question_messages(sale: &domain::Sale) -> Vec<pb::Question> {
+pub(crate) fn question_messages(sale: &onsale_domain::Sale) -> Vec<pb::Question> {
     let questions = sale.options().questions.iter().cloned();
     Vec::from_iter(questions.map(|it| pb::Question {
         id: it.id,

@@ -3,20 +3,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::codec::answer::AnswerDetail;
-use domain::basket::{Basket, BasketPart, EVENTS_MAX};
-use domain::command::{CommandKind, Service};
-use domain::ids::{HoldId, OrderId, PartnerId, SaleId};
-use domain::price::{AMOUNT_MAX, ShortString};
-use domain::rejection::Rejection;
-use domain::{Money, Payment};
 use futures::future::try_join_all;
+use onsale_actors::codec::answer::AnswerDetail;
+use onsale_domain::basket::{Basket, BasketPart, EVENTS_MAX};
+use onsale_domain::command::{CommandKind, Service};
+use onsale_domain::ids::{HoldId, OrderId, PartnerId, SaleId};
+use onsale_domain::price::{AMOUNT_MAX, ShortString};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{Money, Payment};
 use onsale_engine::input::{EncryptedCommand, Violations};
 use onsale_engine::routing::peer::{is_rejected_with, peer_request};
-use proto::channel::v1 as pb;
-use proto::channel::v1::basket_service_client::BasketServiceClient;
-use proto::channel::v1::basket_service_server::BasketService;
-use proto::channel::v1::payments_service_server::PaymentsService as _;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::basket_service_client::BasketServiceClient;
+use onsale_proto::channel::v1::basket_service_server::BasketService;
+use onsale_proto::channel::v1::payments_service_server::PaymentsService as _;
 use tokio::time::{sleep, timeout_at};
 use tonic::{Request, Response, Status};
 
@@ -81,7 +81,7 @@ impl BasketService for Baskets {
                     let basket = sale
                         .basket(order)
                         .filter(|it| it.partner == reader.partner)?;
-                    Some(actors::codec::payment::basket(sale, basket))
+                    Some(onsale_actors::codec::payment::basket(sale, basket))
                 });
                 let basket = reads::await_local(deadline, read).await?;
                 basket

@@ -3,8 +3,8 @@
 //! Each step derives its idempotency key from the caller's, so a retry resumes where the first call stopped.
 
 use bytes::Bytes;
-use proto::channel::v1::sales_service_server::SalesService as _;
-use proto::channel::v1::{
+use onsale_proto::channel::v1::sales_service_server::SalesService as _;
+use onsale_proto::channel::v1::{
     BuyTicketsRequest, BuyTicketsResponse, ConfirmHoldRequest, GetTicketsRequest,
     ReleaseHoldRequest, Ticket,
 };

@@ -1,8 +1,8 @@
 //! Keeps the metadata and the authenticated caller of a request, so that further requests can be made on its behalf.
 
-use domain::Payment;
-use domain::buyer_limits::BuyerCheck;
-use proto::channel::v1 as pb;
+use onsale_domain::Payment;
+use onsale_domain::buyer_limits::BuyerCheck;
+use onsale_proto::channel::v1 as pb;
 use tonic::metadata::MetadataMap;
 use tonic::{Extensions, Request};
 

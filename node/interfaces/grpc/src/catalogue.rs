@@ -4,16 +4,16 @@
 
 use std::sync::Arc;
 
-use domain::ids::SaleId;
+use onsale_domain::ids::SaleId;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::catalogue::{self, InvalidField, Viewer};
 use onsale_engine::routing::EventEntry;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_engine::sellers::SellerRule;
 use onsale_engine::summary::SaleSummary;
-use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
-use proto::channel::v1::catalogue_service_server::CatalogueService;
-use proto::channel::v1::{
+use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
+use onsale_proto::channel::v1::catalogue_service_server::CatalogueService;
+use onsale_proto::channel::v1::{
     Event, GetEventRequest, GetEventResponse, GetFlagsRequest, GetFlagsResponse, GetOfferRequest,
     GetOfferResponse, GetProfileRequest, GetProfileResponse, GetSeatMapRequest, GetSeatMapResponse,
     GetUploadRequest, GetUploadResponse, ListEventsRequest, ListEventsResponse,

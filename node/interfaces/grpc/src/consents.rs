@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::SaleId;
-use domain::organiser::customers::consents::Reach;
 use onsale_api::privacy::{Criterion, Field};
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::SaleId;
+use onsale_domain::organiser::customers::consents::Reach;
 use onsale_engine::customers::marketing::{Record, read_withdrawal_token, withdrawal_token};
 use onsale_engine::customers::{Customers, Unavailable};
 use onsale_engine::privacy::MasterKeys;
 use onsale_engine::privacy_search::Findings;
 use onsale_engine::profile::Profile;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
 use crate::privacy::{self, SubjectCall};

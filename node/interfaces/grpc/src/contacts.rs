@@ -1,14 +1,14 @@
 //! Encrypts the contact details that come with a payment, a gift or a waiting-room join, and builds their commands.
 
-use domain::buyer_limits::Inbox;
-use domain::command::{CommandKind, Service};
-use domain::ids::{HoldId, OrderId};
-use domain::rejection::Rejection;
+use onsale_domain::buyer_limits::Inbox;
+use onsale_domain::command::{CommandKind, Service};
+use onsale_domain::ids::{HoldId, OrderId};
+use onsale_domain::rejection::Rejection;
 use onsale_engine::input::{
     Checkout, EncryptedCommand, HasPersonalData as _, ToRecord, Violations,
 };
 use onsale_engine::routing::peer::is_rejected_with;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
 use crate::call::Call;

@@ -1,11 +1,11 @@
 //! `GetContact`, `CorrectContact` and `DisownOrder`: the calls with which a shop deals with a wrong email address.
 
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::{OrderId, SaleId};
-use domain::rejection::Rejection;
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::rejection::Rejection;
 use onsale_engine::input::Violations;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
 use crate::privacy::{self, SubjectCall, search_error};

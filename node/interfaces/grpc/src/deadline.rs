@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hyper::header::HeaderName;
-use proto::channel::v1::FailureReason;
+use onsale_proto::channel::v1::FailureReason;
 use tokio::time::Instant;
 use tonic::Status;
 use tonic::metadata::MetadataMap;

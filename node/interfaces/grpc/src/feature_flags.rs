@@ -1,9 +1,9 @@
 //! `GetFlags`: the feature flags that are enabled for a buyer, from this node's copy of the cluster map.
 
-use domain::ids::SaleId;
+use onsale_domain::ids::SaleId;
 use onsale_engine::feature_flags::Buyer;
 use onsale_engine::input::Violations;
-use proto::channel::v1::{FailureReason, Flag, GetFlagsRequest, GetFlagsResponse};
+use onsale_proto::channel::v1::{FailureReason, Flag, GetFlagsRequest, GetFlagsResponse};
 use tonic::{Request, Status};
 
 use crate::{Port, status};

@@ -1,10 +1,10 @@
 //! A position in an event's order feed. It identifies the history that it belongs to, so the feed starts again instead
 //! of skipping orders when that history was rewound.
 
-use cluster::Cluster;
-use cluster::types::Term;
-use domain::ids::{OrderId, SaleId};
-use domain::{OrderCursor, Sale};
+use onsale_cluster::Cluster;
+use onsale_cluster::types::Term;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::{OrderCursor, Sale};
 use tonic::Status;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -102,12 +102,12 @@ impl Position {
 
 #[cfg(test)]
 mod tests {
-    use domain::command::PaymentReference;
-    use domain::ids::{BuyerId, ChannelId, HoldId, PartnerId};
-    use domain::order::{Order, OrderState};
-    use domain::outcome::{SeatRun, SeatRuns};
-    use domain::rules::SaleRules;
-    use domain::venue::{SectionPlan, Venue};
+    use onsale_domain::command::PaymentReference;
+    use onsale_domain::ids::{BuyerId, ChannelId, HoldId, PartnerId};
+    use onsale_domain::order::{Order, OrderState};
+    use onsale_domain::outcome::{SeatRun, SeatRuns};
+    use onsale_domain::rules::SaleRules;
+    use onsale_domain::venue::{SectionPlan, Venue};
 
     use super::*;
 

@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
-use domain::Sale;
-use domain::command::Service;
-use domain::gift_cards::{CardView, FindCards};
-use domain::ids::{HoldId, OrderId, SaleId};
-use domain::rejection::Rejection;
 use onsale_api::prices::price_message;
 use onsale_api::voucher;
+use onsale_domain::Sale;
+use onsale_domain::command::Service;
+use onsale_domain::gift_cards::{CardView, FindCards};
+use onsale_domain::ids::{HoldId, OrderId, SaleId};
+use onsale_domain::rejection::Rejection;
 use onsale_engine::customers::Customers;
 use onsale_engine::input::EncryptedCommand;
 use onsale_engine::routing::peer::ReaderIdentity;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use tonic::Status;
 
 use crate::call::Call;

@@ -7,9 +7,9 @@ use std::future::{Ready, ready};
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use cluster::components::ClientIdentity;
 use futures::future::Either;
 use onsale_auth::{Authenticator, Caller, Refused, Verified};
+use onsale_cluster::components::ClientIdentity;
 use onsale_engine::shedding::Shedder;
 use tonic::Status;
 use tonic::codegen::http;

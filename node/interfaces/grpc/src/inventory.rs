@@ -3,21 +3,21 @@
 //! A *line* is a transport route. Each of its coaches has one section for each *leg* between adjacent stops, and a
 //! *trip* covers consecutive legs. A *group* is a set of buyers whose orders stand only if enough of them join in time.
 
-use domain::after_sale::GroupStage;
-use domain::ids::{ChannelId, PartnerId, SaleId};
-use domain::inventory::Trip;
-use domain::price::PurchaseOptions;
-use domain::product::{Product, ProductKind};
-use domain::rejection::Rejection;
-use domain::{Availability, Sale};
 use onsale_api::time_zone::Zone;
+use onsale_domain::after_sale::GroupStage;
+use onsale_domain::ids::{ChannelId, PartnerId, SaleId};
+use onsale_domain::inventory::Trip;
+use onsale_domain::price::PurchaseOptions;
+use onsale_domain::product::{Product, ProductKind};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{Availability, Sale};
 use onsale_engine::input::{Violations, read_trip};
 use onsale_engine::performance::Performance;
 use onsale_engine::routing::peer::peer_request;
 use onsale_engine::slots::{Date, sections_for_day};
-use proto::channel::v1 as pb;
-use proto::channel::v1::SectionKind;
-use proto::channel::v1::seats_service_client::SeatsServiceClient;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::SectionKind;
+use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
 use tonic::{Request, Response, Status};
 
 use crate::reads::{self, Consistency, Location};
@@ -195,7 +195,7 @@ pub(crate) fn group(
     let mut violations = Violations::default();
     let name = violations.text_line("group", &message.group);
     violations.finish(()).map_err(status::bad_request)?;
-    let name = actors::normalization::group_name(sale, partner, &name).unwrap_or(name);
+    let name = onsale_actors::normalization::group_name(sale, partner, &name).unwrap_or(name);
     let group = sale.group(partner, &name, now_ms);
     let group = group.ok_or_else(|| status::rejected(Rejection::UnknownGroup, now_ms))?;
     let state = match group.stage {

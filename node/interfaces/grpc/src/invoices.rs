@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::after_sale::{InvoiceAmounts, InvoiceItem, InvoiceLine};
-use domain::ids::{OrderId, SaleId};
-use domain::invoicing::{Document, Source};
-use domain::organiser::invoices::History;
-use domain::price::List;
 use onsale_api::privacy::Person;
+use onsale_domain::Sale;
+use onsale_domain::after_sale::{InvoiceAmounts, InvoiceItem, InvoiceLine};
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::invoicing::{Document, Source};
+use onsale_domain::organiser::invoices::History;
+use onsale_domain::price::List;
 use onsale_engine::customers::Customers;
 use onsale_engine::invoices::document_id;
 use onsale_engine::privacy::Decryptor;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use tonic::Status;
 
 use crate::{Port, privacy, status};

@@ -17,7 +17,7 @@ use crate::status;
 
 /// The descriptors of all that the partner port sends and receives, except for reflection itself.
 pub const DESCRIPTOR_SETS: [&[u8]; 3] = [
-    proto::DESCRIPTORS,
+    onsale_proto::DESCRIPTORS,
     tonic_health::pb::FILE_DESCRIPTOR_SET,
     tonic_types::pb::FILE_DESCRIPTOR_SET,
 ];
@@ -258,7 +258,7 @@ fn plain_text(field: &FieldDescriptor, value: &Value) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use proto::channel::v1::PlaceHoldRequest;
+    use onsale_proto::channel::v1::PlaceHoldRequest;
     use serde_json::json;
 
     use super::*;

@@ -69,19 +69,19 @@ mod webhooks;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::components::WallClock;
-use domain::ids::{ChannelId, PartnerId, SaleId};
 use onsale_auth::challenge::{Challenge, ProofOfWork};
 use onsale_auth::pass::PassKeys;
 use onsale_auth::risk::{RiskScorer, Rules};
 use onsale_auth::{Authenticator, Caller, JoinLimiter, OrganiserScope, RateLimit};
+use onsale_cluster::components::WallClock;
+use onsale_domain::ids::{ChannelId, PartnerId, SaleId};
 use onsale_engine::gateway::{EntryPoint, Gateway};
 use onsale_engine::routing::Router;
 use onsale_engine::routing::peer::{READER_HEADER, ReaderIdentity};
 use onsale_engine::shedding::Shedder;
 use onsale_engine::trace::{CallSpan, Tracer};
 use onsale_engine::wait_times::WaitTimes;
-use proto::channel::v1::FailureReason;
+use onsale_proto::channel::v1::FailureReason;
 use tokio::sync::watch;
 use tonic::{Request, Status};
 

@@ -11,7 +11,6 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use cluster::components::{ClientIdentity, InboundConnection};
 use futures::future::{BoxFuture, Either};
 use futures::{FutureExt as _, Stream, StreamExt as _};
 use hyper::body::Incoming;
@@ -19,6 +18,7 @@ use hyper::server::conn::{http1, http2};
 use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::{TokioIo, TokioTimer};
+use onsale_cluster::components::{ClientIdentity, InboundConnection};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
 use tonic::Status;

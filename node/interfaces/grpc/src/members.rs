@@ -1,12 +1,12 @@
 //! `CheckMember`: finds a verified buyer's memberships, and applies one to a hold.
 
-use domain::command::Service;
-use domain::ids::{HoldId, SaleId};
-use domain::memberships::{Card, Term};
-use domain::{Feature, Sale};
+use onsale_domain::command::Service;
+use onsale_domain::ids::{HoldId, SaleId};
+use onsale_domain::memberships::{Card, Term};
+use onsale_domain::{Feature, Sale};
 use onsale_engine::customers::{Customers, Unavailable, address_key};
 use onsale_engine::shops::is_own_shop;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
 use crate::privacy::{self, SubjectCall};

@@ -6,13 +6,13 @@
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use onsale_proto::{ALL_PARTNER_METHODS as PARTNER_METHODS, partner_method};
 use prometheus::{
     Histogram, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Registry,
     register_histogram_vec_with_registry, register_int_counter_vec_with_registry,
     register_int_counter_with_registry, register_int_gauge_vec_with_registry,
     register_int_gauge_with_registry,
 };
-use proto::{ALL_PARTNER_METHODS as PARTNER_METHODS, partner_method};
 use tonic::Code;
 
 use crate::policy::{ALL_POLICIES, Policy};
@@ -200,7 +200,7 @@ impl RpcMetrics {
             }),
             durations: seconds,
             in_flight: std::array::from_fn(|at| {
-                if (proto::PARTNER_METHODS.len()..PARTNER_METHODS.len()).contains(&at) {
+                if (onsale_proto::PARTNER_METHODS.len()..PARTNER_METHODS.len()).contains(&at) {
                     return OnceLock::new();
                 }
                 in_flight.with_label_values(&[labels[at]]).into()

@@ -9,19 +9,21 @@ use std::convert::Infallible;
 use std::panic::AssertUnwindSafe;
 
 use bytes::Bytes;
-use cluster::components::ClientIdentity;
-use domain::ids::SaleId;
 use futures::future::BoxFuture;
 use futures::stream::{BoxStream, FuturesUnordered};
 use futures::{FutureExt as _, StreamExt as _};
 use http_body_util::{BodyExt as _, Full};
 use hyper::header::{AUTHORIZATION, HeaderValue};
 use onsale_auth::Caller;
+use onsale_cluster::components::ClientIdentity;
+use onsale_domain::ids::SaleId;
 use onsale_engine::routing::LeaderLocation;
+use onsale_proto::channel::v1::multiplex_service_server::MultiplexService;
+use onsale_proto::channel::v1::{
+    MultiplexCall, MultiplexRequest, MultiplexResponse, MultiplexResult,
+};
+use onsale_proto::multiplex::{MESSAGE_BYTES, carries, event_id};
 use prost::Message as _;
-use proto::channel::v1::multiplex_service_server::MultiplexService;
-use proto::channel::v1::{MultiplexCall, MultiplexRequest, MultiplexResponse, MultiplexResult};
-use proto::multiplex::{MESSAGE_BYTES, carries, event_id};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tonic::body::Body;
@@ -184,7 +186,7 @@ impl Calls {
 
     /// Returns the request by which the call would have arrived alone.
     fn request(&self, call: &MultiplexCall) -> Result<hyper::Request<Body>, Status> {
-        let methods = &proto::ALL_PARTNER_METHODS;
+        let methods = &onsale_proto::ALL_PARTNER_METHODS;
         let Some(method) = methods
             .iter()
             .position(|it| it.path == call.path)

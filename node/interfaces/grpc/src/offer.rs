@@ -1,10 +1,10 @@
 //! `GetOffer`: an event with its all-in prices, the tickets left for the caller, and the conditions of buying.
 
-use domain::Sale;
-use domain::ids::{ChannelId, SaleId};
-use domain::inventory::Inventory;
-use domain::price::TicketType;
-use domain::vault::Term;
+use onsale_domain::Sale;
+use onsale_domain::ids::{ChannelId, SaleId};
+use onsale_domain::inventory::Inventory;
+use onsale_domain::price::TicketType;
+use onsale_domain::vault::Term;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::catalogue;
 use onsale_engine::offer::Offer;
@@ -12,9 +12,9 @@ use onsale_engine::performance::calendar_id;
 use onsale_engine::providers::built_in;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_engine::summary::SaleSummary;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use prost::Message as _;
-use proto::channel::v1 as pb;
-use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use tonic::{Request, Status};
 use xxhash_rust::xxh3::xxh3_128;
 
@@ -98,7 +98,8 @@ async fn read(
         }
         Location::Local(replica) => {
             let (channel, skip_archive) = (reader.channel, message.skip_archive);
-            let member = domain::price::ShortString::new(&message.member).unwrap_or_default();
+            let member =
+                onsale_domain::price::ShortString::new(&message.member).unwrap_or_default();
             let day = SlotDay::read(port, id, message.slot_day.as_deref())?;
             // With `skip_archive`, an archived sale is not loaded. Its cached summary is used, without any tickets.
             let read = replica.read_or_cached(
@@ -196,7 +197,7 @@ fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
         }),
         providers: Vec::from_iter(sale.bank_transfer_offer(now_ms).map(|terms| {
             pb::ProviderOffer {
-                name: domain::Payment::BANK_TRANSFER.to_owned(),
+                name: onsale_domain::Payment::BANK_TRANSFER.to_owned(),
                 kind: "bank_transfer".to_owned(),
                 pay_within_ms: terms.within_ms,
             }
@@ -282,18 +283,18 @@ fn add_names(offer: &mut pb::SaleOffer, names: PlanNames) {
 /// Adds the parts that depend on the configuration of the node that the partner called.
 fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Partners) {
     add_payment_providers(offer, event, partners);
-    let gift_level = domain::command::CommandKind::OfferGift.about().level;
+    let gift_level = onsale_domain::command::CommandKind::OfferGift.about().level;
     offer.has_gift_offers = partners.router.log_level() >= gift_level;
     hide_unreliable_bank_transfer(offer, event, partners);
     let (notifier, wallets) = (&partners.config.notifier, &partners.config.wallets);
     let destinations = &mut offer.paper_carriers;
     offer.sends_email &= notifier.sends_email(&event.organiser, destinations);
-    offer.takes_opt_in =
-        offer.sends_email && domain::Feature::Customers.is_active_at(partners.router.log_level());
+    offer.takes_opt_in = offer.sends_email
+        && onsale_domain::Feature::Customers.is_active_at(partners.router.log_level());
     destinations.retain(|name| !offer.rotating_code_only && notifier.carries_paper(name));
     crate::season::events::add_to(offer, event.event_id, partners);
-    if domain::Feature::Protocol.is_active_at(partners.router.log_level()) {
-        offer.basket_events_max = domain::basket::EVENTS_MAX as u32;
+    if onsale_domain::Feature::Protocol.is_active_at(partners.router.log_level()) {
+        offer.basket_events_max = onsale_domain::basket::EVENTS_MAX as u32;
     }
     offer.apple_wallet = wallets.signer.is_some() && !offer.rotating_code_only;
     offer.google_wallet = wallets.account.is_some();

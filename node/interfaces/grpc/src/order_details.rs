@@ -5,19 +5,19 @@
 
 use std::sync::Arc;
 
-use domain::after_sale::{EventStatus, GroupStage};
-use domain::command::TicketActions;
-use domain::ids::{OrderId, PartnerId, SaleId};
-use domain::rejection::Rejection;
-use domain::season::SeasonStatus;
-use domain::vault::Envelope;
-use domain::{Feature, Sale, Ticket};
 use onsale_api::privacy::Person;
+use onsale_domain::after_sale::{EventStatus, GroupStage};
+use onsale_domain::command::TicketActions;
+use onsale_domain::ids::{OrderId, PartnerId, SaleId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::season::SeasonStatus;
+use onsale_domain::vault::Envelope;
+use onsale_domain::{Feature, Sale, Ticket};
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_engine::shops::is_own_shop;
-use proto::channel::v1 as pb;
-use proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use tokio::time::Instant;
 use tonic::Status;
 
@@ -184,7 +184,7 @@ impl EncryptedDetails {
             )),
             payment: sale
                 .payment(id)
-                .and_then(|_| actors::codec::payment::status(sale, id, partner).ok()),
+                .and_then(|_| onsale_actors::codec::payment::status(sale, id, partner).ok()),
             contact_entry: entry_id(case.contact),
             tickets: actions.collect(),
             email_changes: case.email_changes,

@@ -8,13 +8,13 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
-use domain::Feature;
-use domain::rejection::Rejection;
-use domain::vault::Origin;
 use futures::future::join_all;
+use onsale_domain::Feature;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::vault::Origin;
 use onsale_engine::privacy_search::{CONCURRENT_EVENTS, Entry, Findings, Search};
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
 use crate::{Port, order_details, output, privacy, status};

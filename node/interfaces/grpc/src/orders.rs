@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use actors::SaleHandle;
-use cluster::Cluster;
-use domain::ids::SaleId;
 use futures::stream::BoxStream;
 use futures::{StreamExt as _, TryStreamExt as _};
+use onsale_actors::SaleHandle;
+use onsale_cluster::Cluster;
+use onsale_domain::ids::SaleId;
 pub(crate) use onsale_engine::order_message::{extras, order_message, with_premium};
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::{WatchOrdersRequest, WatchOrdersResponse};
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::{WatchOrdersRequest, WatchOrdersResponse};
 use tokio::time::{Instant, sleep};
 use tonic::{Request, Status};
 

@@ -4,14 +4,14 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::ids::SaleId;
-use domain::{Feature, Money};
+use onsale_domain::ids::SaleId;
+use onsale_domain::{Feature, Money};
 use onsale_engine::input::Violations;
 use onsale_engine::performance::Performance;
 use onsale_engine::providers::{self, PageOptions, Provider, built_in};
-use payments::PaymentId;
-use payments::account::Purchase;
-use proto::channel::v1::{Payment, PaymentState, StartPaymentRequest};
+use onsale_payments::PaymentId;
+use onsale_payments::account::Purchase;
+use onsale_proto::channel::v1::{Payment, PaymentState, StartPaymentRequest};
 use tonic::Status;
 use tonic_types::FieldViolation;
 
@@ -49,7 +49,7 @@ impl Page {
             let confirmed_ms = partners.clock.confirmed_ms();
             partners.clock.now_ms().saturating_sub(confirmed_ms) / 10_000 * 10_000
         };
-        let transfer = domain::Payment::BANK_TRANSFER;
+        let transfer = onsale_domain::Payment::BANK_TRANSFER;
         if request.provider.eq_ignore_ascii_case(transfer)
             && Feature::SlowPayments.is_active_at(partners.router.log_level())
         {

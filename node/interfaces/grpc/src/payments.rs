@@ -3,15 +3,15 @@
 mod abandon;
 mod sandbox;
 
-use actors::codec::answer::AnswerDetail;
-use actors::codec::payment;
-use domain::Feature;
-use domain::ids::{OrderId, SaleId};
-use domain::rejection::Rejection;
+use onsale_actors::codec::answer::AnswerDetail;
+use onsale_actors::codec::payment;
+use onsale_domain::Feature;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::rejection::Rejection;
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with, peer_request};
-use proto::channel::v1::payments_service_client::PaymentsServiceClient;
-use proto::channel::v1::payments_service_server::PaymentsService;
-use proto::channel::v1::{
+use onsale_proto::channel::v1::payments_service_client::PaymentsServiceClient;
+use onsale_proto::channel::v1::payments_service_server::PaymentsService;
+use onsale_proto::channel::v1::{
     AbandonPaymentRequest, AbandonPaymentResponse, FinishTestPaymentRequest,
     FinishTestPaymentResponse, GetPaymentRequest, GetPaymentResponse, Payment, StartPaymentRequest,
     StartPaymentResponse,

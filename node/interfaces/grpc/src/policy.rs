@@ -1,11 +1,11 @@
 //! The permission, scope and load-shedding class of each partner rpc. An rpc without a row fails the build.
 
-use domain::command::CommandKind;
 use onsale_api::shedding::Class;
 use onsale_api::shedding::Class::{Browsing, Holds, Payments, Polls, Watching};
 use onsale_auth::role::Right;
-use proto::channel::v1::session_call::Call;
-use proto::{ALL_PARTNER_METHODS, PARTNER_METHODS, partner_method as rpc};
+use onsale_domain::command::CommandKind;
+use onsale_proto::channel::v1::session_call::Call;
+use onsale_proto::{ALL_PARTNER_METHODS, PARTNER_METHODS, partner_method as rpc};
 
 /// The conditions for calling an rpc.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

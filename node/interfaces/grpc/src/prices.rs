@@ -1,19 +1,19 @@
 //! `PricesService`: price lists, and quotes that also explain which pricing rules were skipped.
 
-use domain::PriceList;
-use domain::ids::{BuyerId, ChannelId, SaleId};
-use domain::price::{FeePer, PriceLocation, PurchaseOptions, Skip, Step, TICKETS_MAX};
-use domain::rejection::Rejection;
-use domain::sale::QuoteQuery;
-use domain::shared_codes::Allowance;
 use onsale_api::prices::{price_message, skip_reason};
+use onsale_domain::PriceList;
+use onsale_domain::ids::{BuyerId, ChannelId, SaleId};
+use onsale_domain::price::{FeePer, PriceLocation, PurchaseOptions, Skip, Step, TICKETS_MAX};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::sale::QuoteQuery;
+use onsale_domain::shared_codes::Allowance;
 use onsale_engine::input::{Violations, read_buyer, read_trip, read_types};
 use onsale_engine::offer::Offer;
 use onsale_engine::routing::peer::peer_request;
 use onsale_engine::shared_codes;
-use proto::channel::v1::prices_service_client::PricesServiceClient;
-use proto::channel::v1::prices_service_server::PricesService;
-use proto::channel::v1::{
+use onsale_proto::channel::v1::prices_service_client::PricesServiceClient;
+use onsale_proto::channel::v1::prices_service_server::PricesService;
+use onsale_proto::channel::v1::{
     CategoryPrices, Fee, GetPriceListRequest, GetPriceListResponse, QuoteTicketsRequest,
     QuoteTicketsResponse, SkippedRule, TicketType, TypePrice,
 };

@@ -4,20 +4,20 @@
 
 use std::sync::Arc;
 
-use actors::codec::record;
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, PartnerId, SaleId};
-use domain::organiser::customers::consents::Reach;
-use domain::vault::{Envelope, Origin, VaultEntry};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use onsale_actors::codec::record;
 use onsale_api::privacy::{Criterion, Field, Person, receipt};
 use onsale_auth::Caller;
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, PartnerId, SaleId};
+use onsale_domain::organiser::customers::consents::Reach;
+use onsale_domain::vault::{Envelope, Origin, VaultEntry};
 use onsale_engine::input::{HasPersonalData, Violations, WithEnvelope};
 use onsale_engine::privacy_search::{self, CONCURRENT_EVENTS, Findings, Search, SearchFailure};
-use proto::channel::v1 as pb;
-use proto::channel::v1::FailureReason;
-use proto::channel::v1::person::KnownBy;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::FailureReason;
+use onsale_proto::channel::v1::person::KnownBy;
 use tokio::time::Instant;
 use tonic::{Request, Status};
 
@@ -66,7 +66,7 @@ pub(crate) async fn seal_person(
     call: &Call,
     event_id: u64,
     person: &Person,
-    level: cluster::level::Level,
+    level: onsale_cluster::level::Level,
 ) -> Result<Arc<Envelope>, Status> {
     let (partners, level) = (partners(port)?, level.max(person.level()));
     if partners.router.log_level() < level {
@@ -196,7 +196,7 @@ impl<'a> SubjectCall<'a> {
     /// Executes each command in its event. Returns pairs of event ID and log index.
     pub async fn send(&self, commands: Vec<(u64, Service)>) -> Result<Vec<(u64, u64)>, Status> {
         let results = stream::iter(commands).map(|(event_id, service)| async move {
-            let request = domain::command::Request {
+            let request = onsale_domain::command::Request {
                 partner: self.caller.partner,
                 channel: self.caller.channel,
                 key: IdempotencyKey(0),

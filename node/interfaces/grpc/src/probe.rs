@@ -4,16 +4,16 @@
 
 use std::collections::BTreeMap;
 
-use cluster::Cluster;
-use cluster::map::SaleState;
-use cluster::types::{GroupId, NodeId, ROOT_GROUP};
-use domain::ids::{IdempotencyKey, SaleId};
 use futures::future::try_join_all;
+use onsale_cluster::Cluster;
+use onsale_cluster::map::SaleState;
+use onsale_cluster::types::{GroupId, NodeId, ROOT_GROUP};
+use onsale_domain::ids::{IdempotencyKey, SaleId};
 use onsale_engine::gateway::boxed;
 use onsale_engine::routing::Router;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::{FailureReason, ProbeSalesRequest};
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::{FailureReason, ProbeSalesRequest};
 use tokio::time::Instant;
 use tonic::{Code, Request, Status};
 

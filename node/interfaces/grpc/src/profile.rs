@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use cluster::map::Map;
-use domain::ids::SaleId;
 use onsale_auth::Caller;
+use onsale_cluster::map::Map;
+use onsale_domain::ids::SaleId;
 use onsale_engine::profile::Profile;
-use proto::channel::v1::{
+use onsale_proto::channel::v1::{
     FailureReason, GetProfileRequest, GetProfileResponse, GetUploadRequest, GetUploadResponse,
 };
 use tonic::{Request, Status};
@@ -76,7 +76,9 @@ fn organiser<T>(
     let (reader, _) = reads::admit(port, CallCategory::Reporting, request)?;
     let router = port.router();
     let cluster = router.cluster();
-    let map = cluster.map(cluster::Cluster::map).unwrap_or_default();
+    let map = cluster
+        .map(onsale_cluster::Cluster::map)
+        .unwrap_or_default();
     if event_id == 0 {
         let caller = request.extensions().get::<Caller>();
         let bound = caller.and_then(|caller| caller.organiser.as_deref());

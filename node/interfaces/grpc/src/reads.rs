@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use actors::SaleHandle;
-use actors::sale::ReadFailure;
-use domain::ids::SaleId;
+use onsale_actors::SaleHandle;
+use onsale_actors::sale::ReadFailure;
 use onsale_auth::OrganiserScope;
+use onsale_domain::ids::SaleId;
 use onsale_engine::gateway::PeerChannel;
 use onsale_engine::routing::LeaderLocation;
 use onsale_engine::routing::peer::ReaderIdentity;
-use proto::channel::v1::FailureReason;
+use onsale_proto::channel::v1::FailureReason;
 use tokio::time::Instant;
 use tonic::{Request, Status};
 

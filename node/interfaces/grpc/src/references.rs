@@ -4,14 +4,14 @@
 
 mod key;
 
-use actors::codec::record;
 use bytes::Bytes;
-use domain::ids::{HoldId, PartnerId};
-use domain::outcome::Done;
-use domain::references::attempt;
+use onsale_actors::codec::record;
+use onsale_domain::ids::{HoldId, PartnerId};
+use onsale_domain::outcome::Done;
+use onsale_domain::references::attempt;
 use onsale_engine::input::Refused;
-use proto::channel::v1 as pb;
-use proto::log::v1::map_change::Change;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::log::v1::map_change::Change;
 use tokio::time::{Instant, timeout_at};
 use tonic::{Request, Status};
 use tonic_types::FieldViolation;
@@ -37,7 +37,7 @@ impl Scope {
         partner: PartnerId,
         deadline: Instant,
     ) -> Result<Scope, Status> {
-        let level = cluster::level::REFERENCE_SALT;
+        let level = onsale_cluster::level::REFERENCE_SALT;
         if partners.router.log_level() < level {
             return Err(status::upgrade_unfinished(level));
         }
@@ -69,7 +69,7 @@ impl Scope {
 pub(crate) type Fields<'a> = (u64, Option<&'a mut Bytes>, &'a mut Bytes, &'a mut String);
 
 /// A request that can have a reference.
-pub(crate) trait Referenced: proto::Rpc + Send {
+pub(crate) trait Referenced: onsale_proto::Rpc + Send {
     fn fields(&mut self) -> Option<Fields<'_>>;
 }
 

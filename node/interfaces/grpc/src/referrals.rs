@@ -1,16 +1,16 @@
 //! `AttachReferral`: gives a hold a referral code. An unknown or unchanged code costs no log entry. Without a hold,
 //! it only checks the codes.
 
-use actors::normalization::find_referral;
-use domain::Feature;
-use domain::after_sale::TEXT_MAX;
-use domain::command::Service;
-use domain::ids::{HoldId, SaleId};
-use domain::policy::query::GetPolicy;
-use domain::referrals::GetReferralCodes;
+use onsale_actors::normalization::find_referral;
+use onsale_domain::Feature;
+use onsale_domain::after_sale::TEXT_MAX;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{HoldId, SaleId};
+use onsale_domain::policy::query::GetPolicy;
+use onsale_domain::referrals::GetReferralCodes;
 use onsale_engine::exchanges;
 use onsale_engine::input::Violations;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
 use crate::privacy::{self, SubjectCall};

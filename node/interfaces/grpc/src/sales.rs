@@ -3,22 +3,22 @@
 mod hold;
 mod search;
 
-use actors::SaleHandle;
-use actors::codec::answer::AnswerDetail;
-use actors::codec::record;
-use actors::sale::ReadFailure;
-use domain::ids::{HoldId, OrderId, PartnerId, SaleId};
-use domain::outcome::{Done, SeatRuns};
-use domain::rejection::Rejection;
-use domain::sale::HoldLookup;
+use onsale_actors::SaleHandle;
+use onsale_actors::codec::answer::AnswerDetail;
+use onsale_actors::codec::record;
+use onsale_actors::sale::ReadFailure;
 use onsale_api::prices::price_message;
 use onsale_auth::bugs::{Bug, planted};
+use onsale_domain::ids::{HoldId, OrderId, PartnerId, SaleId};
+use onsale_domain::outcome::{Done, SeatRuns};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::sale::HoldLookup;
 use onsale_engine::input::{self, CallerIdentity, ToRecord, Violations};
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_engine::seat_names::SeatNames;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::sales_service_server::SalesService;
-use proto::channel::v1::{
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::sales_service_server::SalesService;
+use onsale_proto::channel::v1::{
     CancelOrderRequest, CancelOrderResponse, ChangeHoldRequest, ChangeHoldResponse,
     ConfirmHoldRequest, ConfirmHoldResponse, ExtendHoldRequest, ExtendHoldResponse, GetHoldRequest,
     GetHoldResponse, GetOrderRequest, GetOrderResponse, NamedSeats, PlaceHoldRequest,
@@ -213,8 +213,8 @@ impl SalesService for Sales {
 
     async fn find_orders(
         &self,
-        request: Request<proto::channel::v1::FindOrdersRequest>,
-    ) -> Result<Response<proto::channel::v1::FindOrdersResponse>, Status> {
+        request: Request<onsale_proto::channel::v1::FindOrdersRequest>,
+    ) -> Result<Response<onsale_proto::channel::v1::FindOrdersResponse>, Status> {
         let found = search::run(&self.port, self, &request).await?;
         Ok(Response::new(found))
     }
@@ -249,8 +249,8 @@ impl SalesService for Sales {
 
     async fn hold_add_ons(
         &self,
-        mut request: Request<proto::channel::v1::HoldAddOnsRequest>,
-    ) -> Result<Response<proto::channel::v1::HoldAddOnsResponse>, Status> {
+        mut request: Request<onsale_proto::channel::v1::HoldAddOnsRequest>,
+    ) -> Result<Response<onsale_proto::channel::v1::HoldAddOnsResponse>, Status> {
         references::accept(&self.port, &mut request).await?;
         let labels = seat_labels::accept(&self.port, &mut request).await?;
         let mut result = self
@@ -258,12 +258,14 @@ impl SalesService for Sales {
             .await
             .map_err(|error| seat_labels::explain(labels.as_deref(), error))?;
         let hold_id = id_or_key(result.message.hold_id, result.message.idempotency_key);
-        Ok(Response::new(proto::channel::v1::HoldAddOnsResponse {
-            hold_id: references::placed_id(hold_id, &mut result.done),
-            seats: output::runs(&result.done.seats),
-            revision: result.done.revision.0,
-            log_index: result.log_index,
-        }))
+        Ok(Response::new(
+            onsale_proto::channel::v1::HoldAddOnsResponse {
+                hold_id: references::placed_id(hold_id, &mut result.done),
+                seats: output::runs(&result.done.seats),
+                revision: result.done.revision.0,
+                log_index: result.log_index,
+            },
+        ))
     }
 
     async fn extend_hold(

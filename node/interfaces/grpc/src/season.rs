@@ -1,7 +1,7 @@
 //! `SeasonService`: season tickets, each of which is one order that spans several events.
 //!
 //! A purchase or a cancellation is a *round* of a two-phase commit. This service only starts the round and polls for
-//! its outcome. The first event's leader completes it (`actors::relay`), even if the call is abandoned.
+//! its outcome. The first event's leader completes it (`onsale_actors::relay`), even if the call is abandoned.
 
 mod contact;
 pub(crate) mod events;
@@ -12,16 +12,16 @@ pub(crate) mod view;
 use std::time::Duration;
 
 use bytes::Bytes;
-use domain::ids::{OrderId, SaleId};
-use domain::season::queries::GetRenewal;
 use futures::future::try_join_all;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::season::queries::GetRenewal;
 use onsale_engine::input::{Checkout, Violations};
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
-use proto::channel::v1 as pb;
-use proto::channel::v1::sales_service_server::SalesService as _;
-use proto::channel::v1::season_service_client::SeasonServiceClient;
-use proto::channel::v1::season_service_server::SeasonService;
-use proto::channel::v1::{FailureReason, SeasonState};
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::sales_service_server::SalesService as _;
+use onsale_proto::channel::v1::season_service_client::SeasonServiceClient;
+use onsale_proto::channel::v1::season_service_server::SeasonService;
+use onsale_proto::channel::v1::{FailureReason, SeasonState};
 use tokio::time::{Instant, sleep};
 use tonic::{Request, Response, Status};
 
@@ -69,7 +69,7 @@ impl Seasons {
                 return Err(view::with_event_id(event.0, unknown));
             }
         }
-        let min_level = domain::command::CommandKind::BuySeason.about().level;
+        let min_level = onsale_domain::command::CommandKind::BuySeason.about().level;
         if min_level > partners.router.log_level() {
             return Err(status::upgrade_unfinished(min_level));
         }
@@ -239,7 +239,7 @@ impl SeasonService for Seasons {
         let event = SaleId(message.event_id);
         let caller = partners.admit(&request)?;
         partners.check_visible(&caller, event)?;
-        let min_level = domain::Feature::SeasonCards.level();
+        let min_level = onsale_domain::Feature::SeasonCards.level();
         if min_level > partners.router.log_level() {
             return Err(status::upgrade_unfinished(min_level));
         }

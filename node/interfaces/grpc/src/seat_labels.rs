@@ -3,16 +3,16 @@
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
-use actors::codec::command::place_hold::SEATS_MAX;
 use bytes::Bytes;
-use domain::ids::SaleId;
-use domain::outcome::SeatRuns;
+use onsale_actors::codec::command::place_hold::SEATS_MAX;
+use onsale_domain::ids::SaleId;
+use onsale_domain::outcome::SeatRuns;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
-use plan::labels::{Labels, Place};
+use onsale_plan::labels::{Labels, Place};
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
+use onsale_proto::channel::v1::hold_line::Line;
 use prost::Message as _;
-use proto::channel::v1 as pb;
-use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
-use proto::channel::v1::hold_line::Line;
 use tokio::sync::{Mutex, Semaphore};
 use tokio::time::Instant;
 use tonic::{Request, Status};
@@ -124,7 +124,7 @@ pub(crate) async fn read(
             let layout = reads::await_local(deadline, replica.layout()).await?;
             let etag = format!("{:032x}", xxh3_128(&layout));
             return cache
-                .get_or_insert(event_id, etag, || plan::unpack(&layout).ok())
+                .get_or_insert(event_id, etag, || onsale_plan::unpack(&layout).ok())
                 .await;
         }
     };

@@ -132,15 +132,15 @@ impl<'a> Fields<'a> {
 
 #[cfg(test)]
 mod tests {
+    use onsale_proto::channel::v1::SeatMap;
     use prost::Message as _;
-    use proto::channel::v1::SeatMap;
 
     use super::*;
 
     /// Returns a stadium's seat map and its encoding.
     fn bowl(seats: u32) -> (SeatMap, Vec<u8>) {
-        let plan = plan::bowl(seats).to_json();
-        let read = plan::read(&plan, &plan::Options::default()).expect("a good plan");
+        let plan = onsale_plan::bowl(seats).to_json();
+        let read = onsale_plan::read(&plan, &onsale_plan::Options::default()).expect("a good plan");
         let bytes = read.seat_map.encode_to_vec();
         (read.seat_map, bytes)
     }

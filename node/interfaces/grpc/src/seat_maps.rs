@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
-use plan::{LayoutError, unpack};
+use onsale_plan::{LayoutError, unpack};
 
 /// The largest uncompressed seat map. Plans of about ten million seats are refused when they are imported.
 pub(crate) const LAYOUT_BYTES_MAX: usize = 1 << 30;

@@ -6,17 +6,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::sale::{
-    ChangeFeed, SeatsView, SectionSeats as SectionView, WatchFailure, WatchedChange,
-};
-use domain::change::SeatState;
-use domain::ids::{Revision, SaleId};
 use futures::stream::BoxStream;
 use futures::{StreamExt as _, TryStreamExt as _};
+use onsale_actors::sale::{
+    ChangeFeed, SeatsView, SectionSeats as SectionView, WatchFailure, WatchedChange,
+};
+use onsale_domain::change::SeatState;
+use onsale_domain::ids::{Revision, SaleId};
 use onsale_engine::routing::peer::peer_request;
-use proto::channel::v1::seats_service_client::SeatsServiceClient;
-use proto::channel::v1::seats_service_server::SeatsService;
-use proto::channel::v1::{
+use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
+use onsale_proto::channel::v1::seats_service_server::SeatsService;
+use onsale_proto::channel::v1::{
     FailureReason, GetInventoryRequest, GetInventoryResponse, GetSeatsRequest, GetSeatsResponse,
     SeatsChange, SectionSeats, WatchSeatsRequest, WatchSeatsResponse,
 };
@@ -194,12 +194,12 @@ fn seats_change(change: &WatchedChange) -> Option<SeatsChange> {
     })
 }
 
-fn state(state: SeatState) -> proto::channel::v1::SeatState {
+fn state(state: SeatState) -> onsale_proto::channel::v1::SeatState {
     match state {
-        SeatState::Free => proto::channel::v1::SeatState::Free,
-        SeatState::Held => proto::channel::v1::SeatState::Held,
-        SeatState::Sold => proto::channel::v1::SeatState::Sold,
-        SeatState::Blocked => proto::channel::v1::SeatState::Blocked,
+        SeatState::Free => onsale_proto::channel::v1::SeatState::Free,
+        SeatState::Held => onsale_proto::channel::v1::SeatState::Held,
+        SeatState::Sold => onsale_proto::channel::v1::SeatState::Sold,
+        SeatState::Blocked => onsale_proto::channel::v1::SeatState::Blocked,
     }
 }
 

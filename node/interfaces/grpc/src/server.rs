@@ -5,28 +5,28 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::DateLayer;
-use cluster::components::InboundConnection;
 use futures::Stream;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use hyper::body::Incoming;
+use onsale_cluster::DateLayer;
+use onsale_cluster::components::InboundConnection;
 use onsale_engine::routing::Router;
 use onsale_engine::wait_times::WaitTimes;
-use proto::channel::v1::account_service_server::AccountServiceServer;
-use proto::channel::v1::admission_service_server::AdmissionServiceServer;
-use proto::channel::v1::after_sale_service_server::AfterSaleServiceServer;
-use proto::channel::v1::basket_service_server::BasketServiceServer;
-use proto::channel::v1::catalogue_service_server::CatalogueServiceServer;
-use proto::channel::v1::multiplex_service_server::MultiplexServiceServer;
-use proto::channel::v1::payments_service_server::PaymentsServiceServer;
-use proto::channel::v1::prices_service_server::PricesServiceServer;
-use proto::channel::v1::sales_service_server::{SalesService as _, SalesServiceServer};
-use proto::channel::v1::season_service_server::SeasonServiceServer;
-use proto::channel::v1::seats_service_server::SeatsServiceServer;
-use proto::channel::v1::session_service_server::SessionServiceServer;
-use proto::channel::v1::tickets_service_server::TicketsServiceServer;
-use proto::channel::v1::webhook_service_server::WebhookServiceServer;
+use onsale_proto::channel::v1::account_service_server::AccountServiceServer;
+use onsale_proto::channel::v1::admission_service_server::AdmissionServiceServer;
+use onsale_proto::channel::v1::after_sale_service_server::AfterSaleServiceServer;
+use onsale_proto::channel::v1::basket_service_server::BasketServiceServer;
+use onsale_proto::channel::v1::catalogue_service_server::CatalogueServiceServer;
+use onsale_proto::channel::v1::multiplex_service_server::MultiplexServiceServer;
+use onsale_proto::channel::v1::payments_service_server::PaymentsServiceServer;
+use onsale_proto::channel::v1::prices_service_server::PricesServiceServer;
+use onsale_proto::channel::v1::sales_service_server::{SalesService as _, SalesServiceServer};
+use onsale_proto::channel::v1::season_service_server::SeasonServiceServer;
+use onsale_proto::channel::v1::seats_service_server::SeatsServiceServer;
+use onsale_proto::channel::v1::session_service_server::SessionServiceServer;
+use onsale_proto::channel::v1::tickets_service_server::TicketsServiceServer;
+use onsale_proto::channel::v1::webhook_service_server::WebhookServiceServer;
 use tonic::body::Body;
 use tonic::service::{Routes, RoutesBuilder};
 use tonic_health::ServingStatus;
@@ -167,7 +167,7 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
         partners: partners.clone(),
         services: connect.services.clone(),
     })
-    .max_decoding_message_size(bytes_max + proto::multiplex::MESSAGE_BYTES);
+    .max_decoding_message_size(bytes_max + onsale_proto::multiplex::MESSAGE_BYTES);
     let mut others = others.add_service(multiplex).prepare();
     // Holds and confirmations are the most frequent calls, so they bypass the router.
     let routes = tower::service_fn(move |request: hyper::Request<Incoming>| {
@@ -227,7 +227,7 @@ fn serve_with_tonic(
 
 /// Returns the services that reflection lists. Messages of other packages can be looked up, but their services are hidden.
 fn service_names() -> BTreeSet<&'static str> {
-    let methods = proto::ALL_PARTNER_METHODS.iter();
+    let methods = onsale_proto::ALL_PARTNER_METHODS.iter();
     let partners = methods.filter_map(|method| method.path.split('/').nth(1));
     let standard = [
         "grpc.health.v1.Health",
@@ -260,7 +260,9 @@ pub fn for_peers(router: Arc<dyn Router>, waits: Arc<WaitTimes>) -> Routes {
     let port = Port::Peers(router);
     let mut services = RoutesBuilder::default();
     services
-        .add_service(proto::cluster::v1::vault_service_server::VaultServiceServer::new(vaults))
+        .add_service(
+            onsale_proto::cluster::v1::vault_service_server::VaultServiceServer::new(vaults),
+        )
         .add_service(CatalogueServiceServer::new(Catalogue::new(port.clone())))
         .add_service(SeatsServiceServer::new(Seats::new(port.clone())))
         .add_service(PricesServiceServer::new(Prices(port.clone())))

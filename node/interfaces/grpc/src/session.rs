@@ -18,22 +18,22 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use actors::calls::Calls;
-use actors::codec::record;
-use actors::trace::Context as TraceContext;
-use domain::ids::SaleId;
-use domain::rejection::Rejection;
 use futures::Stream;
 use futures::future::BoxFuture;
+use onsale_actors::calls::Calls;
+use onsale_actors::codec::record;
+use onsale_actors::trace::Context as TraceContext;
 use onsale_auth::{Caller, OrganiserScope};
+use onsale_domain::ids::SaleId;
+use onsale_domain::rejection::Rejection;
 use onsale_engine::gateway::{EntryPoint, Gateway};
 use onsale_engine::input::{self, CallerIdentity, InputError, ToRecord};
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_engine::trace::{CallSpan, STATE_HEADER, TRACE_HEADER};
-use proto::channel::v1::session_call::Call;
-use proto::channel::v1::session_result::Result as Outcome;
-use proto::channel::v1::session_service_server::SessionService;
-use proto::channel::v1::{
+use onsale_proto::channel::v1::session_call::Call;
+use onsale_proto::channel::v1::session_result::Result as Outcome;
+use onsale_proto::channel::v1::session_service_server::SessionService;
+use onsale_proto::channel::v1::{
     FailureReason, SessionCall, SessionFailed, SessionRequest, SessionResponse, StatusManyRequest,
 };
 use tokio::time::{Instant, Sleep, sleep};

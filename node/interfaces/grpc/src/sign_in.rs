@@ -1,10 +1,10 @@
 //! `SendLink`: emails a shop's sign-in link, whether or not the address has any orders.
 
-use domain::ids::{IdempotencyKey, SaleId};
 use onsale_api::privacy::Person;
+use onsale_domain::ids::{IdempotencyKey, SaleId};
 use onsale_engine::input::Violations;
 use onsale_engine::notifier::{NotQueued, SignInEmail};
-use proto::channel::v1::{FailureReason, SendLinkRequest, SendLinkResponse};
+use onsale_proto::channel::v1::{FailureReason, SendLinkRequest, SendLinkResponse};
 use tonic::{Request, Status};
 
 use crate::{Port, privacy, profile, status};
@@ -21,7 +21,9 @@ pub(crate) fn send_link(
     // Without an event (ID 0), the email comes from the caller's organiser, or else the default one.
     let organiser = if message.event_id == 0 {
         let cluster = partners.router.cluster();
-        let map = cluster.map(cluster::Cluster::map).unwrap_or_default();
+        let map = cluster
+            .map(onsale_cluster::Cluster::map)
+            .unwrap_or_default();
         let default = || profile::default_organiser(&map);
         let organiser = caller.organiser.as_deref();
         organiser.unwrap_or_else(default).to_owned()

@@ -1,9 +1,9 @@
 //! Refuses and ends streams whose replica is out of date, because a client cannot tell them from quiet ones.
 
-use actors::SaleHandle;
-use domain::ids::SaleId;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, pending};
+use onsale_actors::SaleHandle;
+use onsale_domain::ids::SaleId;
 use tonic::Status;
 
 use crate::{Port, status};

@@ -6,16 +6,16 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use actors::codec::answer::Answer;
-use cluster::level::{self, Level};
-use domain::ids::OrderId;
-use domain::outcome::Done;
-use domain::rejection::{Class, Rejection, Retry};
+use onsale_actors::codec::answer::Answer;
 use onsale_api::rejection;
 use onsale_auth::{OverLimit, Refused};
+use onsale_cluster::level::{self, Level};
+use onsale_domain::ids::OrderId;
+use onsale_domain::outcome::Done;
+use onsale_domain::rejection::{Class, Rejection, Retry};
 use onsale_engine::input::InputError;
 use onsale_engine::shedding::Shed;
-use proto::channel::v1::FailureReason;
+use onsale_proto::channel::v1::FailureReason;
 use tonic::{Code, Status};
 use tonic_types::{ErrorDetails, FieldViolation, StatusExt as _};
 
@@ -189,7 +189,7 @@ pub fn unknown_outcome() -> Status {
 }
 
 /// Reports that the visitor must solve a challenge before joining.
-pub fn challenge_required(challenge: proto::channel::v1::SessionChallenge) -> Status {
+pub fn challenge_required(challenge: onsale_proto::channel::v1::SessionChallenge) -> Status {
     let hardness = (challenge.hardness > 0).then(|| challenge.hardness.to_string());
     let metadata: HashMap<String, String> = [
         ("challenge", challenge.challenge),

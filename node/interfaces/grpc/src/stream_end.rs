@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
-use domain::ids::SaleId;
 use futures::future::BoxFuture;
 use onsale_auth::Caller;
-use proto::channel::v1::FailureReason;
+use onsale_domain::ids::SaleId;
+use onsale_proto::channel::v1::FailureReason;
 use tonic::{Request, Status};
 
 use crate::metrics::Method;

@@ -5,26 +5,26 @@ mod passes;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::after_sale::TicketRecord;
-use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId, SeatRef};
-use domain::outcome::{SeatRun, SeatRuns};
-use domain::rejection::Rejection;
-use domain::sale::PriceWithList;
-use domain::vault::Envelope;
-use domain::{Sale, TicketNumber};
 use onsale_auth::secret::random;
+use onsale_domain::after_sale::TicketRecord;
+use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId, SeatRef};
+use onsale_domain::outcome::{SeatRun, SeatRuns};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::sale::PriceWithList;
+use onsale_domain::vault::Envelope;
+use onsale_domain::{Sale, TicketNumber};
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with, peer_request};
 use onsale_engine::seat_names::SeatNames;
-use proto::channel::v1::tickets_service_client::TicketsServiceClient;
-use proto::channel::v1::tickets_service_server::TicketsService;
-use proto::channel::v1::{
+use onsale_proto::channel::v1::tickets_service_client::TicketsServiceClient;
+use onsale_proto::channel::v1::tickets_service_server::TicketsService;
+use onsale_proto::channel::v1::{
     BuyTicketsRequest, BuyTicketsResponse, GetApplePassRequest, GetApplePassResponse,
     GetGooglePassRequest, GetGooglePassResponse, GetTicketsRequest, GetTicketsResponse,
     ReissueTicketRequest, ReissueTicketResponse, RotatingCode, Ticket,
 };
-use tickets::rotating::PERIOD_S;
-use tickets::{EventKey, TicketId, svg};
+use onsale_tickets::rotating::PERIOD_S;
+use onsale_tickets::{EventKey, TicketId, svg};
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
@@ -49,7 +49,7 @@ struct OrderTickets {
 
 /// A ticket whose `message` has only its trip and times so far.
 struct Draft {
-    ticket: domain::Ticket,
+    ticket: onsale_domain::Ticket,
     record: TicketRecord,
     number_generation: u16,
     seats: Vec<SeatRef>,
@@ -65,8 +65,9 @@ impl OrderTickets {
         crate::order_details::check_readable(sale, id, partner, is_own_shop)?;
         let secret = sale.ticket_secret().ok_or(Rejection::NoTicketSecret)?;
         let tickets = sale.tickets(id)?;
-        let holder = |it: &domain::Ticket| Some((it.number, sale.holder(it.number)?.clone()));
-        let draft = |ticket: domain::Ticket| {
+        let holder =
+            |it: &onsale_domain::Ticket| Some((it.number, sale.holder(it.number)?.clone()));
+        let draft = |ticket: onsale_domain::Ticket| {
             let section = ticket.place.section;
             let product = sale.product_of_ticket(&ticket);
             let (gift_card_code, gift_card_value) =
@@ -237,18 +238,18 @@ impl Tickets {
             partners.clock.confirmed_ms(),
             rest.try_into().unwrap_or(&[0; 10]),
         );
-        let request = domain::command::Request {
+        let request = onsale_domain::command::Request {
             // Zero means that the command comes from the node itself, not from a partner.
             partner: PartnerId(0),
             channel: ChannelId(0),
             key: IdempotencyKey(key.into_uuid().as_u128()),
             hash: 0,
-            command: domain::command::Command::SetTicketSecret {
+            command: onsale_domain::command::Command::SetTicketSecret {
                 secret: secret.try_into().unwrap_or_default(),
             },
         };
         let mut record = Vec::new();
-        let result = actors::codec::record::encode(&request, &mut record);
+        let result = onsale_actors::codec::record::encode(&request, &mut record);
         result.map_err(|error| status::internal(&error.to_string()))?;
         let min_level = request.command.level();
         if min_level > partners.router.log_level() {

@@ -3,10 +3,10 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use actors::calls::{AnswerReceiver, Calls};
-use actors::codec::answer::{Answer, AnswerDetail, decode};
 use bytes::Bytes;
-use domain::ids::SaleId;
+use onsale_actors::calls::{AnswerReceiver, Calls};
+use onsale_actors::codec::answer::{Answer, AnswerDetail, decode};
+use onsale_domain::ids::SaleId;
 use onsale_engine::gateway::Gateway;
 use onsale_engine::trace::CallSpan;
 use tokio::sync::oneshot;

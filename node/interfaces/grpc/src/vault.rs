@@ -5,9 +5,9 @@ use std::sync::Arc;
 use onsale_engine::master_key;
 use onsale_engine::privacy_search::leader::fetch_local;
 use onsale_engine::routing::Router;
-use proto::channel::v1::FailureReason;
-use proto::cluster::v1::vault_service_server::VaultService;
-use proto::cluster::v1::{
+use onsale_proto::channel::v1::FailureReason;
+use onsale_proto::cluster::v1::vault_service_server::VaultService;
+use onsale_proto::cluster::v1::{
     FindEnvelopesRequest, FindEnvelopesResponse, GetKeyStatusRequest, GetKeyStatusResponse,
     RelayShopRequest, RelayShopResponse,
 };

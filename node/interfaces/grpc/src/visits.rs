@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::SaleId;
-use domain::organiser::visits::{REPORT_EVENTS_MAX, Visits};
 use futures::future::join_all;
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::SaleId;
+use onsale_domain::organiser::visits::{REPORT_EVENTS_MAX, Visits};
 use onsale_engine::customers::Customers;
 use onsale_engine::input::Violations;
 use onsale_engine::sellers::SellerRule;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
 use crate::{Port, privacy, status};

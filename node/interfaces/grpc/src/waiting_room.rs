@@ -12,25 +12,25 @@ mod watchers;
 
 use std::sync::Arc;
 
-use actors::codec::answer::Answer;
-use domain::command::{CommandKind, Service};
-use domain::ids::{SaleId, VisitorId};
-use domain::outcome::Done;
-use domain::rejection::Rejection;
-use domain::waiting_room::shuffle;
 use futures::StreamExt as _;
 use futures::stream::BoxStream;
+use onsale_actors::codec::answer::Answer;
 use onsale_api::rejection;
 use onsale_auth::enqueue::JoinPolicy;
 use onsale_auth::pass::{self, Claims};
+use onsale_domain::command::{CommandKind, Service};
+use onsale_domain::ids::{SaleId, VisitorId};
+use onsale_domain::outcome::Done;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::waiting_room::shuffle;
 use onsale_engine::input::{
     self, CallerIdentity, EncryptedCommand, InputError, ToRecord, Violations,
 };
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_engine::trace::CallSpan;
-use proto::channel::v1::admission_service_client::AdmissionServiceClient;
-use proto::channel::v1::admission_service_server::AdmissionService;
-use proto::channel::v1::{
+use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
+use onsale_proto::channel::v1::admission_service_server::AdmissionService;
+use onsale_proto::channel::v1::{
     ClaimRequest, ClaimResponse, FailureReason, GetRoomRequest, GetRoomResponse, JoinBatchRequest,
     JoinBatchResponse, JoinManyRequest, JoinManyResponse, JoinRefused, JoinRequest, JoinResponse,
     JoinWaitlistRequest, JoinWaitlistResponse, LeaveRequest, LeaveResponse, ListPassKeysRequest,
@@ -475,7 +475,7 @@ impl AdmissionService for Admission {
 }
 
 /// Returns the reason why a visitor cannot claim a pass.
-fn not_admitted(place: &proto::channel::v1::Place) -> Rejection {
+fn not_admitted(place: &onsale_proto::channel::v1::Place) -> Rejection {
     match place.phase() {
         VisitorPhase::Unknown => Rejection::UnknownVisitor,
         VisitorPhase::Served | VisitorPhase::Expired => Rejection::PassExpired,
@@ -518,7 +518,7 @@ fn join_refusal(at: u32, answer: &Answer) -> Option<JoinRefused> {
 
 /// Streams a visitor's queue position until it is final.
 struct PlaceStream {
-    updates: tokio::sync::watch::Receiver<proto::channel::v1::Place>,
+    updates: tokio::sync::watch::Receiver<onsale_proto::channel::v1::Place>,
     end: std::pin::Pin<Box<dyn Future<Output = Status> + Send>>,
     meter: CallMeter,
     is_over: bool,

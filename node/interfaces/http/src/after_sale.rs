@@ -4,8 +4,6 @@
 //! is an order's after-sale record. A *place* is a ticket's position in its order, and a `Service` is an after-sale
 //! command.
 
-use domain::command::Service;
-use domain::ids::OrderId;
 use onsale_admin::logging::STAFF_ACTIONS_TARGET;
 use onsale_admin::money::refunds::notes;
 use onsale_api::problem::Problem;
@@ -14,6 +12,8 @@ use onsale_api::requests::{
 };
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
+use onsale_domain::command::Service;
+use onsale_domain::ids::OrderId;
 
 use crate::call::{Call, Response};
 use crate::policy::needs;

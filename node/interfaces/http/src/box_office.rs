@@ -1,13 +1,13 @@
 //! Handlers for box-office sales, reservations and ticket printing, and for rehearsing a sale with simulated buyers.
 
-use domain::command::Command;
-use domain::ids::{HoldId, OrderId};
 use onsale_admin::box_office::{counter, order_products, reservations};
 use onsale_api::requests::{
     self, CounterHold, CounterOrder, Holder, Rehearsal, Reserve, VoucherCode,
 };
 use onsale_api::responses::{Cart, PrintedOrder, Reservations, Tariff, VoucherBalance};
 use onsale_auth::role::Right::*;
+use onsale_domain::command::Command;
+use onsale_domain::ids::{HoldId, OrderId};
 
 use crate::call::{Call, Response};
 use crate::policy::needs;

@@ -18,9 +18,6 @@ use actix_web::dev::Payload;
 use actix_web::http::header::{AUTHORIZATION, ContentType, HeaderName, HeaderValue};
 use actix_web::{FromRequest, HttpMessage as _, HttpRequest, HttpResponse, web};
 use bytes::Bytes;
-use cluster::author;
-use cluster::components::ClientIdentity;
-use domain::ids::{HoldId, IdempotencyKey, OrderId};
 use futures::TryStreamExt as _;
 use futures::future::{BoxFuture, LocalBoxFuture};
 use onsale_admin::safeguard::Requester;
@@ -29,6 +26,9 @@ use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::id_text;
 use onsale_auth::role::{Right, Role};
+use onsale_cluster::author;
+use onsale_cluster::components::ClientIdentity;
+use onsale_domain::ids::{HoldId, IdempotencyKey, OrderId};
 use onsale_engine::forward::{CALLER_HEADER, ForwardError, ForwardedRequest, HOP_HEADER};
 use onsale_engine::trace::{CallSpan, TRACE_HEADER, with_span};
 use serde::Serialize;
@@ -302,8 +302,9 @@ impl Call {
     /// Returns a ticket's zero-based index in its order. The path parameter counts from 1.
     pub fn ticket_index(&self) -> Result<u16, Problem> {
         let index = self.numeric_param::<u16>("place")?.checked_sub(1);
-        index
-            .ok_or_else(|| Problem::bad_request(format!("place: {}", units::message!("input.one"))))
+        index.ok_or_else(|| {
+            Problem::bad_request(format!("place: {}", onsale_units::message!("input.one")))
+        })
     }
 
     /// Parses a numeric path parameter.
@@ -423,7 +424,7 @@ impl Call {
         let work = author::scope(recording::author(&self.request), work);
         let requester = self.request.extensions().get::<Requester>().cloned();
         let work = Requester::scope(requester, work);
-        let work = units::message::Collector::current().scope(work);
+        let work = onsale_units::message::Collector::current().scope(work);
         let recorder = Recorder::for_request(&self.request);
         let task = self.app.runtime.spawn(async move {
             let result = work.await;
@@ -560,7 +561,9 @@ impl Call {
                 if serde_json::from_slice::<Problem>(&body)
                     .is_ok_and(|problem| problem.is(Reason::UnknownPath))
                 {
-                    self.app.admin.require_level(cluster::level::HIGHEST)?;
+                    self.app
+                        .admin
+                        .require_level(onsale_cluster::level::HIGHEST)?;
                 }
                 Ok(response.body(body))
             }

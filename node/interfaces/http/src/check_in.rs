@@ -17,13 +17,13 @@ pub const REDEEM: &str = "/v1/events/{event_id}/gate/redeem";
 #[rustfmt::skip] // A table.
 pub fn routes(routes: &mut RouteTable) {
     routes.post(REDEEM, needs(CheckTickets), redeem)
-        .body::<Redeem>().response::<tickets::Verdict>()
+        .body::<Redeem>().response::<onsale_tickets::Verdict>()
         .summary("Checks a ticket in at a gate, or returns the reason for refusing it.");
     routes.post("/v1/events/{event_id}/gate/scans", needs(CheckTickets), upload)
         .body::<Upload>().response::<responses::Uploaded>()
         .summary("Uploads the scans that a gate made while offline.");
     routes.get("/v1/events/{event_id}/gate/kit", needs(CheckTickets).all_orders(true), offline_bundle)
-        .response::<tickets::kit::OfflineBundle>()
+        .response::<onsale_tickets::kit::OfflineBundle>()
         .summary("Returns the offline bundle, which lets a scanner work without a network.");
     routes.get("/v1/events/{event_id}/gate", needs(CheckTickets), report)
         .response::<responses::GateReport>()

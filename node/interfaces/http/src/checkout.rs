@@ -19,8 +19,8 @@ use actix_web::{HttpRequest, HttpResponse, HttpResponseBuilder};
 use onsale_admin::Checkout;
 use onsale_api::problem::{Problem, Reason};
 use onsale_engine::providers::page::{self, Pages};
-use payments::account::{NextAction, is_internal};
-use payments::link::Link;
+use onsale_payments::account::{NextAction, is_internal};
+use onsale_payments::link::Link;
 
 use crate::call::{Response, task_failed};
 use crate::route_table::RouteTable;

@@ -56,7 +56,7 @@ pub fn content(name: &str) -> Option<Bytes> {
                 read(|path| path == name || path.starts_with("styles/")).collect();
             Some(sheets.concat().into())
         }
-        "sample/plan.json" => Some(Bytes::from_static(plan::THEATRE)),
+        "sample/plan.json" => Some(Bytes::from_static(onsale_plan::THEATRE)),
         _ => read(|path| path == name).next(),
     }
 }

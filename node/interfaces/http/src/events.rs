@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use actix_web::http::header::{ETag, EntityTag, IfNoneMatch, LOCATION};
 use actix_web::{HttpMessage, HttpResponse};
-use domain::command::Command;
-use domain::ids::IdempotencyKey;
 use onsale_admin::Admin;
 use onsale_api::operation::{Answer, NewEvent, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{ChangeEvent, CreateEvent, CreateEventQuery, Note, Rules};
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
+use onsale_domain::command::Command;
+use onsale_domain::ids::IdempotencyKey;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

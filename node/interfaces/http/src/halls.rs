@@ -7,7 +7,7 @@ use onsale_api::requests;
 use onsale_api::responses::Layout;
 use onsale_api::text::id_text;
 use onsale_auth::role::Right::*;
-use proto::log::v1::PutHall;
+use onsale_proto::log::v1::PutHall;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

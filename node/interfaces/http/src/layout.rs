@@ -2,7 +2,7 @@
 
 use onsale_api::responses::{Category, Layout, PlanShape, Row, Seat, Section};
 use onsale_api::revision::EventLayout;
-use proto::channel::v1::{SeatMap, Section as ProtoSection, Shape};
+use onsale_proto::channel::v1::{SeatMap, Section as ProtoSection, Shape};
 
 /// Adds what revisions have changed to [`view`].
 pub fn event_view(event_id: u64, map: SeatMap, positions_only: bool) -> EventLayout {
@@ -10,7 +10,7 @@ pub fn event_view(event_id: u64, map: SeatMap, positions_only: bool) -> EventLay
     EventLayout {
         plan_version: map.version,
         retired_sections: sections.map(|(index, _)| index).collect(),
-        retired_seats: plan::revision::retired(&map)
+        retired_seats: onsale_plan::revision::retired(&map)
             .map(|it| [it.section.into(), it.seat])
             .collect(),
         layout: view(event_id, map, positions_only),

@@ -1,9 +1,9 @@
 //! Handlers for `/v1/events/{event_id}/leases`: seats that a box office sells offline.
 
-use domain::command::Service;
 use onsale_api::requests::{self, EndLease, ReportLease, TakeLease};
 use onsale_api::responses;
 use onsale_auth::role::Right::*;
+use onsale_domain::command::Service;
 
 use crate::call::{Call, Response};
 use crate::policy::needs;

@@ -1,7 +1,6 @@
 //! Handlers for an event's ledger (`/v1/events/{event_id}/books`), and for money owed to buyers.
 
 use actix_web::HttpResponse;
-use domain::after_sale::Creditor;
 use onsale_admin::logging::STAFF_ACTIONS_TARGET;
 use onsale_api::ledger::SetAccountHolder;
 use onsale_api::problem::Problem;
@@ -10,6 +9,7 @@ use onsale_api::requests::{
 };
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
+use onsale_domain::after_sale::Creditor;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

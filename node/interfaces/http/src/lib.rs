@@ -104,12 +104,12 @@ use std::time::Duration;
 
 use actix_web::dev::{Server, ServerHandle};
 use actix_web::web;
-use cluster::components::Net;
-use cluster::socket::listen;
 use onsale_admin::Admin;
+use onsale_cluster::components::Net;
+use onsale_cluster::socket::listen;
 use onsale_engine::forward::HttpForwarder;
 use onsale_engine::trace::Tracer;
-use tls::Tls;
+use onsale_tls::Tls;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;

@@ -12,9 +12,9 @@ use actix_service::{
 use actix_web::dev::{AppConfig, Service as _};
 use actix_web::web::Data;
 use actix_web::{App, Error};
-use cluster::components::InboundConnection;
 use futures::future::Either;
-use tls::{Listener, Tls};
+use onsale_cluster::components::InboundConnection;
+use onsale_tls::{Listener, Tls};
 use tokio::net::TcpStream;
 
 use crate::state::AppState;

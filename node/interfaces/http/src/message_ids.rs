@@ -1,4 +1,4 @@
-//! Adds `message_ids` to a JSON response: the IDs and arguments of its sentences, as `units::message` collected them.
+//! Adds `message_ids` to a JSON response: the IDs and arguments of its sentences, as `onsale_units::message` collected them.
 
 use std::collections::BTreeMap;
 
@@ -7,10 +7,10 @@ use actix_web::dev::ServiceResponse;
 use actix_web::http::header::CONTENT_TYPE;
 use bytes::Bytes;
 use onsale_engine::forward::MESSAGE_IDS_HEADER;
+use onsale_units::message::{Collector, Message};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use units::message::{Collector, Message};
 
 /// The ID and arguments of a sentence in the response, for translating it.
 #[derive(Serialize, Deserialize, JsonSchema)]
@@ -93,7 +93,7 @@ fn sentences(text: &str) -> impl Iterator<Item = &str> {
 
 #[cfg(test)]
 mod tests {
-    use units::message;
+    use onsale_units::message;
 
     use super::*;
 

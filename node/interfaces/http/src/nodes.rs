@@ -7,12 +7,12 @@ use std::time::Duration;
 use actix_web::http::Method;
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
-use cluster::components::ClientIdentity;
 use futures::future::join_all;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{Invite, Join, Replace, SetAddresses, Transfer};
 use onsale_api::responses::{GroupList, GroupView, LogFilter, NodeList, NodeView, Sampling};
 use onsale_auth::role::Right::*;
+use onsale_cluster::components::ClientIdentity;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -9,9 +9,9 @@ use onsale_admin::money::refunds::provider::{self, ManualRefund, RetryRefund};
 use onsale_api::requests::{RefundCharge, id};
 use onsale_api::responses;
 use onsale_auth::role::Right::*;
-use payments::PaymentId;
-use payments::account::wire::Message;
-use payments::signature::standard::Headers;
+use onsale_payments::PaymentId;
+use onsale_payments::account::wire::Message;
+use onsale_payments::signature::standard::Headers;
 use tokio::time::Instant;
 
 use crate::call::{Body, Call, Response, task_failed};

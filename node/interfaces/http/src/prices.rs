@@ -18,13 +18,13 @@ pub fn routes(routes: &mut RouteTable) {
         .file_body("text/plain").response::<Report>()
         .summary("Validates a price list.");
     routes.post("/v1/prices/explain", needs(ManageEvents).organiser_scoped(), explain)
-        .query::<Question>().file_body("text/plain").response::<prices::Quote>()
+        .query::<Question>().file_body("text/plain").response::<onsale_prices::Quote>()
         .summary("Previews an order's price, step by step, using the price list in the body.");
     routes.post("/v1/events/{event_id}/prices/check", needs(ManageEvents), check_against_plan)
         .file_body("text/plain").response::<Report>()
         .summary("Validates a price list against the event's seating plan.");
     routes.post("/v1/events/{event_id}/prices/explain", needs(ManageEvents), explain_in_event)
-        .query::<Question>().file_body("text/plain").response::<prices::Quote>()
+        .query::<Question>().file_body("text/plain").response::<onsale_prices::Quote>()
         .summary("Previews an order's price using the price list in the body and the event's add-ons, promo codes \
              and remaining budgets.");
     routes.get("/v1/events/{event_id}/prices", needs(ReadEvents), show)

@@ -171,7 +171,7 @@ async fn observe(
     crate::aliases::rewrite(&mut request);
     let span = start_span(&request);
     // Collect the IDs of the messages that the handler formats, so that the client can translate them.
-    let collector = units::message::Collector::default();
+    let collector = onsale_units::message::Collector::default();
     let handled = collector.clone().scope(async { next.call(request).await });
     let response = crate::call::recording::ensure_recorded(handled.await?).await;
     let mut response = crate::message_ids::attach(response.map_into_boxed_body(), &collector);

@@ -1,9 +1,9 @@
 //! Handlers that search the node's index for orders and holds, and cancel or release them on a partner's behalf.
 
-use domain::ids::HoldId;
 use onsale_api::requests::{self, SearchQuery};
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
+use onsale_domain::ids::HoldId;
 
 use crate::call::{Call, Response};
 use crate::events::with_event;

@@ -1,10 +1,10 @@
 //! Handlers for seasons: their events, sales at the counter, and renewals.
 
-use domain::ids::HoldId;
 use onsale_admin::seasons::{self, counter, renewals};
 use onsale_api::requests::{self, CounterOrder};
 use onsale_api::responses::PrintedOrder;
 use onsale_auth::role::Right::{ManageEvents, ReadEvents, SellAtCounter};
+use onsale_domain::ids::HoldId;
 
 use crate::call::{Call, Response};
 use crate::events::with_event;

@@ -11,8 +11,6 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use domain::Feature;
-use domain::ids::IdempotencyKey;
 use futures::{FutureExt as _, TryStreamExt as _};
 use onsale_admin::series_edits::{EditSeries, SeriesTask};
 use onsale_api::operation::{Answer, Operator, Refusal};
@@ -25,6 +23,8 @@ use onsale_api::series::{
 };
 use onsale_api::text::id_text;
 use onsale_auth::role::Right::*;
+use onsale_domain::Feature;
+use onsale_domain::ids::IdempotencyKey;
 use onsale_engine::forward::{ForwardError, ForwardedRequest, MESSAGE_IDS_HEADER};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -2,17 +2,17 @@
 
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use domain::ids::IdempotencyKey;
 use onsale_admin::Admin;
 use onsale_admin::box_office::door_list::DoorLists;
 use onsale_auth::shares::TenantSemaphore;
+use onsale_domain::ids::IdempotencyKey;
 use onsale_engine::forward::HttpForwarder;
 use onsale_engine::trace::Tracer;
+use onsale_units::message::Collector;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::runtime::Handle;
 use tokio::sync::watch;
-use units::message::Collector;
 
 use crate::console_texts::Texts;
 use crate::metrics::HttpMetrics;

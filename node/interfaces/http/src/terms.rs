@@ -10,7 +10,7 @@ use crate::policy::needs;
 use crate::route_table::RouteTable;
 
 /// A body can contain the largest files several times: as the base of the merge, as text and as values.
-const BODY_BYTES_MAX: usize = 4 * prices::BYTES_MAX;
+const BODY_BYTES_MAX: usize = 4 * onsale_prices::BYTES_MAX;
 
 #[rustfmt::skip] // A table.
 pub fn routes(routes: &mut RouteTable) {

@@ -3,11 +3,11 @@
 //! `post` is the API's older name for notifications. A *destination* is a webhook endpoint, email server or SMS
 //! service.
 
-use domain::command::Resolution;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{self, SelectMessages, Through};
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
+use onsale_domain::command::Resolution;
 use serde_json::Value;
 
 use crate::call::{Call, Response};

@@ -3,12 +3,12 @@
 //! The HTTP API calls the waiting room a *queue*, and the domain calls it a *room*. To *arm* it is to enable it.
 
 use actix_web::HttpResponse;
-use domain::command::Command;
 use onsale_api::requests::{
     ArmQueue, Beacon, MoveQueue, QueueOptions, QueueSettings, RemoveVisitor, Trust,
 };
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
+use onsale_domain::command::Command;
 
 use crate::call::{Call, Handled, Response};
 use crate::events::{command, with_event};

@@ -1,6 +1,6 @@
 //! Writes an organiser's colours as CSS variables.
 
-use units::color::Brand;
+use onsale_units::color::Brand;
 
 /// Returns `None` for the default colour, which the style sheet has.
 pub fn variables(color: &str) -> Option<String> {

@@ -47,7 +47,7 @@ pub async fn checkbox(cx: &Context, sale: &Sale, ticked_for: Option<&str>) -> Ma
     let name = String::from_iter(profile.name.chars().take(NAME_CHARS_MAX));
     let wording = cx
         .tf("consent.wording", &[("organiser", &name)])
-        .replace(units::text::is_forbidden, " ");
+        .replace(onsale_units::text::is_forbidden, " ");
     let organiser = sale.event.organiser.as_str();
     let value = cx.seal(FIELD, &(organiser, &wording), u64::MAX);
     html! {

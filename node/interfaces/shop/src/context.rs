@@ -41,7 +41,7 @@ pub struct Request {
     pub form_key: OnceLock<Bytes>,
     pub buyer: OnceLock<[u8; 16]>,
     /// The waiting-room pass that this request has claimed, with its event.
-    pub pass: OnceLock<(u64, proto::channel::v1::ClaimResponse)>,
+    pub pass: OnceLock<(u64, onsale_proto::channel::v1::ClaimResponse)>,
     /// The refusal of this request's hold, if that costs more than the buyer saw.
     pub price_rise: OnceLock<Refusal>,
     pub new_cookies: Mutex<Vec<String>>,

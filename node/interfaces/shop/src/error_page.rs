@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::prelude::*;
-use crate::{sign_in};
+use crate::sign_in;
 
 impl Context {
     /// Returns what a refusal means for the buyer, and what they can do.

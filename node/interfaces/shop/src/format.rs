@@ -5,7 +5,7 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
 use onsale_locale::DateStyle;
 use onsale_locale::names;
-use proto::channel::v1 as api;
+use onsale_proto::channel::v1 as api;
 
 use crate::context::Context;
 

@@ -4,7 +4,7 @@
 use std::sync::OnceLock;
 
 use onsale_locale::{Catalogue, Languages, Translations, canonical_tag, weighted};
-use proto::channel::v1::GetProfileResponse as Profile;
+use onsale_proto::channel::v1::GetProfileResponse as Profile;
 
 pub static CATALOGUE: Catalogue = onsale_locale::catalogue!("shop", "$CARGO_MANIFEST_DIR/text");
 

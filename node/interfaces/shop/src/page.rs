@@ -3,7 +3,7 @@
 mod layout;
 
 use maud::{DOCTYPE, Markup, html};
-use proto::channel::v1::GetProfileResponse as Profile;
+use onsale_proto::channel::v1::GetProfileResponse as Profile;
 
 use self::layout::Layout;
 use crate::assets;

@@ -5,7 +5,7 @@ pub use std::time::Duration;
 
 pub use bytes::Bytes;
 pub use maud::{Markup, PreEscaped, html};
-pub use proto::channel::v1 as api;
+pub use onsale_proto::channel::v1 as api;
 
 pub use crate::context::Context;
 pub use crate::error::{Error, Refusal};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use proto::channel::v1::{ListPassKeysRequest, ProbeSalesRequest};
+use onsale_proto::channel::v1::{ListPassKeysRequest, ProbeSalesRequest};
 use tokio::time::{Instant, sleep};
 
 use crate::error::Refusal;

@@ -32,7 +32,7 @@ impl Answers {
                 // Keep one character over the limit, so that an overlong text still fails validation.
                 let letters = value
                     .chars()
-                    .filter(|it| !it.is_control() && !units::text::is_forbidden(*it));
+                    .filter(|it| !it.is_control() && !onsale_units::text::is_forbidden(*it));
                 let value = String::from_iter(letters.take(TEXT_CHARS_MAX + 1));
                 answers
                     .0

@@ -8,8 +8,8 @@ use std::time::{Duration, SystemTime};
 use bytes::Bytes;
 use futures::future::{BoxFuture, Either, Ready, ready};
 use onsale_client::{Client, Stream};
-use proto::Rpc;
-use proto::channel::v1 as api;
+use onsale_proto::Rpc;
+use onsale_proto::channel::v1 as api;
 use serde::Serialize;
 use tokio::sync::watch;
 

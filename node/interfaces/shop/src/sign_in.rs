@@ -89,12 +89,12 @@ pub fn half_width(c: char) -> char {
 
 /// Returns an address in the form that gives access to its orders.
 pub fn normalize_email(typed: &str) -> Option<String> {
-    units::email::address(typed).filter(|address| !address.ends_with("@localhost"))
+    onsale_units::email::address(typed).filter(|address| !address.ends_with("@localhost"))
 }
 
 /// Returns the key by which limits count an address.
 pub fn mailbox_key(email: &str) -> String {
-    units::email::inbox(email).unwrap_or_default()
+    onsale_units::email::inbox(email).unwrap_or_default()
 }
 
 /// Returns the ID that joins a buyer's contact and ticket holders, so that an export or erasure finds them together.

@@ -1,6 +1,6 @@
 //! The times at which a train calls at its stops, and at which tickets start and end.
 
-use units::visit::{TicketTimes, Visit};
+use onsale_units::visit::{TicketTimes, Visit};
 
 use crate::offer::Sale;
 use crate::prelude::*;

@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 
 use maud::{Markup, PreEscaped, Render, html};
 use onsale_locale::Memo;
-use proto::channel::v1 as api;
+use onsale_proto::channel::v1 as api;
 use xxhash_rust::xxh3::xxh3_64;
 
 pub use self::field::{Field, checkbox, choice, select, stepper};

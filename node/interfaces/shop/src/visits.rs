@@ -8,9 +8,9 @@ use std::time::Duration;
 use hyper::Method;
 use hyper::http::request::Parts;
 use onsale_client::Client;
+use onsale_proto::Rpc as _;
+use onsale_proto::channel::v1::{EventVisits, ReportVisitsRequest};
 use prost::Message as _;
-use proto::Rpc as _;
-use proto::channel::v1::{EventVisits, ReportVisitsRequest};
 
 use crate::error::Refusal;
 use crate::token::random;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use clap::Subcommand;
 use onsale_api::invitation::now_s;
-use tls::provision::Authorities;
+use onsale_tls::provision::Authorities;
 
 #[derive(clap::Args, Debug)]
 pub struct Args {
@@ -78,7 +78,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
                 let path = path.display().to_string();
                 println!("node {id}: tls.directory = {path:?}");
             }
-            let ca_cert = dir.join(tls::directory::NODE_CA_FILE);
+            let ca_cert = dir.join(onsale_tls::directory::NODE_CA_FILE);
             println!(
                 "CA certificate for clients: {} (pass it to ctl with --ca-cert or \
                  ONSALE_CA_CERT)",

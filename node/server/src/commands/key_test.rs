@@ -120,7 +120,7 @@ pub(super) fn try_keys(keys: &[[u8; 32]], data: &EncryptedSamples) -> anyhow::Re
 
 #[cfg(test)]
 mod tests {
-    use domain::ids::PartnerId;
+    use onsale_domain::ids::PartnerId;
     use onsale_engine::master_key::mail_context;
 
     use super::*;

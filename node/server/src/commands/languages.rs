@@ -12,7 +12,7 @@ use crate::config::Config;
 static CATALOGUES: [&Catalogue; 4] = [
     &onsale_locale::COMMON,
     &onsale_shop::CATALOGUE,
-    &post::CATALOGUE,
+    &onsale_post::CATALOGUE,
     &onsale_http::CATALOGUE,
 ];
 

@@ -6,10 +6,10 @@ use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, chown};
 use std::path::Path;
 
 use anyhow::{Context as _, bail};
-use cluster::map::Map;
 use onsale_api::backup::RecoveryFile;
 use onsale_backup::service::Destination;
 use onsale_backup::{now_ms, print};
+use onsale_cluster::map::Map;
 
 pub(super) struct Recovery {
     pub destination: Destination,
@@ -18,11 +18,12 @@ pub(super) struct Recovery {
 
 impl Recovery {
     pub fn read(path: &Path) -> anyhow::Result<Recovery> {
-        let bytes = units::file::read(path, units::file::SETTINGS_BYTES_MAX);
+        let bytes = onsale_units::file::read(path, onsale_units::file::SETTINGS_BYTES_MAX);
         let bytes = bytes.with_context(|| format!("cannot read {}", path.display()))?;
         // The parser's error could quote a secret.
         let parse = || {
-            let file: RecoveryFile = serde_json::from_slice(&plan::encoding::utf8(&bytes)).ok()?;
+            let file: RecoveryFile =
+                serde_json::from_slice(&onsale_plan::encoding::utf8(&bytes)).ok()?;
             let key = |text: &String| <[u8; 32] as hex::FromHex>::from_hex(text).ok();
             Some(Recovery {
                 master_keys: file.master_keys.iter().map(key).collect::<Option<_>>()?,

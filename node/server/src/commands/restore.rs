@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use anyhow::{Context as _, ensure};
-use cluster::map::{NodeEntry, NodeState};
 use onsale_backup::encrypted::EncryptedSamples;
 use onsale_backup::playback::block_on;
 use onsale_backup::restore::{Options, Outcome, restore_in_detail};
 use onsale_backup::{Backup, Store, in_place, now_ms, print, restore_point};
+use onsale_cluster::map::{NodeEntry, NodeState};
 use onsale_engine::privacy::MasterKeyFile;
 
 use super::backup_source::Source;

@@ -197,7 +197,7 @@ fn start(text: &str, has_changed: bool) -> anyhow::Result<Vec<String>> {
         if let Err(error) = await_certificate(&store, &host, &earlier) {
             eprintln!(
                 "No certificate for {host}: {}.",
-                units::text::safe_line(&error.to_string())
+                onsale_units::text::safe_line(&error.to_string())
             );
             missing.push(host);
         }

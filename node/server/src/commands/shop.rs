@@ -5,21 +5,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
-use cluster::components::Net;
-use cluster::production::Tcp;
 use futures::FutureExt as _;
 use onsale_admin::logging::{self, Logs};
 use onsale_api::setting::check_address;
+use onsale_cluster::components::Net;
+use onsale_cluster::production::Tcp;
 use onsale_engine::privacy::MasterKeyFile;
+use onsale_proto::channel::v1::ListPassKeysRequest;
+use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use prometheus::Registry;
-use proto::channel::v1::ListPassKeysRequest;
-use proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use tonic::transport::Channel;
 
 use crate::config::Config;
 use crate::shop;
 use crate::shutdown::Signals;
-
 
 /// Arguments of the subcommand.
 #[derive(clap::Args, Debug)]
@@ -117,7 +116,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         (Some(directory), _) => directory.as_str(),
         // A node's configuration may be in use on a machine that has none of its files.
         (None, directory) if !directory.is_empty() && !Path::new(directory).exists() => {
-            tracing::warn!("the shop has only the built-in languages, because {directory} does not exist. Copy it from a node");
+            tracing::warn!(
+                "the shop has only the built-in languages, because {directory} does not exist. Copy it from a node"
+            );
             ""
         }
         (None, directory) => directory,
@@ -189,7 +190,7 @@ async fn check_api_key(args: &Args, settings: &onsale_shop::Config) -> anyhow::R
 fn connect(args: &Args) -> anyhow::Result<Vec<Channel>> {
     let mut net: Arc<dyn Net> = Arc::new(Tcp);
     if let Some(file) = &args.ca_cert {
-        let client = tls::Client::new(net, file, None);
+        let client = onsale_tls::Client::new(net, file, None);
         net = Arc::new(client.with_context(|| format!("--ca-cert {}", file.display()))?);
     }
     let mut channels = Vec::new();

@@ -10,10 +10,10 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, bail, ensure};
 use onsale_engine::providers::{LiveAccount, Providers, page};
-use payments::PaymentId;
-use payments::account::{Date, Failure, NextAction, PaymentTerms, RefundRequest};
-use payments::sandbox::{PaymentStatus, RefundState};
-use prices::Currency;
+use onsale_payments::PaymentId;
+use onsale_payments::account::{Date, Failure, NextAction, PaymentTerms, RefundRequest};
+use onsale_payments::sandbox::{PaymentStatus, RefundState};
+use onsale_prices::Currency;
 
 use self::webhooks::Receiver;
 use crate::config::Config;

@@ -106,7 +106,7 @@ impl HttpsConfig {
                 "must be a URL that begins with https://",
             ));
         }
-        match units::email::to_ascii(&self.email) {
+        match onsale_units::email::to_ascii(&self.email) {
             Err(reason) if !self.email.is_empty() => Err(invalid_setting(
                 "https.email",
                 format!("is not a valid email address: {reason}"),
@@ -127,7 +127,8 @@ pub fn domain(input: &str) -> Result<String, String> {
         .trim_end_matches('/')
         .trim_end_matches(":443")
         .trim_end_matches('.');
-    let domain = units::email::ascii_domain(text).filter(|it| it.contains('.') && it.len() < 250);
+    let domain =
+        onsale_units::email::ascii_domain(text).filter(|it| it.contains('.') && it.len() < 250);
     domain.ok_or_else(|| {
         format!("{input:?} is not a valid domain. Use a name such as tickets.example, without a port or a path")
     })

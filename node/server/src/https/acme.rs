@@ -46,7 +46,7 @@ impl Acme {
             authority: (!roots.as_os_str().is_empty()).then_some(roots),
             ..Trust::default()
         };
-        let options = outbound::Options {
+        let options = onsale_outbound::Options {
             tls: Some(trust.config()?),
             timeout: Some(REQUEST_TIMEOUT),
             ..Default::default()
@@ -55,7 +55,10 @@ impl Acme {
             store,
             config: config.clone(),
             client: Mutex::new(Client {
-                agent: outbound::agent(outbound::Destination::IdentityProvider, options),
+                agent: onsale_outbound::agent(
+                    onsale_outbound::Destination::IdentityProvider,
+                    options,
+                ),
                 pause_s: Arc::default(),
             }),
         })
@@ -87,7 +90,8 @@ impl Acme {
                 result => return Ok(result?),
             }
         }
-        let contact = units::email::to_ascii(&self.config.email).map(|it| format!("mailto:{it}"));
+        let contact =
+            onsale_units::email::to_ascii(&self.config.email).map(|it| format!("mailto:{it}"));
         let contact = contact.as_deref().ok();
         let new = NewAccount {
             contact: contact.as_slice(),

@@ -5,10 +5,10 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::components::Io;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
+use onsale_cluster::components::Io;
 use onsale_shop::address::{self, ConnectionGuard, OpenConnections};
 use rustix::process::{Resource, getrlimit};
 use rustls::ServerConfig;

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use onsale_admin::Admin;
 
+use super::Host;
 use super::acme::{Acme, Failure};
 use super::store::{Certificate, Failures, now_s};
-use super::{Host};
 
 /// The clock is read at least this often, because it may be set.
 const SLEEP_S_MAX: u64 = 60;
@@ -23,7 +23,10 @@ pub(super) async fn run(host: Arc<Host>, acme: Arc<Acme>, admin: Arc<Admin>) {
         if let Some(pem) = unsaved.take()
             && let Err(error) = store.save_certificate(name, &pem)
         {
-            tracing::warn!(error = format!("{error:#}"), "cannot store a certificate; retrying");
+            tracing::warn!(
+                error = format!("{error:#}"),
+                "cannot store a certificate; retrying"
+            );
             unsaved = Some(pem);
         }
         let now = now_s();
@@ -45,12 +48,19 @@ pub(super) async fn run(host: Arc<Host>, acme: Arc<Acme>, admin: Arc<Admin>) {
                 failures = Failures::default();
             }
             Err(Failure { reason, pause_s }) => {
-                tracing::warn!(host = name, reason, "cannot obtain a certificate; retrying later");
+                tracing::warn!(
+                    host = name,
+                    reason,
+                    "cannot obtain a certificate; retrying later"
+                );
                 failures.record(now_s(), reason, pause_s);
             }
         }
         if let Err(error) = store.save_failures(name, &failures) {
-            tracing::warn!(error = format!("{error:#}"), "cannot store the result of a certificate order");
+            tracing::warn!(
+                error = format!("{error:#}"),
+                "cannot store the result of a certificate order"
+            );
         }
     }
 }

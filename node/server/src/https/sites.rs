@@ -62,7 +62,10 @@ impl Sites {
         };
         result.unwrap_or_else(|error| {
             tracing::debug!(host = host.name, %error, "cannot pass a request on");
-            text(StatusCode::SERVICE_UNAVAILABLE, "This site is unavailable. Try again shortly.\n")
+            text(
+                StatusCode::SERVICE_UNAVAILABLE,
+                "This site is unavailable. Try again shortly.\n",
+            )
         })
     }
 

@@ -56,7 +56,11 @@ impl Store {
     }
 
     pub fn read(&self, name: &str) -> Option<String> {
-        units::file::read_to_string(self.0.join(name), units::file::SETTINGS_BYTES_MAX).ok()
+        onsale_units::file::read_to_string(
+            self.0.join(name),
+            onsale_units::file::SETTINGS_BYTES_MAX,
+        )
+        .ok()
     }
 
     pub fn write(&self, name: &str, text: &str) -> anyhow::Result<()> {
@@ -66,7 +70,7 @@ impl Store {
             .recursive(true)
             .create(&self.0);
         created
-            .and_then(|()| tls::directory::write(&path, text))
+            .and_then(|()| onsale_tls::directory::write(&path, text))
             .with_context(|| format!("cannot write {}", path.display()))
     }
 }
@@ -82,14 +86,14 @@ impl Certificate {
     pub fn parse(pem: &str) -> anyhow::Result<Certificate> {
         let chain =
             CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<Vec<_>, _>>()?;
-        let validity_s = chain.first().and_then(tls::directory::validity_s);
+        let validity_s = chain.first().and_then(onsale_tls::directory::validity_s);
         let private = PrivateKeyDer::from_pem_slice(pem.as_bytes())?;
         Ok(Certificate {
             validity_s: validity_s.context("the certificate is malformed")?,
             key: Arc::new(CertifiedKey::from_der(
                 chain,
                 private,
-                &tls::cryptography(),
+                &onsale_tls::cryptography(),
             )?),
         })
     }

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use onsale_admin::notifications::{LinkTarget, OwnShop};
 use onsale_engine::shops::ANNOUNCE_EVERY;
+use onsale_proto::channel::v1::AnnounceShopRequest;
+use onsale_proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use onsale_shop::email_link::{self, Target};
-use proto::channel::v1::AnnounceShopRequest;
-use proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use tokio::time::{sleep, timeout};
 use tonic::metadata::AsciiMetadataValue;
 

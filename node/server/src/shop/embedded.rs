@@ -9,13 +9,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use cluster::Cluster;
-use cluster::components::{InboundConnection, Io};
 use futures::FutureExt as _;
 use onsale_admin::{Admin, ShopLinks};
+use onsale_cluster::Cluster;
+use onsale_cluster::components::{InboundConnection, Io};
 use onsale_shop::{Connection, Handshake, Server, StartupState};
+use onsale_tls::{Listener, Tls};
 use prometheus::Registry;
-use tls::{Listener, Tls};
 use tokio::io::unix::AsyncFd;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, Interest};
 use tokio::net::TcpStream;
@@ -24,7 +24,6 @@ use tokio::time::{sleep, timeout};
 
 use super::{Dial, channel, listen, print_url};
 use crate::config::ShopConfig;
-
 
 /// The number of consecutive ports to try, starting at the default one.
 const DEFAULT_PORTS: u16 = 50;

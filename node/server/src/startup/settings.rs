@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::faults::Faults;
 use anyhow::{Context as _, anyhow};
+use onsale_actors::faults::Faults;
 use onsale_auth::breaker::Breakers;
 use onsale_auth::captcha::Captchas;
 use onsale_engine::archive::DirectoryArchive;
@@ -103,20 +103,20 @@ pub(super) fn engine_settings(
     })
 }
 
-fn cluster_config(config: &Config, seed: u64) -> cluster::Config {
+fn cluster_config(config: &Config, seed: u64) -> onsale_cluster::Config {
     let raft = &config.raft;
-    cluster::Config {
+    onsale_cluster::Config {
         node_id: config.node.id,
         founders: founders(config)
             .into_iter()
-            .map(|founder| cluster::Founder {
+            .map(|founder| onsale_cluster::Founder {
                 id: founder.id,
                 peer_address: founder.peer_address,
                 partner_address: founder.partner_address,
                 http_address: founder.http_address,
             })
             .collect(),
-        this: cluster::Founder {
+        this: onsale_cluster::Founder {
             id: config.node.id,
             peer_address: config.node.peer_address.clone(),
             partner_address: config.node.partner_address.clone(),
@@ -142,7 +142,7 @@ fn cluster_config(config: &Config, seed: u64) -> cluster::Config {
         in_flight_entries: raft.in_flight_entries,
         entry_bytes_max: raft.entry_bytes_max,
         digest_entries: raft.digest_entries,
-        log: cluster::log::Config {
+        log: onsale_cluster::log::Config {
             segment_bytes: config.log.segment_mib << 20,
             cache_bytes: (config.log.cache_mib as usize) << 20,
             ..Default::default()
@@ -150,9 +150,9 @@ fn cluster_config(config: &Config, seed: u64) -> cluster::Config {
     }
 }
 
-fn actors_config(config: &Config) -> actors::Config {
+fn actors_config(config: &Config) -> onsale_actors::Config {
     let sale = &config.sale;
-    actors::Config {
+    onsale_actors::Config {
         queue_commands: sale.queue_commands,
         batch_commands: sale.batch_commands,
         batch_bytes: sale.batch_bytes,

@@ -5,21 +5,21 @@
 
 use std::time::Duration;
 
-use actors::calls::Calls;
-use actors::codec::answer::Answer as Outcome;
-use actors::codec::record;
 use bytes::Bytes;
-use domain::command::{Command, Request, Service};
-use domain::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
-use domain::outcome::SeatRuns;
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::sale::HoldLookup;
 use futures::future::BoxFuture;
+use onsale_actors::calls::Calls;
+use onsale_actors::codec::answer::Answer as Outcome;
+use onsale_actors::codec::record;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
 use onsale_api::text::id_text;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
+use onsale_domain::outcome::SeatRuns;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::sale::HoldLookup;
 use onsale_engine::trace;
 use tokio::time::Instant;
 

@@ -11,16 +11,16 @@ mod tags;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use domain::Feature;
-use domain::ids::SaleId;
-use domain::organiser::customers::{ContactKind, Customer, CustomerId, Lookup, Viewer};
-use domain::vault::DisclosureKind;
 use futures::FutureExt as _;
 use onsale_api::customers::{CustomerDetails, CustomerItem, CustomerSummary};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::{id_text, time_text};
+use onsale_domain::Feature;
+use onsale_domain::ids::SaleId;
+use onsale_domain::organiser::customers::{ContactKind, Customer, CustomerId, Lookup, Viewer};
+use onsale_domain::vault::DisclosureKind;
 use onsale_engine::customers::marketing::Records;
 use onsale_engine::customers::{Customers, Found, Unavailable, run_all};
 
@@ -254,10 +254,16 @@ fn summary(
 }
 
 fn unknown() -> Problem {
-    Problem::new(Reason::UnknownCustomer, units::message!("customer.unknown"))
+    Problem::new(
+        Reason::UnknownCustomer,
+        onsale_units::message!("customer.unknown"),
+    )
 }
 
 pub(crate) fn unavailable(Unavailable(actor_id): Unavailable) -> Problem {
-    Problem::new(Reason::NoLeader, units::message!("customer.unavailable"))
-        .with("actor_id", actor_id)
+    Problem::new(
+        Reason::NoLeader,
+        onsale_units::message!("customer.unavailable"),
+    )
+    .with("actor_id", actor_id)
 }

@@ -3,14 +3,14 @@
 //!
 //! Also refuses features that the cluster's log level does not allow until an upgrade is finished.
 
-use actors::calls::reply_channel;
-use actors::codec::document;
-use cluster::level::{self, Level};
-use domain::Feature;
-use domain::command::Request;
-use domain::rules::SaleRules;
+use onsale_actors::calls::reply_channel;
+use onsale_actors::codec::document;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
+use onsale_cluster::level::{self, Level};
+use onsale_domain::Feature;
+use onsale_domain::command::Request;
+use onsale_domain::rules::SaleRules;
 use prost::Message as _;
 use tokio::time::Instant;
 

@@ -1,17 +1,18 @@
 //! The venue's own box office: the built-in partner of clerks who are not assigned to another. It has no API keys, so
 //! it sells only at the counter.
 
-use cluster::map::Partner;
-use domain::Feature;
-use domain::ids::{ChannelId, PartnerId};
 use onsale_api::operation::{Answer, Operator};
-use proto::log::v1::map_change::Change;
+use onsale_cluster::map::Partner;
+use onsale_domain::Feature;
+use onsale_domain::ids::{ChannelId, PartnerId};
+use onsale_proto::log::v1::map_change::Change;
 
 use crate::Admin;
 use crate::commands::NO_CHANNEL;
 
 /// The channel is that of an organiser at the counter, so both see the same prices and seats.
-pub(crate) const SELLER: (PartnerId, ChannelId) = (domain::till::HOUSE_BOX_OFFICE, NO_CHANNEL);
+pub(crate) const SELLER: (PartnerId, ChannelId) =
+    (onsale_domain::till::HOUSE_BOX_OFFICE, NO_CHANNEL);
 
 pub(crate) fn partner() -> Partner {
     Partner {

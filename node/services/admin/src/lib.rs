@@ -37,15 +37,14 @@ pub use events::slots;
 
 use std::sync::Arc;
 
-use cluster::Cluster;
-use cluster::components::Components;
-use index::Index;
 use onsale_api::operation::{Health, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::password::Passwords;
 use onsale_auth::role::Role;
 use onsale_auth::shares::TenantSemaphore;
 use onsale_auth::{Authenticator, Identity, RateLimit, Refused};
+use onsale_cluster::Cluster;
+use onsale_cluster::components::Components;
 use onsale_engine::forecast::ForecastStore;
 use onsale_engine::forecast::price::Proposals;
 use onsale_engine::forward::HttpForwarder;
@@ -54,6 +53,7 @@ use onsale_engine::providers::{ProviderClient, Providers};
 use onsale_engine::recommend::{AlsoBought, Recommendations};
 use onsale_engine::routing::ClusterRouter;
 use onsale_engine::trace::Tracer;
+use onsale_index::Index;
 use subtle::ConstantTimeEq as _;
 use tokio::sync::{Mutex, Semaphore, watch};
 
@@ -89,7 +89,7 @@ pub struct Settings {
     pub retention_every_s: u32,
     /// Shared with the engine, so that each account has one request budget.
     pub providers: Providers,
-    pub destinations: Vec<post::DestinationConfig>,
+    pub destinations: Vec<onsale_post::DestinationConfig>,
 }
 
 /// The node's components that the use cases depend on.
@@ -98,7 +98,7 @@ pub struct Parts {
     /// Finds the replica or leader of an event.
     pub place: Arc<ClusterRouter>,
     pub gateway: Gateway,
-    pub mover: Arc<actors::moves::Mover>,
+    pub mover: Arc<onsale_actors::moves::Mover>,
     pub shedder: Arc<onsale_engine::shedding::Shedder>,
     pub breakers: onsale_auth::breaker::Breakers,
     /// Verifies API keys and sessions.
@@ -288,7 +288,7 @@ impl Admin {
         Ok(self.to_operator(identity))
     }
 
-    pub fn map(&self) -> Arc<cluster::map::Map> {
+    pub fn map(&self) -> Arc<onsale_cluster::map::Map> {
         self.parts.cluster.map()
     }
 

@@ -154,7 +154,7 @@ mod tests {
                 output.contains("two") && output.contains("three"),
                 "{output}"
             );
-            let controls: String = output.matches(units::text::is_unsafe).collect();
+            let controls: String = output.matches(onsale_units::text::is_unsafe).collect();
             assert_eq!(controls, "\n\n");
             assert_eq!(logs.filter(), "info");
         }

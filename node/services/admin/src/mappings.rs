@@ -1,12 +1,12 @@
 //! Loads and saves an organiser's column mappings, for imports and bank statements.
 
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::IdempotencyKey;
-use domain::organiser::mappings::ListMappings;
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
-use sheets::mapping::{BYTES_MAX, Mapping, Mappings};
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::organiser::mappings::ListMappings;
+use onsale_sheets::mapping::{BYTES_MAX, Mapping, Mappings};
 
 use crate::Admin;
 

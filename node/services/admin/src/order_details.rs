@@ -3,22 +3,22 @@
 
 use std::sync::Arc;
 
-use domain::after_sale::{Case, Creditor, ReversalReason};
-use domain::ids::{OrderId, SeatRef};
-use domain::order::{Order, OrderState};
-use domain::rejection::Rejection;
-use domain::sale::PriceWithList;
-use domain::vault::Envelope;
-use domain::{Sale, Ticket};
 use onsale_api::prices::price_message;
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
+use onsale_domain::after_sale::{Case, Creditor, ReversalReason};
+use onsale_domain::ids::{OrderId, SeatRef};
+use onsale_domain::order::{Order, OrderState};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::sale::PriceWithList;
+use onsale_domain::vault::Envelope;
+use onsale_domain::{Sale, Ticket};
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::seat_names::{place_name, ticket_seat_name};
-use proto::channel::v1::SeatMap;
+use onsale_proto::channel::v1::SeatMap;
+use onsale_tickets::kit::Listed;
+use onsale_tickets::{EventKey, TicketId};
 use serde_json::{Value, json};
-use tickets::kit::Listed;
-use tickets::{EventKey, TicketId};
 
 pub struct WholeOrder {
     pub order: Order,
@@ -94,7 +94,8 @@ impl WholeOrder {
                 .ticket_record(ticket.number)
                 .is_none_or(|record| !record.is_given && record.offer.is_none()),
         });
-        let payment = actors::codec::payment::status(sale, id, order.partner).unwrap_or_default();
+        let payment =
+            onsale_actors::codec::payment::status(sale, id, order.partner).unwrap_or_default();
         Some(WholeOrder {
             order,
             case: sale.case(id).cloned().unwrap_or_default(),

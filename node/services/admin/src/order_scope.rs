@@ -4,12 +4,12 @@
 //! The HTTP layer calls `check_in_scope` for every path that refers to orders. Lists filter by `confined_to` and
 //! `hides_lease`. A *lease* is an order that assigns seats to a box office, which sells them offline.
 
-use domain::ids::{HoldId, OrderId, PartnerId};
-use domain::organiser::customers::Viewer;
-use domain::rejection::Rejection;
-use domain::{Feature, Sale};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
+use onsale_domain::ids::{HoldId, OrderId, PartnerId};
+use onsale_domain::organiser::customers::Viewer;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{Feature, Sale};
 
 use crate::Admin;
 use crate::commands::OPERATOR;

@@ -1,15 +1,15 @@
 //! Commands and reads of organiser actors. They work on any node, and never redirect.
 
-use actors::codec::answer::FailureReason;
-use cluster::author;
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, SaleId};
-use domain::organiser::NumberedQuery;
 use futures::future::BoxFuture;
+use onsale_actors::codec::answer::FailureReason;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::Applied;
+use onsale_cluster::author;
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, SaleId};
+use onsale_domain::organiser::NumberedQuery;
 use onsale_engine::organisers::{Freshness, Organisers};
 
 use crate::Admin;
@@ -48,7 +48,7 @@ impl Admin {
             self.require_level(command.kind().about().level)?;
             let client = self.organiser_client();
             match client.submit(SaleId(id), key, command).await {
-                actors::codec::answer::Answer::Failed { reason, .. }
+                onsale_actors::codec::answer::Answer::Failed { reason, .. }
                     if SaleId(id).is_organiser() =>
                 {
                     Err(unavailable(reason).into())

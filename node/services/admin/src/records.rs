@@ -6,20 +6,21 @@ mod migration;
 
 use std::collections::BTreeSet;
 
-use cluster::author;
-use cluster::map::MapRejection;
-use cluster::node::MapFailure;
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::IdempotencyKey;
-use domain::organiser::{IsMigrated, Organiser};
-use domain::rejection::Rejection;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, join_all};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::Problem;
+use onsale_cluster::author;
+use onsale_cluster::map::MapRejection;
+use onsale_cluster::node::MapFailure;
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::organiser::{IsMigrated, Organiser};
+use onsale_domain::rejection::Rejection;
 use onsale_engine::organisers::Freshness;
 use onsale_proto::log::v1::map_change::Change;
+use tokio::runtime::{Handle, RuntimeFlavor};
 
 use self::legacy::RecordQuery;
 use crate::Admin;

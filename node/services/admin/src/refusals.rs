@@ -1,19 +1,19 @@
 //! Converts the failures of the cluster and the sales to API errors, or to redirects to the node that can answer.
 
-use actors::sale::{ReadFailure, RoomView};
-use actors::sales::CreateFailure;
-use cluster::group::BarrierFailure;
-use cluster::map::MapRejection;
-use cluster::node::{AdminFailure, MapFailure};
-use cluster::types::{GroupId, NodeId};
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::waiting_room::RoomPhase;
+use onsale_actors::sale::{ReadFailure, RoomView};
+use onsale_actors::sales::CreateFailure;
 use onsale_api::operation::{Answer, NewRoom, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::time_zone::Zone;
 use onsale_api::{rejection, responses, timestamp};
-use proto::log::v1::map_change::Change;
+use onsale_cluster::group::BarrierFailure;
+use onsale_cluster::map::MapRejection;
+use onsale_cluster::node::{AdminFailure, MapFailure};
+use onsale_cluster::types::{GroupId, NodeId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::waiting_room::RoomPhase;
+use onsale_proto::log::v1::map_change::Change;
 
 use crate::Admin;
 
@@ -242,7 +242,7 @@ pub(crate) fn rejected(rejection: MapRejection) -> Problem {
     };
     let mut problem = Problem::new(
         reason,
-        units::message::tag(message_id, &rejection.to_string()),
+        onsale_units::message::tag(message_id, &rejection.to_string()),
     );
     // Waiting does not end these conflicts.
     if matches!(
@@ -256,8 +256,8 @@ pub(crate) fn rejected(rejection: MapRejection) -> Problem {
 
 #[cfg(test)]
 mod tests {
-    use domain::waiting_room::LaneRules;
-    use domain::waiting_room::pace::AdmissionLimits;
+    use onsale_domain::waiting_room::LaneRules;
+    use onsale_domain::waiting_room::pace::AdmissionLimits;
     use onsale_engine::example::open_room;
 
     use super::*;

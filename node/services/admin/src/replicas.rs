@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use actors::SaleHandle;
-use domain::Sale;
+use onsale_actors::SaleHandle;
 use onsale_api::operation::Answer;
-use proto::channel::v1::SeatMap;
+use onsale_domain::Sale;
+use onsale_proto::channel::v1::SeatMap;
 
 use crate::Admin;
 use crate::refusals::internal;

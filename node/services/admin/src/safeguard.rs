@@ -9,13 +9,13 @@ mod outbox;
 mod policy;
 mod settings;
 
-use cluster::author;
-use domain::ids::IdempotencyKey;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
-use proto::log::v1::change_owner_emails::Step;
+use onsale_cluster::author;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_proto::log::v1::change_owner_emails::Step;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -147,7 +147,7 @@ impl Admin {
                 is_temporary: true, ..
             }) => Err(Problem::new(
                 Reason::Forbidden,
-                units::message!("destination.expires"),
+                onsale_units::message!("destination.expires"),
             )),
             Some(Requester {
                 unconfirmed: Some(problem),

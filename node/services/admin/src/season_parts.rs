@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use domain::Feature;
-use domain::command::{RefundTerms, Service};
-use domain::exchange::queries::EventQuery;
-use domain::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
-use domain::rejection::Rejection;
-use domain::sale::CounterQuote;
-use domain::season::queries::{EventPart, GetPart, QuoteRefund};
-use domain::vault::Envelope;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::privacy::Person;
 use onsale_api::problem::Problem;
+use onsale_domain::Feature;
+use onsale_domain::command::{RefundTerms, Service};
+use onsale_domain::exchange::queries::EventQuery;
+use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::sale::CounterQuote;
+use onsale_domain::season::queries::{EventPart, GetPart, QuoteRefund};
+use onsale_domain::vault::Envelope;
 
 use crate::Admin;
 

@@ -8,18 +8,18 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use domain::Feature;
-use domain::ids::{OrderId, SaleId};
-use domain::rejection::Rejection;
-use domain::season::EVENTS_MAX;
-use domain::season::queries::{GetOverview, GetRenewal, Overview};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::{id_text, time_text};
-use proto::channel::v1::SeatMap;
+use onsale_domain::Feature;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::season::EVENTS_MAX;
+use onsale_domain::season::queries::{GetOverview, GetRenewal, Overview};
+use onsale_proto::channel::v1::SeatMap;
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::Serialize;
-use units::message;
 
 use crate::Admin;
 use crate::refusals::internal;

@@ -1,16 +1,16 @@
 //! Blocks and unblocks seats, and adds the seats' printed names to responses and errors. A `Place` is a named run of
 //! adjacent seats in one row.
 
-use domain::command::Command;
-use domain::ids::{HoldId, IdempotencyKey, OrderId, SaleId};
-use domain::outcome::SeatRun;
-use domain::sale::HoldLookup;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::Problem;
 use onsale_api::requests::SeatList;
 use onsale_api::responses;
-use plan::names::{SeatRange, seat_names};
-use proto::channel::v1::SeatMap;
+use onsale_domain::command::Command;
+use onsale_domain::ids::{HoldId, IdempotencyKey, OrderId, SaleId};
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::sale::HoldLookup;
+use onsale_plan::names::{SeatRange, seat_names};
+use onsale_proto::channel::v1::SeatMap;
 
 use crate::Admin;
 use crate::commands::Executed;
@@ -144,7 +144,7 @@ pub(crate) fn places(map: &SeatMap, runs: &[SeatRun]) -> Vec<responses::Place> {
         };
         seat_names(map, seats)
     });
-    let place = |run: plan::names::Named<'_>| responses::Place {
+    let place = |run: onsale_plan::names::Named<'_>| responses::Place {
         section: run.section.into(),
         row: run.row.into(),
         first: run.first.into(),

@@ -6,14 +6,14 @@
 use std::sync::Arc;
 
 use anyhow::{Context as _, anyhow, ensure};
-use cluster::map::Partner;
-use cluster::node::MapFailure;
 use onsale_auth::key;
 use onsale_auth::secret::random;
+use onsale_cluster::map::Partner;
+use onsale_cluster::node::MapFailure;
 use onsale_engine::privacy::MasterKeys;
 use onsale_engine::privacy_search::verified_master_keys;
-use proto::log::v1::PutKey;
-use proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::PutKey;
+use onsale_proto::log::v1::map_change::Change;
 
 use crate::Admin;
 

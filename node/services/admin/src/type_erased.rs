@@ -5,13 +5,13 @@
 
 use std::any::Any;
 
-use actors::SaleHandle;
-use actors::sale::ReadFailure;
-use domain::Sale;
 use futures::future::BoxFuture;
+use onsale_actors::SaleHandle;
+use onsale_actors::sale::ReadFailure;
 use onsale_api::problem::Problem;
+use onsale_domain::Sale;
+use onsale_units::message::Collector;
 use tokio::task::{JoinError, JoinHandle};
-use units::message::Collector;
 
 use crate::refusals::internal;
 

@@ -138,7 +138,7 @@ impl LocalPeriod {
         if period.end < period.start {
             return Err(Problem::bad_request(format!(
                 "until: {}",
-                units::message!("input.range")
+                onsale_units::message!("input.range")
             )));
         }
         Ok(period)

@@ -1,8 +1,8 @@
 //! JSON types for check-in: searching for tickets at the door, undoing scans and counting attendance.
 
+use onsale_tickets::kit::Passage;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tickets::kit::Passage;
 
 /// Without `scan_id` and `gate`, the ticket's last scan is undone. A paired phone must send both.
 #[derive(Deserialize, JsonSchema)]

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use domain::ids::SeatRef;
-use domain::reseating::{Assignment, Obstacle};
+use onsale_domain::ids::SeatRef;
+use onsale_domain::reseating::{Assignment, Obstacle};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;

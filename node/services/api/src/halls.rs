@@ -1,9 +1,9 @@
 //! JSON types for halls (saved, reusable seating plans), and their conversion to and from the stored form.
 
-use cluster::map::Halls;
-use plan::{Normalised, Options, PlanError};
+use onsale_cluster::map::Halls;
+use onsale_plan::{Normalised, Options, PlanError};
+use onsale_proto::log::v1::{HallCategory, PutHall};
 use prost::Message as _;
-use proto::log::v1::{HallCategory, PutHall};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
@@ -94,7 +94,7 @@ impl SaveHall {
         if document.len() > DOCUMENT_BYTES_MAX {
             return Err(too_large());
         }
-        let result = plan::normalise(self.plan.get().as_bytes(), &Options::default());
+        let result = onsale_plan::normalise(self.plan.get().as_bytes(), &Options::default());
         let Normalised {
             mut plan,
             seat_map,
@@ -117,10 +117,10 @@ impl SaveHall {
             wheelchair: report.accessible,
             sections: report.sections,
             categories: categories.collect(),
-            plan: plan::pack(&json).map_err(internal)?,
-            document: plan::pack(document.as_bytes()).map_err(internal)?,
+            plan: onsale_plan::pack(&json).map_err(internal)?,
+            document: onsale_plan::pack(document.as_bytes()).map_err(internal)?,
         };
-        if put.encoded_len() > Halls::HALL_BYTES_MAX || json.len() > plan::BYTES_MAX {
+        if put.encoded_len() > Halls::HALL_BYTES_MAX || json.len() > onsale_plan::BYTES_MAX {
             return Err(too_large());
         }
         Ok((put, report.warnings))
@@ -148,7 +148,8 @@ impl From<&PutHall> for HallSummary {
 
 impl Hall {
     pub fn of(hall: &PutHall) -> Result<Hall, Problem> {
-        let document = serde_json::from_slice(&plan::unpack(&hall.document).map_err(internal)?);
+        let document =
+            serde_json::from_slice(&onsale_plan::unpack(&hall.document).map_err(internal)?);
         Ok(Hall {
             summary: hall.into(),
             document: document.map_err(internal)?,
@@ -157,8 +158,8 @@ impl Hall {
 }
 
 pub fn plan_of(hall: &PutHall) -> Result<Normalised, Problem> {
-    let json = plan::unpack(&hall.plan).map_err(internal)?;
-    plan::normalise(&json, &Options::default()).map_err(internal)
+    let json = onsale_plan::unpack(&hall.plan).map_err(internal)?;
+    onsale_plan::normalise(&json, &Options::default()).map_err(internal)
 }
 
 impl ConvertedPlan {
@@ -169,7 +170,8 @@ impl ConvertedPlan {
             dedupe: true,
             ..Options::default()
         };
-        let result = plan::to_plan_json(file).and_then(|json| plan::normalise(&json, &options));
+        let result = onsale_plan::to_plan_json(file)
+            .and_then(|json| onsale_plan::normalise(&json, &options));
         let Normalised {
             mut plan,
             mut report,
@@ -181,7 +183,7 @@ impl ConvertedPlan {
         if report.duplicate_seats > 0 {
             report
                 .warnings
-                .push(units::message!("plan.ids", report.duplicate_seats));
+                .push(onsale_units::message!("plan.ids", report.duplicate_seats));
         }
         Ok(ConvertedPlan {
             plan: to_raw_value(&plan).map_err(internal)?,
@@ -191,7 +193,7 @@ impl ConvertedPlan {
 }
 
 fn too_large() -> Problem {
-    Problem::new(Reason::TooLarge, units::message!("plan.large"))
+    Problem::new(Reason::TooLarge, onsale_units::message!("plan.large"))
 }
 
 fn invalid(error: PlanError) -> Problem {

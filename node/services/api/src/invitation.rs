@@ -12,9 +12,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use onsale_auth::secret::random;
 use onsale_auth::trust;
+use onsale_tls::provision::Authorities;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
 use sha2::{Digest as _, Sha256};
-use tls::provision::Authorities;
 
 use crate::problem::Problem;
 
@@ -39,7 +39,10 @@ pub fn make(
         if name.ends_with(".pem") || name.ends_with(".key") {
             files.insert(
                 name,
-                units::file::read_to_string(file.path(), units::file::SETTINGS_BYTES_MAX)?,
+                onsale_units::file::read_to_string(
+                    file.path(),
+                    onsale_units::file::SETTINGS_BYTES_MAX,
+                )?,
             );
         }
     }
@@ -59,13 +62,13 @@ pub fn accept(invitation: &str, from: &str, dir: &Path) -> anyhow::Result<usize>
         "this is not a valid invitation: it must start with ons1. and have two more parts. \
              Copy the whole text",
     )?;
-    let options = outbound::Options {
+    let options = onsale_outbound::Options {
         // The response is encrypted with the secret, and the CA certificate is only known once it has arrived.
         tls: Some(trust::insecure_skip_verify()),
         timeout: Some(REQUEST_TIMEOUT),
         ..Default::default()
     };
-    let agent = outbound::agent(outbound::Destination::ClusterApi, options);
+    let agent = onsale_outbound::agent(onsale_outbound::Destination::ClusterApi, options);
     let url = format!("{}/invitations/{id}", from.trim_end_matches('/'));
     let mut response = agent
         .post(&url)
@@ -85,7 +88,7 @@ pub fn accept(invitation: &str, from: &str, dir: &Path) -> anyhow::Result<usize>
             bail!("the invitation contains an invalid file name: {name:?}");
         }
         let path = dir.join(name);
-        tls::directory::write(&path, text).with_context(|| format!("{}", path.display()))?;
+        onsale_tls::directory::write(&path, text).with_context(|| format!("{}", path.display()))?;
     }
     Ok(files.len())
 }

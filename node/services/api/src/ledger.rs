@@ -9,9 +9,9 @@ pub mod statement;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use domain::after_sale::Creditor;
-use domain::ids::OrderId;
-use domain::ledger::{Account, Cause, Ledger, Leg};
+use onsale_domain::after_sale::Creditor;
+use onsale_domain::ids::OrderId;
+use onsale_domain::ledger::{Account, Cause, Ledger, Leg};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -92,7 +92,7 @@ pub enum AccountHolder {
 
 /// Formats an amount for display, such as `12.50 EUR`.
 pub fn format_amount(amount: i64, currency: &str) -> String {
-    match prices::Currency::from_code(currency) {
+    match onsale_prices::Currency::from_code(currency) {
         Some(unit) => format!("{} {currency}", unit.format_amount(amount)),
         None => amount.to_string(),
     }

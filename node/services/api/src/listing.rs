@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

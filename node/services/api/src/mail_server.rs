@@ -2,7 +2,7 @@
 
 pub mod account;
 
-use proto::log::v1 as pb;
+use onsale_proto::log::v1 as pb;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -73,7 +73,9 @@ impl MailServer {
             ));
         }
         if username.is_empty() && !self.password.is_empty() {
-            return Err(Problem::bad_request(units::message!("smtp.username")));
+            return Err(Problem::bad_request(onsale_units::message!(
+                "smtp.username"
+            )));
         }
         let security = match self.security {
             MailSecurity::Starttls => pb::MailSecurity::Starttls,

@@ -1,9 +1,9 @@
 //! JSON types for customers' tags and their consent to marketing.
 
-use domain::organiser::customers::tags::Tag;
+use onsale_domain::organiser::customers::tags::Tag;
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use units::message;
 
 use crate::problem::Problem;
 
@@ -108,10 +108,10 @@ pub struct ConsentRecord {
 /// Reads a typed name as a tag without rules.
 pub fn parse_tag(typed: &str) -> Result<Tag, Problem> {
     let name = Vec::from_iter(typed.split_whitespace()).join(" ");
-    let folded = units::text::fold(&name);
+    let folded = onsale_units::text::fold(&name);
     if folded.is_empty()
         || name.chars().count() > NAME_CHARS_MAX
-        || name.contains(units::text::is_forbidden)
+        || name.contains(onsale_units::text::is_forbidden)
     {
         return Err(Problem::bad_request(message!("tag.name", NAME_CHARS_MAX)));
     }

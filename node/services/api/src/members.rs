@@ -1,12 +1,12 @@
 //! Membership plans and their cards. Dates are local to the plan, like 2027-12-31, and both ends are included.
 
-use domain::ids::SaleId;
-use domain::memberships::{Day, Period, Plan, SEASON_CLASS, Term};
-use domain::price::ShortString;
 use jiff::civil::{Date, date};
+use onsale_domain::ids::SaleId;
+use onsale_domain::memberships::{Day, Period, Plan, SEASON_CLASS, Term};
+use onsale_domain::price::ShortString;
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use units::message;
 
 use crate::problem::Problem;
 use crate::time_zone::Zone;

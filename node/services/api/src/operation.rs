@@ -4,11 +4,11 @@ use std::fmt;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use domain::rules::SaleRules;
-use domain::waiting_room::LaneRules;
-use domain::waiting_room::pace::AdmissionLimits;
 use onsale_auth::role::{Right, Role, Roles};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::waiting_room::LaneRules;
+use onsale_domain::waiting_room::pace::AdmissionLimits;
 
 use crate::problem::Problem;
 
@@ -102,7 +102,7 @@ pub struct NewEvent {
     pub organiser: String,
     /// Unix milliseconds, or 0 if the event has no date.
     pub starts_at_ms: i64,
-    pub details: proto::log::v1::SaleDetails,
+    pub details: onsale_proto::log::v1::SaleDetails,
     pub rules: SaleRules,
     /// A seating plan in the JSON format of seats.pretix.eu.
     pub plan: Bytes,
@@ -176,7 +176,7 @@ pub struct Dump {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Layout {
     pub etag: String,
-    pub map: proto::channel::v1::SeatMap,
+    pub map: onsale_proto::channel::v1::SeatMap,
 }
 
 /// A node's response to health checks.

@@ -96,10 +96,14 @@ impl CreatePairing {
         self.events.sort_unstable();
         self.events.dedup();
         if !(1..=EVENTS_MAX).contains(&self.events.len()) {
-            return Err(Problem::bad_request(units::message!("pairing.events")));
+            return Err(Problem::bad_request(onsale_units::message!(
+                "pairing.events"
+            )));
         }
         if self.doors.len() > DOORS_MAX {
-            return Err(Problem::bad_request(units::message!("pairing.doors")));
+            return Err(Problem::bad_request(onsale_units::message!(
+                "pairing.doors"
+            )));
         }
         // A phone that is not assigned to doors may use its own name as the gate name.
         self.name = gate_name("name", &self.name)?.to_owned();

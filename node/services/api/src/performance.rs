@@ -2,7 +2,7 @@
 //!
 //! Times are Unix milliseconds, and 0 means that a time is not set.
 
-use proto::log::v1::SaleDetails;
+use onsale_proto::log::v1::SaleDetails;
 use serde::Serialize;
 
 use crate::problem::Problem;
@@ -95,7 +95,7 @@ impl Details {
 }
 
 fn check_text(field: &str, text: &str) -> Result<(), Problem> {
-    if text.chars().count() > 200 || text.contains(units::text::is_forbidden) {
+    if text.chars().count() > 200 || text.contains(onsale_units::text::is_forbidden) {
         return Err(Problem::bad_request(format!(
             "{field}: must be 200 characters or fewer, without control characters"
         )));
@@ -122,7 +122,7 @@ fn check_times(start_ms: i64, details: &SaleDetails, zone: &Zone) -> Result<(), 
     } else if let Some(last_ms) = last_ms.filter(|last_ms| *last_ms <= opens_ms) {
         format!(
             "sale_opens_at: {}",
-            units::message!("terms.closing", zone.format_time(last_ms))
+            onsale_units::message!("terms.closing", zone.format_time(last_ms))
         )
     } else {
         return Ok(());

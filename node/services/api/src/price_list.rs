@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use domain::price::List;
-use prices::{Event, PriceList};
-use proto::channel::v1::SeatMap;
+use onsale_domain::price::List;
+use onsale_prices::{Event, PriceList};
+use onsale_proto::channel::v1::SeatMap;
 
 use crate::problem::{Problem, Reason};
 use crate::timestamp;
@@ -19,7 +19,7 @@ pub fn for_event(source: &PriceList, map: &SeatMap, starts_at_ms: i64) -> Result
         sections: &sections.collect::<Vec<_>>(),
         starts_at_ms: (starts_at_ms != 0).then_some(starts_at_ms),
     };
-    let (list, unmatched) = source.for_plan(&event, &plan::slots::starts(map));
+    let (list, unmatched) = source.for_plan(&event, &onsale_plan::slots::starts(map));
     let mut errors = unmatched.section_errors(&event);
     let mut unpriced = unmatched.without_price;
     let in_use = categories_in_use(map);
@@ -53,11 +53,11 @@ pub fn categories_in_use(map: &SeatMap) -> BTreeSet<&str> {
 }
 
 pub fn decode_text(file: &[u8]) -> Result<String, Problem> {
-    decode(file, "a price list", prices::BYTES_MAX)
+    decode(file, "a price list", onsale_prices::BYTES_MAX)
 }
 
 pub fn policy_text(file: &[u8]) -> Result<String, Problem> {
-    decode(file, "a policy", prices::policy::BYTES_MAX)
+    decode(file, "a policy", onsale_prices::policy::BYTES_MAX)
 }
 
 fn decode(file: &[u8], kind: &str, bytes_max: usize) -> Result<String, Problem> {
@@ -67,7 +67,7 @@ fn decode(file: &[u8], kind: &str, bytes_max: usize) -> Result<String, Problem> 
             "{kind} can be at most {bytes_max} bytes"
         )));
     }
-    plan::encoding::text(file).map_err(Problem::bad_request)
+    onsale_plan::encoding::text(file).map_err(Problem::bad_request)
 }
 
 /// Reads the source of a list that a sale already has.

@@ -3,9 +3,9 @@
 //! `onsale ctl prices` and the HTTP API share this code, so it reads neither files nor the clock.
 
 use anyhow::{Context as _, bail};
-use domain::price::TICKETS_MAX;
-use prices::{Event, Preview, PriceList, Quote, QuoteRequest, TicketRequest, Unmatched};
-use proto::channel::v1::SeatMap;
+use onsale_domain::price::TICKETS_MAX;
+use onsale_prices::{Event, Preview, PriceList, Quote, QuoteRequest, TicketRequest, Unmatched};
+use onsale_proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -42,7 +42,7 @@ pub fn report(list: PriceList, map: Option<&SeatMap>) -> Report {
     let (fee_descriptions, rule_descriptions) = (list.describe_fees(), list.describe_rules());
     let warnings = match map {
         Some(map) => with_event(map, 0, |event| {
-            list.warnings_for_plan(Some(event), &plan::slots::starts(map))
+            list.warnings_for_plan(Some(event), &onsale_plan::slots::starts(map))
         }),
         None => list.rule_warnings(None),
     };
@@ -56,7 +56,7 @@ pub fn report(list: PriceList, map: Option<&SeatMap>) -> Report {
         currency: list.currency.clone(),
         types: list.types.iter().map(|kind| kind.id.clone()).collect(),
         taxes: (list.types.iter())
-            .map(|kind| prices::show_percent(kind.tax_ppm))
+            .map(|kind| onsale_prices::show_percent(kind.tax_ppm))
             .collect(),
         categories: rows
             .map(|(name, prices)| (name, prices.iter().map(show).collect()))

@@ -1,10 +1,10 @@
 //! Converts the price of a hold or an order to its message in the partner API.
 
-use domain::ids::ChannelId;
-use domain::price::Skip;
-use domain::promo_codes::{CodeState, EnteredCode};
-use domain::sale::PriceWithList;
-use proto::channel::v1::{Price, PricePart, SkipReason, TicketPrice, UnusedCode};
+use onsale_domain::ids::ChannelId;
+use onsale_domain::price::Skip;
+use onsale_domain::promo_codes::{CodeState, EnteredCode};
+use onsale_domain::sale::PriceWithList;
+use onsale_proto::channel::v1::{Price, PricePart, SkipReason, TicketPrice, UnusedCode};
 
 /// Itemises a price. `channel` is the sales channel of the hold or order, which determines the fees.
 pub fn price_message(priced: &PriceWithList, channel: ChannelId) -> Price {
@@ -79,7 +79,7 @@ fn unused_code(entry: &EnteredCode) -> Option<UnusedCode> {
             SkipReason::NotOpen,
             "it needs another channel or member class",
         ),
-        CodeState::Skipped { why } => (skip_reason(why), prices::skip_message(why)),
+        CodeState::Skipped { why } => (skip_reason(why), onsale_prices::skip_message(why)),
     };
     let code = crate::promo_codes::display(&entry.code);
     Some(UnusedCode {

@@ -6,7 +6,7 @@ mod person;
 pub mod receipt;
 
 pub use self::person::Person;
-use domain::ids::PartnerId;
+use onsale_domain::ids::PartnerId;
 
 /// A searchable field. Encrypted data is found through *tags*, which are keyed hashes of these fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,7 +50,7 @@ impl Criterion {
             }
             Criterion::Text(Field::Name, name) => {
                 normalize::fold_text(name) == normalize::fold_text(&person.name)
-                    || units::text::person::same(name, &person.name)
+                    || onsale_units::text::person::same(name, &person.name)
             }
             _ => true,
         }

@@ -8,8 +8,8 @@ mod response;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use domain::rejection::{Class, Rejection, Retry};
-use proto::channel::v1::FailureReason;
+use onsale_domain::rejection::{Class, Rejection, Retry};
+use onsale_proto::channel::v1::FailureReason;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

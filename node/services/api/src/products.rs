@@ -13,12 +13,12 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::Sale;
-use domain::check_in::EntryRule;
-use domain::plan::SectionStatus;
-use domain::product::ProductKind;
-use plan::slots::TimedProduct;
-use proto::channel::v1::{SeatMap, Section};
+use onsale_domain::Sale;
+use onsale_domain::check_in::EntryRule;
+use onsale_domain::plan::SectionStatus;
+use onsale_domain::product::ProductKind;
+use onsale_plan::slots::TimedProduct;
+use onsale_proto::channel::v1::{SeatMap, Section};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -239,7 +239,7 @@ fn describe(
         (vec![id], product.related)
     };
     // An add-on may go with every slot of a long calendar. Each product's first slot then stands for the others.
-    let related = if related.len() > domain::inventory::SLOTS_MAX {
+    let related = if related.len() > onsale_domain::inventory::SLOTS_MAX {
         let firsts = timed.iter().map(|it| it.first);
         let all = sale.untimed_sections().chain(firsts);
         Vec::from_iter(all.filter(|it| related.binary_search(it).is_ok()))
@@ -303,7 +303,7 @@ pub fn status_name(status: SectionStatus) -> &'static str {
 fn list_prices(sale: &Sale, category: u32) -> Option<BTreeMap<String, String>> {
     let (_, current) = sale.price_list()?;
     let list = &current.list;
-    let currency = prices::Currency::from_code(&list.currency)?;
+    let currency = onsale_prices::Currency::from_code(&list.currency)?;
     let row = list.types.iter().zip(list.prices.get(category as usize)?);
     let sold =
         row.filter_map(|(kind, price)| Some((kind.id.clone(), currency.format_amount((*price)?))));

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use onsale_proto::log::v1 as pb;
 use prost::Message as _;
-use proto::log::v1 as pb;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -108,7 +108,7 @@ impl Profile {
         });
         let email = single_line("email", &self.email)?;
         if !email.is_empty() {
-            units::email::to_ascii(&email)
+            onsale_units::email::to_ascii(&email)
                 .map_err(|error| Problem::bad_request(format!("email: {error}")))?;
         }
         let stored = pb::PutProfile {
@@ -173,7 +173,7 @@ fn multiline(
         format!("must not exceed {lines_max} lines or {characters_max} characters")
     } else if value
         .split('\n')
-        .any(|line| line.contains(units::text::is_forbidden))
+        .any(|line| line.contains(onsale_units::text::is_forbidden))
     {
         "must not contain control characters other than line breaks".to_owned()
     } else {

@@ -3,12 +3,12 @@
 mod file;
 
 pub use self::file::{CodeFile, code_in, read_file};
-pub use sheets::BYTES_MAX as FILE_BYTES_MAX;
+pub use onsale_sheets::BYTES_MAX as FILE_BYTES_MAX;
 
-use domain::price::ID_MAX;
-use domain::promo_codes::{Codes, TargetKind};
+use onsale_domain::price::ID_MAX;
+use onsale_domain::promo_codes::{Codes, TargetKind};
+use onsale_units::text::{fold, is_forbidden};
 use sha2::{Digest as _, Sha256};
-use units::text::{fold, is_forbidden};
 
 use crate::problem::Problem;
 
@@ -57,7 +57,7 @@ pub fn generate(secret: &[u8], prefix: &str, count: usize) -> Result<Codes, Prob
 /// Validates a code, and returns its lookup key and its spelling, which form an entry of `Codes`.
 fn to_entry(code: &str) -> Result<(String, String), String> {
     let key = fold(code);
-    let spelling = prices::lowercase_non_ascii(code).to_ascii_uppercase();
+    let spelling = onsale_prices::lowercase_non_ascii(code).to_ascii_uppercase();
     let is_unreadable = |it: char| is_forbidden(it) || it == char::REPLACEMENT_CHARACTER;
     if key.len().max(spelling.len()) > ID_MAX {
         Err(format!("is longer than {ID_MAX} bytes. Shorten it"))

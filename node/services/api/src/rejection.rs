@@ -4,11 +4,11 @@
 
 use std::borrow::Cow;
 
-use domain::ids::SeatRef;
-use domain::rejection::{DetailValue, PassFault, Phase, Rejection, Retry};
-use proto::channel::v1 as pb;
-use proto::channel::v1::RejectionReason;
-use units::message;
+use onsale_domain::ids::SeatRef;
+use onsale_domain::rejection::{DetailValue, PassFault, Phase, Rejection, Retry};
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::RejectionReason;
+use onsale_units::message;
 
 pub fn reason(rejection: Rejection) -> RejectionReason {
     let number = i32::from(rejection.about().number);

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use domain::order::OrderState;
+use onsale_domain::order::OrderState;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

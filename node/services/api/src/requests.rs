@@ -26,7 +26,7 @@ mod shedding;
 mod tickets;
 mod waiting_room;
 
-use units::message;
+use onsale_units::message;
 
 use crate::problem::Problem;
 use crate::timestamp;
@@ -107,7 +107,7 @@ pub fn validate_text(field: &str, value: &str, required: bool) -> Result<(), Pro
         message!("input.empty")
     } else if value.chars().count() > TEXT_CHARS_MAX {
         message!("input.long")
-    } else if value.contains(units::text::is_forbidden) {
+    } else if value.contains(onsale_units::text::is_forbidden) {
         message!("input.control")
     } else {
         return Ok(());

@@ -4,8 +4,8 @@ mod files;
 
 use std::collections::BTreeMap;
 
-use plan::revision::SectionChange;
-use proto::channel::v1::SeatMap;
+use onsale_plan::revision::SectionChange;
+use onsale_proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -139,7 +139,7 @@ impl From<&SectionChange> for RevisedSection {
 }
 
 pub fn set_capacities(map: &mut SeatMap, capacities: &[NewCapacity]) -> Result<(), Problem> {
-    let names = units::text::Names::new(plan::revision::section_names(map));
+    let names = onsale_units::text::Names::new(onsale_plan::revision::section_names(map));
     for NewCapacity { section, capacity } in capacities {
         let (index, name) = match section {
             SectionChoice::Index(index) => (Some(usize::from(*index)), index.to_string()),
@@ -147,13 +147,15 @@ pub fn set_capacities(map: &mut SeatMap, capacities: &[NewCapacity]) -> Result<(
         };
         let section = index.and_then(|index| map.sections.get_mut(index));
         let Some(section) = section.filter(|it| it.rows.is_empty() && !it.retired) else {
-            return Err(Problem::bad_request(units::message!(
+            return Err(Problem::bad_request(onsale_units::message!(
                 "revision.standing",
                 name
             )));
         };
-        if !(1..=domain::venue::SEATS_MAX).contains(capacity) {
-            return Err(Problem::bad_request(units::message!("revision.capacity")));
+        if !(1..=onsale_domain::venue::SEATS_MAX).contains(capacity) {
+            return Err(Problem::bad_request(onsale_units::message!(
+                "revision.capacity"
+            )));
         }
         section.capacity = *capacity;
     }

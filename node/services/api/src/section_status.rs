@@ -1,7 +1,7 @@
 //! The request and the responses for closing, reopening and cancelling sections.
 
-use domain::plan::SectionStatus;
-use proto::channel::v1::SeatMap;
+use onsale_domain::plan::SectionStatus;
+use onsale_proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -84,7 +84,7 @@ impl SetSectionStatus {
                 "days: must have at most {DAYS_MAX} dates"
             )));
         }
-        let names = units::text::Names::new(plan::revision::section_names(map));
+        let names = onsale_units::text::Names::new(onsale_plan::revision::section_names(map));
         let mut found = Vec::new();
         for choice in &self.sections {
             found.push(match choice {
@@ -99,7 +99,7 @@ impl SetSectionStatus {
             let date = date.map_err(|_| {
                 Problem::bad_request(format!("days: {day:?} is not a date such as 2027-03-02"))
             })?;
-            let from_ms = units::slot::to_local_ms(date.at(0, 0, 0, 0));
+            let from_ms = onsale_units::slot::to_local_ms(date.at(0, 0, 0, 0));
             let before = found.len();
             found.extend(
                 (0..=u16::MAX)

@@ -1,11 +1,11 @@
 //! Requests and responses for promo codes whose limits span several events.
 
-use domain::promo_codes::TargetKind;
-use domain::shared_codes::Terms;
-use prices::Currency;
+use onsale_domain::promo_codes::TargetKind;
+use onsale_domain::shared_codes::Terms;
+use onsale_prices::Currency;
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use units::message;
 
 use crate::problem::Problem;
 
@@ -120,7 +120,7 @@ impl ShareCodes {
                 exponent: currency.1.into(),
                 step: 1,
             };
-            let budget = (!is_unlimited(text)).then(|| prices::amount(text, &unit));
+            let budget = (!is_unlimited(text)).then(|| onsale_prices::amount(text, &unit));
             (terms.budget, terms.currency) =
                 (budget.transpose().map_err(Problem::bad_request)?, currency);
         }

@@ -131,8 +131,8 @@ pub fn roles(names: &[String], organiser: &str) -> Result<Roles, Problem> {
 
 /// Returns the username for an email address.
 pub fn username(email: &str) -> Result<String, Problem> {
-    let address = units::email::to_ascii(email)
-        .map_err(|error| Problem::bad_request(units::message!("team.email", error)))?;
+    let address = onsale_units::email::to_ascii(email)
+        .map_err(|error| Problem::bad_request(onsale_units::message!("team.email", error)))?;
     if address.chars().count() > EMAIL_CHARS_MAX || address.contains(['/', '%', '~', ':']) {
         return Err(Problem::bad_request(
             "email: must have at most 100 characters, and none of / % ~ :",

@@ -3,11 +3,11 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use domain::Sale;
-use domain::ids::{OrderId, SaleId};
-use domain::protocol::{DIRECTORY, Discrepancy, Finding, Pending, Serial, Status, Work};
-use domain::rejection::Rejection;
-use domain::season::round::{Goal, Round};
+use onsale_domain::Sale;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::protocol::{DIRECTORY, Discrepancy, Finding, Pending, Serial, Status, Work};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::season::round::{Goal, Round};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -169,7 +169,7 @@ impl DiscrepancyView {
 /// Says what has become of the actor's part, and what to do.
 fn describe_finding(actor: SaleId, sale: &Sale, found: &Discrepancy) -> String {
     match found.finding {
-        Finding::Kept { peer } if found.subject == domain::purchase::SUBJECT => format!(
+        Finding::Kept { peer } if found.subject == onsale_domain::purchase::SUBJECT => format!(
             "disagrees with {}: a return or a chargeback that one of them knows is lost in the other. Take those \
              tickets back again, or have the provider send the dispute again. Nothing is refunded twice",
             name_actor(peer.0)

@@ -1,9 +1,9 @@
 //! Derives the lookup keys for a voucher code. A sale stores only a hash of each code, so each possible spelling of the
 //! code has a different key.
 
-use domain::after_sale::{TEXT_MAX, voucher_key};
-use domain::{Feature, Sale};
-use units::text;
+use onsale_domain::after_sale::{TEXT_MAX, voucher_key};
+use onsale_domain::{Feature, Sale};
+use onsale_units::text;
 
 /// Returns the possible keys of a typed code, the closest spelling first.
 pub fn keys(code: &str) -> Vec<u128> {

@@ -45,7 +45,7 @@ pub fn check(export: &Path, checkpoints: &[PathBuf], key: Option<&str>) -> anyho
     let key = key.map(|key| key.trim().parse::<Key>());
     let key = key.transpose().context("--key")?;
     let checkpoints = checkpoints.iter().map(|file| {
-        let bytes = units::file::read(file, units::file::SETTINGS_BYTES_MAX)
+        let bytes = onsale_units::file::read(file, onsale_units::file::SETTINGS_BYTES_MAX)
             .with_context(|| unreadable(file))?;
         let (name, note) = (file.display().to_string(), as_signed(&bytes));
         Ok(SavedCheckpoint { name, note })

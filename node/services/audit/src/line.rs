@@ -6,7 +6,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use domain::waiting_room::merkle::{Hash, leaf_hash};
+use onsale_domain::waiting_room::merkle::{Hash, leaf_hash};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

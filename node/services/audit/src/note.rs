@@ -6,8 +6,8 @@ use std::str::FromStr;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use domain::waiting_room::merkle::Hash;
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
+use onsale_domain::waiting_room::merkle::Hash;
 use sha2::{Digest as _, Sha256};
 
 /// The signature type identifier of Ed25519.
@@ -158,7 +158,7 @@ impl FromStr for Key {
 
 /// Restores a note to its signed form after an editor or email program has changed its encoding or line endings.
 pub fn as_signed(saved: &[u8]) -> String {
-    let text = String::from_utf8_lossy(&plan::encoding::utf8(saved)).into_owned();
+    let text = String::from_utf8_lossy(&onsale_plan::encoding::utf8(saved)).into_owned();
     let lines = text.trim().lines();
     lines.flat_map(|line| [line.trim(), "\n"]).collect()
 }

@@ -11,7 +11,7 @@ use onsale_api::aliases::route_contains;
 use onsale_api::timestamp;
 use onsale_auth::role::{Right, Roles};
 use onsale_auth::username;
-use proto::log::v1::Byline;
+use onsale_proto::log::v1::Byline;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

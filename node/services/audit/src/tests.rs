@@ -8,18 +8,18 @@ use std::time::Instant;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use domain::audit_log::{AuditLog as SaleLog, DELETION, Record};
-use domain::command::CommandKind;
-use domain::ids::{OrderId, PartnerId};
-use domain::ledger::{Account, Cause, Leg, Posting};
-use domain::price::ShortString;
-use domain::rejection::Rejection;
-use domain::stored::Stored as _;
-use domain::waiting_room::merkle::leaf_hash;
 use onsale_auth::role::Role;
+use onsale_domain::audit_log::{AuditLog as SaleLog, DELETION, Record};
+use onsale_domain::command::CommandKind;
+use onsale_domain::ids::{OrderId, PartnerId};
+use onsale_domain::ledger::{Account, Cause, Leg, Posting};
+use onsale_domain::price::ShortString;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::stored::Stored as _;
+use onsale_domain::waiting_room::merkle::leaf_hash;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{AuditRecord, Byline, ExtendTrail, MapChange, Seal};
 use prost::Message as _;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{AuditRecord, Byline, ExtendTrail, MapChange, Seal};
 
 use crate::export::{self, Lines, SignedCheckpoint};
 use crate::log::AuditLog;
@@ -60,7 +60,7 @@ fn record(at_ms: u64, actor: &str) -> Record {
 /// The audit history of a cluster with one event, whose ID is 7.
 #[derive(Clone, Default)]
 struct History {
-    cluster: cluster::map::RootAuditLog,
+    cluster: onsale_cluster::map::RootAuditLog,
     records: Vec<Record>,
     postings: Vec<Posting>,
     test_run: Option<u32>,

@@ -5,9 +5,9 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use cluster::types::GroupId;
-use domain::waiting_room::merkle::{Hash, Tree};
-use proto::log::v1::Seal;
+use onsale_cluster::types::GroupId;
+use onsale_domain::waiting_room::merkle::{Hash, Tree};
+use onsale_proto::log::v1::Seal;
 
 use crate::log::AuditLog;
 
@@ -39,7 +39,7 @@ impl MerkleTrees {
         &mut self,
         group_id: GroupId,
         logs: &[AuditLog],
-        cluster: &cluster::map::RootAuditLog,
+        cluster: &onsale_cluster::map::RootAuditLog,
     ) -> Vec<Seal> {
         let mut signed_sizes: BTreeMap<&str, u64> = logs.iter().map(|it| (&*it.name, 0)).collect();
         self.cache

@@ -14,8 +14,8 @@ use std::io::{BufRead, Read as _};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use domain::waiting_room::merkle::{Tree, leaf_hash};
 use onsale_api::timestamp;
+use onsale_domain::waiting_room::merkle::{Tree, leaf_hash};
 
 use crate::export::{FIRST_LINE, KEY_PREFIX, LOG_PREFIX};
 use crate::line::{DONE, Line};

@@ -10,12 +10,12 @@
 
 use std::fmt;
 
-use actors::sale::PublishedEvidence;
-use domain::ids::VisitorId;
-use domain::waiting_room::shuffle::{self, EvidenceEntry, Mismatch, Seed};
-use domain::waiting_room::{Reason, Removal};
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
+use onsale_actors::sale::PublishedEvidence;
 use onsale_auth::pass::PassKey;
+use onsale_domain::ids::VisitorId;
+use onsale_domain::waiting_room::shuffle::{self, EvidenceEntry, Mismatch, Seed};
+use onsale_domain::waiting_room::{Reason, Removal};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -308,9 +308,9 @@ pub fn unhex<const N: usize>(field: &'static str, text: &str) -> Result<[u8; N],
 
 #[cfg(test)]
 mod tests {
-    use domain::ids::{ChannelId, PartnerId};
-    use domain::waiting_room::pace::AdmissionLimits;
-    use domain::waiting_room::{Arrival, LaneRules, Plan, WaitingRoom};
+    use onsale_domain::ids::{ChannelId, PartnerId};
+    use onsale_domain::waiting_room::pace::AdmissionLimits;
+    use onsale_domain::waiting_room::{Arrival, LaneRules, Plan, WaitingRoom};
 
     use super::*;
 

@@ -184,7 +184,7 @@ mod tests {
 
     #[test]
     fn waiting_room_pass_is_not_an_access_token() {
-        use domain::ids::{ChannelId, PartnerId, SaleId, VisitorId};
+        use onsale_domain::ids::{ChannelId, PartnerId, SaleId, VisitorId};
 
         use crate::pass;
         let claims = pass::Claims {

@@ -35,7 +35,7 @@ pub trait Keys: Send + Sync + 'static {
     }
 
     /// Returns whether a partner is an agent that an organiser has created.
-    fn is_agent(&self, _partner: domain::ids::PartnerId) -> bool {
+    fn is_agent(&self, _partner: onsale_domain::ids::PartnerId) -> bool {
         false
     }
 
@@ -316,7 +316,7 @@ mod tests {
     use std::collections::BTreeMap;
     use std::sync::Mutex;
 
-    use domain::ids::{ChannelId, PartnerId};
+    use onsale_domain::ids::{ChannelId, PartnerId};
 
     use super::*;
     use crate::identity::PartnerRecord;

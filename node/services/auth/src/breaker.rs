@@ -8,11 +8,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use proto::log::v1::PutBrake;
+use onsale_proto::log::v1::PutBrake;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
-
 
 /// The number of consecutive failures that opens a breaker.
 const FAILURES_MAX: u32 = 5;
@@ -179,7 +178,10 @@ impl Permit {
                 tracing::warn!(breaker, "a breaker opens because its service is failing")
             }
             (true, false) => {
-                tracing::info!(breaker, "a breaker closes because its service has recovered")
+                tracing::info!(
+                    breaker,
+                    "a breaker closes because its service has recovered"
+                )
             }
             _ => {}
         }

@@ -8,7 +8,7 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use domain::ids::{PartnerId, SaleId, VisitorId};
+use onsale_domain::ids::{PartnerId, SaleId, VisitorId};
 use sha2::{Digest as _, Sha256};
 use tokio::sync::Semaphore;
 
@@ -18,7 +18,6 @@ use crate::trust::Trust;
 
 pub use self::config::{CaptchaConfig, ChallengeScope, OutagePolicy, Service};
 pub use self::siteverify::Finding;
-
 
 /// The size limit of a token in a join request.
 pub const TOKEN_BYTES_MAX: usize = 16 << 10;
@@ -78,7 +77,7 @@ pub struct Submission {
 
 impl Captcha {
     fn open(config: &CaptchaConfig, breaker: Breaker) -> anyhow::Result<Captcha> {
-        let options = outbound::Options {
+        let options = onsale_outbound::Options {
             tls: Some(Trust::default().config()?),
             timeout: Some(Duration::from_millis(config.timeout_ms)),
             idle_connections: Some(CHECKS_MAX),
@@ -86,7 +85,7 @@ impl Captcha {
         };
         Ok(Captcha {
             config: config.clone(),
-            agent: outbound::agent(outbound::Destination::Captcha, options),
+            agent: onsale_outbound::agent(onsale_outbound::Destination::Captcha, options),
             checks: Arc::new(Semaphore::new(CHECKS_MAX)),
             breaker,
             passed: Mutex::new(GenerationalCache::new(PASSED_MAX)),

@@ -3,8 +3,8 @@
 //!
 //! A `PassFault` is the reason why a token was refused.
 
-use domain::ids::{PartnerId, SaleId, VisitorId};
-use domain::rejection::PassFault;
+use onsale_domain::ids::{PartnerId, SaleId, VisitorId};
+use onsale_domain::rejection::PassFault;
 use serde::Deserialize;
 
 use crate::pass::{PassKeys, Purpose};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use domain::ids::{ChannelId, PartnerId};
+use onsale_domain::ids::{ChannelId, PartnerId};
 use sha2::{Digest as _, Sha256};
 
 use crate::role::{Role, Roles};
@@ -157,7 +157,7 @@ impl Caller {
 pub enum Refused {
     #[error("no API key: send the metadata `authorization: Bearer <api key>`")]
     Missing,
-    #[error("{}", units::message!("api.key"))]
+    #[error("{}", onsale_units::message!("api.key"))]
     Invalid,
     #[error("the API key or token has expired. Request a new one")]
     Ended,

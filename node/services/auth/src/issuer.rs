@@ -26,7 +26,6 @@ pub use self::claims::Claims;
 pub use self::config::IssuerConfig;
 use crate::identity::{Identity, Refused};
 
-
 /// The regular refresh interval, and the shortest one, which applies when a token names an unknown key.
 const FETCH_EVERY: Duration = Duration::from_secs(300);
 const FETCH_GAP_MIN: Duration = Duration::from_secs(30);

@@ -123,7 +123,7 @@ fn wait(not_until: &NotUntil<Duration>, clock: &TokioClock) -> Duration {
 
 #[cfg(test)]
 mod tests {
-    use domain::ids::PartnerId;
+    use onsale_domain::ids::PartnerId;
 
     use super::*;
 

@@ -5,7 +5,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use cluster::map::ApiKey;
+use onsale_cluster::map::ApiKey;
 use ring::hmac;
 use subtle::ConstantTimeEq as _;
 
@@ -46,7 +46,7 @@ pub fn verify<'a>(
 
 #[cfg(test)]
 mod tests {
-    use proto::log::v1::Access;
+    use onsale_proto::log::v1::Access;
 
     use super::*;
 

@@ -8,7 +8,7 @@ mod abandonment;
 mod generations;
 mod join_rate;
 
-use domain::ids::{BuyerId, PartnerId, SaleId, VisitorId};
+use onsale_domain::ids::{BuyerId, PartnerId, SaleId, VisitorId};
 use tokio::time::Instant;
 
 use self::abandonment::Abandonment;

@@ -1,9 +1,9 @@
 //! Verifies the JWTs that a partner signs for its visitors with a key that the operator trusts. It accepts what common
 //! libraries produce, and checks the event and visitor. Callers decide what a token permits.
 
-use domain::ids::{SaleId, VisitorId};
-use domain::rejection::PassFault;
-use domain::waiting_room::Token;
+use onsale_domain::ids::{SaleId, VisitorId};
+use onsale_domain::rejection::PassFault;
+use onsale_domain::waiting_room::Token;
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 

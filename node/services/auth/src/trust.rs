@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context as _, bail};
-use tls::provision::{CALLER_CERTIFICATE, CALLER_KEY};
+use onsale_tls::provision::{CALLER_CERTIFICATE, CALLER_KEY};
 use ureq::tls::{
     Certificate, ClientCert, PemItem, PrivateKey, RootCerts, TlsConfig, TlsConfigBuilder,
     TlsProvider, parse_pem,
@@ -32,7 +32,7 @@ impl Trust<'_> {
         let client = self.shows.map(|dir| {
             let key = read(&dir.join(CALLER_KEY))?;
             // The HTTP client would panic on a mismatched pair.
-            if !tls::is_pair(&read(&dir.join(CALLER_CERTIFICATE))?, &key) {
+            if !onsale_tls::is_pair(&read(&dir.join(CALLER_CERTIFICATE))?, &key) {
                 bail!(
                     "{}: {CALLER_CERTIFICATE} does not match {CALLER_KEY}. Create both with \
                      `onsale certs caller KEY_ID`",
@@ -59,11 +59,11 @@ pub fn insecure_skip_verify() -> TlsConfig {
 fn base() -> TlsConfigBuilder {
     TlsConfig::builder()
         .provider(TlsProvider::Rustls)
-        .unversioned_rustls_crypto_provider(tls::cryptography())
+        .unversioned_rustls_crypto_provider(onsale_tls::cryptography())
 }
 
 fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
-    units::file::read(file, units::file::SETTINGS_BYTES_MAX)
+    onsale_units::file::read(file, onsale_units::file::SETTINGS_BYTES_MAX)
         .with_context(|| format!("{}", file.display()))
 }
 

@@ -8,10 +8,10 @@ use std::io;
 
 use anyhow::Context as _;
 use bytes::Bytes;
-use cluster::machine::{ByteStream, read_to_end};
-use cluster::restore::stream_snapshot;
-use cluster::types::GroupId;
 use futures::{FutureExt as _, TryStreamExt as _, future, stream};
+use onsale_cluster::machine::{ByteStream, read_to_end};
+use onsale_cluster::restore::stream_snapshot;
+use onsale_cluster::types::GroupId;
 
 use crate::Store;
 use crate::layout::{BaseSnapshot, Damage, Object};

@@ -10,24 +10,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use actors::codec::snapshot;
 use anyhow::{Context as _, anyhow};
-use cluster::map::{Map, PassKey, RewindReport, SaleState};
-use cluster::types::{GroupId, ROOT_GROUP};
-use domain::after_sale::EventStatus;
-use domain::command::{Command, Request, Service};
-use domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId, SaleId};
-use domain::order::OrderState;
-use domain::outcome::Outcome;
-use domain::rejection::Phase;
-use domain::state::ActorState;
-use domain::vault::{ENVELOPES_PER_COMMAND_MAX, Origin};
-use domain::{Feature, Sale};
+use onsale_actors::codec::snapshot;
 use onsale_api::gap::{Line, Recorded};
 use onsale_auth::pass;
 use onsale_auth::secret::random;
-use proto::log::v1 as log;
-use proto::log::v1::map_change::Change;
+use onsale_cluster::map::{Map, PassKey, RewindReport, SaleState};
+use onsale_cluster::types::{GroupId, ROOT_GROUP};
+use onsale_domain::after_sale::EventStatus;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId, SaleId};
+use onsale_domain::order::OrderState;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::rejection::Phase;
+use onsale_domain::state::ActorState;
+use onsale_domain::vault::{ENVELOPES_PER_COMMAND_MAX, Origin};
+use onsale_domain::{Feature, Sale};
+use onsale_proto::log::v1 as log;
+use onsale_proto::log::v1::map_change::Change;
 
 use crate::cut::{RestoreState, unpack};
 use crate::{gap, later_orders, now_ms, organisers, rewind};
@@ -86,7 +86,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
             retired: _,
             moved: _,
         } = state;
-        let level = cluster::level::from_proto(log_level.as_ref())?;
+        let level = onsale_cluster::level::from_proto(log_level.as_ref())?;
         // The source group of an unfinished move still has the sale, and takes it back.
         arrivals.clear();
         // The new directory has never held erased data.
@@ -250,7 +250,11 @@ fn newest_sales(
 }
 
 /// Replaces the state in a sale's snapshot.
-fn store_state(stored: &mut log::SaleSnapshot, state: &ActorState, level: cluster::level::Level) {
+fn store_state(
+    stored: &mut log::SaleSnapshot,
+    state: &ActorState,
+    level: onsale_cluster::level::Level,
+) {
     let encoded = crate::scratch::share_unchanged(snapshot::encode(state, level), stored);
     let log::SaleSnapshot {
         contents,
@@ -297,7 +301,7 @@ impl CarriedOver {
             self.manual_steps.extend(match map.keys.get(&id) {
                 None => Some(format!("revoke key {id} again")),
                 Some(key)
-                    if cluster::map::differs_only_by_attempts(
+                    if onsale_cluster::map::differs_only_by_attempts(
                         &key.to_proto(),
                         &before.to_proto(),
                     ) =>

@@ -7,8 +7,8 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use cluster::types::GroupId;
-use proto::log::v1::{BackupChunk, BackupDigest, BackupEntry};
+use onsale_cluster::types::GroupId;
+use onsale_proto::log::v1::{BackupChunk, BackupDigest, BackupEntry};
 
 use crate::layout::{self, Chunk, Object};
 use crate::read_ahead::read_chunk;

@@ -10,20 +10,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use actors::codec::command::Scratch;
-use actors::codec::record::{self, Records};
-use actors::codec::snapshot;
 use anyhow::Context as _;
-use cluster::machine::Committed;
-use cluster::map::{Map, RootAuditLog, SaleState};
-use cluster::types::{GroupId, ROOT_GROUP};
-use domain::Sale;
-use domain::command::{Command, CommandKind, Service};
-use domain::ids::HoldId;
-use domain::price::PurchaseOptions;
+use onsale_actors::codec::command::Scratch;
+use onsale_actors::codec::record::{self, Records};
+use onsale_actors::codec::snapshot;
+use onsale_cluster::machine::Committed;
+use onsale_cluster::map::{Map, RootAuditLog, SaleState};
+use onsale_cluster::types::{GroupId, ROOT_GROUP};
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, CommandKind, Service};
+use onsale_domain::ids::HoldId;
+use onsale_domain::price::PurchaseOptions;
+use onsale_proto::log::v1 as log;
+use onsale_proto::log::v1::map_change::Change;
 use prost::Message as _;
-use proto::log::v1 as log;
-use proto::log::v1::map_change::Change;
 
 use crate::entries::stamp_ms;
 use crate::playback::Playback;
@@ -293,7 +293,7 @@ impl LogFacts {
                         Some(Change::ReplaceKey(replace)) => {
                             let before = replace.before.unwrap_or_default();
                             let after = replace.after.filter(|after| {
-                                !cluster::map::differs_only_by_attempts(&before, after)
+                                !onsale_cluster::map::differs_only_by_attempts(&before, after)
                             });
                             self.revoked.extend(after.map(|key| key.key_id));
                         }

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::bail;
-use cluster::components::Components;
+use onsale_cluster::components::Components;
 use tokio::time::Instant;
 
 /// How long the previous user of the directory may take to unlock it.
@@ -16,7 +16,7 @@ pub async fn open_directory(data_dir: &Path) -> anyhow::Result<Components> {
     crate::ensure_complete(data_dir)?;
     let deadline = Instant::now() + UNLOCK_TIMEOUT;
     loop {
-        match cluster::production::production(data_dir) {
+        match onsale_cluster::production::production(data_dir) {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
                 if Instant::now() > deadline {
                     bail!(

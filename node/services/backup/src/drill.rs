@@ -9,14 +9,14 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use actors::SaleMachines;
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
-use cluster::Cluster;
-use domain::ids::SaleId;
+use onsale_actors::SaleMachines;
 use onsale_auth::secret::random;
+use onsale_cluster::Cluster;
+use onsale_domain::ids::SaleId;
+use onsale_proto::log::v1::BackupDrill;
 use prometheus::Registry;
-use proto::log::v1::BackupDrill;
 
 use crate::encrypted::EncryptedSamples;
 use crate::playback::{archiving_sales, block_on};
@@ -101,7 +101,7 @@ pub fn drill_with(
 
 /// Starts the replicas of a restored directory, and checks that they have the orders.
 async fn start_and_check(dir: &Path, restored: &Restored) -> anyhow::Result<()> {
-    let config = cluster::Config {
+    let config = onsale_cluster::Config {
         node_id: restored.node.id,
         listen_address: "127.0.0.1:0".into(),
         secret: format!("{:032x}", u128::from_le_bytes(random()?)),

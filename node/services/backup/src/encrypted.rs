@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use cluster::map::Map;
-use cluster::types::GroupId;
-use domain::vault::Envelope;
-use proto::log::v1::GroupSnapshot;
+use onsale_cluster::map::Map;
+use onsale_cluster::types::GroupId;
+use onsale_domain::vault::Envelope;
+use onsale_proto::log::v1::GroupSnapshot;
 
 use crate::cut::unpack;
 

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
 use anyhow::{bail, ensure};
-use cluster::machine::Committed;
-use cluster::types::{GroupId, ROOT_GROUP};
+use onsale_cluster::machine::Committed;
+use onsale_cluster::types::{GroupId, ROOT_GROUP};
+use onsale_proto::log::v1 as log;
+use onsale_proto::log::v1::BackupEntry;
 use prost::Message as _;
-use proto::log::v1 as log;
-use proto::log::v1::BackupEntry;
 
 use crate::Store;
 use crate::layout::{Chunk, Object};

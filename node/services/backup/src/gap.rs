@@ -5,17 +5,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::map::Map;
-use domain::Sale;
-use domain::after_sale::FundSource;
-use domain::hold::Hold;
-use domain::ids::OrderId;
-use domain::order::{Order, OrderState};
-use domain::outcome::SeatRuns;
-use domain::till::Purpose;
 use onsale_api::gap::{Channel, Gap, Line, Recorded};
 use onsale_api::requests::{Acknowledged, Reinstate, ReinstatedPrice, ReinstatedSeats};
 use onsale_api::text::id_text;
+use onsale_cluster::map::Map;
+use onsale_domain::Sale;
+use onsale_domain::after_sale::FundSource;
+use onsale_domain::hold::Hold;
+use onsale_domain::ids::OrderId;
+use onsale_domain::order::{Order, OrderState};
+use onsale_domain::outcome::SeatRuns;
+use onsale_domain::till::Purpose;
 
 use crate::cut::LogFacts;
 use crate::{format_time, now_ms};

@@ -9,18 +9,17 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
-use cluster::Cluster;
-use cluster::map::{NodeEntry, NodeState};
-use cluster::types::NodeId;
+use onsale_cluster::Cluster;
+use onsale_cluster::map::{NodeEntry, NodeState};
+use onsale_cluster::types::NodeId;
 
 use crate::restore::{Options, Outcome, restore_into};
 pub use crate::target::DATA_FILES;
 use crate::target::{REJOINING, Target};
 use crate::{Backup, Store, claim, layout};
 
-
 /// Returns the last cluster map that can be read.
-pub fn last_map(backup: &Backup) -> anyhow::Result<cluster::map::Map> {
+pub fn last_map(backup: &Backup) -> anyhow::Result<onsale_cluster::map::Map> {
     let mut backup = backup.clone();
     loop {
         match backup.map() {

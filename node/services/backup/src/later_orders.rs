@@ -7,14 +7,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use actors::codec::snapshot;
-use cluster::types::GroupId;
-use domain::after_sale::{AfterSaleHeader, AfterSaleState, Deal};
-use domain::season::PURCHASE_ROUND;
-use domain::state::{ActorState, SaleState};
-use domain::vault::VaultState;
-use domain::{Feature, Sale};
-use proto::log::v1 as log;
+use onsale_actors::codec::snapshot;
+use onsale_cluster::types::GroupId;
+use onsale_domain::after_sale::{AfterSaleHeader, AfterSaleState, Deal};
+use onsale_domain::season::PURCHASE_ROUND;
+use onsale_domain::state::{ActorState, SaleState};
+use onsale_domain::vault::VaultState;
+use onsale_domain::{Feature, Sale};
+use onsale_proto::log::v1 as log;
 
 use crate::cut::{RestoreState, unpack};
 use crate::reapply::{Choices, Recording, placeholder, rebuild_planes};
@@ -28,10 +28,10 @@ pub fn keep_log_level(restore: &mut RestoreState) -> anyhow::Result<()> {
         .values_mut()
         .chain(restore.later_groups.values_mut())
     {
-        if cluster::level::from_proto(group.log_level.as_ref())? >= level {
+        if onsale_cluster::level::from_proto(group.log_level.as_ref())? >= level {
             continue;
         }
-        group.log_level = cluster::level::to_proto(level);
+        group.log_level = onsale_cluster::level::to_proto(level);
         for stored in &mut group.sales {
             let mut sale = unpack(stored)?;
             sale.raise_level(level);
@@ -63,7 +63,7 @@ pub fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<String>) -> 
             let Some(state) = state.filter(|_| !last.orders.is_empty()) else {
                 continue;
             };
-            let level = cluster::level::from_proto(state.log_level.as_ref())?;
+            let level = onsale_cluster::level::from_proto(state.log_level.as_ref())?;
             // Skip an event whose group is at too low a log level for it, or is not in the restored map.
             if level < last.level || !restore.map.groups.contains_key(&group) {
                 continue;
@@ -86,7 +86,7 @@ pub fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<String>) -> 
 /// otherwise be valid instead of the real ones.
 pub fn keep_events_live(restore: &mut RestoreState, notes: &mut Vec<String>) -> anyhow::Result<()> {
     for group in restore.groups.values_mut() {
-        let level = cluster::level::from_proto(group.log_level.as_ref())?;
+        let level = onsale_cluster::level::from_proto(group.log_level.as_ref())?;
         for stored in &mut group.sales {
             let event = stored.sale_id;
             let modes = [&restore.map, &restore.later_map]
@@ -141,7 +141,7 @@ fn settings_of(last: ActorState) -> anyhow::Result<ActorState> {
     state.office = last.office.map(|after_sale| {
         let mut header = after_sale.desk;
         for position in &mut header.positions {
-            *position = domain::after_sale::OutboxCursor {
+            *position = onsale_domain::after_sale::OutboxCursor {
                 destination: std::mem::take(&mut position.destination),
                 ..Default::default()
             };

@@ -23,7 +23,7 @@
 use std::fmt;
 
 use bytes::Bytes;
-use cluster::types::GroupId;
+use onsale_cluster::types::GroupId;
 use prost::Message;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 

@@ -62,8 +62,8 @@ mod tests;
 mod uploads;
 pub mod verify;
 
-use cluster::components::WallClock as _;
-use cluster::production::SystemWallClock;
+use onsale_cluster::components::WallClock as _;
+use onsale_cluster::production::SystemWallClock;
 
 pub use self::config::BackupConfig;
 pub use self::converge::{resolve_groups, resolve_sales};
@@ -83,7 +83,7 @@ pub fn now_ms() -> u64 {
 
 /// Formats Unix milliseconds for display.
 fn format_time(unix_ms: u64) -> String {
-    onsale_api::timestamp::format(unix_ms.min(domain::sale::TIME_MAX_MS) as i64)
+    onsale_api::timestamp::format(unix_ms.min(onsale_domain::sale::TIME_MAX_MS) as i64)
 }
 
 /// Prints a command's result, ignoring a closed pipe.

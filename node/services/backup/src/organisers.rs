@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use actors::codec::snapshot;
 use anyhow::Context as _;
-use cluster::map::{SaleEntry, SaleState};
-use cluster::types::GroupId;
-use domain::Sale;
-use domain::ids::SaleId;
-use proto::log::v1 as log;
+use onsale_actors::codec::snapshot;
+use onsale_cluster::map::{SaleEntry, SaleState};
+use onsale_cluster::types::GroupId;
+use onsale_domain::Sale;
+use onsale_domain::ids::SaleId;
+use onsale_proto::log::v1 as log;
 
 use crate::cut::{RestoreState, unpack};
 
@@ -44,7 +44,7 @@ pub fn add_later(restore: &mut RestoreState) -> anyhow::Result<()> {
         let mut empty = Sale::named_organiser(name_of(&last)?, last.actor_state().hash_seed)?;
         empty.raise_level(level);
         let state = restore.groups.entry(*group).or_default();
-        state.log_level = cluster::level::to_proto(level);
+        state.log_level = onsale_cluster::level::to_proto(level);
         state.sales.push(log::SaleSnapshot {
             sale_id: stored.sale_id,
             ..snapshot::encode(&empty.actor_state(), level)

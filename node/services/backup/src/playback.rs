@@ -5,20 +5,20 @@
 
 use std::sync::Arc;
 
-use actors::clock::DisciplinedClock;
-use actors::faults::Faults;
-use actors::metrics::SaleMetrics;
-use actors::{SaleMachines, Sales};
 use anyhow::{Context as _, ensure};
 use async_trait::async_trait;
 use bytes::Bytes;
-use cluster::group::{BarrierFailure, Group, Leadership, ProposeReply};
-use cluster::machine::{Committed, Machine, Machines as _};
-use cluster::restore::StandaloneRoot;
-use cluster::types::{GroupId, ROOT_GROUP, Term};
+use onsale_actors::clock::DisciplinedClock;
+use onsale_actors::faults::Faults;
+use onsale_actors::metrics::SaleMetrics;
+use onsale_actors::{SaleMachines, Sales};
+use onsale_cluster::group::{BarrierFailure, Group, Leadership, ProposeReply};
+use onsale_cluster::machine::{Committed, Machine, Machines as _};
+use onsale_cluster::restore::StandaloneRoot;
+use onsale_cluster::types::{GroupId, ROOT_GROUP, Term};
+use onsale_proto::log::v1 as log;
 use prometheus::Registry;
 use prost::Message as _;
-use proto::log::v1 as log;
 
 use crate::scratch::Scratch;
 use crate::{Backup, Entries, Item, ReplayStart, base};
@@ -40,21 +40,21 @@ pub struct Playback {
 
 /// Starts sale actors whose clock is never set, so that they decide nothing by themselves.
 pub async fn idle_sales() -> anyhow::Result<Arc<Sales>> {
-    start_sales(0, actors::Config::default()).await
+    start_sales(0, onsale_actors::Config::default()).await
 }
 
 /// Like `idle_sales`, and archives the events that are over once they exceed the memory budget.
 pub(crate) async fn archiving_sales(scratch: &Scratch) -> anyhow::Result<Arc<Sales>> {
-    let config = actors::Config {
+    let config = onsale_actors::Config {
         rest_after_ms: u64::MAX,
-        ..actors::Config::default()
+        ..onsale_actors::Config::default()
     };
     let sales = start_sales(crate::now_ms(), config).await?;
     sales.set_archive(scratch.archive()?);
     Ok(sales)
 }
 
-async fn start_sales(now_ms: u64, config: actors::Config) -> anyhow::Result<Arc<Sales>> {
+async fn start_sales(now_ms: u64, config: onsale_actors::Config) -> anyhow::Result<Arc<Sales>> {
     let clock = DisciplinedClock::new(now_ms);
     let metrics = SaleMetrics::new(&Registry::new())?;
     let starting = Sales::start(config, Arc::new(clock), metrics, Faults::default(), 0);
@@ -155,7 +155,7 @@ impl Playback {
     pub(crate) async fn read<T: Send + 'static>(
         &self,
         event: Option<u64>,
-        read: impl FnOnce(&domain::Sale) -> T + Clone + Send + 'static,
+        read: impl FnOnce(&onsale_domain::Sale) -> T + Clone + Send + 'static,
     ) -> anyhow::Result<Vec<(u64, T)>> {
         // The digest is only a barrier: it completes once all replayed entries have been applied.
         self.digest().await?;

@@ -10,20 +10,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use actors::codec::command::Scratch;
-use actors::codec::record::{self, Records};
-use actors::codec::snapshot;
-use cluster::map::RootAuditLog;
-use cluster::types::{GroupId, ROOT_GROUP};
-use domain::command::{Command, Service};
-use domain::outcome::SeatRun;
-use domain::rejection::Phase;
-use domain::season::PINNED_MS;
-use domain::state::{ActorState, SaleState};
-use domain::vault::{ENVELOPES_PER_COMMAND_MAX, Origin, VaultEntry};
-use domain::{Sale, SectionPlanes, Stage};
+use onsale_actors::codec::command::Scratch;
+use onsale_actors::codec::record::{self, Records};
+use onsale_actors::codec::snapshot;
+use onsale_cluster::map::RootAuditLog;
+use onsale_cluster::types::{GroupId, ROOT_GROUP};
+use onsale_domain::command::{Command, Service};
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::rejection::Phase;
+use onsale_domain::season::PINNED_MS;
+use onsale_domain::state::{ActorState, SaleState};
+use onsale_domain::vault::{ENVELOPES_PER_COMMAND_MAX, Origin, VaultEntry};
+use onsale_domain::{Sale, SectionPlanes, Stage};
+use onsale_proto::log::v1 as log;
 use prost::Message as _;
-use proto::log::v1 as log;
 
 use crate::cut::{RestoreState, each_entry, horizon_ms, unpack};
 use crate::playback::Playback;
@@ -130,7 +130,7 @@ pub async fn undo(
             .values_mut()
             .chain(restore.later_groups.values_mut())
         {
-            let level = cluster::level::from_proto(group.log_level.as_ref())?;
+            let level = onsale_cluster::level::from_proto(group.log_level.as_ref())?;
             for stored in group.sales.iter_mut().filter(|it| it.sale_id == *event) {
                 let state = evidence.correct(unpack(stored)?.actor_state(), now_ms);
                 let encoded = snapshot::encode(&state, level);

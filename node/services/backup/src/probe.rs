@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use anyhow::ensure;
 use bytes::Bytes;
-use cluster::types::{NodeId, Term};
 use onsale_auth::secret::random;
-use units::message;
+use onsale_cluster::types::{NodeId, Term};
+use onsale_units::message;
 
 use crate::layout::{CLUSTER, PROBES};
 use crate::{Backup, Store, claim, in_place};

@@ -8,14 +8,14 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
-use cluster::machine::Committed;
-use cluster::map::Map;
-use cluster::restore::StandaloneRoot;
-use cluster::types::{GroupId, ROOT_GROUP};
 use futures::FutureExt as _;
+use onsale_cluster::machine::Committed;
+use onsale_cluster::map::Map;
+use onsale_cluster::restore::StandaloneRoot;
+use onsale_cluster::types::{GroupId, ROOT_GROUP};
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{BackupHead, BackupMark, MapEntry};
 use prost::Message as _;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{BackupHead, BackupMark, MapEntry};
 
 use crate::entries::Item;
 use crate::history::{History, ReplayStart, Span};

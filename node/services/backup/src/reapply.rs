@@ -18,19 +18,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Read as _, Write as _};
 use std::sync::Arc;
 
-use actors::codec::snapshot::chapters;
 use anyhow::{Context as _, bail, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use domain::extensions::Extensions;
-use domain::ids::{HoldId, OrderId};
-use domain::protocol::{Status, Transaction};
-use domain::state::{ActorState, SaleState};
-use domain::{Sale, invariants};
+use onsale_actors::codec::snapshot::chapters;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{Reapply, id};
+use onsale_domain::extensions::Extensions;
+use onsale_domain::ids::{HoldId, OrderId};
+use onsale_domain::protocol::{Status, Transaction};
+use onsale_domain::state::{ActorState, SaleState};
+use onsale_domain::{Sale, invariants};
+use onsale_proto::log::v1 as log;
 use prost::Message as _;
-use proto::log::v1 as log;
 
 use self::record::Versions;
 
@@ -38,7 +38,7 @@ pub(crate) use self::record::placeholder;
 pub(crate) use self::seats::rebuild_planes;
 
 /// Seats that wait for a lost order are blocked for this purpose, followed by the order's ID.
-pub const LOST_ORDER_PURPOSE: &str = domain::Purpose::LOST_ORDER;
+pub const LOST_ORDER_PURPOSE: &str = onsale_domain::Purpose::LOST_ORDER;
 
 /// The limit of a recording after decompression.
 const RECORDING_BYTES_MAX: u64 = 1 << 30;

@@ -7,10 +7,10 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail, ensure};
-use cluster::map::{ExpelledDir, Fencing, Map, NodeEntry, NodeState};
-use cluster::restore::Contents;
 use onsale_api::gap::Gap;
 use onsale_api::requests::Acknowledged;
+use onsale_cluster::map::{ExpelledDir, Fencing, Map, NodeEntry, NodeState};
+use onsale_cluster::restore::Contents;
 
 use crate::carry_over::{CarriedOver, prepare};
 use crate::cut::RestoreState;
@@ -36,7 +36,7 @@ impl Default for Options {
         Options {
             at_ms: None,
             node: None,
-            segment_mib: cluster::log::Config::default().segment_bytes >> 20,
+            segment_mib: onsale_cluster::log::Config::default().segment_bytes >> 20,
             fences: false,
         }
     }
@@ -192,7 +192,7 @@ pub(crate) async fn restore_into(
         states: states
             .map(|(group, snapshot)| Ok((group, backup.scratch.encode(snapshot)?)))
             .collect::<anyhow::Result<_>>()?,
-        index: cluster::restore::first_index_after(ends.max().unwrap_or(0)),
+        index: onsale_cluster::restore::first_index_after(ends.max().unwrap_or(0)),
     };
     let others = rejoining.as_deref().unwrap_or_default();
     let write = target.write(contents, options.segment_mib, &gap, others);

@@ -6,7 +6,7 @@ use onsale_api::timestamp;
 pub fn parse(text: &str, now_ms: u64) -> Option<u64> {
     let text = text.trim().to_ascii_lowercase();
     if let Some(duration) = text.strip_suffix("ago") {
-        return now_ms.checked_sub(units::duration::seconds(duration)? * 1_000);
+        return now_ms.checked_sub(onsale_units::duration::seconds(duration)? * 1_000);
     }
     // `date` and many logs put a space before the time zone.
     let text = match text.rsplit_once(' ') {

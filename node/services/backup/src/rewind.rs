@@ -13,19 +13,19 @@ pub mod extensions;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use cluster::map::{Map, RootAuditLog, UndoneChanges};
-use domain::after_sale::{AfterSaleHeader, AfterSaleState, EventStatus, OCCUPIED};
-use domain::policy::Policy;
-use domain::price::List;
-use domain::rejection::Phase;
-use domain::rules::SaleRules;
-use domain::season::PINNED_MS;
-use domain::state::{ActorState, SaleState};
-use domain::vault::{Purpose, Terms, VaultHeader, VaultState};
-use domain::waiting_room::state::RoomState;
-use domain::{FeedState, PricesState, SectionPlanes, TicketCodes};
+use onsale_cluster::map::{Map, RootAuditLog, UndoneChanges};
+use onsale_domain::after_sale::{AfterSaleHeader, AfterSaleState, EventStatus, OCCUPIED};
+use onsale_domain::policy::Policy;
+use onsale_domain::price::List;
+use onsale_domain::rejection::Phase;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::season::PINNED_MS;
+use onsale_domain::state::{ActorState, SaleState};
+use onsale_domain::vault::{Purpose, Terms, VaultHeader, VaultState};
+use onsale_domain::waiting_room::state::RoomState;
+use onsale_domain::{FeedState, PricesState, SectionPlanes, TicketCodes};
+use onsale_proto::log::v1::AuditSnapshot;
 use prost::Message as _;
-use proto::log::v1::AuditSnapshot;
 
 use crate::now_ms;
 

@@ -9,12 +9,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use actors::archive::{Archive, ArchivedBytes, CachedSummary};
 use anyhow::Context as _;
 use bytes::Bytes;
-use domain::Sale;
+use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary};
+use onsale_domain::Sale;
+use onsale_proto::log::v1::{GroupSnapshot, SaleSnapshot};
 use prost::Message as _;
-use proto::log::v1::{GroupSnapshot, SaleSnapshot};
 
 /// The directory for the files. Without one, the serialised states stay in memory.
 #[derive(Clone, Default)]

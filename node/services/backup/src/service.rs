@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use cluster::Cluster;
-use cluster::types::ROOT_GROUP;
 use onsale_api::backup::{BackupDestination, BackupStatus};
+use onsale_cluster::Cluster;
+use onsale_cluster::types::ROOT_GROUP;
 use prometheus::Registry;
 
 use crate::metrics::BackupMetrics;

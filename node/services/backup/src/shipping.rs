@@ -21,10 +21,10 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use bytes::Bytes;
-use cluster::types::{GroupId, ROOT_GROUP};
-use cluster::{Cluster, ReplicaState};
+use onsale_cluster::types::{GroupId, ROOT_GROUP};
+use onsale_cluster::{Cluster, ReplicaState};
+use onsale_proto::log::v1::{BackupDrill, BackupHead, BackupMark};
 use prometheus::Registry;
-use proto::log::v1::{BackupDrill, BackupHead, BackupMark};
 use tokio::runtime::Handle;
 
 use self::shipper::Shipper;
@@ -34,7 +34,6 @@ use crate::layout::{self, Damage};
 use crate::metrics::BackupMetrics;
 use crate::reader::{read_head, read_heads};
 use crate::{BackupConfig, Store, now_ms};
-
 
 /// How often the threads check for changes of leadership and for shutdown.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -155,8 +154,10 @@ impl Shipping {
         let deadline = Instant::now() + limit;
         while !supervisor.is_finished() {
             if Instant::now() > deadline {
-                return tracing::warn!("the last log entries may be missing from the backup because the store is \
-                     slow");
+                return tracing::warn!(
+                    "the last log entries may be missing from the backup because the store is \
+                     slow"
+                );
             }
             tokio::time::sleep(POLL_INTERVAL / 5).await;
         }

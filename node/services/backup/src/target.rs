@@ -7,11 +7,11 @@ use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as 
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
-use cluster::disk::folder::DirectoryDisk;
-use cluster::map::Map;
-use cluster::restore::{Contents, write_data_dir};
-use cluster::types::NodeId;
 use onsale_api::gap::Gap;
+use onsale_cluster::disk::folder::DirectoryDisk;
+use onsale_cluster::map::Map;
+use onsale_cluster::restore::{Contents, write_data_dir};
+use onsale_cluster::types::NodeId;
 
 use crate::Store;
 use crate::gap::GAP_FILE;
@@ -20,7 +20,7 @@ use crate::gap::GAP_FILE;
 const UNFINISHED: &str = "restoring";
 
 /// The directories that are built there. A node refuses snapshots without a log, so the log is moved last.
-const PARTS: [&str; 3] = [cluster::uploads::DIRECTORY, "snapshots", "log"];
+const PARTS: [&str; 3] = [onsale_cluster::uploads::DIRECTORY, "snapshots", "log"];
 
 /// The file that lists the nodes to promote when they join.
 pub const REJOINING: &str = "rejoining";
@@ -33,7 +33,7 @@ pub const DATA_FILES: &[&str] = &[
     // Written from the backup. `cluster::restore::Note` declares the small files beside the snapshots.
     "log",
     "snapshots",
-    cluster::uploads::DIRECTORY,
+    onsale_cluster::uploads::DIRECTORY,
     GAP_FILE,
     REJOINING,
     // Rebuilt from the restored state.
@@ -152,11 +152,11 @@ impl Target {
         rejoining: &[NodeId],
     ) -> anyhow::Result<Option<PathBuf>> {
         let (dir, unfinished) = (&self.dir, self.dir.join(UNFINISHED));
-        let log = cluster::log::Config {
+        let log = onsale_cluster::log::Config {
             segment_bytes: segment_mib << 20,
             ..Default::default()
         };
-        let components = cluster::production::production(&unfinished)?;
+        let components = onsale_cluster::production::production(&unfinished)?;
         write_data_dir(&components, log, contents).await?;
 
         let old_dir = self.set_aside()?;

@@ -23,9 +23,9 @@ use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt as _;
 
 use bytes::Bytes;
-use cluster::map::{Map, NodeEntry, NodeState, RootAuditLog};
-use cluster::restore::{Contents, write_data_dir};
-use proto::log::v1::{BackupChunk, BackupEntry};
+use onsale_cluster::map::{Map, NodeEntry, NodeState, RootAuditLog};
+use onsale_cluster::restore::{Contents, write_data_dir};
+use onsale_proto::log::v1::{BackupChunk, BackupEntry};
 use tempfile::TempDir;
 
 use super::*;
@@ -92,11 +92,11 @@ impl Fixture {
             states: Default::default(),
             index,
         };
-        let log = cluster::log::Config {
+        let log = onsale_cluster::log::Config {
             segment_bytes: 1 << 20,
             ..Default::default()
         };
-        let components = cluster::production::production(&data).unwrap();
+        let components = onsale_cluster::production::production(&data).unwrap();
         write_data_dir(&components, log, contents).await.unwrap();
         let files = std::fs::read_dir(data.join("snapshots")).unwrap();
         let mut files = files.map(|file| file.unwrap().path());

@@ -9,13 +9,13 @@ use std::path::Path;
 
 use anyhow::ensure;
 use bytes::Bytes;
-use cluster::machine::Committed;
-use cluster::map::Map;
-use cluster::types::ROOT_GROUP;
-use cluster::uploads::{DIRECTORY, file_name, is_file, is_id, is_intact};
+use onsale_cluster::machine::Committed;
+use onsale_cluster::map::Map;
+use onsale_cluster::types::ROOT_GROUP;
+use onsale_cluster::uploads::{DIRECTORY, file_name, is_file, is_id, is_intact};
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{MapEntry, PutUpload};
 use prost::Message as _;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{MapEntry, PutUpload};
 
 use crate::layout::{Damage, REPAIRS, UPLOADS};
 use crate::{Backup, Item, Store};

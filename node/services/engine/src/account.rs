@@ -8,18 +8,18 @@ mod statement;
 
 use std::time::Duration;
 
-use actors::codec::answer::FailureReason::{self, BadRequest, NoLeader};
 use bytes::Bytes;
-use cluster::Cluster;
-use domain::Feature;
-use domain::ids::PartnerId;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use onsale_actors::codec::answer::FailureReason::{self, BadRequest, NoLeader};
 use onsale_auth::Caller;
+use onsale_cluster::Cluster;
+use onsale_domain::Feature;
+use onsale_domain::ids::PartnerId;
+use onsale_proto::cluster::v1::actor_service_client::ActorServiceClient;
+use onsale_proto::cluster::v1::call_actor_request::Call;
+use onsale_proto::cluster::v1::{AccountPart, AccountQuery, ActiveEventsQuery, CallActorRequest};
 use prost::Message as _;
-use proto::cluster::v1::actor_service_client::ActorServiceClient;
-use proto::cluster::v1::call_actor_request::Call;
-use proto::cluster::v1::{AccountPart, AccountQuery, ActiveEventsQuery, CallActorRequest};
 use tokio::time::{Instant, timeout_at};
 
 pub(crate) use self::group_feed::history;

@@ -1,10 +1,10 @@
 //! Reads the headers of packed answers, and writes the failures that the gateway itself returns. The binary layout is
 //! documented at `onsale.channel.v1.SessionResponse`.
 
-use actors::calls::CallIds;
-use actors::codec::answer;
 use bytes::Bytes;
-use proto::channel::v1::{FailureReason, RejectionReason};
+use onsale_actors::calls::CallIds;
+use onsale_actors::codec::answer;
+use onsale_proto::channel::v1::{FailureReason, RejectionReason};
 
 const STATUS_REJECTED: u8 = 1;
 const STATUS_FAILED: u8 = 2;
@@ -98,9 +98,9 @@ pub fn pack_unknown(call_ids: &CallIds) -> (Bytes, u32) {
 
 #[cfg(test)]
 mod tests {
-    use actors::codec::answer::{Answer, DecidedAt};
-    use domain::outcome::Done;
-    use domain::rejection::Rejection;
+    use onsale_actors::codec::answer::{Answer, DecidedAt};
+    use onsale_domain::outcome::Done;
+    use onsale_domain::rejection::Rejection;
     use proptest::prelude::*;
 
     use super::*;

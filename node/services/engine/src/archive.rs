@@ -12,12 +12,12 @@ use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use actors::Sales;
-use actors::archive::{Archive, ArchivedBytes, CachedSummary};
-use cluster::Cluster;
-use domain::Sale;
-use domain::ids::SaleId;
-use domain::schedule::Schedule;
+use onsale_actors::Sales;
+use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary};
+use onsale_cluster::Cluster;
+use onsale_domain::Sale;
+use onsale_domain::ids::SaleId;
+use onsale_domain::schedule::Schedule;
 use tokio::time::Instant;
 
 use self::business::Business;
@@ -90,7 +90,7 @@ impl Archive for DirectoryArchive {
 
     fn summarise(
         &self,
-        id: domain::ids::SaleId,
+        id: onsale_domain::ids::SaleId,
         sale: &Sale,
         layout: &[u8],
         now_ms: u64,

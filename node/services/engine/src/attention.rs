@@ -1,9 +1,9 @@
 //! Counts the items in one event that need an operator's attention.
 
-use domain::Sale;
-use domain::rejection::Phase;
 use onsale_auth::role::Right;
 use onsale_auth::role::Right::{ReadEvents, ReadMoney, ReadOrders};
+use onsale_domain::Sale;
+use onsale_domain::rejection::Phase;
 
 /// Each kind of item with the permission needed to see it, most urgent first.
 pub const KINDS: [(&str, Right); 9] = [

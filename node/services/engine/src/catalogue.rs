@@ -8,15 +8,15 @@ mod words;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use domain::Feature;
-use domain::ids::{ChannelId, SaleId};
 use futures::{StreamExt as _, stream};
 use onsale_auth::OrganiserScope;
-use prost::Message as _;
-use proto::channel::v1::{
+use onsale_domain::Feature;
+use onsale_domain::ids::{ChannelId, SaleId};
+use onsale_proto::channel::v1::{
     DisplayName, Event, EventMedium, EventText, Listing, SearchEventsRequest, SearchEventsResponse,
 };
-use proto::log::v1::{ListedName, PutListing};
+use onsale_proto::log::v1::{ListedName, PutListing};
+use prost::Message as _;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout_at};
 
@@ -83,7 +83,7 @@ impl Catalogue {
         let mut hits: Vec<Hit> = entries.into_iter().zip(summaries).collect();
         if !request.words.is_empty() {
             let mut documents = self.documents.lock().await;
-            let map = router.cluster().map(cluster::Cluster::map);
+            let map = router.cluster().map(onsale_cluster::Cluster::map);
             documents.trim(map.as_ref().map_or(event_count, |map| map.sales.len()));
             search.find_words(&hits, &excluded, map.as_deref(), &mut documents);
         }

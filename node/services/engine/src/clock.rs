@@ -13,13 +13,12 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use actors::clock::{Clock, DisciplinedClock, Gap, believes_own_clock, median_ms};
-use cluster::components::WallClock;
+use onsale_actors::clock::{Clock, DisciplinedClock, Gap, believes_own_clock, median_ms};
 use onsale_api::responses::ClockState;
 use onsale_api::text::time_text;
+use onsale_cluster::components::WallClock;
 use tokio::sync::Notify;
 use tokio::time::Instant;
-
 
 /// Clocks that differ by no more than this agree.
 const AGREE_MS: u64 = 5_000;

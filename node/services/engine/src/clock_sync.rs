@@ -4,18 +4,17 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use actors::Sales;
-use actors::clock::{Clock as _, DisciplinedClock};
-use cluster::Cluster;
-use cluster::components::WallClock;
+use onsale_actors::Sales;
+use onsale_actors::clock::{Clock as _, DisciplinedClock};
 use onsale_api::responses::ClockState;
+use onsale_cluster::Cluster;
+use onsale_cluster::components::WallClock;
 use prometheus::{PullingGauge, Registry};
 use tokio::time::{Instant, sleep, timeout};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::archive::ArchiveSummary;
 use crate::clock::{ClockCheckpoint, NodeClock, Readings, Status, kernel};
-
 
 const PERIOD: Duration = Duration::from_millis(500);
 /// Polling is faster at first, because a leader cannot propose batches until the clock is set.

@@ -1,4 +1,4 @@
-//! Reads an organiser's customers from any node. `domain::organiser::customers` explains keys, contacts and mirrors.
+//! Reads an organiser's customers from any node. `onsale_domain::organiser::customers` explains keys, contacts and mirrors.
 //!
 //! The leader of each event runs the `feed`, and answers `reads` of its contacts. A reader first asks the leaders to
 //! feed, so it sees what was bought a moment ago. It checks every contact against its key, because a mirror may lag.
@@ -16,24 +16,24 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::codec::answer::{Answer, FailureReason};
-use actors::sale::ReadFailure;
 use bytes::Bytes;
-use cluster::map::{Map, SaleState};
-use cluster::node::Indexes;
-use cluster::{Cluster, author};
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
-use domain::organiser::NumberedQuery;
-use domain::organiser::customers::{
-    Contact, Customer, FindCustomers, Key, Lookup, NodeCall, Selection, Viewer,
-};
-use domain::stored::Stored as _;
 use futures::future::{BoxFuture, join_all};
 use futures::{FutureExt as _, StreamExt as _, stream};
+use onsale_actors::codec::answer::{Answer, FailureReason};
+use onsale_actors::sale::ReadFailure;
 use onsale_api::privacy::{Person, normalize};
-use proto::cluster::v1::call_actor_request::Call;
+use onsale_cluster::map::{Map, SaleState};
+use onsale_cluster::node::Indexes;
+use onsale_cluster::{Cluster, author};
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
+use onsale_domain::organiser::NumberedQuery;
+use onsale_domain::organiser::customers::{
+    Contact, Customer, FindCustomers, Key, Lookup, NodeCall, Selection, Viewer,
+};
+use onsale_domain::stored::Stored as _;
+use onsale_proto::cluster::v1::call_actor_request::Call;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::invoices::{Invoices, OrderInvoices};
@@ -76,9 +76,9 @@ pub fn key_of(
     partner: PartnerId,
     person: &Person,
 ) -> Option<Key> {
-    let identity = if let Some(address) = units::email::address(&person.mail) {
+    let identity = if let Some(address) = onsale_units::email::address(&person.mail) {
         format!("email {address}")
-    } else if units::phone::read(&person.phone).is_ok() {
+    } else if onsale_units::phone::read(&person.phone).is_ok() {
         format!("phone {}", normalize::phone(&person.phone))
     } else if !person.subject.trim().is_empty() {
         format!("subject {} {}", partner.0, person.subject.trim())
@@ -300,7 +300,7 @@ impl Customers {
             .partners
             .keys()
             .map(|id| PartnerId(*id))
-            .chain([PartnerId(0), domain::till::HOUSE_BOX_OFFICE]);
+            .chain([PartnerId(0), onsale_domain::till::HOUSE_BOX_OFFICE]);
         partners
             .filter_map(|partner| key_of(&master, organiser, partner, &person))
             .chain(address_key(&master, organiser, text))
@@ -487,11 +487,12 @@ impl CustomerService for Customers {
                     may_be_stale,
                 } => self.read_buyers(event, filters, may_be_stale).await,
                 NodeCall::Vouchers => {
-                    let read = |sale: &domain::Sale, _: u64| sale.issued_vouchers().to_bytes();
+                    let read =
+                        |sale: &onsale_domain::Sale, _: u64| sale.issued_vouchers().to_bytes();
                     self.read_latest(event, read).await
                 }
                 NodeCall::CardUse { cards } => {
-                    let read = move |sale: &domain::Sale, _: u64| {
+                    let read = move |sale: &onsale_domain::Sale, _: u64| {
                         cards.iter().any(|it| sale.has_used_card(*it)).to_bytes()
                     };
                     self.read_latest(event, read).await

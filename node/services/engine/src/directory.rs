@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
-use cluster::Cluster;
-use cluster::map::Map;
-use cluster::node::MapFailure;
-use domain::Sale;
-use domain::directory::DirectoryEntry;
-use domain::protocol::{Batch, Channel, Message};
-use domain::season::StepReply;
+use onsale_cluster::Cluster;
+use onsale_cluster::map::Map;
+use onsale_cluster::node::MapFailure;
+use onsale_domain::Sale;
+use onsale_domain::directory::DirectoryEntry;
+use onsale_domain::protocol::{Batch, Channel, Message};
+use onsale_domain::season::StepReply;
+use onsale_proto::log::v1::ScheduleSale;
+use onsale_proto::log::v1::map_change::Change;
 use prost::Message as _;
-use proto::log::v1::ScheduleSale;
-use proto::log::v1::map_change::Change;
 use tokio::time::timeout;
 
 const TIMEOUT: Duration = Duration::from_secs(3);

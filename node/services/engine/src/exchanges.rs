@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
-use actors::codec::answer::FailureReason;
-use actors::sale::ReadFailure;
 use bytes::Bytes;
-use domain::exchange::queries::EventQuery;
-use domain::ids::SaleId;
-use domain::rejection::Rejection;
 use futures::FutureExt as _;
-use proto::cluster::v1::actor_service_client::ActorServiceClient;
-use proto::cluster::v1::call_actor_request::Call;
-use proto::cluster::v1::{CallActorRequest, OrganiserQuery};
+use onsale_actors::codec::answer::FailureReason;
+use onsale_actors::sale::ReadFailure;
+use onsale_domain::exchange::queries::EventQuery;
+use onsale_domain::ids::SaleId;
+use onsale_domain::rejection::Rejection;
+use onsale_proto::cluster::v1::actor_service_client::ActorServiceClient;
+use onsale_proto::cluster::v1::call_actor_request::Call;
+use onsale_proto::cluster::v1::{CallActorRequest, OrganiserQuery};
 
 use self::FailureReason::{BadRequest, NoLeader};
 use crate::routing::{LeaderLocation, Router};

@@ -2,19 +2,18 @@
 
 use std::time::Duration;
 
-use cluster::Cluster;
-use cluster::author::{self, Author};
 use onsale_api::feature_flags::CohortCounts;
+use onsale_cluster::Cluster;
+use onsale_cluster::author::{self, Author};
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{Byline, PutRelease};
 use prometheus::{
     IntCounterVec, IntGaugeVec, Registry, register_int_counter_vec_with_registry,
     register_int_gauge_vec_with_registry,
 };
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{Byline, PutRelease};
 
 use crate::feature_flags::FeatureFlag;
 use crate::gateway::Gateway;
-
 
 /// The minimum length of an evaluation window.
 const EVALUATE_EVERY: Duration = Duration::from_secs(5);

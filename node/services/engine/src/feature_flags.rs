@@ -12,10 +12,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use arc_swap::ArcSwap;
-use cluster::map::{BUCKETS, Map};
-use domain::ids::{ChannelId, PartnerId, SaleId};
 use onsale_api::feature_flags::{Behaviour, CohortCounts};
-use proto::log::v1::PutRelease;
+use onsale_cluster::map::{BUCKETS, Map};
+use onsale_domain::ids::{ChannelId, PartnerId, SaleId};
+use onsale_proto::log::v1::PutRelease;
 use siphasher::sip::SipHasher24;
 
 use self::canary::Canary;

@@ -26,10 +26,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use actors::calls::{AnswerReceiver as _, CallIds, Calls};
-use domain::command::MetricCategory;
-use domain::ids::{ChannelId, SaleId};
-use proto::channel::v1::FailureReason;
+use onsale_actors::calls::{AnswerReceiver as _, CallIds, Calls};
+use onsale_domain::command::MetricCategory;
+use onsale_domain::ids::{ChannelId, SaleId};
+use onsale_proto::channel::v1::FailureReason;
 
 use self::commands::{Commands, Tally};
 use self::flight::InFlightBatch;

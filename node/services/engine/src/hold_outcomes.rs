@@ -5,11 +5,11 @@
 
 use std::sync::Arc;
 
-use actors::feed::{DroppedHoldEndings, FeedItem};
-use domain::change::Fact;
-use domain::ids::BuyerId;
-use index::TICK;
+use onsale_actors::feed::{DroppedHoldEndings, FeedItem};
 use onsale_auth::risk::{HoldEnded, HoldOutcome, RiskScorer};
+use onsale_domain::change::Fact;
+use onsale_domain::ids::BuyerId;
+use onsale_index::TICK;
 use tokio::sync::mpsc;
 use tokio::sync::mpsc::error::TryRecvError;
 use tokio::time::MissedTickBehavior;
@@ -94,10 +94,10 @@ pub async fn follow(
 mod tests {
     use std::sync::Mutex;
 
-    use actors::feed::Reservation;
-    use domain::change::Change;
-    use domain::ids::{HoldId, OrderId, PartnerId, Revision, SaleId, VisitorId};
+    use onsale_actors::feed::Reservation;
     use onsale_auth::risk::{JoinAttempt, RiskLimits, Rules, Verdict};
+    use onsale_domain::change::Change;
+    use onsale_domain::ids::{HoldId, OrderId, PartnerId, Revision, SaleId, VisitorId};
     use tokio::time::Instant;
 
     use super::*;

@@ -11,17 +11,17 @@ mod personal;
 mod requests;
 mod season;
 
-use actors::codec::command::place_hold::SEATS_MAX;
-use actors::codec::record;
-use domain::Feature;
-use domain::command::{Command, Request};
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId, VisitorId};
-use domain::rejection::PassFault;
+use onsale_actors::codec::command::place_hold::SEATS_MAX;
+use onsale_actors::codec::record;
 use onsale_auth::enqueue::JoinPolicy;
 use onsale_auth::pass::{self, PassKeys, Purpose};
 use onsale_auth::token::read_token;
 use onsale_auth::{Caller, buyer};
-use proto::channel::v1::JoinRequest;
+use onsale_domain::Feature;
+use onsale_domain::command::{Command, Request};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId, VisitorId};
+use onsale_domain::rejection::PassFault;
+use onsale_proto::channel::v1::JoinRequest;
 use tonic_types::FieldViolation;
 
 pub use self::checkout::{Checkout, EncryptedCommand, second_key};
@@ -115,7 +115,7 @@ impl Violations {
         let mut padded = [0; 16];
         match padded.get_mut(..bytes.len()) {
             Some(front) => front.copy_from_slice(bytes),
-            None => self.add(field, units::message!("order.bytes", 16)),
+            None => self.add(field, onsale_units::message!("order.bytes", 16)),
         }
         u128::from_be_bytes(padded)
     }
@@ -123,7 +123,10 @@ impl Violations {
     /// Reads a buyer's ID of up to 255 bytes.
     pub fn buyer(&mut self, field: &str, bytes: &[u8]) -> u128 {
         buyer::key(bytes).unwrap_or_else(|| {
-            self.add(field, units::message!("order.bytes", buyer::ID_BYTES_MAX));
+            self.add(
+                field,
+                onsale_units::message!("order.bytes", buyer::ID_BYTES_MAX),
+            );
             0
         })
     }

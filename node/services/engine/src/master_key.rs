@@ -3,14 +3,14 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use actors::SaleHandle;
-use cluster::map::Map;
-use cluster::types::NodeId;
-use domain::Sale;
-use domain::ids::SaleId;
-use proto::cluster::v1::vault_service_client::VaultServiceClient;
-use proto::cluster::v1::{GetKeyStatusRequest, GetKeyStatusResponse};
-use proto::log::v1::{PutIdentityProvider, PutMailServer};
+use onsale_actors::SaleHandle;
+use onsale_cluster::map::Map;
+use onsale_cluster::types::NodeId;
+use onsale_domain::Sale;
+use onsale_domain::ids::SaleId;
+use onsale_proto::cluster::v1::vault_service_client::VaultServiceClient;
+use onsale_proto::cluster::v1::{GetKeyStatusRequest, GetKeyStatusResponse};
+use onsale_proto::log::v1::{PutIdentityProvider, PutMailServer};
 
 use crate::archive::ArchiveSummary;
 use crate::providers::stored;
@@ -36,7 +36,7 @@ pub fn mail_context(server: &PutMailServer) -> String {
 }
 
 /// Binds the backup's secrets to one store and account.
-pub fn backup_context(backup: &proto::log::v1::PutBackup) -> String {
+pub fn backup_context(backup: &onsale_proto::log::v1::PutBackup) -> String {
     format!("backup {}\n{}", backup.endpoint, backup.access_key_id)
 }
 
@@ -99,7 +99,7 @@ pub async fn envelope_keys(replica: &SaleHandle, key_id: u64) -> Option<(Option<
 pub async fn status(router: &dyn Router) -> GetKeyStatusResponse {
     let map = router
         .cluster()
-        .map(cluster::Cluster::map)
+        .map(onsale_cluster::Cluster::map)
         .unwrap_or_default();
     let file = router.master_file();
     let mut status = GetKeyStatusResponse {
@@ -162,8 +162,8 @@ pub async fn status_of(router: &dyn Router, node: NodeId) -> Option<GetKeyStatus
 
 #[cfg(test)]
 mod tests {
-    use proto::log::v1::map_change::Change;
-    use proto::log::v1::{OwnerEmail, OwnerEmails, PartnerWebhook, PutPaymentAccount};
+    use onsale_proto::log::v1::map_change::Change;
+    use onsale_proto::log::v1::{OwnerEmail, OwnerEmails, PartnerWebhook, PutPaymentAccount};
 
     use super::*;
     use crate::privacy::MasterKeys;

@@ -19,4 +19,4 @@ pub use self::health::Health;
 pub use self::metrics::LeaderMetrics;
 pub use self::process::Process;
 pub use self::rounds::{Source, poll};
-pub use actors::size::Size;
+pub use onsale_actors::size::Size;

@@ -1,19 +1,19 @@
-//! The transport for moving a sale between Raft groups (see `actors::moves`). Each step goes to a group's leader.
+//! The transport for moving a sale between Raft groups (see `onsale_actors::moves`). Each step goes to a group's leader.
 
 use std::sync::Arc;
 
-use actors::Sales;
-use actors::moves::ClusterAccess;
-use cluster::Cluster;
-use cluster::map::Map;
-use cluster::node::MapFailure;
-use cluster::types::GroupId;
-use domain::ids::SaleId;
-use proto::cluster::v1::move_service_client::MoveServiceClient;
-use proto::cluster::v1::move_service_server::MoveService;
-use proto::cluster::v1::{TakeStepRequest, TakeStepResponse};
-use proto::log::v1::MoveStep;
-use proto::log::v1::map_change::Change;
+use onsale_actors::Sales;
+use onsale_actors::moves::ClusterAccess;
+use onsale_cluster::Cluster;
+use onsale_cluster::map::Map;
+use onsale_cluster::node::MapFailure;
+use onsale_cluster::types::GroupId;
+use onsale_domain::ids::SaleId;
+use onsale_proto::cluster::v1::move_service_client::MoveServiceClient;
+use onsale_proto::cluster::v1::move_service_server::MoveService;
+use onsale_proto::cluster::v1::{TakeStepRequest, TakeStepResponse};
+use onsale_proto::log::v1::MoveStep;
+use onsale_proto::log::v1::map_change::Change;
 use tonic::{Request, Response, Status};
 
 use crate::gateway::boxed;

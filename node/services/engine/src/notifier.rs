@@ -3,13 +3,13 @@
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
-use domain::ids::{IdempotencyKey, PartnerId};
-use domain::organiser::invoices::Record;
 use futures::future::BoxFuture;
 use onsale_api::privacy::Person;
 use onsale_auth::OverLimit;
-use proto::cluster::v1::notice_service_server::NoticeService;
-use proto::cluster::v1::{RenderSectionRequest, RenderSectionResponse};
+use onsale_domain::ids::{IdempotencyKey, PartnerId};
+use onsale_domain::organiser::invoices::Record;
+use onsale_proto::cluster::v1::notice_service_server::NoticeService;
+use onsale_proto::cluster::v1::{RenderSectionRequest, RenderSectionResponse};
 use tonic::{Request, Response, Status};
 
 use crate::webhooks::Webhooks;

@@ -9,15 +9,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::ids::ChannelId;
-use domain::price::{
+use onsale_domain::ids::ChannelId;
+use onsale_domain::price::{
     Basket, FeePer, Kind, List, Price, PriceLocation, PurchaseOptions, RuleStock, Scratch,
     ShortString, TicketChoice, TicketType, WHOLE_PPM,
 };
-use domain::rejection::Phase;
-use domain::sale::Supply;
-use domain::{PriceList, Sale};
-use proto::channel::v1 as pb;
+use onsale_domain::rejection::Phase;
+use onsale_domain::sale::Supply;
+use onsale_domain::{PriceList, Sale};
+use onsale_proto::channel::v1 as pb;
 
 pub struct Offer {
     /// The tickets that are available now, without add-ons.
@@ -402,12 +402,12 @@ impl Offer {
 fn is_retired(sale: &Sale, place: &Supply) -> bool {
     let section = place.section;
     let plan = sale.venue().sections.get(usize::from(section));
-    let Some(domain::venue::SectionPlan::Seated { rows, .. }) = plan else {
-        return sale.section_status(section) == domain::plan::SectionStatus::Retired;
+    let Some(onsale_domain::venue::SectionPlan::Seated { rows, .. }) = plan else {
+        return sale.section_status(section) == onsale_domain::plan::SectionStatus::Retired;
     };
     let seats = (0..).zip(rows.iter().flat_map(|row| &row.seats));
     let mut own = seats.filter(|(_, it)| it.category == place.category);
-    own.all(|(seat, _)| sale.is_retired(domain::ids::SeatRef { section, seat }))
+    own.all(|(seat, _)| sale.is_retired(onsale_domain::ids::SeatRef { section, seat }))
 }
 
 fn price_location(place: &Supply) -> PriceLocation {

@@ -1,11 +1,11 @@
 //! Builds the message that describes an order to its partner.
 
-use domain::Feature;
-use domain::ids::OrderId;
-use domain::order::Order;
-use domain::sale::{OrderEnding, OrderHistory, PriceWithList, Sale};
 use onsale_api::prices::price_message;
-use proto::channel::v1::{GetOrderResponse, NamedSeats, OrderState, Price, PricePart};
+use onsale_domain::Feature;
+use onsale_domain::ids::OrderId;
+use onsale_domain::order::Order;
+use onsale_domain::sale::{OrderEnding, OrderHistory, PriceWithList, Sale};
+use onsale_proto::channel::v1::{GetOrderResponse, NamedSeats, OrderState, Price, PricePart};
 
 use crate::output;
 
@@ -31,8 +31,8 @@ pub fn order_message(
         state,
     } = order;
     let state = match state {
-        domain::order::OrderState::Paid => OrderState::Paid,
-        domain::order::OrderState::Cancelled => OrderState::Cancelled,
+        onsale_domain::order::OrderState::Paid => OrderState::Paid,
+        onsale_domain::order::OrderState::Cancelled => OrderState::Cancelled,
     };
     GetOrderResponse {
         order_id: output::id(id.0),
@@ -55,8 +55,8 @@ pub fn order_message(
     }
 }
 
-fn ending_message(ending: OrderEnding) -> proto::channel::v1::OrderEnding {
-    use proto::channel::v1::OrderEnding as Message;
+fn ending_message(ending: OrderEnding) -> onsale_proto::channel::v1::OrderEnding {
+    use onsale_proto::channel::v1::OrderEnding as Message;
     match ending {
         OrderEnding::Refunded => Message::Refunded,
         OrderEnding::Exchanged => Message::Exchanged,

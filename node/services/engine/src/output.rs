@@ -1,13 +1,13 @@
 //! Converts IDs and seats to the messages of the partner API.
 
 use bytes::Bytes;
-use domain::outcome::{SeatRun, SeatRuns};
+use onsale_domain::outcome::{SeatRun, SeatRuns};
 
 pub fn id(id: u128) -> Bytes {
     Bytes::copy_from_slice(&id.to_be_bytes())
 }
 
-pub fn runs(runs: &SeatRuns) -> Vec<proto::channel::v1::SeatRun> {
+pub fn runs(runs: &SeatRuns) -> Vec<onsale_proto::channel::v1::SeatRun> {
     runs.as_slice()
         .iter()
         .map(|run| {
@@ -16,7 +16,7 @@ pub fn runs(runs: &SeatRuns) -> Vec<proto::channel::v1::SeatRun> {
                 count,
                 first,
             } = *run;
-            proto::channel::v1::SeatRun {
+            onsale_proto::channel::v1::SeatRun {
                 section: section.into(),
                 first,
                 count: count.into(),

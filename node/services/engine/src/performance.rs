@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use cluster::map::Map;
-use domain::ids::SeatRef;
 use onsale_api::performance::zone_of;
 use onsale_api::time_zone::Zone;
+use onsale_cluster::map::Map;
+use onsale_domain::ids::SeatRef;
 use onsale_locale::{Language, names};
-use plan::names::{SeatRange, seat_names};
-use proto::channel::v1::SeatMap;
-use proto::log::v1::PutListing;
-use units::visit::Visit;
+use onsale_plan::names::{SeatRange, seat_names};
+use onsale_proto::channel::v1::SeatMap;
+use onsale_proto::log::v1::PutListing;
+use onsale_units::visit::Visit;
 
 use crate::routing::{EventEntry, cluster_map};
 
@@ -163,12 +163,12 @@ impl Performance {
 /// Returns what distinguishes an event from those of other clusters in a buyer's calendar.
 pub fn calendar_id(event_id: u64, ticket_secret: [u8; 32]) -> String {
     let input = [&b"calendar"[..], &event_id.to_le_bytes(), &ticket_secret].concat();
-    format!("{:032x}", domain::after_sale::hash_key(input))
+    format!("{:032x}", onsale_domain::after_sale::hash_key(input))
 }
 
 #[cfg(test)]
 mod tests {
-    use proto::log::v1::{ListedName, ListedText};
+    use onsale_proto::log::v1::{ListedName, ListedText};
 
     use super::*;
 

@@ -14,17 +14,17 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use cluster::node::Indexes;
-use domain::command::Service;
-use domain::ids::{OrderId, PartnerId, SaleId};
-use domain::rejection::Rejection;
-use domain::stored::Stored as _;
-use domain::vault::{
-    DisclosureKind, ENVELOPES_PER_COMMAND_MAX, Envelope, Origin, Tag, Tags, VaultEntry,
-};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::privacy::{Criterion, Field, Person};
-use proto::cluster::v1::FindEnvelopesRequest;
+use onsale_cluster::node::Indexes;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{OrderId, PartnerId, SaleId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::stored::Stored as _;
+use onsale_domain::vault::{
+    DisclosureKind, ENVELOPES_PER_COMMAND_MAX, Envelope, Origin, Tag, Tags, VaultEntry,
+};
+use onsale_proto::cluster::v1::FindEnvelopesRequest;
 use tokio::time::Instant;
 
 use self::events::Events;

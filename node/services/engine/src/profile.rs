@@ -1,7 +1,7 @@
 //! An organiser as buyers see it, read from the cluster map.
 
-use cluster::map::Map;
-use proto::log::v1::{ProfileText, PutUpload};
+use onsale_cluster::map::Map;
+use onsale_proto::log::v1::{ProfileText, PutUpload};
 
 /// Any field may be empty.
 #[derive(Clone, Debug, Default)]

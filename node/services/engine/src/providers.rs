@@ -21,25 +21,25 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use actors::payment_worker;
 use async_trait::async_trait;
 use bytes::Bytes;
-use domain::command::{Command, PaymentReference, Service};
-use domain::ids::{OrderId, SaleId};
-use domain::ledger::holders::Holding;
-use domain::price::ShortString;
-use domain::sale::PaymentTask;
-use domain::{ChargeName, Dispute, DisputeStage, Money};
+use onsale_actors::payment_worker;
 use onsale_auth::breaker::{Breaker, BreakerState};
-use payments::account::{Failure, PaymentTerms, Purchase, RefundRequest};
-use payments::link::Link;
-use payments::sandbox::{
+use onsale_domain::command::{Command, PaymentReference, Service};
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::ledger::holders::Holding;
+use onsale_domain::price::ShortString;
+use onsale_domain::sale::PaymentTask;
+use onsale_domain::{ChargeName, Dispute, DisputeStage, Money};
+use onsale_payments::account::{Failure, PaymentTerms, Purchase, RefundRequest};
+use onsale_payments::link::Link;
+use onsale_payments::sandbox::{
     CreateRefund, DisputeState, PAGE, PAYMENTS, PaymentRequest, PaymentStatus, REFUNDS, RefundState,
 };
-use payments::signature::VerifyError;
-use payments::signature::standard::{self, Headers, Key};
-use payments::units::Units;
-use payments::{ParsePaymentIdError, PaymentId};
+use onsale_payments::signature::VerifyError;
+use onsale_payments::signature::standard::{self, Headers, Key};
+use onsale_payments::units::Units;
+use onsale_payments::{ParsePaymentIdError, PaymentId};
 use tokio::time::{Instant, sleep_until, timeout};
 
 use self::budget::{Budget, Priority};
@@ -51,7 +51,6 @@ pub use self::config::ProviderConfig;
 pub use self::real::LiveAccount;
 pub use self::registry::Providers;
 pub use self::webhooks::WebhookCounts;
-
 
 /// Longer responses are discarded.
 const RESPONSE_BYTES_MAX: usize = 1 << 20;
@@ -278,8 +277,13 @@ impl Provider {
             }
             commands.extend(outside);
         }
-        let refused = status.refusal.as_deref().map(domain::PaymentNote::refused);
-        let pending = status.is_processing.then_some(domain::PaymentNote::Pending);
+        let refused = status
+            .refusal
+            .as_deref()
+            .map(onsale_domain::PaymentNote::refused);
+        let pending = status
+            .is_processing
+            .then_some(onsale_domain::PaymentNote::Pending);
         for note in refused.into_iter().chain(pending) {
             commands.push(Command::from(Service::NotePayment {
                 order,
@@ -359,7 +363,12 @@ impl ProviderClient {
             }
             if response.status != 200 {
                 let (provider, status) = (provider.name.as_str(), response.status);
-                tracing::warn!(provider, status, asked = path, "a payment provider refused a request");
+                tracing::warn!(
+                    provider,
+                    status,
+                    asked = path,
+                    "a payment provider refused a request"
+                );
                 return None;
             }
             serde_json::from_slice(&text).ok()
@@ -413,7 +422,7 @@ impl payment_worker::Providers for ProviderClient {
         due: &PaymentTask,
         details: payment_worker::PaymentLookup,
     ) -> Option<Vec<Command<'static>>> {
-        if due.provider().is(domain::Payment::BANK_TRANSFER) {
+        if due.provider().is(onsale_domain::Payment::BANK_TRANSFER) {
             let reason =
                 "this was paid by bank transfer. Transfer the money back, and record the refund";
             return Some(refunds::stop_commands(due, reason));

@@ -8,8 +8,8 @@ mod shared;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use domain::ids::{BuyerId, PartnerId, SaleId};
-use index::{Index, Kind, Query, QueryError, RowState};
+use onsale_domain::ids::{BuyerId, PartnerId, SaleId};
+use onsale_index::{Index, Kind, Query, QueryError, RowState};
 use sha2::{Digest as _, Sha256};
 use tokio::sync::Mutex;
 use tokio::time::Instant;

@@ -7,17 +7,17 @@ use std::collections::BTreeMap;
 use std::sync::Weak;
 use std::time::Duration;
 
-use actors::relay::SaleClient;
-use actors::sales::sweep::{Scope, Sweep};
-use actors::{SaleHandle, Sales};
-use cluster::Cluster;
-use cluster::map::{Map, SaleState};
-use cluster::types::Term;
-use domain::Sale;
-use domain::command::Service;
-use domain::ids::{OrderId, SaleId};
-use domain::protocol::{Pending, PendingKind};
 use futures::StreamExt as _;
+use onsale_actors::relay::SaleClient;
+use onsale_actors::sales::sweep::{Scope, Sweep};
+use onsale_actors::{SaleHandle, Sales};
+use onsale_cluster::Cluster;
+use onsale_cluster::map::{Map, SaleState};
+use onsale_cluster::types::Term;
+use onsale_domain::Sale;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::protocol::{Pending, PendingKind};
 use prometheus::{
     IntGauge, IntGaugeVec, Registry, register_int_gauge_vec_with_registry,
     register_int_gauge_with_registry,

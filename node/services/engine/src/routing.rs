@@ -6,13 +6,13 @@ pub mod peer;
 use std::any::Any;
 use std::sync::Arc;
 
-use actors::SaleHandle;
-use actors::codec::answer::FailureReason;
 use bytes::Bytes;
-use cluster::level::Level;
-use domain::ids::SaleId;
 use futures::future::BoxFuture;
-use proto::log::v1::PutListing;
+use onsale_actors::SaleHandle;
+use onsale_actors::codec::answer::FailureReason;
+use onsale_cluster::level::Level;
+use onsale_domain::ids::SaleId;
+use onsale_proto::log::v1::PutListing;
 
 pub use self::cluster_map::ClusterRouter;
 use crate::gateway::PeerChannel;
@@ -29,7 +29,7 @@ pub struct EventEntry {
     pub starts_at_ms: i64,
     pub test_mode: bool,
     pub series_id: Option<u64>,
-    pub details: proto::log::v1::SaleDetails,
+    pub details: onsale_proto::log::v1::SaleDetails,
     pub listing: Option<Arc<PutListing>>,
 }
 
@@ -78,7 +78,7 @@ pub trait Router: Send + Sync + 'static {
     fn customers(&self) -> Option<Arc<dyn CustomerService>> {
         None
     }
-    fn local_sales(&self) -> Option<&actors::Sales> {
+    fn local_sales(&self) -> Option<&onsale_actors::Sales> {
         None
     }
     /// Returns the index of events by organiser and time, once the cluster has started.
@@ -90,7 +90,7 @@ pub trait Router: Send + Sync + 'static {
         None
     }
     /// Returns the cluster, once it has started.
-    fn cluster(&self) -> Option<&cluster::Cluster> {
+    fn cluster(&self) -> Option<&onsale_cluster::Cluster> {
         None
     }
 }

@@ -4,18 +4,18 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use actors::calls::Calls;
-use actors::codec::answer::{Answer, FailureReason};
-use actors::codec::record;
-use actors::relay::SaleClient;
-use cluster::Cluster;
-use cluster::map::{Map, MapRejection, SaleEntry};
-use cluster::node::MapFailure;
-use domain::command::{Request, Service};
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use domain::season::StepReply;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{SaleState, SetSaleState};
+use onsale_actors::calls::Calls;
+use onsale_actors::codec::answer::{Answer, FailureReason};
+use onsale_actors::codec::record;
+use onsale_actors::relay::SaleClient;
+use onsale_cluster::Cluster;
+use onsale_cluster::map::{Map, MapRejection, SaleEntry};
+use onsale_cluster::node::MapFailure;
+use onsale_domain::command::{Request, Service};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use onsale_domain::season::StepReply;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{SaleState, SetSaleState};
 use tokio::time::{Instant, timeout};
 
 use crate::gateway::Gateway;
@@ -31,7 +31,7 @@ pub fn events<'a>(map: &'a Map, like: &SaleEntry, name: &str) -> Vec<&'a SaleEnt
     let mut events = Vec::from_iter(map.sales.values().filter(|it| {
         it.details.season == name
             && (&it.organiser, it.test_mode) == (&like.organiser, like.test_mode)
-            && it.state != cluster::map::SaleState::Reserved
+            && it.state != onsale_cluster::map::SaleState::Reserved
     }));
     events.sort_by_key(|it| it.starts_at_ms);
     events
@@ -66,7 +66,7 @@ impl SaleClient for OtherEvents {
     }
 
     async fn ask_for_seats(&self, event: SaleId, command: &Service) -> (StepReply, Option<u32>) {
-        if event == domain::protocol::DIRECTORY
+        if event == onsale_domain::protocol::DIRECTORY
             && let (Service::DeliverMessages { batch }, Some(access)) = (command, self.0.upgrade())
         {
             let reply = crate::directory::deliver(&access.cluster, batch).await;

@@ -5,12 +5,12 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
-use domain::ids::SeatRef;
-use domain::outcome::{SeatRun, SeatRuns};
-use plan::LayoutError;
-use plan::names::{Named, SeatRange, seat_names};
-use plan::slots::TimedProduct;
-use proto::channel::v1::{NamedSeats, SeatMap};
+use onsale_domain::ids::SeatRef;
+use onsale_domain::outcome::{SeatRun, SeatRuns};
+use onsale_plan::LayoutError;
+use onsale_plan::names::{Named, SeatRange, seat_names};
+use onsale_plan::slots::TimedProduct;
+use onsale_proto::channel::v1::{NamedSeats, SeatMap};
 use xxhash_rust::xxh3::xxh3_128;
 
 /// The most seats in the cache. Each takes a few hundred bytes.
@@ -61,7 +61,7 @@ impl SeatNames {
         let recent = self.recent.lock().unwrap_or_else(PoisonError::into_inner);
         match recent.iter().rfind(|it| Arc::ptr_eq(&it.1, map)) {
             Some((.., timed)) => Arc::clone(timed),
-            None => plan::slots::products(map).into(),
+            None => onsale_plan::slots::products(map).into(),
         }
     }
 
@@ -78,7 +78,7 @@ impl SeatNames {
             }
         }
         // Parse outside the lock. Concurrent callers may duplicate the work, but none of them blocks.
-        let (_, mut map) = plan::layout_from_bytes(layout)?;
+        let (_, mut map) = onsale_plan::layout_from_bytes(layout)?;
         let rows = map
             .sections
             .iter_mut()
@@ -86,7 +86,7 @@ impl SeatNames {
         for seat in rows.flat_map(|row| &mut row.seats) {
             seat.guid = String::new();
         }
-        let timed = plan::slots::products(&map).into();
+        let timed = onsale_plan::slots::products(&map).into();
         let map = Arc::new(map);
         let mut recent = lock();
         recent.push_back((hash, Arc::clone(&map), timed));
@@ -161,9 +161,9 @@ mod tests {
 
     #[test]
     fn seats_are_named_as_on_the_plan() {
-        let options = plan::Options::default();
-        let theatre = plan::read(plan::THEATRE, &options).unwrap();
-        let (_, layout) = plan::layout_bytes(&theatre.seat_map).unwrap();
+        let options = onsale_plan::Options::default();
+        let theatre = onsale_plan::read(onsale_plan::THEATRE, &options).unwrap();
+        let (_, layout) = onsale_plan::layout_bytes(&theatre.seat_map).unwrap();
         let names = SeatNames::default();
         let two = SeatRuns::from_slice(&[SeatRun {
             section: 0,

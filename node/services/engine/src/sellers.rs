@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use cluster::map::{Map, SaleEntry};
-use domain::ids::{PartnerId, SaleId};
-use domain::sellers::Sellers;
-use domain::till::HOUSE_BOX_OFFICE;
 use onsale_auth::Keys as _;
+use onsale_cluster::map::{Map, SaleEntry};
+use onsale_domain::ids::{PartnerId, SaleId};
+use onsale_domain::sellers::Sellers;
+use onsale_domain::till::HOUSE_BOX_OFFICE;
 
 use crate::routing::{ClusterRouter, Router};
 use crate::shops::OWN_SHOP;
@@ -38,9 +38,11 @@ impl SellerRule {
         SellerRule::new(
             router
                 .cluster()
-                .map(cluster::Cluster::map)
+                .map(onsale_cluster::Cluster::map)
                 .unwrap_or_default(),
-            router.local_sales().map_or(0, actors::Sales::latest_ms),
+            router
+                .local_sales()
+                .map_or(0, onsale_actors::Sales::latest_ms),
         )
     }
 
@@ -136,13 +138,13 @@ mod tests {
 
     #[test]
     fn key_makes_a_counter_only_while_it_is_valid() {
-        let key = cluster::map::ApiKey {
+        let key = onsale_cluster::map::ApiKey {
             key_id: "key".into(),
             partner: 1,
             salt: Vec::new(),
             hash: Vec::new(),
             operator: false,
-            access: Some(proto::log::v1::Access {
+            access: Some(onsale_proto::log::v1::Access {
                 all_orders: Some(true),
                 from_ms: 10,
                 until_ms: 20,

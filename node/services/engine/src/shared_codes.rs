@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
-use domain::ids::SaleId;
-use domain::organiser::offers::GetAllowance;
-use domain::organiser::{NumberedQuery as _, Query as _};
-use domain::shared_codes::Allowance;
-use domain::stored::Stored as _;
 use futures::FutureExt as _;
 use futures::future::join_all;
-use proto::cluster::v1::actor_service_client::ActorServiceClient;
-use proto::cluster::v1::call_actor_request::Call;
-use proto::cluster::v1::{CallActorRequest, OrganiserQuery};
+use onsale_domain::ids::SaleId;
+use onsale_domain::organiser::offers::GetAllowance;
+use onsale_domain::organiser::{NumberedQuery as _, Query as _};
+use onsale_domain::shared_codes::Allowance;
+use onsale_domain::stored::Stored as _;
+use onsale_proto::cluster::v1::actor_service_client::ActorServiceClient;
+use onsale_proto::cluster::v1::call_actor_request::Call;
+use onsale_proto::cluster::v1::{CallActorRequest, OrganiserQuery};
 use tokio::time::timeout;
 
 use crate::gateway::boxed;

@@ -1,11 +1,11 @@
 //! Selects the time slots that a page or a summary needs, so that its cost does not grow with the calendar.
 
-use domain::Sale;
-use domain::ids::ChannelId;
-use domain::inventory::{SLOTS_MAX, Slot};
-use domain::product::ProductKind;
 pub use jiff::civil::Date;
 use onsale_api::time_zone::Zone;
+use onsale_domain::Sale;
+use onsale_domain::ids::ChannelId;
+use onsale_domain::inventory::{SLOTS_MAX, Slot};
+use onsale_domain::product::ProductKind;
 
 /// The slots with tickets that the summary of a long calendar counts: at least a week of quarter hours by day.
 const OUTLOOK_SLOTS: usize = 400;

@@ -1,10 +1,10 @@
 //! Summarises a sale for the catalogue: its phase, seat counts, prices and popularity.
 
-use domain::Sale;
-use domain::after_sale::EventStatus;
-use domain::ids::ChannelId;
-use domain::rejection::Phase;
-use proto::channel::v1::{Event, EventPhase, PriceRange, SeatCounts, WaitingRoom};
+use onsale_domain::Sale;
+use onsale_domain::after_sale::EventStatus;
+use onsale_domain::ids::ChannelId;
+use onsale_domain::rejection::Phase;
+use onsale_proto::channel::v1::{Event, EventPhase, PriceRange, SeatCounts, WaitingRoom};
 
 use crate::offer::{Offer, opens_at_ms};
 

@@ -10,12 +10,12 @@ use std::collections::BTreeSet;
 use std::ops::{Deref, Range};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use actors::{SaleHandle, Sales};
-use cluster::Cluster;
-use cluster::map::{Map, SaleEntry};
-use cluster::types::GroupId;
-use domain::ids::SaleId;
-use proto::channel::v1::EventPhase;
+use onsale_actors::{SaleHandle, Sales};
+use onsale_cluster::Cluster;
+use onsale_cluster::map::{Map, SaleEntry};
+use onsale_cluster::types::GroupId;
+use onsale_domain::ids::SaleId;
+use onsale_proto::channel::v1::EventPhase;
 
 pub use self::index::EventIndex;
 use self::index::Finished;

@@ -4,7 +4,7 @@
 //! ```text
 //! grpc, http ── Tracer ── CallSpan ─┬─ Leg      one gateway attempt, local or forwarded
 //!                                   └─ reply
-//!    leader's end of a link ── Visit ── sale ── mailbox, collect, prove, log, decide (`actors::trace`)
+//!    leader's end of a link ── Visit ── sale ── mailbox, collect, prove, log, decide (`onsale_actors::trace`)
 //! ```
 //!
 //! When a call ends, each node builds its own spans from timestamps taken on its own clock. Only the trace and parent

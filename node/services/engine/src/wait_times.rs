@@ -13,13 +13,13 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use actors::Sales;
-use actors::sale::{QueuePositions, RoomView};
-use domain::ids::{PartnerId, SaleId, VisitorId};
-use domain::rejection::Phase;
-use domain::waiting_room::{QueueState, Status};
+use onsale_actors::Sales;
+use onsale_actors::sale::{QueuePositions, RoomView};
+use onsale_domain::ids::{PartnerId, SaleId, VisitorId};
+use onsale_domain::rejection::Phase;
+use onsale_domain::waiting_room::{QueueState, Status};
+use onsale_proto::channel::v1::{Place, VisitorPhase};
 use prometheus::Registry;
-use proto::channel::v1::{Place, VisitorPhase};
 use tokio::time::{Instant, sleep, timeout};
 
 use self::forecast::{AdmissionRate, Forecasts};

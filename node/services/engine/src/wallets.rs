@@ -11,9 +11,9 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::{Context as _, anyhow, ensure};
+use onsale_tickets::wallet::apple::{self, Images};
+use onsale_tickets::wallet::google::{self, Account};
 use serde::{Deserialize, Serialize};
-use tickets::wallet::apple::{self, Images};
-use tickets::wallet::google::{self, Account};
 
 pub use self::google_api::GoogleApi;
 pub use self::signer::{SignError, Signer};

@@ -9,11 +9,11 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use cluster::Cluster;
-use domain::ids::PartnerId;
 use onsale_auth::{Authenticator, RateLimit};
-use proto::channel::v1::FeedEntry;
-use proto::log::v1::{PartnerWebhook, WebhookProgress};
+use onsale_cluster::Cluster;
+use onsale_domain::ids::PartnerId;
+use onsale_proto::channel::v1::FeedEntry;
+use onsale_proto::log::v1::{PartnerWebhook, WebhookProgress};
 use tokio::sync::oneshot;
 
 pub use self::requests::{Requests, WebhookError};

@@ -1,11 +1,11 @@
 //! Parses the cells of an imported row: texts, codes, counts, amounts and contact details.
 
-use domain::price::{List, TICKETS_MAX};
 use onsale_api::privacy::Person;
-use prices::Currency;
-use sheets::Row;
-use units::message;
-use units::text::{is_forbidden, words};
+use onsale_domain::price::{List, TICKETS_MAX};
+use onsale_prices::Currency;
+use onsale_sheets::Row;
+use onsale_units::message;
+use onsale_units::text::{is_forbidden, words};
 
 use crate::report::RowError;
 
@@ -61,7 +61,7 @@ pub(crate) fn code<'a>(row: &Row<'a>, field: &'static str) -> Result<&'a str, Ro
 
 /// Parses a number of tickets. "Yes" counts as 1 and "no" as 0, and a blank cell gives `None`.
 pub(crate) fn count(row: &Row<'_>, field: &'static str) -> Result<Option<usize>, RowError> {
-    let text = units::text::simplify(value(row, field));
+    let text = onsale_units::text::simplify(value(row, field));
     let whole = text
         .split_once(['.', ','])
         .filter(|(_, zeros)| matches!(*zeros, "0" | "00"));
@@ -103,7 +103,7 @@ pub(crate) fn amount(
         Ok(number) if is_float && (0.0..1e12).contains(&number) => {
             Ok((number * 10_f64.powi(currency.exponent as i32)).round() as i64)
         }
-        _ => prices::amount(text, currency),
+        _ => onsale_prices::amount(text, currency),
     };
     match parsed {
         Ok(amount) if amount % currency.step == 0 => Ok(Some(amount)),
@@ -149,10 +149,10 @@ pub(crate) fn person(row: &Row<'_>, has_surnames: bool) -> Result<Person, RowErr
         name = identifying_name(row)?;
     }
     let (mail, phone) = (line(row, "email")?, line(row, "phone")?);
-    if !mail.is_empty() && units::email::to_ascii(&mail).is_err() {
+    if !mail.is_empty() && onsale_units::email::to_ascii(&mail).is_err() {
         return Err(("email", message!("import.email", mail)));
     }
-    if !phone.is_empty() && units::phone::read(&phone).is_err() {
+    if !phone.is_empty() && onsale_units::phone::read(&phone).is_err() {
         return Err(("phone", message!("import.phone", phone)));
     }
     Ok(Person {

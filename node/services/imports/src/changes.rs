@@ -3,18 +3,18 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::after_sale::EventStatus;
-use domain::ids::{ChannelId, PartnerId, SaleId, SeatRef};
-use domain::import::Item;
-use domain::outcome::SeatRun;
-use domain::rejection::Rejection;
 use onsale_api::privacy::Person;
 use onsale_api::problem::Problem;
+use onsale_domain::Sale;
+use onsale_domain::after_sale::EventStatus;
+use onsale_domain::ids::{ChannelId, PartnerId, SaleId, SeatRef};
+use onsale_domain::import::Item;
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::rejection::Rejection;
 use onsale_engine::privacy::MasterKeys;
-use plan::names::{SeatRange, seat_names};
-use proto::channel::v1::SeatMap;
-use units::message;
+use onsale_plan::names::{SeatRange, seat_names};
+use onsale_proto::channel::v1::SeatMap;
+use onsale_units::message;
 
 use crate::file::Performance;
 use crate::report::{ImportReport, RowError};

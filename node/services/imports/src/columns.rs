@@ -10,12 +10,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::civil::Date;
 use onsale_api::problem::Problem;
-use prices::Currency;
-use sheets::mapping::{self, Column, IGNORE, Mapping, Mappings, Proposal};
-use sheets::{Options, Row, Table};
-use units::currency::signs::is_sign;
-use units::message;
-use units::text::fold;
+use onsale_prices::Currency;
+use onsale_sheets::mapping::{self, Column, IGNORE, Mapping, Mappings, Proposal};
+use onsale_sheets::{Options, Row, Table};
+use onsale_units::currency::signs::is_sign;
+use onsale_units::message;
+use onsale_units::text::fold;
 
 use self::unknown::{Judgement, Unknown};
 use crate::cells::unless_blank;
@@ -220,7 +220,7 @@ impl Columns {
             return Ok(false);
         };
         let text = text_in(row, column);
-        let is_code = units::currency::exponent(&text.to_uppercase()).is_some();
+        let is_code = onsale_units::currency::exponent(&text.to_uppercase()).is_some();
         let meaning = match self.mapping.meaning(column, text) {
             _ if is_unit_of(text, own) => Some(own.code.as_str()),
             Some(SKIP) => Some(SKIP),
@@ -242,7 +242,7 @@ impl Columns {
     pub fn check_unit(&self, field: &str, own: &Currency, report: &mut ImportReport) {
         let heading = self.heading_of(field);
         let is_unit = |word: &&str| {
-            units::currency::exponent(word).is_some()
+            onsale_units::currency::exponent(word).is_some()
                 || is_in("% cent cents pence", &word.to_lowercase())
                 || is_sign(word)
         };
@@ -264,7 +264,7 @@ impl Columns {
                     .next()
             })
             .any(|it| {
-                units::currency::exponent(it).is_some()
+                onsale_units::currency::exponent(it).is_some()
                     && !is_in("ALL TOP CUP BOB", it)
                     && it != own.code
             });
@@ -364,7 +364,7 @@ impl Columns {
             let column = column
                 .parse()
                 .ok()
-                .or_else(|| sheets::column_number(column));
+                .or_else(|| onsale_sheets::column_number(column));
             let Some((column, field)) = column.zip(names.iter().copied().find(|it| *it == field))
             else {
                 return Err(Problem::bad_request(format!(
@@ -489,5 +489,5 @@ fn is_unit_of(text: &str, currency: &Currency) -> bool {
     text.eq_ignore_ascii_case(&currency.code)
         || !fold(text).is_empty()
             && !text.contains(char::is_numeric)
-            && prices::amount(&format!("0 {text}"), currency).is_ok()
+            && onsale_prices::amount(&format!("0 {text}"), currency).is_ok()
 }

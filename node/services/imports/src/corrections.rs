@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use domain::ids::OrderId;
-use domain::import::Item;
-use domain::order::OrderState;
-use units::message;
-use units::text::fold;
+use onsale_domain::ids::OrderId;
+use onsale_domain::import::Item;
+use onsale_domain::order::OrderState;
+use onsale_units::message;
+use onsale_units::text::fold;
 
 use crate::changes::{Changes, Event};
 use crate::report::ImportReport;

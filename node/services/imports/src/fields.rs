@@ -1,6 +1,6 @@
 //! The fields of each kind of import, and the headings by which their columns are recognised.
 
-use units::message;
+use onsale_units::message;
 
 use crate::request::ImportKind;
 

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::ids::SaleId;
-use domain::season::EVENTS_MAX;
 use jiff::civil::{Date, DateTime};
 use onsale_api::problem::Problem;
 use onsale_api::time_zone::Zone;
-use sheets::Row;
-use sheets::mapping::Mappings;
-use units::message;
+use onsale_domain::ids::SaleId;
+use onsale_domain::season::EVENTS_MAX;
+use onsale_sheets::Row;
+use onsale_sheets::mapping::Mappings;
+use onsale_units::message;
 
 use crate::columns::{Columns, Source};
 use crate::dates::ParsedDate;
@@ -294,7 +294,7 @@ impl File {
 }
 
 pub(crate) fn card_key(code: &str) -> u128 {
-    domain::after_sale::voucher_key(&units::text::fold(code))
+    onsale_domain::after_sale::voucher_key(&onsale_units::text::fold(code))
 }
 
 fn check_cells(row: &Row<'_>, kind: ImportKind) -> Result<(), RowError> {

@@ -1,8 +1,8 @@
 //! The list of an event's imports, as the API shows it.
 
-use domain::import::Record;
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
+use onsale_domain::import::Record;
 use schemars::JsonSchema;
 use serde::Serialize;
 

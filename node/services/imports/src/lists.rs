@@ -3,18 +3,18 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use domain::ids::SeatRef;
-use domain::import::Item;
-use domain::price::{List, TICKETS_MAX};
-use domain::promo_codes::{Codes, Target, TargetKind};
-use domain::{Purpose, Sale};
 use jiff::civil::Date;
 use onsale_api::problem::Problem;
 use onsale_api::promo_codes::{CodeFile, code_in};
-use plan::seat_list::{COLUMNS, Line, to_plan};
-use sheets::Row;
-use sheets::mapping::Mappings;
-use units::message;
+use onsale_domain::ids::SeatRef;
+use onsale_domain::import::Item;
+use onsale_domain::price::{List, TICKETS_MAX};
+use onsale_domain::promo_codes::{Codes, Target, TargetKind};
+use onsale_domain::{Purpose, Sale};
+use onsale_plan::seat_list::{COLUMNS, Line, to_plan};
+use onsale_sheets::Row;
+use onsale_sheets::mapping::Mappings;
+use onsale_units::message;
 
 use crate::cells;
 use crate::changes::{

@@ -3,19 +3,19 @@
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
-use domain::command::PaymentReference;
-use domain::ids::{OrderId, SeatRef};
-use domain::import::{ImportedOrder, ImportedTicket, Item, Places, barcode_key};
-use domain::memberships::{CardChange, Day, Period, Plan};
 use onsale_api::members::day_of;
 use onsale_api::problem::Problem;
 use onsale_api::time_zone::Zone;
+use onsale_domain::command::PaymentReference;
+use onsale_domain::ids::{OrderId, SeatRef};
+use onsale_domain::import::{ImportedOrder, ImportedTicket, Item, Places, barcode_key};
+use onsale_domain::memberships::{CardChange, Day, Period, Plan};
+use onsale_sheets::Row;
+use onsale_sheets::mapping::Mappings;
+use onsale_units::message;
+use onsale_units::text::fold;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sheets::Row;
-use sheets::mapping::Mappings;
-use units::message;
-use units::text::fold;
 
 use crate::cells;
 use crate::changes::{Changes, Event, PlannedItem, Seller, single_seat};
@@ -71,7 +71,7 @@ pub struct MemberImport {
 }
 
 /// Finds a card by the number that an export gives it.
-pub type FindCard = fn(&domain::Sale, u64, &str) -> Option<domain::TicketNumber>;
+pub type FindCard = fn(&onsale_domain::Sale, u64, &str) -> Option<onsale_domain::TicketNumber>;
 
 struct Reader<'a> {
     event: &'a Event,

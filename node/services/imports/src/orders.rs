@@ -9,17 +9,17 @@ mod values;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::command::PaymentReference;
-use domain::ids::{OrderId, SaleId, SeatRef};
-use domain::import::{ImportedOrder, ImportedTicket, Item, Places, barcode_key};
-use domain::price::TICKETS_MAX;
-use domain::season::SeasonStatus;
 use onsale_api::privacy::Person;
-use prices::Currency;
-use sheets::Row;
-use units::message;
-use units::text::fold;
+use onsale_domain::Sale;
+use onsale_domain::command::PaymentReference;
+use onsale_domain::ids::{OrderId, SaleId, SeatRef};
+use onsale_domain::import::{ImportedOrder, ImportedTicket, Item, Places, barcode_key};
+use onsale_domain::price::TICKETS_MAX;
+use onsale_domain::season::SeasonStatus;
+use onsale_prices::Currency;
+use onsale_sheets::Row;
+use onsale_units::message;
+use onsale_units::text::fold;
 
 use crate::cells;
 use crate::changes::{

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use onsale_api::problem::Problem;
+use onsale_sheets::mapping::Proposal;
+use onsale_sheets::{Row, Table};
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::Serialize;
-use sheets::mapping::Proposal;
-use sheets::{Row, Table};
-use units::message;
 
 use crate::fields::Field;
 

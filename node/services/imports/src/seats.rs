@@ -3,13 +3,13 @@
 
 use std::collections::HashMap;
 
-use domain::ids::SeatRef;
-use domain::price::TICKETS_MAX;
-use plan::names::SeatRange;
-use proto::channel::v1::SeatMap;
-use sheets::Row;
-use units::message;
-use units::text::simplify;
+use onsale_domain::ids::SeatRef;
+use onsale_domain::price::TICKETS_MAX;
+use onsale_plan::names::SeatRange;
+use onsale_proto::channel::v1::SeatMap;
+use onsale_sheets::Row;
+use onsale_units::message;
+use onsale_units::text::simplify;
 
 use crate::cells::value;
 use crate::report::RowError;
@@ -113,7 +113,7 @@ impl SeatIndex {
                 section,
                 first,
                 count,
-            } = plan::names::resolve(map, name).ok()?;
+            } = onsale_plan::names::resolve(map, name).ok()?;
             Some(Vec::from_iter(
                 (first..first + count).map(|seat| SeatRef { section, seat }),
             ))

@@ -1,6 +1,6 @@
 //! The status words whose meaning is certain. Any other word needs a person's decision.
 
-use units::text::fold;
+use onsale_units::text::fold;
 
 /// The kind of a file, as the API spells it: an `ImportKind`, `members` or `seats`.
 pub(crate) type Kind = &'static str;

@@ -9,26 +9,26 @@ mod undo;
 
 use std::sync::{Arc, Mutex};
 
-use actors::codec::command::Scratch;
-use actors::codec::record;
-use actors::codec::snapshot::chapters;
-use actors::import_worker::take_step;
-use actors::relay::SaleClient;
-use actors::relay::deliver;
-use domain::command::{Command, Request, Service};
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use domain::import::{ABORT_AFTER_MS, NO_HOME};
-use domain::outcome::Outcome;
-use domain::price::List;
-use domain::rejection::Rejection;
-use domain::rules::SaleRules;
-use domain::season::StepReply;
-use domain::{Feature, PriceList, Sale};
+use onsale_actors::codec::command::Scratch;
+use onsale_actors::codec::record;
+use onsale_actors::codec::snapshot::chapters;
+use onsale_actors::import_worker::take_step;
+use onsale_actors::relay::SaleClient;
+use onsale_actors::relay::deliver;
 use onsale_api::time_zone::Zone;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use onsale_domain::import::{ABORT_AFTER_MS, NO_HOME};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::price::List;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::season::StepReply;
+use onsale_domain::{Feature, PriceList, Sale};
 use onsale_engine::privacy::MasterKeys;
-use proto::channel::v1::SeatMap;
+use onsale_proto::channel::v1::SeatMap;
+use onsale_sheets::mapping::{Mapping, Mappings};
 use serde_json::{Value, json};
-use sheets::mapping::{Mapping, Mappings};
 use tokio::sync::Notify;
 
 use super::*;
@@ -80,7 +80,7 @@ impl State {
         let sale = &mut self.sales[event];
         let request = record::decode(&bytes, &mut scratch).unwrap();
         let outcome = sale.apply(self.now_ms, &request, &mut Vec::new());
-        assert_eq!(domain::invariants::check(sale), []);
+        assert_eq!(onsale_domain::invariants::check(sale), []);
         // Simulate a failover after each command, to a leader that has only a snapshot.
         *sale = Sale::from_state(chapters::decode(&chapters::encode(&sale.actor_state())).unwrap())
             .unwrap();
@@ -122,7 +122,11 @@ impl Theatre {
             ..Default::default()
         };
         let json = seat_list(seats.as_bytes(), query).unwrap().plan.unwrap();
-        let hall = plan::read(json.to_string().as_bytes(), &plan::Options::default()).unwrap();
+        let hall = onsale_plan::read(
+            json.to_string().as_bytes(),
+            &onsale_plan::Options::default(),
+        )
+        .unwrap();
         let mut list = List::plain(&vec![5_000; hall.venue.categories()]);
         list.types[0].tax_ppm = 70_000;
         let prices = Arc::new(PriceList {

@@ -7,9 +7,9 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use domain::change::{Change, Fact};
-use domain::ids::{HoldId, OrderId, SaleId};
 use foldhash::quality::RandomState;
+use onsale_domain::change::{Change, Fact};
+use onsale_domain::ids::{HoldId, OrderId, SaleId};
 
 use super::chunk::StoredRow;
 use super::keys;

@@ -73,7 +73,7 @@ impl Index {
         config: Config,
         opener: Box<dyn Opener>,
         source: Arc<dyn Source>,
-        feed: mpsc::Receiver<actors::feed::FeedItem>,
+        feed: mpsc::Receiver<onsale_actors::feed::FeedItem>,
         metrics: IndexMetrics,
         run: impl FnOnce(BoxFuture<'static, ()>),
     ) -> Index {
@@ -90,7 +90,7 @@ impl Index {
         config: Config,
         opener: Box<dyn Opener>,
         source: Arc<dyn Source>,
-        feed: mpsc::Receiver<actors::feed::FeedItem>,
+        feed: mpsc::Receiver<onsale_actors::feed::FeedItem>,
         metrics: IndexMetrics,
         ticks: mpsc::Receiver<u64>,
     ) -> (Index, Worker) {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use domain::ids::{BuyerId, PartnerId, SaleId};
+use onsale_domain::ids::{BuyerId, PartnerId, SaleId};
 
 use super::row::{Row, RowState};
 

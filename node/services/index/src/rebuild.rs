@@ -5,10 +5,10 @@
 
 use std::sync::Arc;
 
-use actors::sale::Bookings;
-use domain::change::Change;
-use domain::ids::SaleId;
-use domain::order::OrderState;
+use onsale_actors::sale::Bookings;
+use onsale_domain::change::Change;
+use onsale_domain::ids::SaleId;
+use onsale_domain::order::OrderState;
 
 use super::chunk::StoredRow;
 use super::row::{Row, RowState};

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use actors::sale::Bookings;
 use async_trait::async_trait;
-use domain::ids::{Revision, SaleId};
+use onsale_actors::sale::Bookings;
+use onsale_domain::ids::{Revision, SaleId};
 
 /// The sales of this node. The returned futures must work without a Tokio runtime.
 #[async_trait]
@@ -24,7 +24,7 @@ pub trait Source: Send + Sync + 'static {
 
 /// The sale actors, and whether the node has caught up.
 pub struct SaleActors<F> {
-    pub sales: Arc<actors::Sales>,
+    pub sales: Arc<onsale_actors::Sales>,
     pub ready: F,
 }
 

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use domain::ids::SaleId;
+use onsale_domain::ids::SaleId;
 
 use super::archive::{Archive, damaged};
 use super::chunk::StoredRow;

@@ -7,8 +7,8 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-use actors::feed::FeedItem;
-use domain::ids::SaleId;
+use onsale_actors::feed::FeedItem;
+use onsale_domain::ids::SaleId;
 use tokio::sync::mpsc;
 
 use super::coalesce::{Drain, Outcome};
@@ -20,7 +20,6 @@ use super::source::Source;
 use super::state::IndexState;
 use super::store::{Opener, StoreError};
 use super::{Config, IndexMetrics, SearchRequest, TICKS_PER_S};
-
 
 /// The approximate maximum number of changes in one batch.
 const DRAIN_CHANGES: usize = 40_000;

@@ -101,7 +101,7 @@ impl Accounting {
 
         let mut rows = Vec::new();
         for ((currency, _), (mut row, sum)) in self.rows {
-            let decimals = units::currency::exponent(&currency).unwrap_or(0) as u8;
+            let decimals = onsale_units::currency::exponent(&currency).unwrap_or(0) as u8;
             let money = |minor| Cell::Money(minor, decimals);
             row.extend([Cell::Text(currency), Cell::Count(sum.tickets)]);
             row.extend(BEFORE_RATES.map(|(_, amount)| money(amount(&sum))));

@@ -1,9 +1,9 @@
 //! The columns that an event's questions add to its order list and ticket list.
 
-use domain::Sale;
-use domain::answers::{WHOLE_ORDER, position_of};
-use domain::questions::Question;
 use onsale_api::privacy::answers::QuestionAnswer;
+use onsale_domain::Sale;
+use onsale_domain::answers::{WHOLE_ORDER, position_of};
+use onsale_domain::questions::Question;
 
 use crate::lists::List;
 use crate::{Cell, Column, Kind, OrderFacts, Row};

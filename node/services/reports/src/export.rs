@@ -4,7 +4,7 @@ use std::io::{self, Write as _};
 
 use onsale_api::reports::Format;
 use onsale_api::time_zone::Zone;
-use units::text::{is_unsafe, safe_json, safe_line};
+use onsale_units::text::{is_unsafe, safe_json, safe_line};
 
 use crate::table::decimal;
 use crate::xlsx::Workbook;

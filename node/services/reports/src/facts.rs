@@ -6,17 +6,17 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::check_in::Scan;
-use domain::ids::{PartnerId, SeatRef};
-use domain::order::{Order, OrderState};
-use domain::rejection::Rejection;
-use domain::sale::PriceWithList;
-use domain::vault::Envelope;
-use domain::waiting_room::VisitorCounts;
-use domain::{Sale, SectionPlanes, TicketNumber};
 use onsale_api::time_zone::Zone;
+use onsale_domain::check_in::Scan;
+use onsale_domain::ids::{PartnerId, SeatRef};
+use onsale_domain::order::{Order, OrderState};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::sale::PriceWithList;
+use onsale_domain::vault::Envelope;
+use onsale_domain::waiting_room::VisitorCounts;
+use onsale_domain::{Sale, SectionPlanes, TicketNumber};
 use onsale_engine::privacy::Decryptor;
-use proto::channel::v1::SeatMap;
+use onsale_proto::channel::v1::SeatMap;
 
 use crate::Cell;
 
@@ -181,7 +181,7 @@ pub fn section_counts(sale: &Sale) -> Vec<[u32; 4]> {
     }
     // The rest of a closed or cancelled section is not available.
     for (section, [total, held, blocked, sold]) in (0..=u16::MAX).zip(&mut counts) {
-        if sale.section_status(section) != domain::plan::SectionStatus::Open {
+        if sale.section_status(section) != onsale_domain::plan::SectionStatus::Open {
             *blocked = total.saturating_sub(*held + *sold);
         }
     }

@@ -3,12 +3,12 @@
 //! In an order's [`PriceWithList`], `by` is the price list that applied, `price.off` lists the discounts, and a `kind` is the
 //! index of a ticket type.
 
-use domain::price::PricedTicket;
-use domain::sale::PriceWithList;
 use onsale_api::text::{id_text, key_text};
+use onsale_domain::price::PricedTicket;
+use onsale_domain::sale::PriceWithList;
 use onsale_engine::seat_names::ticket_seat_name;
-use plan::names::{SeatRange, seat_names};
-use tickets::TicketId;
+use onsale_plan::names::{SeatRange, seat_names};
+use onsale_tickets::TicketId;
 
 use crate::Kind::{Count, Moment, Money, Text};
 use crate::{Cell, Column, EventFacts, OrderFacts, Row};

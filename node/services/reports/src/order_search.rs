@@ -4,16 +4,16 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use domain::after_sale::TicketIndexKey;
-use domain::order::Order;
-use domain::vault::Tags;
-use domain::{Sale, TicketNumber};
 use onsale_api::reports::Filter;
 use onsale_api::requests::parse_partner_key;
+use onsale_domain::after_sale::TicketIndexKey;
+use onsale_domain::order::Order;
+use onsale_domain::vault::Tags;
+use onsale_domain::{Sale, TicketNumber};
 use onsale_engine::privacy::{MasterKeys, PersonSearch};
-use plan::names::SeatRange;
-use proto::channel::v1::SeatMap;
-use tickets::{EventKey, TicketId};
+use onsale_plan::names::SeatRange;
+use onsale_proto::channel::v1::SeatMap;
+use onsale_tickets::{EventKey, TicketId};
 
 /// The minimum length of a ticket code.
 const CODE_LEN_MIN: usize = 20;
@@ -48,20 +48,22 @@ impl OrderSearch {
         let decoded =
             secret.and_then(|secret| EventKey::new(event_id, secret).verify(text, now_ms).ok());
         // Find tickets by the ID of a linked wristband or card (a *medium*), by printed number, and by scanned code.
-        let by_medium = units::text::normal_forms(text).into_iter().find_map(|id| {
-            sale.tickets_indexed_under(TicketIndexKey::medium(&id), TicketNumber::default())
-                .next()
-        });
+        let by_medium = onsale_units::text::normal_forms(text)
+            .into_iter()
+            .find_map(|id| {
+                sale.tickets_indexed_under(TicketIndexKey::medium(&id), TicketNumber::default())
+                    .next()
+            });
         let tickets = by_medium
             .into_iter()
-            .chain(sale.imported_ticket(domain::import::barcode_key(text)))
+            .chain(sale.imported_ticket(onsale_domain::import::barcode_key(text)))
             .chain(sale.read_season_code(text).map(|(number, _)| number))
             .chain(TicketId::find_any(sale, event_id, text))
             .chain(decoded.map(|code| code.ticket.number));
         OrderSearch {
             person: master.map(|master| PersonSearch::new(master, event_id, text)),
             id: parse_partner_key("q", text).ok().filter(|id| *id != 0),
-            seats: plan::names::resolve_all(map, text),
+            seats: onsale_plan::names::resolve_all(map, text),
             sections: named_sections(map.sections.iter().map(|it| it.name.as_str()), text),
             numbers: tickets.map(|ticket| ticket.order).chain(number).collect(),
             filter,
@@ -152,11 +154,11 @@ pub fn may_name_section(text: &str) -> bool {
 
 /// Returns the sections with this name or, if there is none, those whose names contain its words in order.
 fn named_sections<'a>(names: impl Iterator<Item = &'a str>, text: &str) -> BTreeSet<u16> {
-    let wanted = units::text::words(text);
+    let wanted = onsale_units::text::words(text);
     if wanted.is_empty() || !may_name_section(text) {
         return BTreeSet::new();
     }
-    let mut found = Vec::from_iter((0..=u16::MAX).zip(names.map(units::text::words)));
+    let mut found = Vec::from_iter((0..=u16::MAX).zip(names.map(onsale_units::text::words)));
     found.retain(|(_, words)| words.windows(wanted.len()).any(|it| it == wanted));
     if found.iter().any(|(_, words)| *words == wanted) {
         found.retain(|(_, words)| *words == wanted);

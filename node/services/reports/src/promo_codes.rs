@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::ids::SaleId;
-use domain::order::OrderState;
-use domain::organiser::offers::GetAllowance;
-use domain::promo_codes::{AddedCodes, Target, TargetKind};
-use domain::shared_codes::{Allowance, Counter};
-use domain::{PriceList, Sale};
 use onsale_api::promo_codes::display;
+use onsale_domain::ids::SaleId;
+use onsale_domain::order::OrderState;
+use onsale_domain::organiser::offers::GetAllowance;
+use onsale_domain::promo_codes::{AddedCodes, Target, TargetKind};
+use onsale_domain::shared_codes::{Allowance, Counter};
+use onsale_domain::{PriceList, Sale};
 
 use crate::{Cell, Column, Kind, Row};
 

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::ops::{Range, RangeInclusive};
 
-use domain::Sale;
-use domain::ledger::Currency;
-use domain::sale::{RevenueItem, RevenueLine};
 use onsale_api::accounting::{DailyRevenue, Revenue, RevenueDay};
 use onsale_api::ledger::currency_name;
 use onsale_api::time_zone::Zone;
+use onsale_domain::Sale;
+use onsale_domain::ledger::Currency;
+use onsale_domain::sale::{RevenueItem, RevenueLine};
 
 const DAY_MS: i64 = 86_400_000;
 

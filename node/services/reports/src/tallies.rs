@@ -9,8 +9,8 @@ mod places;
 
 use std::collections::BTreeMap;
 
-use domain::ids::PartnerId;
 use onsale_api::reports::Step;
+use onsale_domain::ids::PartnerId;
 
 use crate::Kind::{Count, Moment, Money, Share, Text};
 use crate::{Cell, Column, EventFacts, OrderFacts, Row};

@@ -273,7 +273,7 @@ fn write_row(xml: &mut String, row: &Row, is_bold: bool) {
 /// Escapes text. XML cannot contain control characters, so XLSX writes them as `_x0007_`. A literal `_x` must therefore
 /// be escaped too.
 fn write_text(xml: &mut String, text: &str) {
-    let text = units::text::safe_lines(text);
+    let text = onsale_units::text::safe_lines(text);
     for (at, letter) in text.char_indices() {
         match letter {
             '<' => xml.push_str("&lt;"),

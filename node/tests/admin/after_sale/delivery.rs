@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex};
 
-use mocks::smtp::Smtp;
+use onsale_mocks::smtp::Smtp;
 
 use super::*;
 
@@ -162,14 +162,14 @@ fn killed_leader_repeats_at_most_one_message_for_each_connection() {
     let stage = Arc::new(AtomicUsize::new(0));
     let inbox = Arc::new(Mutex::new(Vec::new()));
     let (seen, received) = (Arc::clone(&stage), Arc::clone(&inbox));
-    let server = mocks::Server::start(mocks::listen(), move |stream| {
+    let server = onsale_mocks::Server::start(onsale_mocks::listen(), move |stream| {
         let wait_for = |wanted| {
             until("the test continues", || {
                 (seen.load(SeqCst) >= wanted).then_some(())
             })
         };
         wait_for(1);
-        mocks::smtp::run_session(stream, |email| {
+        onsale_mocks::smtp::run_session(stream, |email| {
             received.lock().unwrap().push(email.recipient);
             if received.lock().unwrap().len() > ORDERS / 2 {
                 wait_for(2);
@@ -211,9 +211,9 @@ fn planned_transfer_repeats_no_message() {
         Arc::new(Mutex::new(Vec::new())),
     );
     let (started, received) = (Arc::clone(&start), Arc::clone(&inbox));
-    let server = mocks::Server::start(mocks::listen(), move |stream| {
+    let server = onsale_mocks::Server::start(onsale_mocks::listen(), move |stream| {
         started.wait();
-        mocks::smtp::run_session(stream, |email| {
+        onsale_mocks::smtp::run_session(stream, |email| {
             received.lock().unwrap().push(email.recipient);
             std::thread::sleep(std::time::Duration::from_millis(200));
         })

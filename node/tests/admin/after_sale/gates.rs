@@ -3,8 +3,8 @@
 //! `redeem` scans a ticket, and returns the reason for refusing it, or "" if it is admitted. The number `2-4` is ticket
 //! 4 of order 2. A *lease* assigns seats to a box office, which can then sell them offline.
 
+use onsale_tools::local::api::Api;
 use serde_json::json;
-use tools::local::api::Api;
 
 use super::*;
 
@@ -14,7 +14,7 @@ fn concurrent_scans_admit_once_and_every_ticket_identifier_works() {
     // Scan each ticket on all three nodes at once. Exactly one scan must pass.
     for ticket in sale.block_on(sale.shop.buy(20)).tickets {
         let barrier = std::sync::Barrier::new(3);
-        let scan = |node: &tools::local::Node| {
+        let scan = |node: &onsale_tools::local::Node| {
             let api = Api::new(vec![node.http_address.clone()], sale.local.operator_key());
             barrier.wait();
             api.post::<Value>(
@@ -139,10 +139,14 @@ fn gate_and_box_office_work_offline() {
     assert_eq!(gate(&sale, &codes).unwrap(), [refused_offline; 3]);
 
     // A typed number has check letters, which expose a ticket of another event even offline.
-    let number = tickets::TicketId::read_short(&early[0].number).unwrap();
+    let number = onsale_tickets::TicketId::read_short(&early[0].number).unwrap();
     let typed = format!(
         "{}\n{}",
-        tickets::TicketId::display_number(sale.event + 1, number, domain::ids::OrderId(1)),
+        onsale_tickets::TicketId::display_number(
+            sale.event + 1,
+            number,
+            onsale_domain::ids::OrderId(1)
+        ),
         early[0].typed_number
     );
     let output = sale.run(2, "gate EVENT --name south --by number", &typed);

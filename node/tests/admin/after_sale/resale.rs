@@ -1,7 +1,7 @@
 //! Tests that resale offers end once the event has started, and that a resale order shows the premium over face value.
 
-use onsale::config::Config;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
+use onsale_server::config::Config;
 
 use super::TestSale;
 use crate::support::partner::rpc;

@@ -1,6 +1,6 @@
 //! An event's time zone and sales window, and changes of its date or venue by each route.
 
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use crate::admin::HALL;

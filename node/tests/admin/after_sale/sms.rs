@@ -10,7 +10,7 @@ use super::*;
 #[test]
 fn throttled_sms_is_retried_and_rejected_sms_blocks_no_others() {
     let (is_first, (sender, receiver)) = (AtomicBool::new(true), mpsc::channel());
-    let address = mocks::http::serve(move |request, stream| {
+    let address = onsale_mocks::http::serve(move |request, stream| {
         assert_eq!(request.method, "POST");
         let form = request.fields();
         let (status, body) = if is_first.swap(false, Ordering::SeqCst) {
@@ -24,7 +24,7 @@ fn throttled_sms_is_retried_and_rejected_sms_blocks_no_others() {
             _ = sender.send((request.target, form));
             (201, json!({ "sid": "SM1" }))
         };
-        mocks::http::respond(stream, status, body.to_string())
+        onsale_mocks::http::respond(stream, status, body.to_string())
     });
     let config = format!(
         "[post]\ninside = ['127.0.0.1']\n[[post.destinations]]\nname = 'sms'\ncarries = 'sms'\nservice = 'twilio'\n\

@@ -7,8 +7,8 @@ use std::time::UNIX_EPOCH;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use onsale_engine::wallets::{SignError, WalletConfig, Wallets};
+use onsale_tickets::rotating;
 use serde_json::json;
-use tickets::rotating;
 use tonic_types::StatusExt as _;
 
 use super::*;
@@ -295,8 +295,12 @@ fn pass_includes_only_images_and_errors_name_their_setting() {
         br#"{"client_email": "a", "private_key": "hush"}"#,
     );
     let images = Wallets::open(&config).unwrap().images;
-    let pass =
-        tickets::wallet::apple::Pass::new(&Default::default(), "pass.a", "EXAMPLE123", &images);
+    let pass = onsale_tickets::wallet::apple::Pass::new(
+        &Default::default(),
+        "pass.a",
+        "EXAMPLE123",
+        &images,
+    );
     let manifest: serde_json::Map<String, Value> = serde_json::from_slice(pass.manifest()).unwrap();
     assert_eq!(Vec::from_iter(manifest.keys()), ["icon.png", "pass.json"]);
     config.google_key_file = dir.path().join("key.json");

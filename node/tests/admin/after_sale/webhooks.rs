@@ -4,7 +4,7 @@ use std::io;
 use std::net::TcpStream;
 use std::sync::{Arc, Mutex};
 
-use mocks::http::{self, Request};
+use onsale_mocks::http::{self, Request};
 
 use super::*;
 

@@ -2,7 +2,7 @@
 
 use std::process::{Child, Stdio};
 
-use tools::local::ports;
+use onsale_tools::local::ports;
 
 use super::*;
 

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
-use cluster::components::Net;
-use tools::load::connect::{Bearer, Tcp};
-use tools::load::{Answer, Client, Line};
+use onsale_cluster::components::Net;
+use onsale_tools::load::connect::{Bearer, Tcp};
+use onsale_tools::load::{Answer, Client, Line};
 
 use super::*;
 use crate::support::nodes::start_program;

@@ -6,12 +6,12 @@
 
 use std::sync::Arc;
 
-use cluster::components::Net;
+use onsale_cluster::components::Net;
 use onsale_engine::providers::ProviderConfig;
-use tools::load::connect::{Bearer, Tcp};
-use tools::load::{Answer, Client, Line, Payments};
-use tools::local::ports;
-use tools::sandbox;
+use onsale_tools::load::connect::{Bearer, Tcp};
+use onsale_tools::load::{Answer, Client, Line, Payments};
+use onsale_tools::local::ports;
+use onsale_tools::sandbox;
 
 use super::*;
 use crate::support::partner::{hold_call, new_keys};

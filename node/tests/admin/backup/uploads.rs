@@ -7,9 +7,9 @@ fn uploads_and_profiles_are_restored() {
     let directory = tempfile::tempdir().unwrap();
     let [backup, logo, poster, copy] =
         ["backup", "logo.png", "poster.png", "copy"].map(|name| directory.path().join(name));
-    let mut picture = tickets::png("logo").unwrap();
+    let mut picture = onsale_tickets::png("logo").unwrap();
     std::fs::write(&logo, &picture).unwrap();
-    picture.resize(cluster::map::Uploads::FILE_BYTES_MAX, 7);
+    picture.resize(onsale_cluster::map::Uploads::FILE_BYTES_MAX, 7);
     std::fs::write(&poster, &picture).unwrap();
     let config = backup_config(&backup);
     let mut local = crate::support::nodes::start(1, config.clone());
@@ -49,7 +49,7 @@ fn encrypted_backup_repairs_pictures_and_restores_a_deleted_one() {
     let directory = tempfile::tempdir().unwrap();
     let [backup, key, logo, copy] =
         ["backup", "key", "logo.png", "copy"].map(|name| directory.path().join(name));
-    let picture = tickets::png("logo").unwrap();
+    let picture = onsale_tickets::png("logo").unwrap();
     std::fs::write(&logo, &picture).unwrap();
     std::fs::write(&key, "5a".repeat(32)).unwrap();
     let mut config = backup_config(&backup);
@@ -58,7 +58,7 @@ fn encrypted_backup_repairs_pictures_and_restores_a_deleted_one() {
     let node_file = local.folder().join("node-1.toml");
     let check = |command| onsale(&[command, "--config", path_str(&node_file)]);
     ctl(&local, &["profile", "set", "--logo", path_str(&logo)]).unwrap();
-    let id = cluster::uploads::id_of("", &picture);
+    let id = onsale_cluster::uploads::id_of("", &picture);
     until_backed_up(&config);
     let object = backup.join("uploads").join(&id);
     assert!(

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use tools::local::ports;
-use tools::local::provider::{Provider, pay_on_page};
+use onsale_tools::local::ports;
+use onsale_tools::local::provider::{Provider, pay_on_page};
 
 use super::*;
 use crate::support::program::ONSALE;

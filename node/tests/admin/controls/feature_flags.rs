@@ -3,8 +3,8 @@
 
 use std::cell::RefCell;
 
-use domain::ids::VisitorId;
 use onsale_auth::challenge::ProofOfWork;
+use onsale_domain::ids::VisitorId;
 
 use super::*;
 use crate::admin::matrix::fixture::now_ms;

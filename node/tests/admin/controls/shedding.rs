@@ -166,7 +166,7 @@ fn admission_pauses_while_polls_are_shed() {
     shop.ctl("shed polls --for 10min").unwrap();
     for node in shop.local.nodes() {
         until("each node sheds", || {
-            let metrics = tools::local::api::metrics(&node.http_address).ok()?;
+            let metrics = onsale_tools::local::api::metrics(&node.http_address).ok()?;
             (metrics.contains("onsale_shed_classes{by=\"hand\"} 3")).then_some(())
         });
     }

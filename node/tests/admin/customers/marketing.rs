@@ -1,7 +1,7 @@
 //! Consent to marketing and tags, from a partner's checkout to the staff's API.
 
+use onsale_proto::channel::v1 as pb;
 use pb::ConsentState::{Active, Ended, Unconfirmed, Unspecified};
-use proto::channel::v1 as pb;
 
 use super::*;
 use crate::admin::client::until;

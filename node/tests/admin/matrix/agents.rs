@@ -1,6 +1,6 @@
 //! What an agent can reach, and which partners may sell an event.
 
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use super::fixture::{CIRCUS, OPERA, TestNode, best_hold, id_text, now_ms, rfc3339};
@@ -197,7 +197,7 @@ fn agent_sells_its_allotment_of_a_series_and_reaches_nothing_else() {
             assert_eq!(status(uninvited), 404, "{name}");
         }
     }
-    for method in proto::ALL_PARTNER_METHODS {
+    for method in onsale_proto::ALL_PARTNER_METHODS {
         let result = node.rpc::<(), ()>(Some(&format!("Bearer {agent}")), method.label, ());
         assert_eq!(
             result.unwrap_err().code(),

@@ -48,9 +48,13 @@ fn issuer_key() -> SigningKey {
 /// Starts a mock issuer and returns its URL. One response serves as both its key set and its discovery document.
 pub fn start_issuer() -> String {
     let key = URL_SAFE_NO_PAD.encode(issuer_key().verifying_key().to_bytes());
-    let address = mocks::http::serve(move |_, stream| {
+    let address = onsale_mocks::http::serve(move |_, stream| {
         let url = format!("http://{}/keys", stream.local_addr()?);
-        mocks::http::respond(stream, 200, mocks::accounts::issuer_document(&url, &key))
+        onsale_mocks::http::respond(
+            stream,
+            200,
+            onsale_mocks::accounts::issuer_document(&url, &key),
+        )
     });
     format!("http://{address}/keys")
 }

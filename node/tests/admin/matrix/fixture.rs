@@ -3,19 +3,19 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
-use cluster::components::WallClock as _;
-use onsale::config::Config;
 use onsale_auth::issuer::IssuerConfig;
+use onsale_cluster::components::WallClock as _;
 use onsale_engine::providers::ProviderConfig;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
+use onsale_server::config::Config;
+use onsale_tools::load::connect::MachineClock;
+use onsale_tools::local::LocalCluster;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Request, Status};
 use tonic_prost::ProstCodec;
-use tools::load::connect::MachineClock;
-use tools::local::LocalCluster;
 
 use super::credentials::start_issuer;
 use crate::admin::client::{ApiCall, Reply, until};
@@ -206,7 +206,7 @@ impl TestNode {
         Q: prost::Message + 'static,
         A: prost::Message + Default + 'static,
     {
-        let method = proto::ALL_PARTNER_METHODS
+        let method = onsale_proto::ALL_PARTNER_METHODS
             .into_iter()
             .find(|method| method.label == label);
         let method = method.unwrap();
@@ -273,7 +273,7 @@ impl TestNode {
             idempotency_key: id(),
             hold_id: self.hold(best_hold(event_id, 1)).hold_id,
             order_id: id(),
-            provider: domain::Payment::BANK_TRANSFER.into(),
+            provider: onsale_domain::Payment::BANK_TRANSFER.into(),
             ..Default::default()
         };
         let order = id_text(&payment.order_id);

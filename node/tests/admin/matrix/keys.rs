@@ -1,6 +1,6 @@
 //! API keys and users: their names, creators, revocation and stream limits.
 
-use onsale::config::Config;
+use onsale_server::config::Config;
 use serde_json::{Value, json};
 
 use super::fixture::{CIRCUS, OPERA, TestNode, id, id_text};

@@ -1,6 +1,6 @@
 //! Isolation between two organisers on one cluster: the contents of lists that both may read, and key management.
 
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use super::fixture::{CIRCUS, OPERA, TestNode, best_hold, id, id_text};

@@ -1,6 +1,6 @@
 //! Limits within a role's permissions: discounts that the platform funds, other partners' orders, and promo codes.
 
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use serde_json::json;
 
 use super::fixture::{CIRCUS, OPERA, PRICES, TestNode, best_hold, id_text};

@@ -1,12 +1,12 @@
 //! The HTTP routes as rows of the permission matrix, each with a sample request that succeeds.
 
-use actors::codec::snapshot;
-use mocks::smtp::Smtp;
+use onsale_actors::codec::snapshot;
 use onsale_api::aliases::standard_route;
 use onsale_backup::reapply::Recording;
 use onsale_http::Policy;
+use onsale_mocks::smtp::Smtp;
+use onsale_proto::log::v1::SaleSnapshot;
 use prost::Message as _;
-use proto::log::v1::SaleSnapshot;
 use serde_json::{Value, json};
 
 use super::credentials::Credential;
@@ -641,7 +641,7 @@ impl Route {
             (_, "/v1/standby/take-over") => json!({ "site": "west" }),
             (_, "/v1/nodes/{node_id}/log-filter") => json!({ "filter": "info,onsale=trace" }),
             (_, "/v1/nodes/{node_id}/clock/confirm") => {
-                json!({ "time": tools::local::api::time_in(Default::default()) })
+                json!({ "time": onsale_tools::local::api::time_in(Default::default()) })
             }
             (_, "/v1/nodes/{node_id}/sampling") => json!({ "ratio": 1.0 }),
             (_, "/v1/notifications/test") => json!({ "to": "ada@buyer.example" }),

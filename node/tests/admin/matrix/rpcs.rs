@@ -4,7 +4,7 @@
 //! of `CIRCUS` must not see them.
 
 use onsale_grpc::policy::{ALL_POLICIES, Policy, Scope};
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use tonic::Code;
 use tonic_types::StatusExt as _;
 
@@ -13,12 +13,14 @@ use super::fixture::{CIRCUS, OPERA, ROOM, TestNode, VISITOR, best_hold, id};
 use super::{DONE, Row, Sample};
 
 struct Rpc {
-    method: proto::Method,
+    method: onsale_proto::Method,
     policy: Policy,
 }
 
 pub fn rows() -> impl Iterator<Item = Box<dyn Row>> {
-    let rpcs = proto::ALL_PARTNER_METHODS.into_iter().zip(ALL_POLICIES);
+    let rpcs = onsale_proto::ALL_PARTNER_METHODS
+        .into_iter()
+        .zip(ALL_POLICIES);
     rpcs.map(|(method, policy)| Box::new(Rpc { method, policy }) as _)
 }
 

@@ -8,14 +8,14 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use onsale::config::Config;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
+use onsale_server::config::Config;
+use onsale_tools::load::{TicketClient, venue};
+use onsale_tools::local::LocalCluster;
+use onsale_tools::local::api::time_in;
+use onsale_tools::local::provider::{Provider, pay_on_page};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
-use tools::load::{TicketClient, venue};
-use tools::local::LocalCluster;
-use tools::local::api::time_in;
-use tools::local::provider::{Provider, pay_on_page};
 
 use super::{Deployment, TIMEOUT, VERSION, released_program};
 use crate::admin::client::{ApiCall, Reply, until};
@@ -280,7 +280,7 @@ impl Theatre {
             }
         }
 
-        let picture = tickets::png(&format!("poster {visit}")).unwrap();
+        let picture = onsale_tickets::png(&format!("poster {visit}")).unwrap();
         let uploaded = manager.send("POST", "/v1/uploads", &picture).json();
         self.pictures.push((text(&uploaded["upload_id"]), picture));
         let media = Vec::from_iter(self.pictures.iter().map(|(id, _)| json!({ "upload": id })));

@@ -6,10 +6,10 @@ use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use cluster::components::Net;
-use tools::load::connect::{Bearer, Tcp};
-use tools::load::{Answer, Client, Line, venue};
-use tools::local::LocalCluster;
+use onsale_cluster::components::Net;
+use onsale_tools::load::connect::{Bearer, Tcp};
+use onsale_tools::load::{Answer, Client, Line, venue};
+use onsale_tools::local::LocalCluster;
 
 use super::{TIMEOUT, until};
 use crate::support::nodes::new_event;

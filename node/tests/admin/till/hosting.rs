@@ -2,10 +2,10 @@
 
 use std::thread::scope;
 
-use onsale::config::Config;
-use proto::channel::v1::PlaceHoldResponse;
+use onsale_proto::channel::v1::PlaceHoldResponse;
+use onsale_server::config::Config;
+use onsale_tools::local::LocalCluster;
 use serde_json::{Value, json};
-use tools::local::LocalCluster;
 
 use super::{PRICES, Staff, open_request, text};
 use crate::admin::client::until;

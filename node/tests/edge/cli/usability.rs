@@ -5,7 +5,7 @@ use std::net::TcpListener;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use tools::load::{Answer, Client, Line};
+use onsale_tools::load::{Answer, Client, Line};
 
 use super::{assert_error, onsale};
 use crate::edge::node::Node;

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use domain::rejection::{Packed, Rejection};
 use onsale_api::problem::Problem;
 use onsale_api::rejection::{name, retry_name};
+use onsale_domain::rejection::{Packed, Rejection};
 use onsale_grpc::status;
-use proto::channel::v1::FailureReason;
+use onsale_proto::channel::v1::FailureReason;
 use tonic::Status;
 
 const PAGE: &str = "docs/reference/errors.md";

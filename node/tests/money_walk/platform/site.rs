@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use onsale::config::Config;
-use payments::account::wire::Message;
-use proto::channel::v1 as pb;
+use onsale_payments::account::wire::Message;
+use onsale_proto::channel::v1 as pb;
+use onsale_server::config::Config;
+use onsale_tools::load::TicketClient;
+use onsale_tools::local::LocalCluster;
+use onsale_tools::local::api::time_in;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
-use tools::load::TicketClient;
-use tools::local::LocalCluster;
-use tools::local::api::time_in;
 
 use super::{CLUB, Event, GIFT_SHOPS, OPERA, PLATFORM, Party, Seller};
 use crate::admin::client::ApiCall;

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use bytes::Bytes;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
+use onsale_tools::local::api::time_in;
 use serde_json::{Value, json};
-use tools::local::api::time_in;
 
 use super::site::{account, text};
 use super::{GIFT_CARD, GIFT_SHOPS, Order, PLATFORM, Party, RESELLER, Seller, TICKET, TOUR, Walk};

@@ -1,8 +1,8 @@
 //! Tests the fee that a platform takes through Stripe Connect.
 
-use onsale::config::Config;
-use payments::account::{AccountConfig, Connect};
-use proto::channel::v1::{Payment, PaymentState};
+use onsale_payments::account::{AccountConfig, Connect};
+use onsale_proto::channel::v1::{Payment, PaymentState};
+use onsale_server::config::Config;
 use serde_json::Value::Null;
 use serde_json::{Value, json};
 

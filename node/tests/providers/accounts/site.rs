@@ -1,15 +1,15 @@
 //! The fixture for tests of payment accounts: a cluster with the sandbox provider and two organisers, each with one
 //! event.
 
-use onsale::config::Config;
-use payments::account::wire::Message;
-use proto::channel::v1::payments_service_client::PaymentsServiceClient;
-use proto::channel::v1::{Payment, PaymentState, StartPaymentRequest};
+use onsale_payments::account::wire::Message;
+use onsale_proto::channel::v1::payments_service_client::PaymentsServiceClient;
+use onsale_proto::channel::v1::{Payment, PaymentState, StartPaymentRequest};
+use onsale_server::config::Config;
+use onsale_tools::load::connect::Bearer;
+use onsale_tools::load::keys::IdGenerator;
+use onsale_tools::load::{Answer, Client, Line, Payments};
+use onsale_tools::local::LocalCluster;
 use serde_json::{Value, json};
-use tools::load::connect::Bearer;
-use tools::load::keys::IdGenerator;
-use tools::load::{Answer, Client, Line, Payments};
-use tools::local::LocalCluster;
 
 use crate::providers::browser;
 use crate::providers::mock_apis::PUBLIC_URL;

@@ -5,10 +5,10 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use payments::PaymentId;
-use payments::account::AccountConfig;
-use payments::account::wire::Message;
-use payments::sandbox::RefundState;
+use onsale_payments::PaymentId;
+use onsale_payments::account::AccountConfig;
+use onsale_payments::account::wire::Message;
+use onsale_payments::sandbox::RefundState;
 use serde_json::{Value, json};
 
 use super::{

@@ -5,9 +5,9 @@
 
 use std::path::Path;
 
-use payments::account::wire::Message;
-use payments::account::{AccountConfig, Secret};
-use payments::sandbox::RefundState;
+use onsale_payments::account::wire::Message;
+use onsale_payments::account::{AccountConfig, Secret};
+use onsale_payments::sandbox::RefundState;
 use serde_json::{Value, json};
 
 use super::{MISSING, MockApi, PUBLIC_URL, State, Store, Trade, cents, decimal, index};

@@ -3,13 +3,13 @@
 
 use std::path::Path;
 
-use payments::PaymentId;
-use payments::account::AccountConfig;
-use payments::account::wire::Message;
-use payments::sandbox::{PaymentStatus, RefundState};
-use payments::signature::standard::sign;
+use onsale_payments::PaymentId;
+use onsale_payments::account::AccountConfig;
+use onsale_payments::account::wire::Message;
+use onsale_payments::sandbox::{PaymentStatus, RefundState};
+use onsale_payments::signature::standard::sign;
+use onsale_tools::local::ports;
 use serde_json::json;
-use tools::local::ports;
 
 use super::{MockApi, SECRET, Store, Tally};
 use crate::providers::browser::send;
@@ -23,7 +23,7 @@ impl Sandbox {
     pub fn start(api: &str) -> Sandbox {
         let [port, ..] = ports::reserve(|_| false).unwrap();
         let listen = format!("127.0.0.1:{port}");
-        let args = tools::sandbox::Args {
+        let args = onsale_tools::sandbox::Args {
             listen: listen.clone(),
             secret: SECRET.into(),
             news: vec![format!("{api}/news")],
@@ -31,7 +31,7 @@ impl Sandbox {
             misbehave: 0.0,
             seed: 1,
         };
-        std::thread::spawn(move || tools::sandbox::run(args).unwrap());
+        std::thread::spawn(move || onsale_tools::sandbox::run(args).unwrap());
         wait_for("the sandbox listens", || {
             std::net::TcpStream::connect(&listen).ok()
         });

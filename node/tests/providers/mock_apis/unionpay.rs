@@ -11,10 +11,10 @@ use std::path::Path;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use payments::PaymentId;
-use payments::account::AccountConfig;
-use payments::account::wire::Message;
-use payments::sandbox::RefundState;
+use onsale_payments::PaymentId;
+use onsale_payments::account::AccountConfig;
+use onsale_payments::account::wire::Message;
+use onsale_payments::sandbox::RefundState;
 use ring::digest::{SHA256, digest};
 
 use super::{

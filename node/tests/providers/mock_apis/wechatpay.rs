@@ -8,10 +8,10 @@ use std::path::Path;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use payments::PaymentId;
-use payments::account::wire::Message;
-use payments::account::{AccountConfig, Secret};
-use payments::sandbox::RefundState;
+use onsale_payments::PaymentId;
+use onsale_payments::account::wire::Message;
+use onsale_payments::account::{AccountConfig, Secret};
+use onsale_payments::sandbox::RefundState;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use serde_json::{Value, json};

@@ -5,7 +5,7 @@ use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::sync::{Arc, Mutex};
 
-use mocks::http::{Request, respond, respond_with, serve};
+use onsale_mocks::http::{Request, respond, respond_with, serve};
 
 #[derive(Default)]
 pub struct Proxy {

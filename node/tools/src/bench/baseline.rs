@@ -40,7 +40,8 @@ impl Baseline {
                      --json`"
                 );
             }
-            let text = units::file::read_to_string(file, units::file::SETTINGS_BYTES_MAX)?;
+            let text =
+                onsale_units::file::read_to_string(file, onsale_units::file::SETTINGS_BYTES_MAX)?;
             Baseline::parse(&text, workload)
         };
         read().with_context(|| format!("--against {}", file.display()))

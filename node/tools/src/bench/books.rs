@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_client::Hold;
-use proto::channel::v1::{Contact, StartPaymentRequest};
+use onsale_proto::channel::v1::{Contact, StartPaymentRequest};
 use serde_json::json;
 use tokio::time::Instant;
 
@@ -151,7 +151,7 @@ async fn start_transfers(
         let request = StartPaymentRequest {
             event_id,
             hold_id: held.hold_id,
-            provider: domain::Payment::BANK_TRANSFER.into(),
+            provider: onsale_domain::Payment::BANK_TRANSFER.into(),
             contact: contact.cloned().map(Box::new),
             ..Default::default()
         };

@@ -7,13 +7,13 @@ use std::collections::BTreeMap;
 use std::time::Instant;
 
 use anyhow::{Context as _, ensure};
-use domain::Sale;
-use domain::after_sale::hash_key;
-use domain::command::Request;
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use domain::organiser::customers::{BLOCK_BITS, Block, Mirror, updates};
-use domain::outcome::Outcome;
 use futures::{StreamExt as _, TryStreamExt as _};
+use onsale_domain::Sale;
+use onsale_domain::after_sale::hash_key;
+use onsale_domain::command::Request;
+use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use onsale_domain::organiser::customers::{BLOCK_BITS, Block, Mirror, updates};
+use onsale_domain::outcome::Outcome;
 use serde_json::json;
 
 use super::Args;

@@ -4,10 +4,10 @@ use std::time::Instant;
 
 use anyhow::{Context as _, anyhow, ensure};
 use futures::{StreamExt as _, TryStreamExt as _};
+use onsale_tickets::kit::{Kit, Passage, Passed};
+use onsale_tickets::{Scanner, Verdict};
 use serde::Serialize;
 use serde_json::{Value, json};
-use tickets::kit::{Kit, Passage, Passed};
-use tickets::{Scanner, Verdict};
 
 use super::Args;
 use crate::load::{TicketClient, venue};

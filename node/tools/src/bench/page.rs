@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use bytes::Bytes;
-use cluster::components::{Net, WallClock};
 use hdrhistogram::Histogram;
-use proto::channel::v1::WatchOrdersRequest;
+use onsale_cluster::components::{Net, WallClock};
+use onsale_proto::channel::v1::WatchOrdersRequest;
 use serde::Serialize;
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;

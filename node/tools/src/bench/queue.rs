@@ -10,15 +10,15 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use bytes::Bytes;
-use cluster::components::Net;
 use futures::stream::{self, FuturesUnordered};
 use futures::{StreamExt as _, TryStreamExt as _};
 use onsale_api::requests::{ArmQueue, MoveQueue};
-use proto::channel::v1::admission_service_client::AdmissionServiceClient;
-use proto::channel::v1::session_call::Call;
-use proto::channel::v1::session_result::Result as CallResult;
-use proto::channel::v1::session_service_client::SessionServiceClient;
-use proto::channel::v1::{
+use onsale_cluster::components::Net;
+use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
+use onsale_proto::channel::v1::session_call::Call;
+use onsale_proto::channel::v1::session_result::Result as CallResult;
+use onsale_proto::channel::v1::session_service_client::SessionServiceClient;
+use onsale_proto::channel::v1::{
     SessionCall, SessionRequest, StatusManyRequest, StatusRequest, WatchPlaceRequest,
 };
 use serde::Serialize;
@@ -336,7 +336,7 @@ async fn look_up_positions(room: &Room, session: u64, until: Instant) -> anyhow:
     Ok(count)
 }
 
-type PositionStream = tonic::Streaming<proto::channel::v1::WatchPlaceResponse>;
+type PositionStream = tonic::Streaming<onsale_proto::channel::v1::WatchPlaceResponse>;
 
 /// Opens position streams to the leader, and waits for the first message on each.
 async fn watch(room: &Room, watchers: u32) -> anyhow::Result<Vec<PositionStream>> {

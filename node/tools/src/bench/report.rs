@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use proto::channel::v1::RejectionReason;
+use onsale_proto::channel::v1::RejectionReason;
 use serde::Serialize;
 
 use super::measure::Stats;

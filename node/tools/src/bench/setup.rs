@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
-use cluster::components::{Net, WallClock};
+use onsale_cluster::components::{Net, WallClock};
 
 use super::{Args, Workload};
 use crate::load::connect::{Bearer, MachineClock};

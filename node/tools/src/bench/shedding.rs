@@ -5,12 +5,12 @@
 use std::convert::Infallible;
 use std::time::Duration;
 
-use proto::channel::v1 as pb;
-use proto::channel::v1::admission_service_client::AdmissionServiceClient;
-use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
-use proto::channel::v1::payments_service_client::PaymentsServiceClient;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::seats_service_client::SeatsServiceClient;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
+use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
+use onsale_proto::channel::v1::payments_service_client::PaymentsServiceClient;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
 use tokio::time::{Instant, sleep};
 use tonic::service::interceptor::InterceptedService;
 use tonic_types::StatusExt as _;

@@ -44,7 +44,7 @@ pub async fn run(args: &Args) -> anyhow::Result<(String, String)> {
             venue: "Benchmark",
             test_mode: true,
             hold_ttl_s: 1800,
-            plan: plan::THEATRE,
+            plan: onsale_plan::THEATRE,
             dedupe: false,
         })?;
         operator.set_prices(event.event_id, PRICES)?;

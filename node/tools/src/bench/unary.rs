@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::bail;
-use proto::channel::v1::session_call::Call as Request;
+use onsale_proto::channel::v1::session_call::Call as Request;
 use std::cell::RefCell;
 use tokio::task::JoinSet;
 use tokio::time::Instant;

@@ -4,8 +4,8 @@
 
 use std::time::Duration;
 
-use domain::ids::{SaleId, VisitorId};
 use onsale_auth::risk::{JoinAttempt, RiskScorer as _, Rules, Verdict};
+use onsale_domain::ids::{SaleId, VisitorId};
 use tokio::time::Instant;
 
 use super::people::Entrant;

@@ -3,7 +3,7 @@
 //! A *lane* is a separate queue of the waiting room, which a visitor's *class* selects. A *pass* lets an admitted
 //! visitor buy.
 
-use domain::waiting_room::LaneRules;
+use onsale_domain::waiting_room::LaneRules;
 
 /// The class that a node assigns to visitors whose address or device joins far too often.
 pub const SLOW: u8 = 255;

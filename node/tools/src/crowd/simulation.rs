@@ -8,15 +8,17 @@ use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
 
 use anyhow::{Context as _, ensure};
-use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId};
-use domain::outcome::Outcome;
-use domain::rules::SaleRules;
-use domain::venue::{SectionPlan, Venue};
-use domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer, LoadSample};
-use domain::waiting_room::shuffle::Seed;
-use domain::waiting_room::{Plan, QueueState};
-use domain::{Feature, Sale};
+use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
+use onsale_domain::ids::{
+    BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId,
+};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::{SectionPlan, Venue};
+use onsale_domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer, LoadSample};
+use onsale_domain::waiting_room::shuffle::Seed;
+use onsale_domain::waiting_room::{Plan, QueueState};
+use onsale_domain::{Feature, Sale};
 
 use super::people::{Crowd, Entrant, Kind, LOBBY_MS};
 use super::screening::Screening;
@@ -139,7 +141,7 @@ pub fn run(
     } else {
         sim.rush();
     }
-    let violations = domain::invariants::check(&sim.sale);
+    let violations = onsale_domain::invariants::check(&sim.sale);
     ensure!(
         violations.is_empty(),
         "the sale violates its invariants: {violations:?}"

@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, ensure};
+use onsale_tickets::Verdict;
 use serde::Serialize;
 use serde_json::{Value, json};
-use tickets::Verdict;
 
 use super::audit::{Replica, StoredOrder};
 use super::scenario::DemoCluster;
@@ -183,12 +183,12 @@ pub fn reconcile(
         let orders = serde_json::Deserializer::from_slice(&movements)
             .into_iter()
             .map(|order| Ok(order?));
-        let options = statements::Options {
+        let options = onsale_statements::Options {
             grace_ms: 0,
             ..Default::default()
         };
         let mut found = Vec::new();
-        statements::reconcile(&[file], orders, &options, |it| {
+        onsale_statements::reconcile(&[file], orders, &options, |it| {
             found.push((it.kind, it.reference))
         })?;
         anyhow::Ok(found)

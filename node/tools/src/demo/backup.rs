@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
-use cluster::components::WallClock as _;
 use onsale_backup::Backup;
+use onsale_cluster::components::WallClock as _;
 use tokio::time::{Instant, sleep};
 
 use super::Args;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use proto::channel::v1::{Payment, PaymentState, RejectionReason as Reason, Trip};
+use onsale_proto::channel::v1::{Payment, PaymentState, RejectionReason as Reason, Trip};
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tokio::sync::watch;

@@ -92,7 +92,7 @@ fn rows<'a>(policy: &'a mut Table, key: &str) -> impl Iterator<Item = &'a mut Ta
 #[cfg(test)]
 mod tests {
     use onsale_api::timestamp;
-    use prices::policy::{PolicyContext, read_for_plan};
+    use onsale_prices::policy::{PolicyContext, read_for_plan};
 
     use super::*;
 
@@ -104,15 +104,17 @@ mod tests {
             // The other keys refer to the price list.
             let at_gates = ["time_zone", "entry", "slots"];
             files.policy.retain(|key, _| at_gates.contains(&key));
-            let json = plan::to_plan_json(files.sketch.clone().into()).unwrap();
-            let map = plan::read(&json, &Default::default()).unwrap().seat_map;
+            let json = onsale_plan::to_plan_json(files.sketch.clone().into()).unwrap();
+            let map = onsale_plan::read(&json, &Default::default())
+                .unwrap()
+                .seat_map;
             let context = PolicyContext {
                 sections: map.sections.iter().map(|it| it.name.clone()).collect(),
                 seats: vec![None; map.sections.len()],
                 ..Default::default()
             };
             let text = files.demo_policy(Duration::ZERO).replace(money::POLICY, "");
-            let starts = plan::slots::starts(&map);
+            let starts = onsale_plan::slots::starts(&map);
             let (policy, ..) = read_for_plan(&text, &context, &starts, timestamp::parse).unwrap();
             for rule in &policy.entry.ways {
                 let has_closed = (1..now_ms).contains(&rule.until_ms);

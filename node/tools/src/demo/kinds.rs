@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context as _;
-use proto::channel::v1::{SeatMap, Trip};
+use onsale_proto::channel::v1::{SeatMap, Trip};
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
@@ -88,7 +88,7 @@ impl TicketKinds {
         let list: toml::Table = files.prices.parse()?;
         let fees = rows(&list, "fee").iter();
         let fee: i64 = fees.filter_map(|fee| fee["amount"].as_integer()).sum();
-        let price = |section: &proto::channel::v1::Section| {
+        let price = |section: &onsale_proto::channel::v1::Section| {
             let seat = section.rows.first().and_then(|row| row.seats.first());
             let category =
                 &map.categories[seat.map_or(section.category, |seat| seat.category) as usize];
@@ -272,8 +272,8 @@ mod tests {
 
     fn price(example: Example, runs: &[(u16, u32, u16)]) -> Option<i64> {
         let files = Files::load(example).unwrap();
-        let json = plan::to_plan_json(files.sketch.clone().into()).unwrap();
-        let map = plan::read(&json, &plan::Options::default())
+        let json = onsale_plan::to_plan_json(files.sketch.clone().into()).unwrap();
+        let map = onsale_plan::read(&json, &onsale_plan::Options::default())
             .unwrap()
             .seat_map;
         let runs = runs.iter().map(|&(section, first, count)| Run {

@@ -1,6 +1,6 @@
 //! The venue as buyers see it on the public seat map: its layout, and a recent view of the available seats.
 
-use proto::channel::v1::{GetSeatsResponse, SeatMap};
+use onsale_proto::channel::v1::{GetSeatsResponse, SeatMap};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, seq::IteratorRandom as _};
 
@@ -245,7 +245,7 @@ impl View {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
-    use proto::channel::v1::{Row, Seat, Section, SectionSeats};
+    use onsale_proto::channel::v1::{Row, Seat, Section, SectionSeats};
     use rand::SeedableRng as _;
 
     use super::*;

@@ -4,7 +4,7 @@
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-use proto::channel::v1::SeatMap;
+use onsale_proto::channel::v1::SeatMap;
 
 use super::audit::Replica;
 use super::kinds::TicketKinds;

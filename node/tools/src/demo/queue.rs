@@ -13,7 +13,7 @@ use anyhow::{Context as _, bail};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::requests::ArmQueue;
 use onsale_audit::waiting_room::{Content, Evidence, Visitor};
-use proto::channel::v1::{Place, VisitorPhase};
+use onsale_proto::channel::v1::{Place, VisitorPhase};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 

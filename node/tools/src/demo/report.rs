@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use onsale_api::responses::{Earned, Earnings};
 use onsale_audit::verify::Verdict;
-use proto::channel::v1::RejectionReason;
+use onsale_proto::channel::v1::RejectionReason;
 use serde::Serialize;
 
 use super::after_sale::AfterSale;

@@ -232,7 +232,7 @@ fn create_events(program: &Path, local: &LocalCluster) -> anyhow::Result<Vec<u64
 
 /// Returns section and number of every seat that is for sale.
 fn seats() -> anyhow::Result<Vec<(u16, u32)>> {
-    let imported = plan::read(PLAN.as_bytes(), &plan::Options::default());
+    let imported = onsale_plan::read(PLAN.as_bytes(), &onsale_plan::Options::default());
     let imported = imported.map_err(|error| anyhow::anyhow!("the example's plan: {error}"))?;
     let sections = (0..).zip(&imported.seat_map.sections);
     let all = sections.flat_map(|(number, section)| {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use statements::DifferenceKind::{self, *};
+use onsale_statements::DifferenceKind::{self, *};
 
 /// Returns the statement with up to ten errors, and the kind and reference under which each must be reported.
 pub fn inject(statement: &str) -> (String, Vec<(DifferenceKind, String)>) {

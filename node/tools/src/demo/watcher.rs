@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use onsale_client::Client;
+use onsale_proto::channel::v1::{GetSeatMapRequest, GetSeatsRequest, SeatMap};
 use prost::Message as _;
-use proto::channel::v1::{GetSeatMapRequest, GetSeatsRequest, SeatMap};
 use tokio::sync::watch;
 
 use super::layout::View;

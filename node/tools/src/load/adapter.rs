@@ -5,8 +5,8 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use onsale_client::{Client, ConfigError, Error, Rpc};
-use proto::channel::v1::FailureReason;
-use proto::channel::v1::session_call::Call as Request;
+use onsale_proto::channel::v1::FailureReason;
+use onsale_proto::channel::v1::session_call::Call as Request;
 use tonic::transport::Channel;
 
 use super::call::{Answer, Call, Id, Rejected};

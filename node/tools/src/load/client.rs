@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use cluster::components::Net;
+use onsale_cluster::components::Net;
 
 use super::call::{Answer, Call, Id};
 use super::connect::Bearer;
@@ -19,7 +19,7 @@ pub enum GaveUp {
     #[error("the request timed out")]
     TimedOut,
     #[error("the node returned {0:?}")]
-    Failed(proto::channel::v1::FailureReason),
+    Failed(onsale_proto::channel::v1::FailureReason),
     #[error("{0}")]
     Status(String),
 }

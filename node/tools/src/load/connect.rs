@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use cluster::components::{Incoming, Io, Net};
 use hyper_util::rt::TokioIo;
+use onsale_cluster::components::{Incoming, Io, Net};
 use tonic::codegen::http::Uri;
 use tonic::metadata::{Ascii, MetadataValue};
 use tonic::service::Interceptor;
@@ -120,7 +120,7 @@ impl Net for Tcp {
 /// The wall clock of this machine.
 pub struct MachineClock;
 
-impl cluster::components::WallClock for MachineClock {
+impl onsale_cluster::components::WallClock for MachineClock {
     fn now_ms(&self) -> u64 {
         std::time::SystemTime::now()
             .duration_since(std::time::UNIX_EPOCH)

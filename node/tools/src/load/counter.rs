@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use anyhow::{Context as _, anyhow};
 use bytes::Bytes;
-use cluster::components::{Net, WallClock};
-use proto::Rpc;
-use proto::channel::v1 as pb;
+use onsale_cluster::components::{Net, WallClock};
+use onsale_proto::Rpc;
+use onsale_proto::channel::v1 as pb;
 use tonic::{Response, Status};
 
 use super::call::Rejected;

@@ -2,7 +2,7 @@
 //! hide the differences between them.
 
 use anyhow::{Context as _, ensure};
-use cluster::components::Io;
+use onsale_cluster::components::Io;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 

@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, bail};
 use bytes::Bytes;
-use cluster::components::Net;
-use proto::channel::v1::session_call::Call;
-use proto::channel::v1::session_result::Result as Outcome;
-use proto::channel::v1::session_service_client::SessionServiceClient;
-use proto::channel::v1::{
+use onsale_cluster::components::Net;
+use onsale_proto::channel::v1::session_call::Call;
+use onsale_proto::channel::v1::session_result::Result as Outcome;
+use onsale_proto::channel::v1::session_service_client::SessionServiceClient;
+use onsale_proto::channel::v1::{
     Payment, SessionCall, SessionRequest, SessionResult, StartPaymentRequest,
 };
 use tokio::sync::{mpsc, oneshot};

@@ -2,8 +2,8 @@
 
 use std::collections::HashMap;
 
-use domain::rejection::{Packed, Rejection};
-use proto::channel::v1::{PassFault, RejectionReason};
+use onsale_domain::rejection::{Packed, Rejection};
+use onsale_proto::channel::v1::{PassFault, RejectionReason};
 
 use super::call::Rejected;
 

@@ -4,9 +4,9 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use cluster::components::Net;
-use proto::channel::v1::session_service_client::SessionServiceClient;
-use proto::channel::v1::{SessionRequest, SessionResponse};
+use onsale_cluster::components::Net;
+use onsale_proto::channel::v1::session_service_client::SessionServiceClient;
+use onsale_proto::channel::v1::{SessionRequest, SessionResponse};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;

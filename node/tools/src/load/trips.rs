@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use cluster::components::Net;
-use proto::channel::v1 as pb;
+use onsale_cluster::components::Net;
+use onsale_proto::channel::v1 as pb;
 
 use super::adapter::Adapter;
 use super::call::{Answer, Id, Line};

@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::components::Net;
-use proto::channel::v1 as pb;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::session_call::Call as Request;
+use onsale_cluster::components::Net;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::session_call::Call as Request;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 use tonic::{Code, Status};

@@ -49,7 +49,7 @@ mod tests {
     #[test]
     fn generated_plan_is_valid() {
         let plan = super::plan("Plain", 3, 200);
-        let imported = plan::read(&plan, &plan::Options::default()).unwrap();
+        let imported = onsale_plan::read(&plan, &onsale_plan::Options::default()).unwrap();
         let sections = &imported.seat_map.sections;
         assert_eq!(sections.len(), 3);
         for section in sections {

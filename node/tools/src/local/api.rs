@@ -610,13 +610,13 @@ fn forbids_retry(problem: &[u8]) -> bool {
 
 /// Formats the time `ahead` from now as an API timestamp.
 pub fn time_in(ahead: Duration) -> String {
-    use cluster::components::WallClock as _;
+    use onsale_cluster::components::WallClock as _;
     let now_ms = crate::load::connect::MachineClock.now_ms();
     timestamp::format((now_ms + ahead.as_millis() as u64) as i64)
 }
 
 fn idempotency_key() -> String {
-    use cluster::components::WallClock as _;
+    use onsale_cluster::components::WallClock as _;
     use rand::RngExt as _;
     let random: [u8; 10] = rand::make_rng::<rand::rngs::StdRng>().random();
     let now_ms = crate::load::connect::MachineClock.now_ms();
@@ -626,13 +626,13 @@ fn idempotency_key() -> String {
 }
 
 fn agent(timeout: Duration) -> Agent {
-    let options = outbound::Options {
+    let options = onsale_outbound::Options {
         // Certificates are not verified: the nodes are local, and only public routes are read over TLS.
         tls: Some(onsale_auth::trust::insecure_skip_verify()),
         timeout: Some(timeout),
         ..Default::default()
     };
-    outbound::agent(outbound::Destination::ClusterApi, options)
+    onsale_outbound::agent(onsale_outbound::Destination::ClusterApi, options)
 }
 
 /// Returns whether the node at an HTTP address reports that it is ready.

@@ -5,8 +5,8 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
-use onsale::config::Config;
 use onsale_engine::providers::ProviderConfig;
+use onsale_server::config::Config;
 use serde_json::Value;
 
 use super::process::Process;
@@ -160,7 +160,7 @@ impl RunningProvider {
 }
 
 fn sandbox_api() -> ureq::Agent {
-    outbound::agent(outbound::Destination::SandboxApi, Default::default())
+    onsale_outbound::agent(onsale_outbound::Destination::SandboxApi, Default::default())
 }
 
 fn parse_row(line: &str) -> anyhow::Result<Row> {
@@ -185,11 +185,11 @@ pub fn pay_on_page(page: &str) -> anyhow::Result<()> {
 
 /// Posts a form to a payment page.
 pub fn submit(page: &str, form: &str) -> anyhow::Result<()> {
-    let options = outbound::Options {
+    let options = onsale_outbound::Options {
         timeout: Some(Duration::from_secs(10)),
         ..Default::default()
     };
-    let agent = outbound::agent(outbound::Destination::PaymentPage, options);
+    let agent = onsale_outbound::agent(onsale_outbound::Destination::PaymentPage, options);
     agent.post(page).send(form)?;
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! Formats numbers, durations and names for the replay's report.
 
-use prices::Currency;
+use onsale_prices::Currency;
 
 pub(super) use crate::demo::format_count;
 
@@ -54,5 +54,5 @@ pub fn short_list(items: impl ExactSizeIterator<Item = String>) -> String {
 
 /// Replaces control characters, which a terminal would interpret.
 pub fn printable(text: &str) -> String {
-    units::text::safe_line(text).into_owned()
+    onsale_units::text::safe_line(text).into_owned()
 }

@@ -5,18 +5,18 @@
 //! *discards* its copy. An aborted move *lifts* the fence instead. A log's *level* is the version of its commands and
 //! rules.
 
-use actors::codec::command::Scratch;
-use actors::codec::record::{self, Records};
-use actors::codec::{document, rules, snapshot, venue};
 use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
-use cluster::level::{self, Level};
-use domain::Sale;
-use domain::command::{Command, Request, Service};
-use domain::rejection::Phase;
-use domain::venue::Venue;
+use onsale_actors::codec::command::Scratch;
+use onsale_actors::codec::record::{self, Records};
+use onsale_actors::codec::{document, rules, snapshot, venue};
+use onsale_cluster::level::{self, Level};
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::rejection::Phase;
+use onsale_domain::venue::Venue;
+use onsale_proto::log::v1 as pb;
 use prost::Message as _;
-use proto::log::v1 as pb;
 
 pub struct SaleLog {
     /// The sale before any visitor or buyer arrived.

@@ -4,7 +4,7 @@ mod bars;
 mod curves;
 mod seat_map;
 
-use domain::venue::Venue;
+use onsale_domain::venue::Venue;
 
 use super::study::Study;
 use super::table::{self, column_label};

@@ -7,14 +7,14 @@
 use std::collections::HashMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use actors::codec::command::Scratch;
 use anyhow::ensure;
-use domain::Sale;
-use domain::change::Change;
-use domain::command::{Command, PlaceHold, Request, Retry, Service, SetRoom};
-use domain::ids::{BuyerId, HoldId, OrderId, PartnerId};
-use domain::outcome::Outcome;
-use domain::rejection::Rejection;
+use onsale_actors::codec::command::Scratch;
+use onsale_domain::Sale;
+use onsale_domain::change::Change;
+use onsale_domain::command::{Command, PlaceHold, Request, Retry, Service, SetRoom};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId, PartnerId};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::rejection::Rejection;
 
 use super::ids::{expire_holds, hold_of, order_of};
 use super::intentions::{Action, Grant, Intentions, LogTime, Person, Purchase, Shortage, Step};
@@ -387,7 +387,7 @@ fn pins_season(sale: &Sale, service: &Service) -> bool {
     let mut transactions = sale.protocol().transactions();
     matches!(service, Service::PinSeason { .. })
         || matches!(service, Service::DeliverMessages { .. })
-            && transactions.any(|(_, it)| domain::season::round::Round::of(it).is_some())
+            && transactions.any(|(_, it)| onsale_domain::season::round::Round::of(it).is_some())
 }
 
 fn is_season(service: &Service) -> bool {

@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context as _, anyhow, bail, ensure};
-use domain::PriceList;
-use domain::ids::ChannelId;
-use domain::rules::{ChannelRules, SaleRules};
 use onsale_api::price_list;
+use onsale_domain::PriceList;
+use onsale_domain::ids::ChannelId;
+use onsale_domain::rules::{ChannelRules, SaleRules};
 
 use super::formatting::{count, duration, format_count, printable, short_list};
 use super::real::RealSale;
@@ -216,7 +216,7 @@ fn channel_rules(rules: &mut SaleRules, channel: u16) -> &mut ChannelRules {
 
 fn time_ms(value: &str, min_s: u64) -> anyhow::Result<u32> {
     // In a replay setting, a number without a unit means seconds.
-    let seconds = units::duration::seconds(value).or_else(|| value.trim().parse().ok());
+    let seconds = onsale_units::duration::seconds(value).or_else(|| value.trim().parse().ok());
     let seconds = seconds.filter(|seconds| (min_s..=TIME_MAX_S).contains(seconds));
     let seconds = seconds
         .with_context(|| format!("{value:?} is not a duration between {min_s} s and 30 days"))?;
@@ -242,7 +242,7 @@ fn read_prices(file: &Path) -> anyhow::Result<String> {
     let context = || format!("cannot read {}", file.display());
     let metadata = std::fs::metadata(file).with_context(context)?;
     ensure!(
-        metadata.is_file() && metadata.len() <= prices::BYTES_MAX as u64,
+        metadata.is_file() && metadata.len() <= onsale_prices::BYTES_MAX as u64,
         "the price list must be a file of at most 1 MiB"
     );
     let bytes = std::fs::read(file).with_context(context)?;
@@ -252,7 +252,7 @@ fn read_prices(file: &Path) -> anyhow::Result<String> {
 }
 
 fn resolve_prices(text: &str, source: &Source, real: &RealSale) -> anyhow::Result<Arc<PriceList>> {
-    let (_, map) = plan::layout_from_bytes(&source.log.last_plan().1)?;
+    let (_, map) = onsale_plan::layout_from_bytes(&source.log.last_plan().1)?;
     let list = price_list::read(text)
         .and_then(|parsed| price_list::for_event(&parsed, &map, source.event.starts_at_ms))
         .map_err(|problem| anyhow!(problem.detail))?;

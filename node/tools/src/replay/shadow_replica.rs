@@ -3,14 +3,14 @@
 
 use std::sync::Arc;
 
-use actors::{SaleMachines, Sales};
 use anyhow::{Context as _, anyhow};
 use bytes::Bytes;
-use cluster::machine::{Committed, Machine, Machines as _};
-use cluster::types::GroupId;
-use domain::Sale;
-use domain::ids::SaleId;
+use onsale_actors::{SaleMachines, Sales};
 use onsale_backup::{Leaderless, idle_sales};
+use onsale_cluster::machine::{Committed, Machine, Machines as _};
+use onsale_cluster::types::GroupId;
+use onsale_domain::Sale;
+use onsale_domain::ids::SaleId;
 use tokio::runtime::Runtime;
 
 use super::log::FROZEN;

@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
-use cluster::map::{Map, SaleEntry};
-use cluster::types::{GroupId, ROOT_GROUP};
 use onsale_backup::{Backup, Item};
+use onsale_cluster::map::{Map, SaleEntry};
+use onsale_cluster::types::{GroupId, ROOT_GROUP};
 use serde::Serialize;
 
 use super::formatting::{printable, short_list};

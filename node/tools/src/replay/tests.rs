@@ -277,7 +277,7 @@ fn reports_are_deterministic_anonymous_and_escaped() {
     }
 }
 
-/// `cargo test --release -p tools --lib cost_grows -- --ignored --nocapture`
+/// `cargo test --release -p onsale-tools --lib cost_grows -- --ignored --nocapture`
 #[test]
 #[ignore = "slow: replays a sale of 50,000 seats"]
 fn cost_grows_with_the_log() {

@@ -11,15 +11,15 @@ mod stand_ins;
 
 use std::collections::BTreeSet;
 
-use actors::codec::command::Scratch;
 use anyhow::{bail, ensure};
-use domain::Sale;
-use domain::change::Change;
-use domain::command::{Command, Request, Service};
-use domain::ids::IdempotencyKey;
-use domain::outcome::Outcome;
-use domain::rejection::{Phase, Rejection};
-use domain::waiting_room::WaitingRoom;
+use onsale_actors::codec::command::Scratch;
+use onsale_domain::Sale;
+use onsale_domain::change::Change;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::rejection::{Phase, Rejection};
+use onsale_domain::waiting_room::WaitingRoom;
 use serde::Serialize;
 
 use self::admission::Admitter;
@@ -140,7 +140,7 @@ pub fn play(
     if sim.sale.phase() != Phase::Open || sim.sale.room().is_some_and(WaitingRoom::is_paused) {
         sim.guesses.free_when_stopped = sim.sale.available_admissions();
     }
-    let violation = domain::invariants::check_cheap(&sim.sale);
+    let violation = onsale_domain::invariants::check_cheap(&sim.sale);
     ensure!(
         violation.is_none(),
         "the sale violates its invariants: {violation:?}"

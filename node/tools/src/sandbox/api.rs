@@ -5,7 +5,7 @@ use std::time::Duration;
 use actix_web::http::header::AUTHORIZATION;
 use actix_web::web::{Data, Json, Path, Query};
 use actix_web::{HttpRequest, HttpResponse};
-use payments::sandbox::{CreateRefund, DisputeState, PaymentStatus, RefundState};
+use onsale_payments::sandbox::{CreateRefund, DisputeState, PaymentStatus, RefundState};
 use serde_json::json;
 
 use super::ledger::{Delivery, Ledger};

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::fmt::Write as _;
 
-use payments::sandbox::{
+use onsale_payments::sandbox::{
     Charge, CreateRefund, Dispute, DisputeState, OutsideRefund, PaymentRequest, PaymentStatus,
     Refund, RefundState,
 };

@@ -7,7 +7,7 @@ use actix_web::http::header::{ACCEPT_LANGUAGE, CACHE_CONTROL, CONTENT_SECURITY_P
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
 use onsale_engine::providers::page::Pages;
-use payments::sandbox::PaymentRequest;
+use onsale_payments::sandbox::PaymentRequest;
 
 use super::ledger::{Delivery, PayError};
 use super::{Sandbox, now_s};

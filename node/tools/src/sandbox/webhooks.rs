@@ -6,9 +6,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
-use cluster::components::Net;
-use payments::sandbox::PaymentStatus;
-use payments::signature::standard;
+use onsale_cluster::components::Net;
+use onsale_payments::sandbox::PaymentStatus;
+use onsale_payments::signature::standard;
 use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 
@@ -42,7 +42,7 @@ impl Target {
             "https" => {
                 let ca_cert = ca_cert
                     .context("an https:// URL requires --ca-cert, such as certs/nodes.pem")?;
-                let client = tls::Client::new(Arc::new(Tcp), ca_cert, None);
+                let client = onsale_tls::Client::new(Arc::new(Tcp), ca_cert, None);
                 let client = client.with_context(|| ca_cert.display().to_string())?;
                 Arc::new(client.for_http_1())
             }

@@ -9,8 +9,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
+use onsale_proto::Rpc;
 use prost::Message;
-use proto::Rpc;
 use tokio::time::Instant;
 use tonic::Streaming;
 
@@ -60,7 +60,7 @@ impl Client {
     /// call this again with your position.
     pub async fn watch<R: Rpc>(&self, request: R) -> Result<Stream<R::Response>, Error> {
         let mut request = Bytes::from(request.encode_to_vec());
-        if proto::ALL_PARTNER_METHODS[R::METHOD].is_stream
+        if onsale_proto::ALL_PARTNER_METHODS[R::METHOD].is_stream
             && let Reply::Stream(responses, node) = self.run(R::METHOD, &mut request).await?
         {
             return Ok(self.responses(R::METHOD, *responses, node));

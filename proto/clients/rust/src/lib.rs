@@ -30,9 +30,9 @@ mod transport;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 pub use bytes::Bytes;
-pub use proto::Rpc;
+pub use onsale_proto::Rpc;
 /// The requests and responses of all rpcs.
-pub use proto::channel::v1 as api;
+pub use onsale_proto::channel::v1 as api;
 
 pub use self::builder::Builder;
 pub use self::client::{Client, Stream};

@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::StreamExt as _;
+use onsale_proto::multiplex::MESSAGE_BYTES;
+use onsale_proto::partner_method::MULTIPLEX;
 use prost::Message as _;
-use proto::multiplex::MESSAGE_BYTES;
-use proto::partner_method::MULTIPLEX;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep};
 use tonic::{Code, Status, Streaming};
@@ -195,7 +195,7 @@ impl StreamTask {
         let queued = std::iter::once(first).chain(std::iter::from_fn(|| queue.try_recv().ok()));
         // No call is sent after its caller has left for another node.
         for queued in queued.filter(|it| !it.caller.is_closed()) {
-            let method = &proto::ALL_PARTNER_METHODS[queued.method];
+            let method = &onsale_proto::ALL_PARTNER_METHODS[queued.method];
             if let Some(on_attempt) = &self.transport.on_attempt {
                 on_attempt(method.label);
             }

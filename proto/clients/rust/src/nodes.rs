@@ -6,8 +6,8 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
+use onsale_proto::partner_method::{LIST_PASS_KEYS, PROBE_SALES};
 use prost::Message as _;
-use proto::partner_method::{LIST_PASS_KEYS, PROBE_SALES};
 use tokio::sync::{Mutex, Notify};
 use tokio::time::{Instant, sleep};
 

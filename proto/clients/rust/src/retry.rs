@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
 use bytes::Bytes;
-use proto::partner_method as rpc;
+use onsale_proto::partner_method as rpc;
 use tokio::time::{Instant, sleep, timeout_at};
 use tonic::{Status, Streaming};
 
@@ -119,8 +119,8 @@ impl Retrier {
         let mut now = Instant::now();
         let mut call = Call::new(method, now + timeout);
         call.is_batched = self.is_batching && request.batchable().is_some();
-        if self.is_multiplexing && !call.is_batched && proto::multiplex::carries(method) {
-            call.multiplexed_for = Some(proto::multiplex::event_id(&request.encoded()));
+        if self.is_multiplexing && !call.is_batched && onsale_proto::multiplex::carries(method) {
+            call.multiplexed_for = Some(onsale_proto::multiplex::event_id(&request.encoded()));
         }
         loop {
             let (choice, until) = self.plan(&mut call, now);
@@ -238,7 +238,7 @@ impl Retrier {
             let attempt = multiplexer.call(&node.transport, method, message, until, learn);
             return Box::pin(attempt).await.map(Reply::Unary);
         }
-        if proto::ALL_PARTNER_METHODS[method].is_stream {
+        if onsale_proto::ALL_PARTNER_METHODS[method].is_stream {
             let opening =
                 node.transport
                     .open(method, tonic::Request::new(Requests::one(message)), until);
@@ -321,7 +321,10 @@ fn settles(method: usize, failure: &Failure) -> bool {
 }
 
 pub fn is_read(method: usize) -> bool {
-    let verb = proto::ALL_PARTNER_METHODS[method].label.split('_').next();
+    let verb = onsale_proto::ALL_PARTNER_METHODS[method]
+        .label
+        .split('_')
+        .next();
     matches!(
         verb.unwrap_or_default(),
         "check"
@@ -341,7 +344,7 @@ pub fn is_read(method: usize) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use proto::partner_method::{BUY_TICKETS, CONFIRM_HOLD, PLACE_HOLD};
+    use onsale_proto::partner_method::{BUY_TICKETS, CONFIRM_HOLD, PLACE_HOLD};
 
     use super::*;
 

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use onsale_proto::Rpc;
 use prost::Message as _;
-use proto::Rpc;
 
 use crate::api::hold_line::Line;
 use crate::api::*;

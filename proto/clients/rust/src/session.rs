@@ -286,7 +286,7 @@ impl StreamTask {
             AsciiMetadataValue::from_static("results"),
         );
         let mut opening = session.transport.open(
-            proto::partner_method::SESSION,
+            onsale_proto::partner_method::SESSION,
             request,
             Instant::now() + IDLE_MAX,
         );

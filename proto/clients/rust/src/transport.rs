@@ -72,7 +72,7 @@ impl Transport {
         method: usize,
         mut request: Request<Requests>,
     ) -> Attempt<Streaming<Bytes>> {
-        let method = &proto::ALL_PARTNER_METHODS[method];
+        let method = &onsale_proto::ALL_PARTNER_METHODS[method];
         if let Some(on_attempt) = &self.on_attempt {
             on_attempt(method.label);
         }

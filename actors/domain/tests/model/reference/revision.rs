@@ -1,8 +1,8 @@
 //! The reference model of a plan revision: it copies the state of each place into the new venue.
 
-use domain::outcome::Outcome;
-use domain::plan::PlanRevision;
-use domain::rejection::Rejection;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::plan::PlanRevision;
+use onsale_domain::rejection::Rejection;
 
 use super::Reference;
 use crate::model::seating::{self, Section, State};

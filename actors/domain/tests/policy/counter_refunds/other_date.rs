@@ -5,12 +5,12 @@ mod by_buyer;
 mod orphans;
 mod sources;
 
-use domain::check_in::Scan;
-use domain::command::Command;
-use domain::exchange::Exchange;
-use domain::ledger::Account;
-use domain::protocol::{DECIDE_WITHIN_MS, Finding};
-use domain::{Dispute, DisputeStage};
+use onsale_domain::check_in::Scan;
+use onsale_domain::command::Command;
+use onsale_domain::exchange::Exchange;
+use onsale_domain::ledger::Account;
+use onsale_domain::protocol::{DECIDE_WITHIN_MS, Finding};
+use onsale_domain::{Dispute, DisputeStage};
 
 use super::*;
 

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use domain::organiser::customers::consents::{
+use onsale_domain::organiser::customers::consents::{
     GetConsents, HISTORY_MAX, ListSubscribers, Reach, Source,
 };
-use domain::organiser::customers::tags::{
+use onsale_domain::organiser::customers::tags::{
     Buyers, CountCustomers, Segment, TAGS_MAX, Tag, TagChange,
 };
 use rand::rngs::StdRng;

@@ -6,8 +6,8 @@
 //! `open` creates a sale whose sections 0, 1 and 2 cost 10,000, 20,000 and 4,000 cents. The `exchange_by_*` helpers
 //! take an order, a ticket's index in it, and the new section. `spent` is what buyers have paid, net of refunds.
 
-use domain::promo_codes::CodeState;
-use domain::{Dispute, DisputeStage};
+use onsale_domain::promo_codes::CodeState;
+use onsale_domain::{Dispute, DisputeStage};
 
 use super::*;
 

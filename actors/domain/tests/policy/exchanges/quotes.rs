@@ -5,9 +5,9 @@
 //! is due to an order's card. Amounts are in cents. `Shop` is the fixture: `buy` takes a quantity and a promo code,
 //! `hold` takes a section before those, and `run` applies a command that must succeed.
 
-use domain::command::DealQuote;
-use domain::ids::ChannelId;
-use domain::policy::TransferPolicy;
+use onsale_domain::command::DealQuote;
+use onsale_domain::ids::ChannelId;
+use onsale_domain::policy::TransferPolicy;
 
 use super::*;
 use crate::policy::shop::PRICES;
@@ -184,7 +184,7 @@ fn offer_from_before_high_demand_can_be_withdrawn_but_not_bought() {
     let mut state = shop.sale.export();
     let desk = &mut state.office.as_mut().unwrap().desk;
     desk.room_options.is_high_demand = true;
-    shop.sale = domain::Sale::restore(state).unwrap();
+    shop.sale = onsale_domain::Sale::restore(state).unwrap();
 
     let forbidden = Err(Rejection::HandoverForbidden);
     let purchase = shop.deal(Deal::Resale { ticket, price }, 0);

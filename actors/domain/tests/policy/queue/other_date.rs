@@ -1,8 +1,8 @@
 //! Tests a buyer's exchange into a high-demand date.
 
-use domain::exchange::Exchange;
-use domain::exchange::queries::{EventQuery as _, GetCost, GetOldTickets};
-use domain::ids::{OrderId, SaleId};
+use onsale_domain::exchange::Exchange;
+use onsale_domain::exchange::queries::{EventQuery as _, GetCost, GetOldTickets};
+use onsale_domain::ids::{OrderId, SaleId};
 
 use super::*;
 use crate::policy::shop::charge;

@@ -7,9 +7,9 @@
 
 use std::collections::BTreeMap;
 
-use domain::after_sale::InvoiceKind;
-use domain::ids::SaleId;
-use domain::sale::IssuedInvoice;
+use onsale_domain::after_sale::InvoiceKind;
+use onsale_domain::ids::SaleId;
+use onsale_domain::sale::IssuedInvoice;
 
 use super::*;
 use crate::policy::shop::Rng;

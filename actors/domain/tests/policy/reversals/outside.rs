@@ -4,9 +4,9 @@
 //! An outside refund is made at the payment provider, for example in its dashboard, and must be counted exactly once.
 //! Amounts are in cents.
 
-use domain::OutsideKind::{self, *};
-use domain::OutsideRefund;
-use domain::sale::PaymentTask;
+use onsale_domain::OutsideKind::{self, *};
+use onsale_domain::OutsideRefund;
+use onsale_domain::sale::PaymentTask;
 
 use super::*;
 use crate::policy::shop::Rng;

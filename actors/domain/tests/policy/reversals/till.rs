@@ -5,8 +5,8 @@
 //! `shares` lists the nonzero ledger balances, except those of providers, the bank and vouchers. A ticket costs 11,000
 //! cents.
 
-use domain::ids::PartnerId;
-use domain::till::Tender;
+use onsale_domain::ids::PartnerId;
+use onsale_domain::till::Tender;
 
 use super::*;
 
@@ -87,7 +87,7 @@ fn counter_owes_nothing_when_a_partner_that_collects_refunds_an_upgraded_order()
         "returns = { refund_tiers = { before = 0, percent = 10 }, exchange = { before = 0 } }",
     );
     let (old, order) = (buy_in_cash(&mut shop, 1, ""), OrderId(shop.next_id()));
-    let ask = Box::new(domain::command::CounterExchange {
+    let ask = Box::new(onsale_domain::command::CounterExchange {
         order: old,
         places: Vec::new(),
         new_order: order,

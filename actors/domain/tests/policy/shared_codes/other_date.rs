@@ -1,9 +1,9 @@
 //! Tests a shared code in an exchange between dates.
 
-use domain::Money;
-use domain::after_sale::TradeIn;
-use domain::command::Service;
-use domain::exchange::Exchange;
+use onsale_domain::Money;
+use onsale_domain::after_sale::TradeIn;
+use onsale_domain::command::Service;
+use onsale_domain::exchange::Exchange;
 
 use super::single_use;
 use super::theatre::id;

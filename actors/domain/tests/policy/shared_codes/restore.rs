@@ -1,8 +1,8 @@
 //! Restores the organiser and each event to a different point, and runs the resolver.
 
-use domain::command::Service;
-use domain::promo_codes::{Target, TargetKind};
-use domain::protocol::Finding;
+use onsale_domain::command::Service;
+use onsale_domain::promo_codes::{Target, TargetKind};
+use onsale_domain::protocol::Finding;
 
 use super::theatre::{ORGANISER, Theatre, id};
 

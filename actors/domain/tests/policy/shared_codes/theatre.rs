@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use domain::command::{Command, HoldLine, PlaceHold, Service};
-use domain::ids::{BuyerId, HoldId, OrderId, SaleId};
-use domain::price::{List, PurchaseOptions, ShortString};
-use domain::promo_codes::{Target, TargetKind};
-use domain::protocol::{Discrepancy, Serial};
-use domain::rejection::Rejection;
-use domain::shared_codes::{Terms, check};
-use domain::{PriceList, Sale};
+use onsale_domain::command::{Command, HoldLine, PlaceHold, Service};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId, SaleId};
+use onsale_domain::price::{List, PurchaseOptions, ShortString};
+use onsale_domain::promo_codes::{Target, TargetKind};
+use onsale_domain::protocol::{Discrepancy, Serial};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::shared_codes::{Terms, check};
+use onsale_domain::{PriceList, Sale};
 
 use crate::policy::shop::{NEWEST_LEVEL, Shop, charge, parse_time};
 
@@ -62,7 +62,9 @@ pub fn place<'a>(
 }
 
 fn parse(text: &str) -> List {
-    prices::PriceList::read(text, parse_time).unwrap().list
+    onsale_prices::PriceList::read(text, parse_time)
+        .unwrap()
+        .list
 }
 
 impl Theatre {

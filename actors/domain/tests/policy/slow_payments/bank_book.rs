@@ -1,10 +1,10 @@
 //! Bookings on their way from the organiser's bank book to an order.
 
-use domain::Sale;
-use domain::command::Request;
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use domain::organiser::bank::{Booking, CHANGED, Share, Transfer};
-use domain::outcome::Outcome;
+use onsale_domain::Sale;
+use onsale_domain::command::Request;
+use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+use onsale_domain::organiser::bank::{Booking, CHANGED, Share, Transfer};
+use onsale_domain::outcome::Outcome;
 
 use super::*;
 
@@ -60,7 +60,7 @@ fn after(amounts: &[i64]) -> (bool, i64, i64, bool) {
     }
     shop.run(organiser.next_batch(id, EVENT).delivery());
     apply(&mut organiser, shop.sale.next_batch(EVENT, id).delivery());
-    assert_eq!(domain::invariants::check(&organiser), []);
+    assert_eq!(onsale_domain::invariants::check(&organiser), []);
     let (payment, book) = (payment(&shop, order), &organiser.organiser().unwrap().bank);
     (
         shop.sale.tickets(order).is_ok_and(|it| !it.is_empty()),

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::command::{Correction, Request};
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use domain::invoicing::{Cursor, Document, Filed};
-use domain::organiser::Query as _;
-use domain::organiser::invoices::{Filing, GetInvoices, ListInvoices, Record};
-use domain::outcome::Outcome;
-use domain::vault::Envelope;
+use onsale_domain::Sale;
+use onsale_domain::command::{Correction, Request};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+use onsale_domain::invoicing::{Cursor, Document, Filed};
+use onsale_domain::organiser::Query as _;
+use onsale_domain::organiser::invoices::{Filing, GetInvoices, ListInvoices, Record};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::vault::Envelope;
 
 use super::*;
 
@@ -44,7 +44,7 @@ impl Books {
             self.host.apply(START_MS, &request, &mut Vec::new()),
             Outcome::Done(_)
         ));
-        assert!(domain::invariants::check(&self.host).is_empty());
+        assert!(onsale_domain::invariants::check(&self.host).is_empty());
     }
 
     fn documents(&self, order: OrderId) -> Vec<Arc<Document>> {

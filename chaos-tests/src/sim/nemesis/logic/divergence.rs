@@ -4,9 +4,9 @@
 use std::fmt;
 use std::time::Duration;
 
-use cluster::DigestStatus;
-use cluster::types::{GroupId, NodeId};
-use domain::ids::SaleId;
+use onsale_cluster::DigestStatus;
+use onsale_cluster::types::{GroupId, NodeId};
+use onsale_domain::ids::SaleId;
 use rand::RngExt as _;
 
 use super::{Decision, Nemesis, Pending, RETRY_DELAY};

@@ -5,10 +5,10 @@
 use std::fmt;
 use std::time::Duration;
 
-use actors::sale::FreezeState;
-use cluster::group::ProposalOutcome;
-use cluster::types::NodeId;
-use domain::ids::{IdempotencyKey, SaleId};
+use onsale_actors::sale::FreezeState;
+use onsale_cluster::group::ProposalOutcome;
+use onsale_cluster::types::NodeId;
+use onsale_domain::ids::{IdempotencyKey, SaleId};
 use rand::RngExt as _;
 
 use super::{CALL_TIMEOUT, Decision, Nemesis, PROBE_KEYS, Pending, RETRY_DELAY};

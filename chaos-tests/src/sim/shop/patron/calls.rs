@@ -3,12 +3,12 @@
 
 use std::sync::Arc;
 
-use cluster::types::NodeId;
+use onsale_cluster::types::NodeId;
 use onsale_engine::forward::{ForwardedRequest, HttpForwarder};
-use proto::channel::v1 as pb;
-use proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
-use proto::channel::v1::payments_service_client::PaymentsServiceClient;
-use proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
+use onsale_proto::channel::v1::payments_service_client::PaymentsServiceClient;
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
 use serde::de::DeserializeOwned;
 use tokio::time::timeout;
 use tonic::transport::Channel;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use cluster::types::NodeId;
-use proto::channel::v1::payments_service_client::PaymentsServiceClient;
-use proto::channel::v1::{GetPaymentRequest, Payment, PaymentState, StartPaymentRequest};
+use onsale_cluster::types::NodeId;
+use onsale_proto::channel::v1::payments_service_client::PaymentsServiceClient;
+use onsale_proto::channel::v1::{GetPaymentRequest, Payment, PaymentState, StartPaymentRequest};
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tokio::time::sleep;

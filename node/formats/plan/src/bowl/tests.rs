@@ -1,5 +1,5 @@
 //! Tests the generated plans, and checks that `config/plans` is up to date. After changing a generator, run
-//! `ONSALE_WRITE_PLANS=1 cargo test -p plan bowl`.
+//! `ONSALE_WRITE_PLANS=1 cargo test -p onsale-plan bowl`.
 
 use std::path::Path;
 
@@ -37,7 +37,8 @@ fn stadium_has_aisles_tiers_and_special_seats() {
     assert_eq!(report.rows_put_in_sequence, 0);
     assert_eq!(report.categories, 6);
     assert!(report.standing >= 1_000, "{report:?}");
-    let balcony = |section: &proto::channel::v1::Section| section.name.starts_with("Balcony");
+    let balcony =
+        |section: &onsale_proto::channel::v1::Section| section.name.starts_with("Balcony");
     assert!(stadium.seat_map.sections.iter().any(balcony));
 }
 

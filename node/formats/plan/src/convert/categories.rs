@@ -2,8 +2,8 @@
 
 use std::collections::HashMap;
 
-use domain::venue::Attributes;
-use proto::channel::v1;
+use onsale_domain::venue::Attributes;
+use onsale_proto::channel::v1;
 
 use super::super::convention;
 use super::super::error::PlanError;
@@ -78,7 +78,7 @@ impl<'p> Categories<'p> {
     fn add_undeclared(&mut self, plan: &'p Plan, warnings: &mut Warnings) -> Result<(), PlanError> {
         let fold = |name: &str| name.trim().to_lowercase();
         let similar =
-            units::text::Names::new(plan.categories.iter().map(|category| &category.name));
+            onsale_units::text::Names::new(plan.categories.iter().map(|category| &category.name));
         let classes = self.classes.iter();
         let declared: HashMap<_, _> = classes.map(|(name, class)| (fold(name), *class)).collect();
         let rows = plan.zones.iter().flat_map(|zone| &zone.rows);
@@ -91,7 +91,7 @@ impl<'p> Categories<'p> {
             // skipped for a name that ends in `[attributes]`.
             let respelled = similar.find(name).filter(|_| !name.ends_with(']'));
             let respelled = respelled.and_then(|at| self.class(&plan.categories[at].name));
-            let encodings = units::text::normal_forms(name);
+            let encodings = onsale_units::text::normal_forms(name);
             let respelled =
                 respelled.or_else(|| encodings.iter().find_map(|other| self.class(other)));
             if let Some(class) = declared.get(&fold(name)).copied().or(respelled) {

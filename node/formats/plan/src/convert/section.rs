@@ -1,8 +1,8 @@
 //! Builds sections from a plan's zones. A zone's rows form one section, and each standing area forms another.
 
-use domain::ids::SeatRef;
-use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan};
-use proto::channel::v1;
+use onsale_domain::ids::SeatRef;
+use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan};
+use onsale_proto::channel::v1;
 
 use super::super::error::PlanError;
 use super::super::identity::seat_path;

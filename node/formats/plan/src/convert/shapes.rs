@@ -1,7 +1,7 @@
 //! The stage, walls and labels of a plan, as a seat map shows them.
 
+use onsale_proto::channel::v1::Shape;
 use prost::Message as _;
-use proto::channel::v1::Shape;
 
 use super::super::convention;
 use super::super::model::{Area, Plan, Point, Zone};
@@ -100,7 +100,7 @@ fn middle(outline: &[f32], axis: usize) -> Option<f32> {
 
 #[cfg(test)]
 mod tests {
-    use proto::channel::v1::SeatMap;
+    use onsale_proto::channel::v1::SeatMap;
 
     use super::*;
     use crate::model::Text;

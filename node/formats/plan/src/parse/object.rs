@@ -208,7 +208,9 @@ impl<F: FnOnce(&str) -> T, T> Visitor<'_> for Text<F> {
             let message = format!("the text is longer than {TEXT_CHARS_MAX} characters");
             return Err(E::custom(message));
         }
-        let controls = text.chars().filter(|c| units::text::is_forbidden(*c));
+        let controls = text
+            .chars()
+            .filter(|c| onsale_units::text::is_forbidden(*c));
         let mut controls = controls.peekable();
         if controls.peek().is_none() {
             return Ok(self.0(text));

@@ -1,6 +1,6 @@
 //! Summarises the differences between two versions of a seat map, for a preview.
 
-use proto::channel::v1::{SeatMap, Section};
+use onsale_proto::channel::v1::{SeatMap, Section};
 
 use super::seats;
 use crate::export::attributes;

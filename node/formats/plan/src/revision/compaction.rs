@@ -2,8 +2,8 @@
 
 use std::collections::{HashMap, HashSet};
 
-use domain::ids::SeatRef;
-use proto::channel::v1::{Row, Seat, SeatMap};
+use onsale_domain::ids::SeatRef;
+use onsale_proto::channel::v1::{Row, Seat, SeatMap};
 
 use super::{is_live, seats};
 use crate::adjacency;

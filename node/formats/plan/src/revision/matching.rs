@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::hash::Hash;
 
-use proto::channel::v1::{Seat, SeatMap, Section};
+use onsale_proto::channel::v1::{Seat, SeatMap, Section};
 
 use super::{Hints, capacity, fold, seats, tenths};
 

@@ -1,6 +1,6 @@
 //! Reads the cells of one line of a seat list.
 
-use units::message;
+use onsale_units::message;
 
 use super::Line;
 use crate::convention::{SeatFlags, mentions_wheelchair};
@@ -46,7 +46,7 @@ pub struct Previous {
 /// Parses one line. `message!` looks up an error's text by its key.
 pub fn read(line: &Line, previous: &mut Previous) -> Result<Entry, CellError> {
     let is_invalid = |cell: &String| {
-        let is_forbidden = |it: char| !it.is_whitespace() && units::text::is_forbidden(it);
+        let is_forbidden = |it: char| !it.is_whitespace() && onsale_units::text::is_forbidden(it);
         cell.chars().nth(CHARS_MAX).is_some() || cell.contains(is_forbidden)
     };
     if let Some(column) = line.cells.iter().position(is_invalid) {
@@ -205,7 +205,7 @@ fn position(x: &str, y: &str) -> Result<Option<Point>, CellError> {
 fn parse_flags(text: &str) -> Result<SeatFlags, CellError> {
     text.split([',', ';', '，', '、'])
         .try_fold(SeatFlags::default(), |all, part| {
-            let folded = units::text::fold(part);
+            let folded = onsale_units::text::fold(part);
             let is = |words: &str| words.split(' ').any(|word| folded == word);
             let has = |words: &str| words.split(' ').any(|word| folded.contains(word));
             let is_plain = is(

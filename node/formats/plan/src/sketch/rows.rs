@@ -141,7 +141,7 @@ impl Section {
     fn row_labels(&self) -> Result<Vec<String>, String> {
         let first = self.first_row.as_ref().map_or("1".into(), label);
         let (start, write): (u32, fn(u32) -> String) =
-            match (first.parse::<u16>(), sheets::column_number(&first)) {
+            match (first.parse::<u16>(), onsale_sheets::column_number(&first)) {
                 (Ok(number), _) => (number.into(), |number| number.to_string()),
                 (_, Some(number)) => (number, letters),
                 _ => {

@@ -2,7 +2,7 @@
 
 use super::*;
 
-fn read(text: impl Into<Vec<u8>>) -> Result<proto::channel::v1::SeatMap, String> {
+fn read(text: impl Into<Vec<u8>>) -> Result<onsale_proto::channel::v1::SeatMap, String> {
     let plan = to_plan_json(text.into()).and_then(|json| crate::read(&json, &Options::default()));
     plan.map(|plan| plan.seat_map)
         .map_err(|error| error.to_string())

@@ -3,10 +3,10 @@
 //!
 //! `CheckInPolicy::ways` is the list of entry rules. A time or limit of 0 means that it is not set.
 
-use domain::check_in::{CheckInPolicy, EntryRule};
-use domain::policy::{Policy, ROWS_MAX};
 use jiff::Timestamp;
 use jiff::tz::{Offset, TimeZoneDatabase};
+use onsale_domain::check_in::{CheckInPolicy, EntryRule};
+use onsale_domain::policy::{Policy, ROWS_MAX};
 
 use super::{Names, Parser};
 use crate::fields::{Fields, Value};
@@ -52,13 +52,17 @@ impl Parser<'_> {
         for ((span, table), rule) in tables.zip(&rules) {
             // An empty rule has no conditions, so it would undermine the other rules.
             if table.is_empty() && rules.len() > 1 {
-                self.reader.warn(span, units::message!("terms.empty"));
+                self.reader
+                    .warn(span, onsale_units::message!("terms.empty"));
             } else if misses_its_weekdays(rule, &offsets) {
-                self.reader.warn(span, units::message!("terms.weekdays"));
+                self.reader
+                    .warn(span, onsale_units::message!("terms.weekdays"));
             } else if rules.iter().any(|earlier| uses_up(earlier, rule)) {
-                self.reader.warn(span, units::message!("products.repeat"));
+                self.reader
+                    .warn(span, onsale_units::message!("products.repeat"));
             } else if rules.iter().any(|later| runs_into(rule, later, &offsets)) {
-                self.reader.warn(span, units::message!("products.midnight"));
+                self.reader
+                    .warn(span, onsale_units::message!("products.midnight"));
             }
         }
         CheckInPolicy {

@@ -7,12 +7,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::check_in::{CheckInPolicy, EntryRule};
-use domain::ids::ChannelId;
-use domain::inventory::{AddOn, Batch, CorporateChannel, Inventory, Pass, Slot};
-use domain::policy::{GROUP_MAX, GroupBuyingPolicy, ROWS_MAX};
 use jiff::tz::TimeZoneDatabase;
-use units::slot::SlotStart;
+use onsale_domain::check_in::{CheckInPolicy, EntryRule};
+use onsale_domain::ids::ChannelId;
+use onsale_domain::inventory::{AddOn, Batch, CorporateChannel, Inventory, Pass, Slot};
+use onsale_domain::policy::{GROUP_MAX, GroupBuyingPolicy, ROWS_MAX};
+use onsale_units::slot::SlotStart;
 
 use super::Parser;
 use crate::fields::{Fields, Value};
@@ -135,7 +135,7 @@ impl Parser<'_> {
             !self.sections.contains(name) && self.products.contains_key(&name.trim().to_lowercase())
         });
         if let Some(name) = timed {
-            self.error(value.span(), units::message!("slots.entry", name));
+            self.error(value.span(), onsale_units::message!("slots.entry", name));
         }
         timed.is_some()
     }

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use domain::check_in::normalize_name;
-use domain::inventory::{Line, SEAT_LEGS_MAX, STOPS_MAX};
-use domain::price::ID_MAX;
+use onsale_domain::check_in::normalize_name;
+use onsale_domain::inventory::{Line, SEAT_LEGS_MAX, STOPS_MAX};
+use onsale_domain::price::ID_MAX;
 
 use super::{Names, Parser};
 use crate::fields::{Fields, Value};
@@ -131,7 +131,7 @@ impl Parser<'_> {
     /// Finds the coaches: sections like `Coach 1 (Hamburg – Berlin)`, in any case and with any dash.
     fn coaches(&mut self, value: &Value<'_>, stops: &[String]) -> Option<Vec<Vec<u16>>> {
         let exact = |name: &str| normalize_name(&name.replace(['–', '—', '→'], "-"));
-        let loose = |name: &str| exact(&units::text::simplify(name));
+        let loose = |name: &str| exact(&onsale_units::text::simplify(name));
         // Ignore accents, unless they distinguish two sections.
         let mut by_loose = BTreeMap::new();
         let mut all = self.cx.sections.iter();

@@ -2,9 +2,11 @@
 
 use std::cmp::Reverse;
 
-use domain::ids::PartnerId;
-use domain::policy::{ROWS_MAX, Referral, RefundTier, ReturnPolicy, Seller, SellerKind, Supplier};
-use domain::price::WHOLE_PPM;
+use onsale_domain::ids::PartnerId;
+use onsale_domain::policy::{
+    ROWS_MAX, Referral, RefundTier, ReturnPolicy, Seller, SellerKind, Supplier,
+};
+use onsale_domain::price::WHOLE_PPM;
 
 use super::Parser;
 use crate::fields::{Fields, Value};
@@ -25,7 +27,7 @@ impl Parser<'_> {
         tiers.sort_by_key(|tier| Reverse(tier.before_ms));
         let mut pairs = tiers.windows(2);
         if pairs.any(|pair| pair[0].before_ms == pair[1].before_ms) {
-            self.error(fields.span(), units::message!("terms.tiers"));
+            self.error(fields.span(), onsale_units::message!("terms.tiers"));
         }
         let default = keeps_default_terms(fields).then_some(RefundTier::UNTIL_END);
         tiers.extend(default);
@@ -134,7 +136,7 @@ impl Parser<'_> {
     fn amount(&mut self, value: Option<&Value<'_>>) -> Option<i64> {
         let value = value?;
         if self.cx.currency.is_none() {
-            self.error(value.span(), units::message!("terms.currency"));
+            self.error(value.span(), onsale_units::message!("terms.currency"));
         }
         self.reader.amount(value, self.cx.currency.as_ref()?)
     }

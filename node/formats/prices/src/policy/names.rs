@@ -10,7 +10,7 @@ const SUGGESTED_MAX: usize = 20;
 pub struct Names<'a> {
     exact: BTreeMap<&'a str, u16>,
     folded: BTreeMap<String, u16>,
-    similar: units::text::Names,
+    similar: onsale_units::text::Names,
     suggested: String,
 }
 
@@ -26,7 +26,7 @@ impl<'a> Names<'a> {
         let mut index = Names {
             exact: BTreeMap::new(),
             folded: BTreeMap::new(),
-            similar: units::text::Names::new(names.clone()),
+            similar: onsale_units::text::Names::new(names.clone()),
             suggested: if suggested.is_empty() {
                 "(none is defined yet)".into()
             } else {

@@ -1,7 +1,7 @@
 //! Parses the settings of a policy that belong to `EventOptions`.
 
-use domain::buyer_limits::CheckoutLimits;
-use domain::options::EventOptions;
+use onsale_domain::buyer_limits::CheckoutLimits;
+use onsale_domain::options::EventOptions;
 
 use super::Parser;
 use crate::fields::Fields;
@@ -22,11 +22,11 @@ impl Parser<'_> {
             limits: self.checkout_limits(fields),
             shows_season_code: self.flag(fields.get("season_code")),
             reminder_ms: self.table(fields.get("event_reminder"), |parser, fields| {
-                let max_ms = domain::organiser::mailings::REMINDER_MS_MAX;
+                let max_ms = onsale_domain::organiser::mailings::REMINDER_MS_MAX;
                 parser.duration_up_to(fields, "before", max_ms, "30 days")
             }),
             waitlist_reserve_ms: self.table(fields.get("waiting_list"), |parser, fields| {
-                let max_ms = domain::waitlist::RESERVE_MS_MAX;
+                let max_ms = onsale_domain::waitlist::RESERVE_MS_MAX;
                 parser.duration_up_to(fields, "reserve_for", max_ms, "7 days")
             }),
         }

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use domain::policy::{BankAccount, BankTransferPolicy, SLOW_PAYMENT_MAX_MS};
-use units::message;
+use onsale_domain::policy::{BankAccount, BankTransferPolicy, SLOW_PAYMENT_MAX_MS};
+use onsale_units::message;
 
 use super::Parser;
 use crate::fields::{Fields, Value};
@@ -103,7 +103,7 @@ fn iban(text: String) -> Checked {
     } else {
         (15..=34).contains(&text.len())
             && text.bytes().take(2).all(|it| it.is_ascii_alphabetic())
-            && domain::mod_97(text) == Some(1)
+            && onsale_domain::mod_97(text) == Some(1)
     };
     is_valid
         .then(|| text.to_owned())

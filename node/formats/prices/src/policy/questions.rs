@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use domain::questions::{CHOICES_MAX, QUESTIONS_MAX, Question, QuestionKind, TEXT_CHARS_MAX};
-use units::message;
+use onsale_domain::questions::{
+    CHOICES_MAX, QUESTIONS_MAX, Question, QuestionKind, TEXT_CHARS_MAX,
+};
+use onsale_units::message;
 
 use super::Parser;
 use crate::fields::{Fields, Value};

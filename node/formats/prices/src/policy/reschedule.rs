@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use domain::check_in::EntryRule;
-use domain::policy::Policy;
+use onsale_domain::check_in::EntryRule;
+use onsale_domain::policy::Policy;
 use toml::de::DeTable;
 
 use super::entry::misses_its_weekdays;

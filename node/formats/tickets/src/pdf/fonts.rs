@@ -177,7 +177,7 @@ impl Loaded {
                     bytes <= FILE_BYTES_MAX as u64
                 });
                 let mut content =
-                    units::file::read(&face.file.path, face.file.bytes as usize).ok()?;
+                    onsale_units::file::read(&face.file.path, face.file.bytes as usize).ok()?;
                 content.shrink_to_fit();
                 LoadedFile {
                     file: face.file.clone(),

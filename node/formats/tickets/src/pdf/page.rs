@@ -123,7 +123,7 @@ fn small_print(document: &Document<'_>) -> String {
 pub fn draw(
     document: &Document<'_>,
     ticket: &Ticket,
-    brand: units::color::Brand,
+    brand: onsale_units::color::Brand,
     logo: Option<&Logo>,
     glyphs: &mut Glyphs,
 ) -> Sheet {

@@ -4,9 +4,9 @@
 use std::io::{self, Cursor, Write as _};
 use std::sync::Arc;
 
+use onsale_units::color::Rgb;
 use serde_json::{Value, json};
 use sha1::{Digest as _, Sha1};
-use units::color::Rgb;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 

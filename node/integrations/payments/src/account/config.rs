@@ -370,17 +370,17 @@ fn check_address(key: &'static str, url: &str) -> Result<(), (&'static str, &'st
 }
 
 fn read(file: &Path) -> Result<String, String> {
-    units::file::read_to_string(file, units::file::SETTINGS_BYTES_MAX)
+    onsale_units::file::read_to_string(file, onsale_units::file::SETTINGS_BYTES_MAX)
         .map_err(|error| format!("{}: {error}", file.display()))
 }
 
 fn signer(file: &Path, pem: &str) -> Result<Signer, String> {
-    let reason = units::message!("accounts.private");
+    let reason = onsale_units::message!("accounts.private");
     Signer::read(pem).map_err(|_| format!("{}: {reason}", file.display()))
 }
 
 fn public_key(file: &Path, pem: String) -> Result<String, String> {
-    let reason = units::message!("accounts.public");
+    let reason = onsale_units::message!("accounts.public");
     let pem = Some(pem).filter(|pem| is_rsa_key(pem));
     pem.ok_or_else(|| format!("{}: {reason}", file.display()))
 }

@@ -1,7 +1,7 @@
 //! Writes the calendar file of an email (RFC 5545). Calendars are often shared, so it has no code and no link to the order.
 
-pub(super) use units::calendar::CONTENT_TYPE;
-use units::visit::Visit;
+pub(super) use onsale_units::calendar::CONTENT_TYPE;
+use onsale_units::visit::Visit;
 
 use super::{Notice, NoticeKind};
 
@@ -29,7 +29,7 @@ pub(super) fn file(notice: &Notice) -> String {
             Visit::of_event(it.starts_at_ms, it.ends_at_ms.unwrap_or(0)),
         )
     });
-    let file = units::calendar::Calendar {
+    let file = onsale_units::calendar::Calendar {
         entries: entries.collect(),
         revision: calendar.revision,
         written_at_ms: calendar.written_at_ms,

@@ -1,8 +1,8 @@
 //! Renders an email as HTML. Email programs drop style sheets and block remote images, so the layout is one column of
 //! tables with inline styles, and every image is embedded in the message.
 
-use units::color::Brand;
-use units::text::safe_line;
+use onsale_units::color::Brand;
+use onsale_units::text::safe_line;
 
 use super::wording::{Wording, is_web_address};
 use super::{Notice, NoticeTicket, Organiser};

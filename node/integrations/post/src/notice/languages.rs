@@ -16,7 +16,7 @@ pub struct Languages {
     all: Arc<[Language]>,
     locales: onsale_locale::Languages,
     translations: Translations,
-    pub(crate) brand: units::color::Brand,
+    pub(crate) brand: onsale_units::color::Brand,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,7 +49,7 @@ impl Languages {
     /// `Organiser` cannot get a field.
     pub fn branded(&self, color: &str) -> Languages {
         Languages {
-            brand: units::color::Brand::of(color),
+            brand: onsale_units::color::Brand::of(color),
             ..self.clone()
         }
     }
@@ -139,7 +139,7 @@ impl Language {
 
     /// Writes minor units as the shop does, such as `€94.00`.
     pub fn money(&self, minor: i64, currency: &str) -> String {
-        let decimals = units::currency::exponent(currency).unwrap_or(0);
+        let decimals = onsale_units::currency::exponent(currency).unwrap_or(0);
         self.locale.money(minor, currency, decimals)
     }
 
@@ -154,7 +154,7 @@ impl Language {
 
     /// Writes minor units like `94.00 EUR`, for a medium that may lack the currency's sign.
     pub fn money_with_code(&self, minor: i64, currency: &str) -> String {
-        match units::currency::exponent(currency) {
+        match onsale_units::currency::exponent(currency) {
             Some(decimals) => format!("{} {currency}", self.locale.decimal(minor, decimals)),
             None => self.locale.number(minor),
         }

@@ -1,6 +1,6 @@
 //! Reads phone numbers as buyers type them.
 
-use units::phone::Number;
+use onsale_units::phone::Number;
 
 /// Checks for a calling code: one to three digits.
 pub fn is_country(code: &str) -> bool {
@@ -11,7 +11,9 @@ pub fn is_country(code: &str) -> bool {
 ///
 /// Only digits pass, because services read a comma as a second recipient and a prefix as another channel.
 pub fn international(typed: &str, country: &str) -> Result<String, &'static str> {
-    let number = match units::phone::read(typed).map_err(|_| "the phone number is invalid")? {
+    let number = match onsale_units::phone::read(typed)
+        .map_err(|_| "the phone number is invalid")?
+    {
         Number::International(number) => number,
         Number::Local(_) if country.is_empty() => {
             return Err(

@@ -31,7 +31,7 @@ impl Mailbox {
             .rsplit_once('@')
             .is_some_and(|(_, domain)| !domain.contains('.'));
         let suffix = if is_local { ".example" } else { "" };
-        let address = units::email::to_ascii(&format!("{}{suffix}", address.trim())).ok()?;
+        let address = onsale_units::email::to_ascii(&format!("{}{suffix}", address.trim())).ok()?;
         let address = address
             .strip_suffix(suffix)
             .filter(|it| !it.contains(char::is_control))?;

@@ -104,8 +104,11 @@ impl Tokens {
     }
 
     fn read(&self) -> Result<String, String> {
-        let bytes = units::file::read(&self.config.token_file, units::file::SETTINGS_BYTES_MAX)
-            .map_err(|error| error.to_string())?;
+        let bytes = onsale_units::file::read(
+            &self.config.token_file,
+            onsale_units::file::SETTINGS_BYTES_MAX,
+        )
+        .map_err(|error| error.to_string())?;
         parse_token(&String::from_utf8_lossy(&bytes))
             .ok_or_else(|| "the file must contain only the token".into())
     }

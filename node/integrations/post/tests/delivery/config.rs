@@ -1,6 +1,6 @@
 //! Checks of the configuration. Nothing here is opened or called.
 
-use post::Config;
+use onsale_post::Config;
 use serde_json::{Value, json};
 
 /// Returns a valid configuration with one key of its destination replaced. "hush" stands for a secret, and `inside` is

@@ -1,6 +1,6 @@
 //! Tests delivery to a directory, and the CloudEvents envelope that files share with webhooks.
 
-use post::{DestinationConfig, Notification, PayloadKind};
+use onsale_post::{DestinationConfig, Notification, PayloadKind};
 use serde_json::{Value, json};
 
 use crate::{message, open};

@@ -9,7 +9,7 @@ mod webhook;
 
 use std::sync::Arc;
 
-use post::{
+use onsale_post::{
     Adapter, Config, DeliveryError, DestinationConfig, Notice, NoticeKind, NoticeTicket,
     Notification, Receipt,
 };
@@ -50,7 +50,7 @@ fn message() -> Notification {
             language: "it".into(),
             event: "Aida".into(),
             order: "7".into(),
-            details: post::Details::default(),
+            details: onsale_post::Details::default(),
             about: NoticeKind::Tickets {
                 tickets: vec![ticket],
             },

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::sync::mpsc;
 use std::time::Duration;
 
-use mocks::http::{Request, respond_with};
-use post::{Config, DeliveryError, DestinationConfig, NoticeKind, Notification, Receipt};
+use onsale_mocks::http::{Request, respond_with};
+use onsale_post::{Config, DeliveryError, DestinationConfig, NoticeKind, Notification, Receipt};
 use serde_json::{Value, json};
 
 use crate::server::{endless, serve};

@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use mocks::http::{Request, respond_with};
-use post::{Config, DestinationConfig, NoticeKind, OAuthConfig, PayloadKind};
+use onsale_mocks::http::{Request, respond_with};
+use onsale_post::{Config, DestinationConfig, NoticeKind, OAuthConfig, PayloadKind};
 
 use crate::server::{Identity, endless, read_until, serve};
 use crate::{assert_fails, message, open};
@@ -125,7 +125,7 @@ fn pipelined_message_takes_two_round_trips_and_can_be_cancelled_between_them() {
     assert!(rest.recv().unwrap().ends_with("\r\n.\r\n"));
 
     let (config, rest) = pipelining(ACCEPTED);
-    let cancel = || Err(post::DeliveryError::Refused("cancelled".into()));
+    let cancel = || Err(onsale_post::DeliveryError::Refused("cancelled".into()));
     assert_fails(
         open(config).deliver_when(&message(), &[], &cancel),
         "refused",
@@ -257,8 +257,8 @@ fn unknown_address_is_final_only_if_the_server_takes_another() {
 
 #[test]
 fn slow_acceptance_is_awaited_unless_somebody_is_waiting() {
-    let server = mocks::Server::start(mocks::listen(), |stream| {
-        mocks::smtp::run_session(stream, |_| std::thread::sleep(Duration::from_secs(3)))
+    let server = onsale_mocks::Server::start(onsale_mocks::listen(), |stream| {
+        onsale_mocks::smtp::run_session(stream, |_| std::thread::sleep(Duration::from_secs(3)))
     });
     let adapter = open(DestinationConfig {
         user: String::new(),
@@ -277,7 +277,7 @@ fn slow_acceptance_is_awaited_unless_somebody_is_waiting() {
 fn objection_to_parallel_messages_fails_none_of_them() {
     // The first two messages are refused once both have arrived.
     let (connections, both) = (AtomicUsize::new(0), std::sync::Barrier::new(2));
-    let server = mocks::Server::start(mocks::listen(), move |mut stream| {
+    let server = onsale_mocks::Server::start(onsale_mocks::listen(), move |mut stream| {
         if connections.fetch_add(1, Ordering::SeqCst) >= 2 {
             return play(&mut stream, &SCRIPT).map(drop);
         }
@@ -360,7 +360,7 @@ fn international_email_is_ascii_with_nested_parts() {
     let notice = message.notice.as_mut().unwrap();
     (notice.name, notice.to) = ("王小明".into(), "anna@Müller.example".into());
     notice.details.pdf = b"%PDF-\xff".to_vec();
-    let ticket = post::NoticeTicket {
+    let ticket = onsale_post::NoticeTicket {
         code: "CODE".into(),
         png: b"\x89PNG".to_vec(),
         ..Default::default()

@@ -7,9 +7,9 @@ use std::io::{self, Read, Write};
 use std::net::TcpListener;
 use std::time::Duration;
 
-use mocks::http::{Request, respond_with};
-use payments::signature::standard::{Headers, Key, check};
-use post::{DeliveryError, DestinationConfig};
+use onsale_mocks::http::{Request, respond_with};
+use onsale_payments::signature::standard::{Headers, Key, check};
+use onsale_post::{DeliveryError, DestinationConfig};
 
 use crate::server::{Identity, endless, serve};
 use crate::{assert_fails, message, open, open_with};
@@ -145,21 +145,22 @@ fn partner_endpoint_reaches_no_private_address_and_reveals_no_response() {
         ("smtp://localhost", "begins with https://"),
         ("file:localhost", "begins with https://"),
     ] {
-        let error = post::Endpoint::open(&format!("{origin}:{port}"), &secrets, &[])
+        let error = onsale_post::Endpoint::open(&format!("{origin}:{port}"), &secrets, &[])
             .err()
             .unwrap();
         assert!(error.contains(reason), "{origin}: {error}");
     }
     let head = format!("302 Found\r\nlocation: http://127.0.0.1:{port}/");
-    let address =
-        mocks::http::serve(move |_, stream| mocks::http::respond_with(stream, &head, "internal"));
-    let endpoint = post::Endpoint::open(
+    let address = onsale_mocks::http::serve(move |_, stream| {
+        onsale_mocks::http::respond_with(stream, &head, "internal")
+    });
+    let endpoint = onsale_post::Endpoint::open(
         &format!("http://{address}"),
         &secrets,
         &["127.0.0.1".into()],
     )
     .unwrap();
-    let message = post::Notification {
+    let message = onsale_post::Notification {
         id: "1".into(),
         kind: "test".into(),
         source: "/".into(),

@@ -9,7 +9,7 @@ mod words;
 
 use std::io::{self, BufRead};
 
-use units::message;
+use onsale_units::message;
 
 use self::balances::Balances;
 use self::cells::Reader;

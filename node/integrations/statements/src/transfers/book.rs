@@ -10,9 +10,9 @@ mod statement;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
-use domain::Money;
-use domain::organiser::bank::{Booking, EventOrder, Excerpt, Key, Share, Status, Transfer};
-use domain::stored::Stored as _;
+use onsale_domain::Money;
+use onsale_domain::organiser::bank::{Booking, EventOrder, Excerpt, Key, Share, Status, Transfer};
+use onsale_domain::stored::Stored as _;
 
 pub use self::staff::{Decision, ManualEntry};
 use super::{MANUAL_PREFIX, date_of, day_of_name, days_of};

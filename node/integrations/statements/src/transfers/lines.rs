@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use domain::Money;
-use domain::ids::SaleId;
-use domain::organiser::bank::{Booking, EventOrder, Key, Reason, Source, Status};
-use units::text::fold;
+use onsale_domain::Money;
+use onsale_domain::ids::SaleId;
+use onsale_domain::organiser::bank::{Booking, EventOrder, Key, Reason, Source, Status};
+use onsale_units::text::fold;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::book::Transfers;

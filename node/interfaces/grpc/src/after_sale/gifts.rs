@@ -1,9 +1,9 @@
 //! Builds the commands that offer and accept a gift.
 
-use domain::command::{CommandKind, Service};
-use domain::ids::OrderId;
+use onsale_domain::command::{CommandKind, Service};
+use onsale_domain::ids::OrderId;
 use onsale_engine::input::{EncryptedCommand, Violations};
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
 use super::AfterSale;

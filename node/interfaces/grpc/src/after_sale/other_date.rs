@@ -4,21 +4,21 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::codec::answer::FailureReason;
-use domain::command::{CommandKind, Service};
-use domain::exchange::queries::{
+use onsale_actors::codec::answer::FailureReason;
+use onsale_domain::command::{CommandKind, Service};
+use onsale_domain::exchange::queries::{
     EventQuery, GetCost, GetOldTickets, GetProgress, OldTickets, QuoteTradeIn,
 };
-use domain::exchange::{Exchange, Progress};
-use domain::ids::{HoldId, OrderId, PartnerId, SaleId};
-use domain::price::ShortString;
-use domain::rejection::Rejection;
-use domain::sale::CounterQuote;
+use onsale_domain::exchange::{Exchange, Progress};
+use onsale_domain::ids::{HoldId, OrderId, PartnerId, SaleId};
+use onsale_domain::price::ShortString;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::sale::CounterQuote;
 use onsale_engine::exchanges;
 use onsale_engine::input::{EncryptedCommand, Violations};
 use onsale_engine::privacy::Decryptor;
-use proto::channel::v1 as pb;
-use proto::channel::v1::payments_service_server::PaymentsService as _;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::payments_service_server::PaymentsService as _;
 use tokio::time::Instant;
 use tonic::{Request, Status};
 

@@ -3,18 +3,18 @@
 //! A *deal* is an order that involves an exchange, a voucher or a resold ticket. In a quote, `kept` is the part of the
 //! old tickets' price that is neither credited nor refunded.
 
-use domain::Sale;
-use domain::after_sale::Deal;
-use domain::ids::{BuyerId, HoldId, OrderId, SaleId};
-use domain::rejection::Rejection;
 use onsale_api::prices::price_message;
 use onsale_api::voucher;
+use onsale_domain::Sale;
+use onsale_domain::after_sale::Deal;
+use onsale_domain::ids::{BuyerId, HoldId, OrderId, SaleId};
+use onsale_domain::rejection::Rejection;
 use onsale_engine::input::Violations;
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with, peer_request};
-use proto::channel::v1 as pb;
-use proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
-use proto::channel::v1::make_deal_request::Deal as Made;
-use proto::channel::v1::quote_deal_request::Deal as Quoted;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
+use onsale_proto::channel::v1::make_deal_request::Deal as Made;
+use onsale_proto::channel::v1::quote_deal_request::Deal as Quoted;
 use tonic::{Request, Status};
 
 use crate::orders::with_premium;

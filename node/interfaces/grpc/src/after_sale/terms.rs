@@ -1,13 +1,13 @@
 //! `GetTerms`: the refund, exchange and transfer terms of an event, a hold or an order.
 
-use domain::Sale;
-use domain::after_sale::EventStatus;
-use domain::ids::{HoldId, OrderId};
-use domain::policy::{RefundTier, TransferPolicy};
-use domain::sale::DatedTier;
+use onsale_domain::Sale;
+use onsale_domain::after_sale::EventStatus;
+use onsale_domain::ids::{HoldId, OrderId};
+use onsale_domain::policy::{RefundTier, TransferPolicy};
+use onsale_domain::sale::DatedTier;
 use onsale_engine::input::Violations;
 use onsale_engine::routing::peer::ReaderIdentity;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use tonic::Status;
 
 use crate::status;

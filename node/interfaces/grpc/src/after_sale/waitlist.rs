@@ -1,12 +1,12 @@
 //! Reads and changes a party's place on the waiting list.
 
-use domain::Sale;
-use domain::command::Service;
-use domain::ids::HoldId;
-use domain::rejection::Rejection;
+use onsale_domain::Sale;
+use onsale_domain::command::Service;
+use onsale_domain::ids::HoldId;
+use onsale_domain::rejection::Rejection;
 use onsale_engine::input::{EncryptedCommand, Violations};
 use onsale_engine::routing::peer::ReaderIdentity;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use tonic::Status;
 
 use crate::sales::parse_id;

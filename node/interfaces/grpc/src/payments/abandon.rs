@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use actors::codec::record;
-use domain::command::{Command, Service};
-use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
-use domain::price::ShortString;
-use domain::{Feature, PaymentNote};
-use proto::channel::v1::{AbandonPaymentRequest, GetPaymentRequest, Payment, PaymentState};
+use onsale_actors::codec::record;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
+use onsale_domain::price::ShortString;
+use onsale_domain::{Feature, PaymentNote};
+use onsale_proto::channel::v1::{AbandonPaymentRequest, GetPaymentRequest, Payment, PaymentState};
 use tokio::time::Instant;
 use tonic::{Request, Status};
 
@@ -84,7 +84,7 @@ pub(super) async fn submit_as_provider(
     command: Command<'static>,
     deadline: Instant,
 ) -> Result<(), Status> {
-    let request = domain::command::Request {
+    let request = onsale_domain::command::Request {
         // Zero means that the command comes from the node itself, not from a partner.
         partner: PartnerId(0),
         channel: ChannelId(0),

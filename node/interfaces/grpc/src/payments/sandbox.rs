@@ -1,9 +1,11 @@
 //! `FinishTestPayment`: stands in for the provider's page and webhook in the built-in sandbox.
 
-use domain::Money;
-use domain::ids::{OrderId, SaleId};
+use onsale_domain::Money;
+use onsale_domain::ids::{OrderId, SaleId};
 use onsale_engine::providers::built_in;
-use proto::channel::v1::{FinishTestPaymentRequest, GetPaymentRequest, Payment, PaymentState};
+use onsale_proto::channel::v1::{
+    FinishTestPaymentRequest, GetPaymentRequest, Payment, PaymentState,
+};
 use tonic::{Request, Status};
 
 use super::Payments;

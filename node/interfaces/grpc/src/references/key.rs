@@ -1,7 +1,7 @@
 //! Derives an idempotency key from a reference. Sales store these keys as long as their orders, so this must never change.
 
 use bytes::Bytes;
-use domain::ids::PartnerId;
+use onsale_domain::ids::PartnerId;
 use sha2::{Digest as _, Sha256};
 
 pub(super) fn derive(
@@ -11,7 +11,7 @@ pub(super) fn derive(
     method: usize,
     reference: &str,
 ) -> Bytes {
-    let rpc = proto::ALL_PARTNER_METHODS[method].label;
+    let rpc = onsale_proto::ALL_PARTNER_METHODS[method].label;
     let call = format!("{}/{event_id}/{rpc}/{reference}", partner.0);
     let mut key = Sha256::new()
         .chain_update(salt)
@@ -26,7 +26,7 @@ pub(super) fn derive(
 
 #[cfg(test)]
 mod tests {
-    use proto::partner_method::PLACE_HOLD;
+    use onsale_proto::partner_method::PLACE_HOLD;
 
     use super::*;
 

@@ -1,14 +1,14 @@
 //! The response of `GetHold`.
 
-use actors::codec::payment;
-use domain::Sale;
-use domain::hold::Hold;
-use domain::outcome::{SeatRun, SeatRuns};
-use domain::rejection::Rejection;
-use domain::sale::HeldTicket;
+use onsale_actors::codec::payment;
 use onsale_api::prices::price_message;
+use onsale_domain::Sale;
+use onsale_domain::hold::Hold;
+use onsale_domain::outcome::{SeatRun, SeatRuns};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::sale::HeldTicket;
 use onsale_engine::seat_names::trip_section_name;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 
 use crate::output;
 

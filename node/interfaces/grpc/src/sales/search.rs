@@ -6,16 +6,16 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use cluster::Cluster;
-use cluster::map::{Map, SaleState};
-use cluster::types::{GroupId, NodeId, ROOT_GROUP};
-use domain::Feature;
-use domain::ids::SaleId;
 use futures::future::try_join_all;
+use onsale_cluster::Cluster;
+use onsale_cluster::map::{Map, SaleState};
+use onsale_cluster::types::{GroupId, NodeId, ROOT_GROUP};
+use onsale_domain::Feature;
+use onsale_domain::ids::SaleId;
 use onsale_engine::gateway::boxed;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
-use proto::channel::v1::sales_service_client::SalesServiceClient;
-use proto::channel::v1::{FindOrdersRequest, FindOrdersResponse, FoundOrder};
+use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_proto::channel::v1::{FindOrdersRequest, FindOrdersResponse, FoundOrder};
 use tokio::time::{Instant, sleep};
 use tonic::{Code, Request, Status};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -163,7 +163,7 @@ impl Search<'_> {
         let proofs = Vec::from_iter(groups.iter().map(|id| self.prove_leadership(*id)));
         try_join_all(proofs).await?;
         let partner = self.reader.partner;
-        let print = domain::references::fingerprint(partner, self.reference);
+        let print = onsale_domain::references::fingerprint(partner, self.reference);
         let (mut page, mut events) = (FindOrdersResponse::default(), 0);
         for (&event_id, event) in map.sales.range(self.message.from_event_id..) {
             if event.state != SaleState::Opened || !groups.contains(&event.group) {

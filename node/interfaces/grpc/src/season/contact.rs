@@ -2,7 +2,7 @@
 
 use futures::future::{join_all, try_join_all};
 use onsale_engine::input::{Checkout, WithEnvelope, second_key};
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
 

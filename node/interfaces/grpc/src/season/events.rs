@@ -1,13 +1,13 @@
 //! Finds the events that an organiser sells together as a season.
 
-use domain::season::EVENTS_MAX;
-use proto::channel::v1::SaleOffer;
+use onsale_domain::season::EVENTS_MAX;
+use onsale_proto::channel::v1::SaleOffer;
 
 use crate::Partners;
 
 /// Names an event's season and lists its remaining events, if a season ticket can cover them.
 pub(crate) fn add_to(offer: &mut SaleOffer, event_id: u64, partners: &Partners) {
-    let Some(map) = partners.router.cluster().map(cluster::Cluster::map) else {
+    let Some(map) = partners.router.cluster().map(onsale_cluster::Cluster::map) else {
         return;
     };
     let Some(event) = map

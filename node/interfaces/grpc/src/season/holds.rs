@@ -3,13 +3,13 @@
 //! No state is kept here. A retry resumes where the first call stopped, and holds that are left behind expire.
 
 use bytes::Bytes;
-use domain::rejection::Rejection;
 use futures::future::join_all;
+use onsale_domain::rejection::Rejection;
 use onsale_engine::input::{SeasonHold, Violations};
 use onsale_engine::routing::peer::is_rejected_with;
-use proto::channel::v1 as pb;
-use proto::channel::v1::hold_line::Line;
-use proto::channel::v1::sales_service_server::SalesService as _;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::hold_line::Line;
+use onsale_proto::channel::v1::sales_service_server::SalesService as _;
 use tokio::time::timeout_at;
 use tonic::{Request, Status};
 
@@ -254,7 +254,10 @@ fn is_best_available(line: &pb::HoldLine) -> bool {
 }
 
 /// Returns the lines that request from another event the same seats that the first event assigned.
-fn same_seats(lines: &[pb::HoldLine], runs: &domain::outcome::SeatRuns) -> Vec<pb::HoldLine> {
+fn same_seats(
+    lines: &[pb::HoldLine],
+    runs: &onsale_domain::outcome::SeatRuns,
+) -> Vec<pb::HoldLine> {
     let seats = runs.as_slice().iter().flat_map(|run| {
         let seats = (run.first..).take(run.count.into());
         seats.map(|seat| pb::SeatRef {

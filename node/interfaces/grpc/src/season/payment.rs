@@ -3,13 +3,13 @@
 //! Each event checks its hold again when the money arrives. The check here only spares the buyer a payment that would
 //! be refunded.
 
-use actors::codec::answer::AnswerDetail;
-use domain::ids::SaleId;
-use domain::rejection::Rejection;
+use onsale_actors::codec::answer::AnswerDetail;
+use onsale_domain::ids::SaleId;
+use onsale_domain::rejection::Rejection;
 use onsale_engine::input::{Checkout, Violations};
-use proto::channel::v1 as pb;
-use proto::channel::v1::FailureReason;
-use proto::channel::v1::payments_service_server::PaymentsService as _;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::FailureReason;
+use onsale_proto::channel::v1::payments_service_server::PaymentsService as _;
 use tokio::time::timeout_at;
 use tonic::{Request, Status};
 

@@ -3,10 +3,10 @@
 //! A season ticket is bought or cancelled in all its events by a *round* of two-phase commit. `SeasonStatus` is the last
 //! decided state, and `Stage::AtRest` means that no round is in progress.
 
-use domain::rejection::{Packed, Rejection};
-use domain::season::{Refusal, Season, SeasonStatus, Stage, Terms};
-use proto::channel::v1 as pb;
-use proto::channel::v1::SeasonState;
+use onsale_domain::rejection::{Packed, Rejection};
+use onsale_domain::season::{Refusal, Season, SeasonStatus, Stage, Terms};
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::SeasonState;
 use tonic::Status;
 use tonic_types::StatusExt as _;
 

@@ -1,14 +1,14 @@
 //! Handles a session's holds with seat labels. Each waits for its event's plan in a task of its own.
 
-use actors::codec::answer::{Answer, DecidedAt};
-use actors::codec::record;
 use bytes::Bytes;
-use domain::ids::{Revision, SaleId};
-use domain::rejection::Rejection;
+use onsale_actors::codec::answer::{Answer, DecidedAt};
+use onsale_actors::codec::record;
+use onsale_domain::ids::{Revision, SaleId};
+use onsale_domain::rejection::Rejection;
 use onsale_engine::input::{self, InputError};
 use onsale_engine::routing::peer::ReaderIdentity;
-use proto::channel::v1::PlaceHoldRequest;
-use proto::channel::v1::session_result::Result as Outcome;
+use onsale_proto::channel::v1::PlaceHoldRequest;
+use onsale_proto::channel::v1::session_result::Result as Outcome;
 use tonic::Status;
 
 use super::{Session, failure, replies};

@@ -5,8 +5,8 @@ use std::task::{Context, Poll, ready};
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use onsale_engine::input::Refused;
-use proto::channel::v1::SessionRequest;
-use proto::channel::v1::session_call::Call;
+use onsale_proto::channel::v1::SessionRequest;
+use onsale_proto::channel::v1::session_call::Call;
 use tonic::Status;
 
 use super::Session;

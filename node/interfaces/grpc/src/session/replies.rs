@@ -9,14 +9,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::task::{Context, Poll, ready};
 
-use actors::calls::AnswerReceiver;
-use actors::codec::answer::{self, Answer, AnswerDetail, DecidedAt};
 use bytes::{Bytes, BytesMut};
+use onsale_actors::calls::AnswerReceiver;
+use onsale_actors::codec::answer::{self, Answer, AnswerDetail, DecidedAt};
 use onsale_api::rejection;
 use onsale_engine::answers::{BUSY, CallOutcome, iter_packed};
 use onsale_engine::trace::CallSpan;
-use proto::channel::v1::session_result::Result as Outcome;
-use proto::channel::v1::{
+use onsale_proto::channel::v1::session_result::Result as Outcome;
+use onsale_proto::channel::v1::{
     SessionDone, SessionFailed, SessionPrice, SessionRejected, SessionResponse, SessionResult,
     SessionUnknown, StartPaymentResponse,
 };
@@ -269,7 +269,7 @@ pub fn explain_rejections(response: &mut SessionResponse, now_ms: u64) {
     }
     for result in &mut response.results {
         if let Some(Outcome::Rejected(rejected)) = &mut result.result
-            && rejected.retry == rejection::retry_name(domain::rejection::Retry::Later)
+            && rejected.retry == rejection::retry_name(onsale_domain::rejection::Retry::Later)
         {
             rejected.retry_after_ms =
                 status::retry_delay(&rejected.metadata, now_ms).as_millis() as u32;
@@ -312,7 +312,7 @@ pub fn result(answer: Answer, detail: Option<AnswerDetail>, page: Option<&Page>)
     };
     match answer {
         Answer::Done { log_index, done } => {
-            let domain::outcome::Done {
+            let onsale_domain::outcome::Done {
                 revision,
                 deadline_ms,
                 seats,

@@ -8,21 +8,21 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use actors::calls::CallIds;
-use actors::codec::answer::{DecidedAt, put_failed, put_rejected};
-use actors::codec::command::{OPTIONS_LEVEL, Scratch, decode_body, may_be_packed};
-use actors::codec::record;
 use bytes::{Bytes, BytesMut};
-use cluster::level::{self, Level};
-use domain::Feature;
-use domain::command::CommandKind;
-use domain::ids::SaleId;
-use domain::rejection::{PassFault, Rejection};
+use onsale_actors::calls::CallIds;
+use onsale_actors::codec::answer::{DecidedAt, put_failed, put_rejected};
+use onsale_actors::codec::command::{OPTIONS_LEVEL, Scratch, decode_body, may_be_packed};
+use onsale_actors::codec::record;
 use onsale_auth::enqueue::JoinPolicy;
 use onsale_auth::pass::PassKeys;
+use onsale_cluster::level::{self, Level};
+use onsale_domain::Feature;
+use onsale_domain::command::CommandKind;
+use onsale_domain::ids::SaleId;
+use onsale_domain::rejection::{PassFault, Rejection};
 use onsale_engine::input::{self, CallerIdentity};
 use onsale_engine::shedding::Shedder;
-use proto::channel::v1::FailureReason;
+use onsale_proto::channel::v1::FailureReason;
 
 use crate::policy;
 

@@ -1,6 +1,6 @@
 //! Every rejection and failure has a code, a reason and, where waiting helps, a delay.
 
-use domain::rejection::{Packed, Retry};
+use onsale_domain::rejection::{Packed, Retry};
 
 use super::*;
 
@@ -46,7 +46,7 @@ fn every_rejection_has_a_reason_and_retry_advice() {
 #[test]
 fn seat_taken_names_the_seats() {
     let taken = Rejection::SeatTaken {
-        seat: domain::ids::SeatRef {
+        seat: onsale_domain::ids::SeatRef {
             section: 3,
             seat: 41,
         },

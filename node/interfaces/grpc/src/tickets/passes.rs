@@ -4,21 +4,21 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use domain::ids::SaleId;
-use domain::rejection::Rejection;
+use onsale_domain::ids::SaleId;
+use onsale_domain::rejection::Rejection;
 use onsale_engine::performance::Performance;
 use onsale_engine::profile::Profile;
 use onsale_engine::seat_names::trip_section_name;
 use onsale_engine::wallets::SignError;
-use proto::channel::v1::tickets_service_server::TicketsService as _;
-use proto::channel::v1::{
+use onsale_proto::channel::v1::tickets_service_server::TicketsService as _;
+use onsale_proto::channel::v1::{
     FailureReason, GetApplePassRequest, GetApplePassResponse, GetGooglePassRequest,
     GetGooglePassResponse, GetTicketsRequest, Ticket,
 };
-use tickets::wallet::{PassContent, Seat, Style, apple, google};
+use onsale_tickets::wallet::{PassContent, Seat, Style, apple, google};
+use onsale_units::color::Brand;
+use onsale_units::visit::TicketTimes;
 use tonic::{Request, Status};
-use units::color::Brand;
-use units::visit::TicketTimes;
 
 use super::{Tickets, run_blocking};
 use crate::{deadline, status};

@@ -1,11 +1,11 @@
 //! `JoinBatch`: screens many joins, submits them together, and reads their places.
 
-use domain::command::CommandKind;
-use domain::ids::{SaleId, VisitorId};
+use onsale_domain::command::CommandKind;
+use onsale_domain::ids::{SaleId, VisitorId};
 use onsale_engine::input::{CallerIdentity, ToRecord as _};
 use onsale_engine::routing::LeaderLocation;
 use onsale_engine::routing::peer::ReaderIdentity;
-use proto::channel::v1::{JoinBatchRequest, JoinRequest, JoinResult, Place, VisitorPhase};
+use onsale_proto::channel::v1::{JoinBatchRequest, JoinRequest, JoinResult, Place, VisitorPhase};
 use tokio::time::Instant;
 use tonic::{Request, Status};
 use tonic_types::StatusExt as _;

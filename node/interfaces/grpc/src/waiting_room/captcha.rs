@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use onsale_auth::captcha::{Captcha, Finding, OutagePolicy, Submission};
 use onsale_engine::feature_flags::FeatureFlag;
-use proto::channel::v1::{FailureReason, SessionChallenge};
+use onsale_proto::channel::v1::{FailureReason, SessionChallenge};
 use tokio::time::{Instant, timeout_at};
 use tonic::Status;
 

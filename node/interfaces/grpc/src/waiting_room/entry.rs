@@ -5,18 +5,18 @@
 
 use std::sync::Arc;
 
-use domain::ids::{SaleId, VisitorId};
-use domain::rejection::PassFault;
-use domain::waiting_room::options::SLOW_CLASS;
 use onsale_api::feature_flags::Behaviour;
 use onsale_auth::OverLimit;
 use onsale_auth::bugs::{Bug, planted};
 use onsale_auth::captcha::{ChallengeScope, Submission};
 use onsale_auth::challenge::Solution;
 use onsale_auth::risk::{HARDNESS_MIN, JoinAttempt, Verdict};
+use onsale_domain::ids::{SaleId, VisitorId};
+use onsale_domain::rejection::PassFault;
+use onsale_domain::waiting_room::options::SLOW_CLASS;
 use onsale_engine::feature_flags::Buyer;
 use onsale_engine::input::{self, CallerIdentity, Violations};
-use proto::channel::v1::{JoinRequest, SessionChallenge};
+use onsale_proto::channel::v1::{JoinRequest, SessionChallenge};
 use tokio::time::Instant;
 use tonic_types::FieldViolation;
 

@@ -3,13 +3,13 @@
 //! Visitors who join before the opening form the *lobby*. The *draw* shuffles them with a seed and a *beacon*, a public
 //! random value. `reach` is the number of waiting visitors for whom the tickets should last.
 
-use actors::sale::RoomView;
 use bytes::Bytes;
-use domain::Sale;
-use domain::rejection::Phase;
-use domain::waiting_room::RoomPhase;
+use onsale_actors::sale::RoomView;
+use onsale_domain::Sale;
+use onsale_domain::rejection::Phase;
+use onsale_domain::waiting_room::RoomPhase;
 use onsale_engine::wait_times::forecast::AdmissionRate;
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 
 use super::position;
 

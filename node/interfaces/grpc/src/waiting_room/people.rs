@@ -1,11 +1,11 @@
 //! Encrypts the ticket holders of a join and the contacts of the waiting list, and builds their commands.
 
-use domain::command::{CommandKind, Service};
-use domain::ids::{BuyerId, HoldId};
-use domain::price::ShortString;
-use domain::waitlist::Wanted;
+use onsale_domain::command::{CommandKind, Service};
+use onsale_domain::ids::{BuyerId, HoldId};
+use onsale_domain::price::ShortString;
+use onsale_domain::waitlist::Wanted;
 use onsale_engine::input::{EncryptedCommand, Violations};
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use tonic::Status;
 
 use crate::call::Call;

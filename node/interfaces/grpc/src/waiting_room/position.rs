@@ -3,12 +3,12 @@
 //!
 //! In a room's `census`, `released` counts all visitors admitted so far, and `at_the_desk` those still checking out.
 
-use actors::sale::RoomView;
-use domain::ids::PartnerId;
-use domain::rejection::Phase;
-use domain::waiting_room::{QueueState, Status};
+use onsale_actors::sale::RoomView;
+use onsale_domain::ids::PartnerId;
+use onsale_domain::rejection::Phase;
+use onsale_domain::waiting_room::{QueueState, Status};
 use onsale_engine::wait_times::forecast::AdmissionRate;
-use proto::channel::v1::{Place, VisitorPhase};
+use onsale_proto::channel::v1::{Place, VisitorPhase};
 
 /// Demand is not estimated until this many admitted visitors have bought or left.
 const SAMPLE_MIN: u64 = 50;
@@ -126,7 +126,7 @@ pub fn is_final(place: &Place) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use domain::waiting_room::VisitorCounts;
+    use onsale_domain::waiting_room::VisitorCounts;
     use onsale_engine::example::open_room;
 
     use super::*;

@@ -5,16 +5,16 @@
 
 use std::sync::Arc;
 
-use domain::ids::{SaleId, VisitorId};
-use domain::rejection::Rejection;
 use onsale_auth::bugs::{Bug, planted};
+use onsale_domain::ids::{SaleId, VisitorId};
+use onsale_domain::rejection::Rejection;
 use onsale_engine::gateway::PeerChannel;
 use onsale_engine::routing::LeaderLocation;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_engine::wait_times::WaitTimes;
-use proto::channel::v1 as pb;
-use proto::channel::v1::StatusManyRequest;
-use proto::channel::v1::admission_service_client::AdmissionServiceClient;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::StatusManyRequest;
+use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use tokio::time::{Duration, Instant};
 use tonic::Status;
 

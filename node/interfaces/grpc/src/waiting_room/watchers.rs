@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use domain::ids::{SaleId, VisitorId};
+use onsale_domain::ids::{SaleId, VisitorId};
 use onsale_engine::routing::peer::ReaderIdentity;
-use proto::channel::v1::Place;
+use onsale_proto::channel::v1::Place;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tonic::Code;

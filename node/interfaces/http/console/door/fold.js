@@ -1,4 +1,4 @@
-// Compares names as people type them, like `units::text` on the node.
+// Compares names as people type them, like `onsale_units::text` on the node.
 
 const SEPARATORS = /[-_'`".,:;/()[\]“”„«»·•‧・、。「」《》\u060c\u02b9-\u02bf‘-‛′\u05f3\u2010-\u2015\u2212\u05be]/g;
 const IGNORED =

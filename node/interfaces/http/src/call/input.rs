@@ -7,9 +7,9 @@ use actix_web::dev::Payload;
 use actix_web::http::header::AUTHORIZATION;
 use actix_web::{FromRequest, HttpRequest};
 use bytes::{Bytes, BytesMut};
-use domain::ids::IdempotencyKey;
 use futures::StreamExt as _;
 use onsale_api::problem::{Problem, Reason};
+use onsale_domain::ids::IdempotencyKey;
 use serde::de::DeserializeOwned;
 
 /// The size and time limits for the body of an unauthenticated request.

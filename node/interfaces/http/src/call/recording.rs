@@ -1,7 +1,7 @@
 //! Records each write and each sensitive read in the audit log, without help from the handler.
 //!
 //! An authorized request gets an `Author`, which identifies the caller. Any command that the request proposes carries
-//! the author into its log entry (`cluster::author`). A request that succeeds without proposing anything gets its own
+//! the author into its log entry (`onsale_cluster::author`). A request that succeeds without proposing anything gets its own
 //! entry before the response is sent. Requests that are rejected before they reach the log leave no record, because
 //! anyone could otherwise fill it.
 
@@ -13,14 +13,14 @@ use actix_web::dev::ServiceResponse;
 use actix_web::http::Method;
 use actix_web::web::Data;
 use actix_web::{HttpMessage as _, HttpRequest};
-use cluster::author::{self, Author};
-use cluster::node::MapFailure;
 use onsale_admin::Admin;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
 use onsale_auth::role::Right::*;
 use onsale_auth::role::{Right, Role};
-use proto::log::v1::Byline;
+use onsale_cluster::author::{self, Author};
+use onsale_cluster::node::MapFailure;
+use onsale_proto::log::v1::Byline;
 use sha2::{Digest as _, Sha256};
 use tokio::runtime::Handle;
 use tokio::task::JoinHandle;
@@ -29,7 +29,6 @@ use tokio::time::timeout;
 use super::Call;
 use crate::policy::Policy;
 use crate::state::AppState;
-
 
 /// POST routes that need no entry of their own, because they only read or make every change through the log.
 const UNRECORDED_POSTS: [&str; 18] = [

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use actix_web::HttpRequest;
 use actix_web::http::StatusCode;
 use onsale_admin::money::payment_outcome::Outcome;
-use payments::PaymentId;
+use onsale_payments::PaymentId;
 
 use super::{REFRESH_S, html_response, pages_for};
 use crate::call::{Response, task_failed};

@@ -4,7 +4,6 @@
 //! retry can resume it.
 
 use bytes::Bytes;
-use domain::ids::IdempotencyKey;
 use futures::FutureExt as _;
 use onsale_admin::{Admin, SourceEvent};
 use onsale_api::operation::{Answer, Refusal};
@@ -14,6 +13,7 @@ use onsale_api::responses::PlanFile;
 use onsale_api::series::PerformanceOutcome::{self, Created, Skipped, Unchanged};
 use onsale_api::series::{CopiedEvent, CopyEvent, PerformanceResult, Repetition, SeriesResult};
 use onsale_api::timestamp;
+use onsale_domain::ids::IdempotencyKey;
 use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::time::Instant;

@@ -1,13 +1,13 @@
 //! Changes a series below log level 4, where it has no owner: the request visits each performance in turn. It forwards
 //! only to routes that the previous release has.
 
-use domain::organiser::series::SeriesDetails;
 use futures::FutureExt as _;
 use onsale_admin::series_edits::{EditSeries, EventEdit, SeriesTask};
 use onsale_api::operation::Answer;
 use onsale_api::series::PerformanceOutcome::{self, Changed, Unchanged};
 use onsale_api::series::details::DescribeSeries;
 use onsale_api::series::{ChangeSeries, PerformanceFilter, PerformanceResult, SeriesResult};
+use onsale_domain::organiser::series::SeriesDetails;
 use tokio::time::Instant;
 
 use super::{Job, encode, internal, record_outcome, warnings_in};

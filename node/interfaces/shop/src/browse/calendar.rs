@@ -1,7 +1,7 @@
 //! Calendar files for an event, an order, and the opening of a sale.
 
-use units::calendar::{self, Calendar};
-use units::visit::Visit;
+use onsale_units::calendar::{self, Calendar};
+use onsale_units::visit::Visit;
 
 use crate::order_link::Order;
 use crate::prelude::*;

@@ -2,8 +2,8 @@
 
 use std::sync::LazyLock;
 
+use onsale_units::qr::Matrix;
 use ring::hmac;
-use units::qr::Matrix;
 
 use crate::prelude::*;
 

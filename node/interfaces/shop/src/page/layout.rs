@@ -4,7 +4,7 @@ use std::sync::{Arc, LazyLock};
 
 use maud::{Markup, PreEscaped, Render as _, html};
 use onsale_locale::Memo;
-use proto::channel::v1::GetProfileResponse as Profile;
+use onsale_proto::channel::v1::GetProfileResponse as Profile;
 use serde::Serialize;
 
 use super::LEGAL_PAGES;

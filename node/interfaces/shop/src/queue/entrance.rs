@@ -3,7 +3,7 @@
 //! The *lobby* is the period before the sale in which visitors can already join. A *high-demand* room requires a
 //! sign-in and the attendees' names, which are *binding*: tickets are sold only to them.
 
-use proto::channel::v1::RoomPhase;
+use onsale_proto::channel::v1::RoomPhase;
 
 use super::entry::Entry;
 use super::overview::Overview;

@@ -1,6 +1,6 @@
 //! The engine calls that join or leave a waiting room, and that register a visitor's email address.
 
-use proto::channel::v1::VisitorPhase;
+use onsale_proto::channel::v1::VisitorPhase;
 
 use super::batch;
 use super::entry::Entry;

@@ -3,7 +3,7 @@
 //! Those who join before the sale opens form the *lobby*, which is shuffled with a `seed` and an optional public random
 //! value, the `beacon`. The `commitment` is the seed's hash, which is published in advance.
 
-use proto::channel::v1::RoomPhase;
+use onsale_proto::channel::v1::RoomPhase;
 use serde_json::{Value, json};
 
 use crate::offer::{self, Sale};

@@ -7,7 +7,7 @@ mod shared;
 
 use std::sync::OnceLock;
 
-use proto::channel::v1::{RoomPhase, VisitorPhase};
+use onsale_proto::channel::v1::{RoomPhase, VisitorPhase};
 use serde_json::json;
 
 use super::entry::Entry;

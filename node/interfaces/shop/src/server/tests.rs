@@ -22,7 +22,7 @@ async fn form(cx: Context) -> Reply {
 }
 
 async fn page(cx: Context) -> Reply {
-    let profile = proto::channel::v1::GetProfileResponse {
+    let profile = onsale_proto::channel::v1::GetProfileResponse {
         name: cx.header("x-name").unwrap_or_default().to_owned(),
         ..Default::default()
     };

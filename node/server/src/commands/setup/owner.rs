@@ -41,7 +41,7 @@ impl Member {
 
 impl Node {
     pub fn new(config: &Config) -> anyhow::Result<Node> {
-        let options = outbound::Options {
+        let options = onsale_outbound::Options {
             // The address is this machine's own, and need not be a name in the node's certificate.
             tls: Some(onsale_auth::trust::insecure_skip_verify()),
             timeout: Some(TIMEOUT),
@@ -55,7 +55,7 @@ impl Node {
         );
         let scheme = if config.tls.is_on() { "https" } else { "http" };
         Ok(Node {
-            agent: outbound::agent(outbound::Destination::ClusterApi, options),
+            agent: onsale_outbound::agent(onsale_outbound::Destination::ClusterApi, options),
             url: format!("{scheme}://{address}"),
             key: config.http.operator_key.clone(),
         })

@@ -9,9 +9,9 @@ use actix_web::web::{self, Bytes, Data};
 use actix_web::{App, HttpRequest, HttpResponse, HttpServer};
 use anyhow::{Context as _, bail, ensure};
 use onsale_engine::providers::LiveAccount;
-use payments::PaymentId;
-use payments::account::wire::Message;
-use payments::account::{Failure, WebhookEvent};
+use onsale_payments::PaymentId;
+use onsale_payments::account::wire::Message;
+use onsale_payments::account::{Failure, WebhookEvent};
 
 use super::Args;
 use crate::config::Config;
@@ -163,11 +163,11 @@ async fn receive(request: HttpRequest, inbox: Data<Inbox>, body: Bytes) -> HttpR
 
 /// Returns how many webhooks the nodes have accepted and rejected.
 fn counts(urls: &[String]) -> anyhow::Result<Counts> {
-    let options = outbound::Options {
+    let options = onsale_outbound::Options {
         timeout: Some(Duration::from_secs(10)),
-        ..outbound::Options::default()
+        ..onsale_outbound::Options::default()
     };
-    let agent = outbound::agent(outbound::Destination::ClusterApi, options);
+    let agent = onsale_outbound::agent(onsale_outbound::Destination::ClusterApi, options);
     let mut metrics = String::new();
     for url in urls {
         let url = format!("{}/metrics", url.trim_end_matches('/'));

@@ -2,23 +2,23 @@
 
 use std::sync::Arc;
 
-use domain::answers::{WHOLE_ORDER, position_of};
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, OrderId, PartnerId};
-use domain::rejection::Rejection;
-use domain::stored::Stored as _;
-use domain::vault::{DisclosureKind, Envelope};
-use domain::{Feature, Sale, Ticket};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::privacy::Person;
 use onsale_api::privacy::answers::{self, NewAnswer, QuestionAnswer};
 use onsale_api::problem::Problem;
 use onsale_api::responses::Applied;
 use onsale_auth::role::Right;
+use onsale_domain::answers::{WHOLE_ORDER, position_of};
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::stored::Stored as _;
+use onsale_domain::vault::{DisclosureKind, Envelope};
+use onsale_domain::{Feature, Sale, Ticket};
 use onsale_engine::privacy::Decryptor;
+use onsale_tickets::TicketId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tickets::TicketId;
 
 use crate::Admin;
 

@@ -2,18 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::after_sale::TicketIndexKey;
-use domain::check_in::{CHECK_OUT_MAX, Scan};
-use domain::command::Service;
-use domain::ids::IdempotencyKey;
-use domain::rejection::Rejection;
-use domain::{Sale, TicketNumber};
 use onsale_api::attendance::{AreaAttendance, CheckedOut, UndoScan};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::requests::gate_name;
+use onsale_domain::after_sale::TicketIndexKey;
+use onsale_domain::check_in::{CHECK_OUT_MAX, Scan};
+use onsale_domain::command::Service;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{Sale, TicketNumber};
+use onsale_tickets::TicketId;
 use serde_json::{Value, json};
-use tickets::TicketId;
 
 use crate::Admin;
 use crate::box_office::pairing;
@@ -92,7 +92,7 @@ pub async fn undo(
 ) -> Answer<()> {
     let scan = match (request.scan_id, request.gate) {
         (Some(id), Some(gate)) => {
-            let gate = prices::lowercase_non_ascii(gate_name("gate", &gate)?);
+            let gate = onsale_prices::lowercase_non_ascii(gate_name("gate", &gate)?);
             pairing::check_gates(admin, caller, [gate.as_str()])?;
             Some(Scan {
                 id,
@@ -109,7 +109,7 @@ pub async fn undo(
             .ticket_record(ticket)
             .map_or(&[][..], |record| &record.scans);
         let rules = &sale.policy().entry;
-        let scan = scan.map(|scan| (scan.id, tickets::gate_name(rules, earlier, &scan)));
+        let scan = scan.map(|scan| (scan.id, onsale_tickets::gate_name(rules, earlier, &scan)));
         Some(Service::UndoScan { ticket, scan })
     });
     let command = command

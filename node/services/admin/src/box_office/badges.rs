@@ -2,21 +2,21 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::ids::IdempotencyKey;
-use domain::rejection::Rejection;
-use domain::vault::DisclosureKind;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::role::Right;
+use onsale_domain::Sale;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::vault::DisclosureKind;
 use onsale_engine::privacy::Decryptor;
-use proto::channel::v1::SeatMap;
+use onsale_proto::channel::v1::SeatMap;
+use onsale_tickets::pdf::Badge;
+use onsale_tickets::{EventKey, TicketId};
+use onsale_units::message;
+use onsale_units::text::fold;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use tickets::pdf::Badge;
-use tickets::{EventKey, TicketId};
-use units::message;
-use units::text::fold;
 
 use super::answers::EncryptedForDoor;
 use crate::Admin;

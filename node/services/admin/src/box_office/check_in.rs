@@ -4,25 +4,25 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use actors::SaleHandle;
-use domain::after_sale::{EventStatus, TicketIndexKey};
-use domain::check_in::{Reason, Scan};
-use domain::command::Service;
-use domain::ids::IdempotencyKey;
-use domain::rejection::Rejection;
-use domain::vault::{DisclosureKind, Envelope, Purpose, Tag, Tags};
-use domain::{Sale, Ticket, TicketNumber};
 use futures::{StreamExt as _, TryStreamExt as _};
+use onsale_actors::SaleHandle;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::privacy::Field;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{Redeem, Upload};
 use onsale_api::timestamp;
+use onsale_domain::after_sale::{EventStatus, TicketIndexKey};
+use onsale_domain::check_in::{Reason, Scan};
+use onsale_domain::command::Service;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::vault::{DisclosureKind, Envelope, Purpose, Tag, Tags};
+use onsale_domain::{Sale, Ticket, TicketNumber};
 use onsale_engine::seat_names::ticket_seat_name;
-use proto::channel::v1::SeatMap;
+use onsale_proto::channel::v1::SeatMap;
+use onsale_tickets::kit::{Kit, Listed, OfflineBundle, Passage, Passed, Way, season_code_hash};
+use onsale_tickets::{Claim, CodeKeys, EventKey, NAME_MATCHES_MAX, TicketId, Verdict};
 use serde_json::{Value, json};
-use tickets::kit::{Kit, Listed, OfflineBundle, Passage, Passed, Way, season_code_hash};
-use tickets::{Claim, CodeKeys, EventKey, NAME_MATCHES_MAX, TicketId, Verdict};
 
 use crate::Admin;
 use crate::box_office::real_names::HolderRecord;
@@ -44,7 +44,7 @@ pub(crate) struct VenueCache(Mutex<VecDeque<Arc<Venue>>>);
 /// Returns the entry rules for an offline bundle. Of a long calendar, it leaves out the slots that have no tickets and
 /// are more than two weeks away.
 fn offline_rules(sale: &Sale, now_ms: u64) -> Vec<Way> {
-    let is_long = sale.slots().len() > domain::inventory::SLOTS_MAX;
+    let is_long = sale.slots().len() > onsale_domain::inventory::SLOTS_MAX;
     let is_needed = |section: u16| {
         sale.slot(section).is_none_or(|slot| {
             let [_, held, sold] = sale.slot_tally(section);
@@ -108,9 +108,9 @@ impl Admin {
         if !matches!(claim, Ok(Claim::Code(_)))
             && let Some(text) = texts.iter().find_map(|text| text.as_ref())
         {
-            let text = tickets::recover_season_code(text);
+            let text = onsale_tickets::recover_season_code(text);
             // A follower may not know the current season code yet.
-            if domain::season::card::is_code(&text) {
+            if onsale_domain::season::card::is_code(&text) {
                 replica = self.fresh_replica(event_id).await?;
             }
             let unsigned = self.read(&replica, move |sale, _| Claim::unsigned_in(sale, &text));
@@ -170,7 +170,7 @@ impl Admin {
                 _ => replica = self.fresh_replica(event_id).await?,
             }
         }
-        let message = units::message!("gate.limit");
+        let message = onsale_units::message!("gate.limit");
         Ok(Verdict::refusal(Reason::Rules, message))
     }
 
@@ -222,7 +222,7 @@ impl Admin {
                     let holder = master
                         .decrypt_person(event_id, &envelope)
                         .map_err(Problem::rejected)?;
-                    if units::text::person::same(name, &holder.name) {
+                    if onsale_units::text::person::same(name, &holder.name) {
                         found.insert(envelope.tags.name);
                     }
                 }
@@ -309,7 +309,7 @@ impl Admin {
     pub async fn empty_offline_bundle(&self, replica: &SaleHandle, venue: &Venue) -> Answer<Kit> {
         let is_plan = self.read(replica, |sale, _| sale.membership_plan().is_some());
         if is_plan.await? {
-            return Err(Problem::bad_request(units::message!("members.online")).into());
+            return Err(Problem::bad_request(onsale_units::message!("members.online")).into());
         }
         let (keys, made_at_ms) = (venue.codes.to_bundle(), self.now_ms());
         let head = self.read(replica, move |sale, _| Kit {
@@ -414,7 +414,7 @@ fn with_gate_name(sale: &Sale, id: TicketId, mut scan: Scan) -> Scan {
     let earlier = sale
         .ticket_record(id.number)
         .map_or(&[][..], |record| &record.scans);
-    scan.gate = tickets::gate_name(&sale.policy().entry, earlier, &scan);
+    scan.gate = onsale_tickets::gate_name(&sale.policy().entry, earlier, &scan);
     scan
 }
 
@@ -431,7 +431,7 @@ fn check_claim(
     }
     // Cards have their own periods, which `redeem_card` checks.
     if sale.membership_plan().is_some() {
-        return Verdict::refusal(Reason::Invalid, units::message!("gate.unknown"));
+        return Verdict::refusal(Reason::Invalid, onsale_units::message!("gate.unknown"));
     }
     let ticket_of_medium = |id: &String| {
         sale.tickets_indexed_under(TicketIndexKey::medium(id), TicketNumber::default())
@@ -441,7 +441,7 @@ fn check_claim(
         Claim::Code(code) => vec![code.ticket.number],
         Claim::Number(number) => vec![*number],
         Claim::Medium(id) => Vec::from_iter(
-            units::text::normal_forms(id)
+            onsale_units::text::normal_forms(id)
                 .iter()
                 .find_map(ticket_of_medium),
         ),

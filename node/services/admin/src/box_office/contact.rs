@@ -2,20 +2,20 @@
 
 use std::sync::Arc;
 
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, OrderId};
-use domain::rejection::Rejection;
-use domain::vault::{DisclosureKind, Envelope, Origin};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
 use onsale_api::responses::Applied;
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, OrderId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::vault::{DisclosureKind, Envelope, Origin};
 use onsale_engine::privacy_search::purchase::has_same_mail;
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use units::message;
 
 use crate::Admin;
 
@@ -276,7 +276,7 @@ pub(crate) fn clean_field(field: &str, input: &str) -> Result<String, Problem> {
     for line in &lines {
         requests::validate_text(field, line, false)?;
     }
-    let (text, max) = (lines.join("\n"), domain::after_sale::TEXT_MAX);
+    let (text, max) = (lines.join("\n"), onsale_domain::after_sale::TEXT_MAX);
     if text.len() > max {
         let reason = message!("order.bytes", max);
         return Err(Problem::bad_request(format!("{field}: {reason}")));

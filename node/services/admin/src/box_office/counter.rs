@@ -2,15 +2,8 @@
 //!
 //! A clerk first holds the seats of a cart (`hold`), and then takes payment and prints the tickets (`sell`).
 
-use actors::codec::command::Scratch;
-use actors::codec::record;
-use domain::command::{Command, CommandKind, CounterCart, Service};
-use domain::hold::Hold;
-use domain::ids::{HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use domain::rejection::Rejection;
-use domain::sale::{HoldLookup, PriceWithList};
-use domain::till::{Method, Tender};
-use domain::{Feature, Sale};
+use onsale_actors::codec::command::Scratch;
+use onsale_actors::codec::record;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::prices::price_message;
 use onsale_api::privacy::Person;
@@ -18,9 +11,16 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{self, CounterHold, CounterOrder};
 use onsale_api::responses::{Cart, CartPlace, PrintedOrder, VoucherBalance};
 use onsale_api::text::{id_text, time_text};
+use onsale_domain::command::{Command, CommandKind, CounterCart, Service};
+use onsale_domain::hold::Hold;
+use onsale_domain::ids::{HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::sale::{HoldLookup, PriceWithList};
+use onsale_domain::till::{Method, Tender};
+use onsale_domain::{Feature, Sale};
 use onsale_engine::input::{CallerIdentity, ToRecord as _};
 use onsale_engine::seat_names::ticket_seat_name;
-use proto::channel::v1::SeatMap;
+use onsale_proto::channel::v1::SeatMap;
 
 use super::order_products::stops_of;
 use crate::money::till::{self, PaymentMethod};
@@ -41,11 +41,14 @@ pub(crate) async fn is_in_house(admin: &Admin, caller: &Operator, event_id: u64)
 }
 
 pub(crate) fn in_house_only_error() -> Refusal {
-    Problem::new(Reason::Forbidden, units::message!("sell.outside")).into()
+    Problem::new(Reason::Forbidden, onsale_units::message!("sell.outside")).into()
 }
 
 pub fn not_for_agents() -> Problem {
-    Problem::new(Reason::Forbidden, units::message!("agents.forbidden"))
+    Problem::new(
+        Reason::Forbidden,
+        onsale_units::message!("agents.forbidden"),
+    )
 }
 
 pub(crate) fn check_printable(sale: &Sale, seller: PartnerId) -> Result<(), Problem> {
@@ -110,7 +113,7 @@ pub async fn hold(
             .read(&replica, |sale, _| sale.sells_gift_cards())
             .await?
     {
-        let reason = units::message!("sell.free_gift_card");
+        let reason = onsale_units::message!("sell.free_gift_card");
         return Err(Problem::new(Reason::Forbidden, reason).into());
     }
     if admin.agent_of(caller).is_some()
@@ -359,9 +362,9 @@ pub async fn sell(
 fn check_group(sale: &Sale, hold: &Hold) -> Result<(), Problem> {
     let reason = match sale.group_in_cart(hold) {
         Some(_) if !Feature::CounterGroups.is_active_at(sale.level()) => {
-            units::message!("sell.group_online").to_string()
+            onsale_units::message!("sell.group_online").to_string()
         }
-        Some((people, needed)) if people < needed => units::message!("sell.group", needed),
+        Some((people, needed)) if people < needed => onsale_units::message!("sell.group", needed),
         _ => return Ok(()),
     };
     Err(Problem::bad_request(reason))
@@ -375,10 +378,10 @@ fn voucher_key(sale: &Sale, code: &str) -> u128 {
 fn card_balance(
     sale: &Sale,
     event_id: u64,
-    card: &domain::gift_cards::CardView,
+    card: &onsale_domain::gift_cards::CardView,
     hold: Option<HoldId>,
 ) -> i64 {
-    let balance = card.spendable(sale, domain::ids::SaleId(event_id), hold);
+    let balance = card.spendable(sale, onsale_domain::ids::SaleId(event_id), hold);
     balance - balance % sale.price_step(None).max(1)
 }
 
@@ -400,7 +403,7 @@ pub(crate) fn check_amounts(
     tendered: Option<i64>,
 ) -> Result<(), Problem> {
     if expected.is_some_and(|expected| expected != total) {
-        let reason = units::message!("sell.changed");
+        let reason = onsale_units::message!("sell.changed");
         return Err(Problem::new(Reason::Conflict, reason));
     }
     if tendered.is_some_and(|tendered| tendered < total) {

@@ -7,20 +7,20 @@ use std::collections::{BTreeMap, VecDeque};
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use actors::SaleHandle;
-use domain::ids::IdempotencyKey;
-use domain::rejection::Rejection;
-use domain::vault::{DisclosureKind, Envelope};
-use domain::{Sale, Ticket, TicketNumber};
+use onsale_actors::SaleHandle;
 use onsale_api::operation::Answer;
 use onsale_api::privacy::answers::QuestionAnswer;
 use onsale_api::problem::Problem;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::vault::{DisclosureKind, Envelope};
+use onsale_domain::{Sale, Ticket, TicketNumber};
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::seat_names::ticket_seat_name;
-use proto::channel::v1::SeatMap;
+use onsale_proto::channel::v1::SeatMap;
+use onsale_tickets::kit::{Kit, Listed};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tickets::kit::{Kit, Listed};
 
 use super::answers::EncryptedForDoor;
 use crate::Admin;
@@ -307,7 +307,7 @@ impl RawOrder {
         let tickets = valid.into_iter().map(|ticket| RawTicket {
             listed: Listed::of(sale, &ticket),
             answers: EncryptedForDoor::of(sale, &ticket),
-            season_code: tickets::kit::season_code_hash(sale, &ticket),
+            season_code: onsale_tickets::kit::season_code_hash(sale, &ticket),
             number_generation: sale.number_generation(ticket.number),
             holder: sale.holder(ticket.number).cloned(),
             is_transferred: sale

@@ -5,24 +5,24 @@
 
 use std::sync::Arc;
 
-use actors::SaleHandle;
-use domain::after_sale::TicketIndexKey;
-use domain::check_in::Reason;
-use domain::ids::IdempotencyKey;
-use domain::rejection::Rejection;
-use domain::vault::{DisclosureKind, Envelope};
-use domain::{Sale, Ticket, TicketNumber};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use onsale_actors::SaleHandle;
 use onsale_api::attendance::{DoorMatch, DoorMatches};
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::requests::Redeem;
+use onsale_domain::after_sale::TicketIndexKey;
+use onsale_domain::check_in::Reason;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::vault::{DisclosureKind, Envelope};
+use onsale_domain::{Sale, Ticket, TicketNumber};
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::Router as _;
 use onsale_engine::seat_names::ticket_seat_name;
-use tickets::kit::Listed;
-use tickets::{EventKey, NAME_MATCHES_MAX, TicketId, Verdict};
-use units::text::{self, Search, person};
+use onsale_tickets::kit::Listed;
+use onsale_tickets::{EventKey, NAME_MATCHES_MAX, TicketId, Verdict};
+use onsale_units::text::{self, Search, person};
 
 use crate::{Admin, blocking};
 
@@ -218,7 +218,7 @@ fn find_exact(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Tic
     if let Some((number, is_current)) = sale.read_season_code(text) {
         return sale.ticket(number).ok().filter(|_| is_current);
     }
-    match sale.imported_ticket(domain::import::barcode_key(text)) {
+    match sale.imported_ticket(onsale_domain::import::barcode_key(text)) {
         // An imported barcode is valid only until the ticket is reissued.
         Some(number) => sale.ticket(number).ok().filter(|it| it.generation == 0),
         None => {
@@ -233,7 +233,7 @@ fn find_exact(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Tic
 
 pub async fn search(admin: &Admin, event_id: u64, query: String) -> Answer<DoorMatches> {
     if query.len() > QUERY_BYTES_MAX {
-        let reason = format!("q: {}", units::message!("input.bytes", "1,000"));
+        let reason = format!("q: {}", onsale_units::message!("input.bytes", "1,000"));
         return Err(Problem::bad_request(reason).into());
     }
     let (replica, matcher) = (admin.fresh_replica(event_id).await?, Search::new(&query));
@@ -296,7 +296,7 @@ pub async fn redeem(
     if has_more || (tickets.len() > 1 && !interchangeable) {
         let shown = tickets.iter().take(NAME_MATCHES_MAX);
         let numbers = Vec::from_iter(shown.map(|ticket| ticket.number.as_str()));
-        let advice = units::message!("gate.several", numbers.join(", "));
+        let advice = onsale_units::message!("gate.several", numbers.join(", "));
         return Ok(Verdict::refusal(Reason::Ambiguous, advice));
     }
     // Prefer the ticket that already has this scan, so that a retry picks the same one. Then prefer one that is outside

@@ -1,27 +1,27 @@
 //! Exchanges tickets at the counter. Other seats in the same event take one command. An exchange for another event,
-//! called a *rebooking*, is the transaction of `domain::exchange`.
+//! called a *rebooking*, is the transaction of `onsale_domain::exchange`.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use domain::after_sale::{Rebooking, TradeIn};
-use domain::command::{self, PaymentReference, RebookStep, Service};
-use domain::exchange::Exchange;
-use domain::exchange::queries::GetCost;
-use domain::ids::{HoldId, IdempotencyKey, OrderId, SaleId};
-use domain::outcome::SeatRun;
-use domain::price::{AMOUNT_MAX, ShortString, TICKETS_MAX};
-use domain::protocol::Status;
-use domain::rejection::Rejection;
-use domain::vault::Envelope;
-use domain::{Feature, Money, Sale};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{self, CounterTrip, Span};
 use onsale_api::text::id_text;
+use onsale_domain::after_sale::{Rebooking, TradeIn};
+use onsale_domain::command::{self, PaymentReference, RebookStep, Service};
+use onsale_domain::exchange::Exchange;
+use onsale_domain::exchange::queries::GetCost;
+use onsale_domain::ids::{HoldId, IdempotencyKey, OrderId, SaleId};
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::price::{AMOUNT_MAX, ShortString, TICKETS_MAX};
+use onsale_domain::protocol::Status;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::vault::Envelope;
+use onsale_domain::{Feature, Money, Sale};
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use units::message;
 
 use crate::box_office::counter::is_in_house;
 use crate::money::refunds::counter::{

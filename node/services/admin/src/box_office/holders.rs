@@ -1,12 +1,12 @@
 //! Lets staff transfer a ticket to another person or link it to a wristband, as the buyer could in a shop.
 
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, OrderId};
 use onsale_api::operation::Answer;
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
 use onsale_api::responses::PrintedOrder;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, OrderId};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -59,7 +59,7 @@ pub async fn transfer(
     // The recipient gets the ticket by email, which cannot carry a rotating code.
     let is_rotating_only = stored.tickets.iter().any(|it| it.listed.is_rotating_only);
     if is_rotating_only || !admin.message_channels(event_id).await?.has_email() {
-        let reason = units::message!("order.no_ticket");
+        let reason = onsale_units::message!("order.no_ticket");
         return Err(Problem::new(Reason::Conflict, reason).permanent().into());
     }
     let partner = stored.order.partner;

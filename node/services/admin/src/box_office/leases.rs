@@ -1,14 +1,14 @@
 //! Leases: blocks of seats that are assigned to a box office, which can then sell them offline.
 
-use domain::Sale;
-use domain::after_sale::{Creditor, EventStatus, LeaseStage};
-use domain::command::Service;
-use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::Problem;
 use onsale_api::requests::TakeLease;
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
+use onsale_domain::Sale;
+use onsale_domain::after_sale::{Creditor, EventStatus, LeaseStage};
+use onsale_domain::command::Service;
+use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
 use serde_json::{Value, json};
 
 use crate::{Admin, retry_with_same_key};

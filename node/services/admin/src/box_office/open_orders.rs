@@ -4,13 +4,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::ids::OrderId;
-use domain::vault::{DisclosureKind, Envelope};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::text::{id_text, time_text};
 use onsale_auth::role::Right;
+use onsale_domain::Sale;
+use onsale_domain::ids::OrderId;
+use onsale_domain::vault::{DisclosureKind, Envelope};
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::privacy::PersonSearch;
 use schemars::JsonSchema;
@@ -133,7 +133,7 @@ fn find(
     if let Some(scope) = scope.filter(|it| it.is_confined(sale)) {
         all.retain(|order| sale.seller_of(*order) == Some(scope.partner));
     }
-    let folded = units::text::fold(text).to_uppercase();
+    let folded = onsale_units::text::fold(text).to_uppercase();
     let id = u128::from_str_radix(&folded, 16).ok().map(OrderId);
     let mut found = Vec::from_iter(all.into_iter().filter(|order| {
         let transfer = sale.payment(*order).and_then(|it| it.transfer());

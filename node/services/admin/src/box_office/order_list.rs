@@ -6,14 +6,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use actors::SaleHandle;
-use domain::Sale;
-use domain::vault::DisclosureKind;
-use domain::venue::SectionPlan;
+use onsale_actors::SaleHandle;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::reports::Filter;
 use onsale_auth::role::Right;
+use onsale_domain::Sale;
+use onsale_domain::vault::DisclosureKind;
+use onsale_domain::venue::SectionPlan;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::archive::order_filter::OrderQuery;
 use onsale_engine::timeline::EventIndex;
@@ -106,7 +106,7 @@ impl Admin {
         let start = start.unwrap_or((u64::MAX, u32::MAX));
         let mut answers = None;
         if let Some(event_id) = event {
-            let columns = move |sale: &domain::Sale, _| AnswerColumns::of(sale, list);
+            let columns = move |sale: &onsale_domain::Sale, _| AnswerColumns::of(sale, list);
             answers = self.read(&self.replica(event_id)?, columns).await?;
         }
         let is_masked = !caller.role.may(Right::ReadPersonal);

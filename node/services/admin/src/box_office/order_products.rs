@@ -1,13 +1,13 @@
 //! Describes the products of an order for the counter: what an exchange starts from, and which add-ons can follow.
 
-use domain::Sale;
-use domain::ids::OrderId;
-use domain::inventory::Trip;
-use domain::rejection::Rejection;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::requests::CounterTrip;
 use onsale_api::text::id_text;
+use onsale_domain::Sale;
+use onsale_domain::ids::OrderId;
+use onsale_domain::inventory::Trip;
+use onsale_domain::rejection::Rejection;
 use onsale_engine::seat_names::ticket_seat_name;
 use schemars::JsonSchema;
 use serde::Serialize;

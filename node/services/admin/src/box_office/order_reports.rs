@@ -1,14 +1,14 @@
 //! Reads the details of an order, and lists the orders that were flagged for review.
 
-use domain::after_sale::Anomaly;
-use domain::ids::OrderId;
-use domain::rejection::Rejection;
-use domain::vault::DisclosureKind;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
 use onsale_auth::role::Right;
+use onsale_domain::after_sale::Anomaly;
+use onsale_domain::ids::OrderId;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::vault::DisclosureKind;
 use serde_json::{Value, json};
 
 use crate::Admin;

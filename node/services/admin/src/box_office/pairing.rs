@@ -5,8 +5,6 @@
 
 use std::net::IpAddr;
 
-use cluster::map::{ApiKey, SaleEntry};
-use domain::Feature;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::pairing::{
     CreatePairing, DoorDevice, DoorEvent, EVENTS_MAX, NewPairing, PairPhone, PairedKey, Pairing,
@@ -18,9 +16,11 @@ use onsale_api::text::time_text;
 use onsale_auth::key;
 use onsale_auth::role::{Right, Role};
 use onsale_auth::secret::random;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{Access, PairingLimits, PutKey, RevokeKey};
-use units::message;
+use onsale_cluster::map::{ApiKey, SaleEntry};
+use onsale_domain::Feature;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{Access, PairingLimits, PutKey, RevokeKey};
+use onsale_units::message;
 
 use crate::Admin;
 use crate::refusals::internal;
@@ -116,7 +116,7 @@ pub async fn create(
     Ok(NewPairing {
         pairing,
         code: code.text,
-        qr: tickets::svg(&link).unwrap_or_default(),
+        qr: onsale_tickets::svg(&link).unwrap_or_default(),
         link,
         problem: address_problem(&base),
     })
@@ -323,7 +323,7 @@ fn belongs_to(gate: &str, door: &str) -> bool {
         .trim()
         .trim_end_matches(char::is_numeric)
         .trim_end_matches([' ', '-', '_', '#']);
-    units::text::same(door, gate) || units::text::same(door, unnumbered)
+    onsale_units::text::same(door, gate) || onsale_units::text::same(door, unnumbered)
 }
 
 /// Describes the calling scanner, and the events whose tickets it may check.

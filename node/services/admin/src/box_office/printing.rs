@@ -1,17 +1,17 @@
 //! Shows prices at the counter, prints tickets and changes them. Changes use the commands that a partner would send.
 
-use domain::command::{Command, Service};
-use domain::ids::{IdempotencyKey, OrderId};
-use domain::rejection::Rejection;
-use domain::vault::DisclosureKind;
 use onsale_api::operation::Answer;
 use onsale_api::prices::price_message;
 use onsale_api::privacy::Person;
 use onsale_api::problem::Problem;
 use onsale_api::responses::{PrintedOrder, PrintedTicket, Tariff, TariffType};
 use onsale_api::text::id_text;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::{IdempotencyKey, OrderId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::vault::DisclosureKind;
 use onsale_engine::seat_names::ticket_seat_name;
-use tickets::TicketId;
+use onsale_tickets::TicketId;
 
 use crate::Admin;
 use crate::commands::retry_unless_gone;
@@ -117,7 +117,7 @@ impl Admin {
                     ticket_type: item.listed.kind.clone(),
                     place: ticket_seat_name(&venue.map, ticket.place, ticket.last_section),
                     holder: item.listed.holder.clone(),
-                    drawn: code.as_deref().and_then(tickets::svg),
+                    drawn: code.as_deref().and_then(onsale_tickets::svg),
                     code,
                 }
             });

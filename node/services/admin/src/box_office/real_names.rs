@@ -3,17 +3,17 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::command::Service;
-use domain::ids::IdempotencyKey;
-use domain::rejection::Rejection;
-use domain::vault::Envelope;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::privacy::Field;
 use onsale_api::problem::Problem;
 use onsale_api::requests::Redeem;
+use onsale_domain::Sale;
+use onsale_domain::command::Service;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::vault::Envelope;
 use onsale_engine::routing::Router as _;
-use tickets::{DocumentError, TicketId, Verdict};
+use onsale_tickets::{DocumentError, TicketId, Verdict};
 
 use crate::Admin;
 
@@ -70,7 +70,7 @@ impl Admin {
             .decrypt_person(event_id, &stored)
             .map_err(Problem::rejected)?;
         let is_match = master.tag(event_id, Field::Document, document) == stored.tags.document
-            || units::text::fold(document) == units::text::fold(&holder.document);
+            || onsale_units::text::fold(document) == onsale_units::text::fold(&holder.document);
         // The sale counts mismatches and locks the holder after too many, so the number cannot be guessed.
         let check = Service::RecordCheck {
             envelope: number,

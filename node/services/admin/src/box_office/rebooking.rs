@@ -3,13 +3,13 @@
 
 use std::sync::Arc;
 
-use domain::after_sale::TradeIn;
-use domain::command::{RebookStep, Service};
-use domain::ids::{IdempotencyKey, OrderId, PartnerId};
-use domain::vault::Envelope;
 use onsale_api::operation::Answer;
 use onsale_api::privacy::Person;
 use onsale_api::problem::Problem;
+use onsale_domain::after_sale::TradeIn;
+use onsale_domain::command::{RebookStep, Service};
+use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId};
+use onsale_domain::vault::Envelope;
 use onsale_engine::routing::Router;
 
 use crate::Admin;

@@ -2,22 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use domain::after_sale::{Creditor, InvoiceItem, InvoiceLine};
-use domain::ids::{OrderId, SeatRef};
-use domain::price::List;
-use domain::rejection::Rejection;
-use domain::till::{Method, Purpose, TillEntry};
-use domain::vault::DisclosureKind;
-use domain::{Sale, TicketNumber};
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::text::time_text;
+use onsale_domain::after_sale::{Creditor, InvoiceItem, InvoiceLine};
+use onsale_domain::ids::{OrderId, SeatRef};
+use onsale_domain::price::List;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::till::{Method, Purpose, TillEntry};
+use onsale_domain::vault::DisclosureKind;
+use onsale_domain::{Sale, TicketNumber};
 use onsale_engine::profile::Profile;
 use onsale_engine::seat_names::ticket_seat_name;
-use proto::channel::v1::SeatMap;
+use onsale_proto::channel::v1::SeatMap;
+use onsale_tickets::TicketId;
 use schemars::JsonSchema;
 use serde::Serialize;
-use tickets::TicketId;
 
 use crate::Admin;
 use crate::money::till::PaymentMethod;

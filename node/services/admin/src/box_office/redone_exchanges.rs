@@ -4,11 +4,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::sales::sweep::{Scope, Sweep};
-use domain::Sale;
-use domain::command::Service;
-use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
-use domain::purchase::Link;
+use onsale_actors::sales::sweep::{Scope, Sweep};
+use onsale_domain::Sale;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
+use onsale_domain::purchase::Link;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::privacy_search::Search;
 use tokio::time::{Instant, sleep, timeout};

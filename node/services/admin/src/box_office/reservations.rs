@@ -1,12 +1,12 @@
 //! Reservations: carts that are kept under a name until the buyer collects and pays for them.
 
-use domain::command::Service;
-use domain::ids::{HoldId, IdempotencyKey};
-use domain::vault::DisclosureKind;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::requests::Reserve;
 use onsale_api::responses::{Reservation, Reservations};
+use onsale_domain::command::Service;
+use onsale_domain::ids::{HoldId, IdempotencyKey};
+use onsale_domain::vault::DisclosureKind;
 
 use crate::box_office::counter::{HoldView, in_house_only_error, is_in_house};
 use crate::{Admin, blocking, seller};
@@ -35,7 +35,7 @@ pub async fn reserve(
         .await?;
     let latest_ms = ends_ms.unwrap_or(now_ms + UNDATED_MAX_MS);
     if until_ms <= now_ms || until_ms > latest_ms {
-        let reason = units::message!("sell.until", zone.format_time(latest_ms as i64));
+        let reason = onsale_units::message!("sell.until", zone.format_time(latest_ms as i64));
         return Err(Problem::bad_request(reason).into());
     }
     let (partner, _) = seller(caller);
@@ -82,7 +82,7 @@ pub async fn list(admin: &Admin, caller: &Operator, event_id: u64) -> Answer<Res
                 cart: held.cart(&seat_names),
             });
         }
-        reservations.sort_by_cached_key(|reservation| units::text::fold(&reservation.name));
+        reservations.sort_by_cached_key(|reservation| onsale_units::text::fold(&reservation.name));
         Ok(Reservations { reservations })
     };
     Ok(blocking(describe).await??)

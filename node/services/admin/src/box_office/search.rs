@@ -5,14 +5,14 @@
 
 use std::collections::BTreeSet;
 
-use cluster::map::{Map, SaleState};
-use cluster::types::NodeId;
-use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, SaleId};
-use index::{Index, Kind, Page, Query, QueryError, Row, RowState};
 use onsale_api::operation::{Answer, Operator, Search};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{HoldPage, HoldRow, OrderPage, OrderRow};
 use onsale_api::text::{id_text, key_text, time_text};
+use onsale_cluster::map::{Map, SaleState};
+use onsale_cluster::types::NodeId;
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, SaleId};
+use onsale_index::{Index, Kind, Page, Query, QueryError, Row, RowState};
 
 use crate::Admin;
 
@@ -290,7 +290,7 @@ fn hold_row(row: &Row) -> HoldRow {
 
 #[cfg(test)]
 mod tests {
-    use cluster::map::{Placement, SaleEntry};
+    use onsale_cluster::map::{Placement, SaleEntry};
 
     use super::*;
 

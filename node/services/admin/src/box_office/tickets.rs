@@ -1,15 +1,15 @@
 //! Verifies a ticket's barcode without checking it in, and provides the key with which scanners verify barcodes.
 
-use domain::command::Command;
-use domain::ids::IdempotencyKey;
-use domain::rejection::Rejection;
-use domain::sale::PriceWithList;
-use domain::{Sale, Ticket};
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::responses;
 use onsale_auth::secret::random;
-use tickets::{Claim, EventKey, TicketId, VerifiedCode};
+use onsale_domain::command::Command;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::sale::PriceWithList;
+use onsale_domain::{Sale, Ticket};
+use onsale_tickets::{Claim, EventKey, TicketId, VerifiedCode};
 
 use crate::Admin;
 use crate::refusals::internal;
@@ -49,7 +49,7 @@ impl Admin {
             }
         };
         let map = self.read_layout(event_id).await?.map;
-        let run = domain::outcome::SeatRun {
+        let run = onsale_domain::outcome::SeatRun {
             section: ticket.place.section,
             count: 1,
             first: ticket.place.seat,
@@ -117,7 +117,7 @@ fn verify(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<ValidTi
     let unsigned = Claim::unsigned_in(sale, code);
     let payload = match &unsigned {
         Some(Claim::Code(payload)) => *payload,
-        Some(_) => return Err(units::message!("order.gone").to_owned()),
+        Some(_) => return Err(onsale_units::message!("order.gone").to_owned()),
         None => {
             let secret = sale.ticket_secret().ok_or("the event has no tickets yet")?;
             let payload = EventKey::new(event_id, secret).verify(code, now_ms);

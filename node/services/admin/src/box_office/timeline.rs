@@ -4,23 +4,23 @@
 //! has its messages and the buyer's actions, and the audit log names the staff. Records of the same command are matched
 //! by their timestamp.
 
-use domain::after_sale::{CodeChange, OutboxEntry, OutboxTopic};
-use domain::audit_log::AuditLog;
-use domain::command::CommandKind;
-use domain::ids::OrderId;
-use domain::rejection::Rejection;
-use domain::till::Purpose;
-use domain::{Sale, TicketNumber};
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::requests;
 use onsale_api::responses::OrderMessage;
 use onsale_api::text::{id_text, time_text};
+use onsale_domain::after_sale::{CodeChange, OutboxEntry, OutboxTopic};
+use onsale_domain::audit_log::AuditLog;
+use onsale_domain::command::CommandKind;
+use onsale_domain::ids::OrderId;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::till::Purpose;
+use onsale_domain::{Sale, TicketNumber};
+use onsale_proto::log::v1::Byline;
+use onsale_tickets::TicketId;
 use prost::Message as _;
-use proto::log::v1::Byline;
 use schemars::JsonSchema;
 use serde::Serialize;
-use tickets::TicketId;
 
 use crate::box_office::receipt::is_credit;
 use crate::money::till::{PaymentMethod, clerk_name};
@@ -313,7 +313,9 @@ fn add_outbox_steps(steps: &mut Vec<Step>, entries: &[(u32, OutboxEntry)]) {
                 };
                 (kind, Some(place))
             }
-            domain::season::renewal::INVITED | domain::plan::PASS_SHORTENED => continue,
+            onsale_domain::season::renewal::INVITED | onsale_domain::plan::PASS_SHORTENED => {
+                continue;
+            }
             OutboxTopic::HolderNamed { place } => (Kind::Named, Some(place)),
             OutboxTopic::EventMoved => (Kind::EventMoved, None),
             OutboxTopic::EventCancelled => (Kind::EventCancelled, None),

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use domain::command::Service;
-use domain::ids::IdempotencyKey;
-use domain::organiser::customers::{CHANGED, ContactKind, Lookup};
-use domain::rejection::Rejection;
 use onsale_api::customers::CorrectedCustomer;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::Problem;
 use onsale_api::responses::{Applied, ErasedPerson, PersonalEntries};
 use onsale_api::text::id_text;
+use onsale_domain::command::Service;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::organiser::customers::{CHANGED, ContactKind, Lookup};
+use onsale_domain::rejection::Rejection;
 use onsale_engine::customers::{CONTACTS_MAX, address_key};
 use onsale_engine::privacy_search::Findings;
 use onsale_engine::routing::Router as _;
@@ -93,7 +93,7 @@ impl Admin {
             .open()
             .map_err(Problem::rejected)?;
         let key = address_key(&master, &organiser, email)
-            .ok_or_else(|| Problem::bad_request(units::message!("customer.email")))?;
+            .ok_or_else(|| Problem::bad_request(onsale_units::message!("customer.email")))?;
         let partial = || {
             Problem::unknown_outcome().with_explanation(
                 "some purchases may still have the old address. Repeat the request",
@@ -163,7 +163,7 @@ impl Admin {
         let addresses = BTreeSet::from_iter(
             contacts
                 .iter()
-                .filter_map(|it| units::email::address(&it.person.mail)),
+                .filter_map(|it| onsale_units::email::address(&it.person.mail)),
         );
         let confined = Operator {
             organiser: Some(organiser.as_str().into()),

@@ -1,17 +1,17 @@
 //! Lists subscribers for campaigns and exports, and lets staff see and withdraw consents. Staff cannot give one.
 
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, SaleId};
-use domain::organiser::customers::consents::{ListSubscribers, Reach};
-use domain::organiser::customers::tags::{CountCustomers, ListTags, Segment, TagId};
-use domain::organiser::customers::{Customer, Key, Lookup};
-use domain::vault::DisclosureKind;
 use onsale_api::marketing::{ConsentRecord, CustomerMarketing};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::reports::Format;
 use onsale_api::responses::Applied;
 use onsale_api::text::{id_text, time_text};
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, SaleId};
+use onsale_domain::organiser::customers::consents::{ListSubscribers, Reach};
+use onsale_domain::organiser::customers::tags::{CountCustomers, ListTags, Segment, TagId};
+use onsale_domain::organiser::customers::{Customer, Key, Lookup};
+use onsale_domain::vault::DisclosureKind;
 use onsale_engine::customers::marketing::{Record, Records, Subscriber, withdrawal_token};
 use onsale_engine::routing::Router as _;
 use onsale_reports::export::Export;

@@ -3,19 +3,19 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use domain::check_in::Reason;
-use domain::command::Service;
-use domain::ids::{ChannelId, HoldId, IdempotencyKey, SaleId};
-use domain::memberships::{CardStatus, Member, PlanCards, Visit};
-use domain::rejection::Rejection;
-use domain::vault::DisclosureKind;
 use onsale_api::members::{MemberMatch, MemberMatches};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::Problem;
 use onsale_api::requests::{self, Redeem};
+use onsale_domain::check_in::Reason;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{ChannelId, HoldId, IdempotencyKey, SaleId};
+use onsale_domain::memberships::{CardStatus, Member, PlanCards, Visit};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::vault::DisclosureKind;
 use onsale_engine::offer::Offer;
-use tickets::{TicketId, Verdict};
-use units::message;
+use onsale_tickets::{TicketId, Verdict};
+use onsale_units::message;
 
 use super::unavailable;
 use crate::{Admin, seller};
@@ -293,7 +293,7 @@ impl Admin {
 }
 
 /// Returns false if the entry rules keep a gate for certain ticket types or sections.
-fn is_general_gate(sale: &domain::Sale, gate: &str) -> bool {
+fn is_general_gate(sale: &onsale_domain::Sale, gate: &str) -> bool {
     let rules = &sale.policy().entry.ways;
     rules.is_empty()
         || rules.iter().any(|it| {

@@ -2,13 +2,6 @@
 
 use std::sync::Arc;
 
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, OrderId, SaleId};
-use domain::memberships::{Card, CardChange, CardSelection, MembershipChange};
-use domain::rejection::Rejection;
-use domain::vault::DisclosureKind;
-use domain::venue::SectionPlan;
-use domain::{Feature, Sale};
 use onsale_api::members::{
     ChangeMembership, MemberCard, MemberList, MemberQuery, MembershipPlan, MembershipPlans,
     MembershipTerms, day_text, parse_period,
@@ -18,13 +11,20 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::reports::Format;
 use onsale_api::responses::Applied;
 use onsale_api::text::id_text;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
+use onsale_domain::memberships::{Card, CardChange, CardSelection, MembershipChange};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::vault::DisclosureKind;
+use onsale_domain::venue::SectionPlan;
+use onsale_domain::{Feature, Sale};
 use onsale_engine::customers::events_by_organiser;
 use onsale_engine::privacy::Decryptor;
 use onsale_reports::export::Export;
 use onsale_reports::{Cell, Column, Kind, Provenance};
-use tickets::TicketId;
-use units::message;
-use units::text::fold;
+use onsale_tickets::TicketId;
+use onsale_units::message;
+use onsale_units::text::fold;
 
 use super::{Loaded, unavailable};
 use crate::refusals::internal;
@@ -79,7 +79,7 @@ impl Admin {
             sale.membership_plan().is_some()
                 || is_undated
                     && sale.orders_placed() == 0
-                    && domain::memberships::suits_plan(sale.policy())
+                    && onsale_domain::memberships::suits_plan(sale.policy())
                     && matches!(sale.venue().sections[..], [SectionPlan::General { .. }])
         });
         if !is_suitable.await? {

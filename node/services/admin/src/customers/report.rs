@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use domain::Sale;
-use domain::ids::{BuyerId, IdempotencyKey, PartnerId, SaleId};
-use domain::organiser::customers::{GetCustomerIds, Selection};
-use domain::vault::DisclosureKind;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::id_text;
 use onsale_auth::role::Right;
+use onsale_domain::Sale;
+use onsale_domain::ids::{BuyerId, IdempotencyKey, PartnerId, SaleId};
+use onsale_domain::organiser::customers::{GetCustomerIds, Selection};
+use onsale_domain::vault::DisclosureKind;
 use onsale_engine::customers::Customers;
 use onsale_engine::organisers::Freshness;
 use onsale_engine::recommend::Pseudonym;

@@ -3,14 +3,14 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::ids::{OrderId, SaleId};
-use domain::organiser::customers::{Customer, Lookup, Selection, Viewer};
-use domain::vault::DisclosureKind;
 use futures::FutureExt as _;
 use onsale_api::customers::{CustomerList, CustomerQuery};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::requests;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::organiser::customers::{Customer, Lookup, Selection, Viewer};
+use onsale_domain::vault::DisclosureKind;
 use onsale_engine::customers::{CONCURRENT_CALLS, events_by_organiser, run_all};
 
 use super::{HISTORY_MAX, summary, unavailable};
@@ -146,7 +146,7 @@ impl Admin {
             let mut events = events;
             if let Selection::Words { text } = selection {
                 exact = client.exact_keys(organiser, text);
-                if units::email::address(text).is_some() {
+                if onsale_units::email::address(text).is_some() {
                     events = &[];
                 }
             }

@@ -3,13 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, SaleId};
-use domain::organiser::customers::CHANGED;
-use domain::organiser::customers::tags::{
-    CountCustomers, ListTags, RULES_MAX, Rule, TAGS_MAX, Tag, TagChange, TagId, TicketFilter,
-};
-use domain::rejection::Rejection;
 use onsale_api::marketing::{
     AssignTags, CustomerTag, SaveTag, SavedTag, TagList, TagRule, TagSummary, parse_tag,
 };
@@ -17,8 +10,15 @@ use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::validate_text;
 use onsale_api::responses::Applied;
-use units::message;
-use units::text::fold;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, SaleId};
+use onsale_domain::organiser::customers::CHANGED;
+use onsale_domain::organiser::customers::tags::{
+    CountCustomers, ListTags, RULES_MAX, Rule, TAGS_MAX, Tag, TagChange, TagId, TicketFilter,
+};
+use onsale_domain::rejection::Rejection;
+use onsale_units::message;
+use onsale_units::text::fold;
 
 use super::{Loaded, unknown};
 use crate::Admin;

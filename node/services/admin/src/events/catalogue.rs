@@ -1,18 +1,18 @@
 //! The catalogue for staff: searches that include drafts, listings, and the plan from which an event is copied.
 
-use cluster::map::SaleEntry;
-use domain::Feature;
-use domain::venue::SectionPlan;
 use onsale_api::listing::Listing;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::responses::{CataloguePage, PlanFile};
 use onsale_api::time_zone::Zone;
+use onsale_cluster::map::SaleEntry;
+use onsale_domain::Feature;
+use onsale_domain::venue::SectionPlan;
 use onsale_engine::catalogue::{self, InvalidField, Viewer};
 use onsale_engine::performance::Performance;
-use proto::channel::v1::SearchEventsRequest;
-use proto::log::v1::PutListing;
-use proto::log::v1::map_change::Change;
+use onsale_proto::channel::v1::SearchEventsRequest;
+use onsale_proto::log::v1::PutListing;
+use onsale_proto::log::v1::map_change::Change;
 
 use crate::Admin;
 use crate::refusals::internal;
@@ -136,7 +136,7 @@ impl Admin {
             })
         });
         let (stage, map) = (stage.await?, self.read_layout(event_id).await?.map);
-        let plan = blocking(move || serde_json::from_slice(&plan::write(&map))).await?;
+        let plan = blocking(move || serde_json::from_slice(&onsale_plan::write(&map))).await?;
         let plan = plan.map_err(internal)?;
         Ok(PlanFile { plan, stage })
     }

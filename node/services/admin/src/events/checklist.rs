@@ -69,14 +69,16 @@ impl Admin {
         if policy.bank_transfer.is_some() {
             checklist
                 .payment_providers
-                .push(domain::Payment::BANK_TRANSFER.to_owned());
+                .push(onsale_domain::Payment::BANK_TRANSFER.to_owned());
         }
         Ok(checklist)
     }
 
     /// Names the event's payment providers that take real money and accept the currency.
     fn live_providers(&self, event_id: u64, currency: Option<&str>) -> Vec<String> {
-        let mut providers = self.providers().of_event(domain::ids::SaleId(event_id));
+        let mut providers = self
+            .providers()
+            .of_event(onsale_domain::ids::SaleId(event_id));
         providers.retain(|provider| {
             provider.live_account().is_some_and(|account| {
                 currency.is_none_or(|currency| account.kind_for(currency).is_some())

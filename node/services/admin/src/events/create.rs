@@ -8,22 +8,22 @@ mod blueprint;
 
 use std::time::Duration;
 
-use actors::sale::FreezeState;
-use cluster::group::ProposalOutcome;
-use cluster::map::{MapRejection, SaleEntry, SaleState};
-use cluster::node::MapFailure;
-use cluster::types::GroupId;
-use domain::Feature;
-use domain::command::Command;
-use domain::ids::{IdempotencyKey, SaleId, SeatRef};
+use onsale_actors::sale::FreezeState;
 use onsale_api::operation::{Answer, NewEvent};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::RECORD_SEATS_MAX;
 use onsale_api::responses;
+use onsale_cluster::group::ProposalOutcome;
+use onsale_cluster::map::{MapRejection, SaleEntry, SaleState};
+use onsale_cluster::node::MapFailure;
+use onsale_cluster::types::GroupId;
+use onsale_domain::Feature;
+use onsale_domain::command::Command;
+use onsale_domain::ids::{IdempotencyKey, SaleId, SeatRef};
 use onsale_engine::timeline::View;
-use proto::log::v1 as log;
-use proto::log::v1::SetSaleState;
-use proto::log::v1::map_change::Change;
+use onsale_proto::log::v1 as log;
+use onsale_proto::log::v1::SetSaleState;
+use onsale_proto::log::v1::map_change::Change;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -144,7 +144,7 @@ impl Admin {
         self.unfreeze(self.leading_replica(event_id)?).await
     }
 
-    pub(crate) async fn unfreeze(&self, handle: actors::SaleHandle) -> Answer<()> {
+    pub(crate) async fn unfreeze(&self, handle: onsale_actors::SaleHandle) -> Answer<()> {
         let summary = handle.summary().await;
         let summary = summary.map_err(|failure| self.read_failed(failure))?;
         if summary.frozen.is_none() {

@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
-use cluster::group::ProposalOutcome;
-use cluster::map::SaleEntry;
-use domain::Feature;
-use domain::ids::SaleId;
-use domain::rejection::Phase;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
-use proto::log::v1::RemoveSale;
-use proto::log::v1::map_change::Change;
+use onsale_cluster::group::ProposalOutcome;
+use onsale_cluster::map::SaleEntry;
+use onsale_domain::Feature;
+use onsale_domain::ids::SaleId;
+use onsale_domain::rejection::Phase;
+use onsale_proto::log::v1::RemoveSale;
+use onsale_proto::log::v1::map_change::Change;
 use tokio::time::{Instant, sleep};
 
 use crate::Admin;
@@ -116,7 +116,7 @@ impl Admin {
             frozen,
             ..
         } = self.summary(event_id).await?;
-        let is_busy = |sale: &domain::Sale, _| !sale.protocol().is_idle();
+        let is_busy = |sale: &onsale_domain::Sale, _| !sale.protocol().is_idle();
         let reason = if frozen.is_some() {
             "cannot delete the event: its sale is frozen. Unfreeze it with `onsale ctl \
              events release`"
@@ -142,7 +142,7 @@ impl Admin {
              vouchers, or its ledger has a balance or a closed period. See `onsale ctl payments list` and \
              `onsale ctl money balances`"
         } else {
-            units::message!("event.holds")
+            onsale_units::message!("event.holds")
         };
         let problem = Problem::new(Reason::Conflict, reason)
             .permanent()

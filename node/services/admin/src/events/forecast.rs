@@ -1,6 +1,5 @@
 //! Serves sales forecasts, the price proposals that follow from them, and recommendations of related events.
 
-use domain::ids::{IdempotencyKey, SaleId};
 use onsale_api::forecast::Category;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
@@ -8,15 +7,15 @@ use onsale_api::rejection::phase_name;
 use onsale_api::text::id_text;
 use onsale_api::{responses, timestamp};
 use onsale_auth::secret::random;
+use onsale_domain::ids::{IdempotencyKey, SaleId};
 use onsale_engine::forecast::price::{
     NoProposal, OneStepPricer, Pricer as _, PricingInputs, Proposal, Suggestion,
 };
 use onsale_engine::forecast::{PredictionInterval, State};
-use prices::{Change, PriceList};
+use onsale_prices::{Change, PriceList};
 
 use crate::Admin;
 use crate::refusals::internal;
-
 
 const RECOMMENDED_MAX: usize = 10;
 

@@ -7,13 +7,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use domain::PriceList;
-use domain::policy::Policy;
-use domain::price::{Kind, Limits, List, Rule, TicketType};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::price_list;
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::role::Right;
+use onsale_domain::PriceList;
+use onsale_domain::policy::Policy;
+use onsale_domain::price::{Kind, Limits, List, Rule, TicketType};
 use tokio::sync::OwnedMutexGuard;
 
 use crate::Admin;

@@ -4,21 +4,21 @@ mod matching;
 
 use std::sync::Arc;
 
-use domain::ids::IdempotencyKey;
-use domain::rejection::Rejection;
-use domain::reseating::{Obstacle, Party, TicketMoves};
-use domain::season::renewal;
-use domain::{Feature, Purpose, Sale};
 use onsale_api::hall_move::{
     HallMove, MoveObstacle, MoveToHall, ProposedParty, ProposedTicket, TicketMove,
 };
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::id_text;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::reseating::{Obstacle, Party, TicketMoves};
+use onsale_domain::season::renewal;
+use onsale_domain::{Feature, Purpose, Sale};
 use onsale_engine::seat_names::place_name;
-use plan::revision::Wanted;
-use proto::channel::v1::SeatMap;
-use units::message;
+use onsale_plan::revision::Wanted;
+use onsale_proto::channel::v1::SeatMap;
+use onsale_units::message;
 
 use self::matching::Matching;
 use super::revision::Revision;
@@ -145,7 +145,7 @@ impl Admin {
                 first_section: current.sections.len() as u16,
                 capacity: new_sections
                     .iter()
-                    .map(|it| u64::from(plan::revision::capacity(it)))
+                    .map(|it| u64::from(onsale_plan::revision::capacity(it)))
                     .sum(),
                 blocked: blocked.into_iter().map(Into::into).collect(),
                 categories: matching.categories,

@@ -1,16 +1,16 @@
 //! Saved halls: seating plans that belong to an organiser, and that events copy when they are created.
 
 use bytes::Bytes;
-use cluster::map::{Halls, MapRejection};
-use domain::Feature;
-use domain::command::Service;
-use domain::organiser::halls::{self, GetHall, ListHalls};
 use onsale_api::halls::{ConvertedPlan, HallList, HallSummary, SaveHall, SavedHall};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
+use onsale_cluster::map::{Halls, MapRejection};
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::organiser::halls::{self, GetHall, ListHalls};
 use onsale_engine::organisers::Freshness;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{PutHall, RemoveHall};
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{PutHall, RemoveHall};
 
 use crate::records::legacy::{hall_from_proto, hall_to_proto};
 use crate::refusals::rejected;
@@ -125,5 +125,5 @@ impl Admin {
 }
 
 fn unknown_hall() -> Problem {
-    Problem::new(Reason::UnknownHall, units::message!("plan.unknown"))
+    Problem::new(Reason::UnknownHall, onsale_units::message!("plan.unknown"))
 }

@@ -6,24 +6,24 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::map::{SaleEntry, SaleState};
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use domain::organiser::customers::NodeCall;
-use domain::rejection::Rejection;
-use domain::stored::Stored;
-use domain::{Feature, Sale};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::promo_codes::CodeFile;
 use onsale_api::text::id_text;
+use onsale_cluster::map::{SaleEntry, SaleState};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use onsale_domain::organiser::customers::NodeCall;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::stored::Stored;
+use onsale_domain::{Feature, Sale};
 use onsale_engine::privacy_search::verified_master_keys;
 use onsale_engine::season::{OtherEvents, SaleAccess};
 use onsale_imports::{
     Changes, Event, File, ImportKind, ImportOptions, ImportQuery, ImportReport, Performance,
     SeatListQuery, Seller,
 };
-use sheets::mapping::Mappings;
-use units::message::Collector;
+use onsale_sheets::mapping::Mappings;
+use onsale_units::message::Collector;
 
 use crate::refusals::{internal, map_change_failed};
 use crate::{Admin, shop};
@@ -157,7 +157,7 @@ impl Admin {
                 .await?;
             for id in without_secret {
                 let secret = onsale_auth::secret::random().map_err(internal)?;
-                let set = domain::command::Command::SetTicketSecret { secret };
+                let set = onsale_domain::command::Command::SetTicketSecret { secret };
                 self.command(id, crate::step(key, 1), set).await?;
             }
             if report.added > 0 {
@@ -199,7 +199,7 @@ impl Admin {
         let mappings = Arc::new(self.mappings(&organiser, query.mapping.as_deref()).await?);
         let shared = Arc::clone(&mappings);
         let read = move || {
-            let find_card = tickets::TicketId::find_any;
+            let find_card = onsale_tickets::TicketId::find_any;
             onsale_imports::members::read(
                 &bytes,
                 query,
@@ -293,8 +293,11 @@ impl Admin {
     ) -> Result<T, Problem> {
         let client = self.customer_client()?;
         let unavailable = |_| {
-            Problem::new(Reason::NoLeader, units::message!("import.unavailable"))
-                .with("event_id", event_id)
+            Problem::new(
+                Reason::NoLeader,
+                onsale_units::message!("import.unavailable"),
+            )
+            .with("event_id", event_id)
         };
         client.ask_event(event_id, call).await.map_err(unavailable)
     }

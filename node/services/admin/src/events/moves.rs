@@ -1,13 +1,13 @@
 //! Moves an event or an organiser to another Raft group at an operator's request.
 
-use actors::moves::{MoveFailure, MoveStats};
-use cluster::map::{Move, MoveStage};
-use cluster::types::{GroupId, ROOT_GROUP};
-use domain::Feature;
-use domain::ids::SaleId;
+use onsale_actors::moves::{MoveFailure, MoveStats};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
+use onsale_cluster::map::{Move, MoveStage};
+use onsale_cluster::types::{GroupId, ROOT_GROUP};
+use onsale_domain::Feature;
+use onsale_domain::ids::SaleId;
 
 use crate::Admin;
 use crate::refusals::map_change_failed;
@@ -33,7 +33,7 @@ impl Admin {
 
     pub(crate) async fn move_actor(
         &self,
-        replica: &actors::SaleHandle,
+        replica: &onsale_actors::SaleHandle,
         to: GroupId,
     ) -> Answer<responses::Moved> {
         let (event_id, from) = (replica.id().0, replica.group());

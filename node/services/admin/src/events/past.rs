@@ -5,17 +5,17 @@
 
 use std::ops::Range;
 
-use cluster::map::SaleEntry;
-use domain::till::counter_of;
-use domain::{Feature, Sale};
 use onsale_api::accounting::LocalPeriod;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::Period;
 use onsale_api::time_zone::Zone;
 use onsale_api::timestamp;
-use proto::log::v1::PastPeriod;
-use proto::log::v1::map_change::Change;
+use onsale_cluster::map::SaleEntry;
+use onsale_domain::till::counter_of;
+use onsale_domain::{Feature, Sale};
+use onsale_proto::log::v1::PastPeriod;
+use onsale_proto::log::v1::map_change::Change;
 use serde_json::Value;
 
 use crate::Admin;

@@ -2,21 +2,21 @@
 
 use std::sync::Arc;
 
-use actors::SaleHandle;
-use cluster::map::SaleEntry;
-use domain::Feature;
-use domain::after_sale::EventStatus;
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, PartnerId};
-use domain::options::EventOptions;
-use domain::policy::Policy;
-use domain::price::List;
+use onsale_actors::SaleHandle;
 use onsale_api::ledger::DebtKind;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::{price_list, responses, timestamp};
-use prices::policy::PolicyContext;
-use proto::channel::v1::SeatMap;
+use onsale_cluster::map::SaleEntry;
+use onsale_domain::Feature;
+use onsale_domain::after_sale::EventStatus;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, PartnerId};
+use onsale_domain::options::EventOptions;
+use onsale_domain::policy::Policy;
+use onsale_domain::price::List;
+use onsale_prices::policy::PolicyContext;
+use onsale_proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
 
 use crate::Admin;
@@ -32,7 +32,7 @@ impl Admin {
             .await?;
         if !caller.reads_codes() {
             source = self
-                .parse(event_id, move || prices::redact(&source))
+                .parse(event_id, move || onsale_prices::redact(&source))
                 .await?;
         }
         Ok(json!({ "source": source }))
@@ -103,13 +103,14 @@ impl Admin {
             .read(replica, |sale, _| Arc::clone(sale.policy()))
             .await?;
         let names = self.policy_names(&event, map, list, &before);
-        let starts = plan::slots::starts(map);
-        let parse =
-            move || prices::policy::read_for_plan(&source, &names, &starts, timestamp::parse);
+        let starts = onsale_plan::slots::starts(map);
+        let parse = move || {
+            onsale_prices::policy::read_for_plan(&source, &names, &starts, timestamp::parse)
+        };
         let parsed = self.parse(event_id, parse).await?;
         let (mut policy, options, warnings) = parsed
             .map_err(|errors| Problem::bad_request(errors.to_string().replace('\n', "; ")))?;
-        if policy.inventory.slots.len() > domain::inventory::SLOTS_MAX {
+        if policy.inventory.slots.len() > onsale_domain::inventory::SLOTS_MAX {
             self.require_feature(Feature::LongCalendars)?;
         }
         if options != Default::default() {
@@ -168,10 +169,10 @@ impl Admin {
         let destinations = self.parts.settings.destinations.iter();
         let mail_server = self.dispatcher().stored_server(&event.organiser);
         let mut names = PolicyContext {
-            currency: list.and_then(|list| prices::Currency::from_code(&list.currency)),
+            currency: list.and_then(|list| onsale_prices::Currency::from_code(&list.currency)),
             types: types.map(|kind| kind.id.clone()).collect(),
             rules: rules.map(|rule| rule.id.clone()).collect(),
-            sections: plan::revision::section_names(map),
+            sections: onsale_plan::revision::section_names(map),
             seats: (sections.iter())
                 .map(|section| section.rows.iter().map(|row| row.seats.len() as u32).sum())
                 .map(|seats: u32| (seats > 0).then_some(seats))
@@ -205,8 +206,8 @@ impl Admin {
     ) -> Answer<Value> {
         self.leading_replica(event_id)?;
         let expected = self.event_entry(event_id)?.name;
-        if !units::text::same_in_order(&expected, name) {
-            let reason = units::message!("input.name", expected, event_id);
+        if !onsale_units::text::same_in_order(&expected, name) {
+            let reason = onsale_units::message!("input.name", expected, event_id);
             return Err(Problem::bad_request(reason).into());
         }
         self.run_service(event_id, key, Service::CancelEvent)

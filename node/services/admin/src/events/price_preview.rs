@@ -5,7 +5,7 @@ use onsale_api::operation::{Answer, Operator};
 use onsale_api::price_list;
 use onsale_api::price_preview::{self, Question, Report};
 use onsale_api::problem::Problem;
-use prices::{PriceList, Quote};
+use onsale_prices::{PriceList, Quote};
 
 use crate::Admin;
 
@@ -75,7 +75,7 @@ impl Admin {
         let check = move || {
             price_list::read(&source).map(|list| {
                 price_preview::with_event(&map, starts_at_ms, |event| {
-                    list.warnings_for_plan(Some(event), &plan::slots::starts(&map))
+                    list.warnings_for_plan(Some(event), &onsale_plan::slots::starts(&map))
                 })
             })
         };

@@ -4,16 +4,16 @@
 
 use std::sync::Arc;
 
-use domain::command::Command;
-use domain::directory::RuleSlots;
-use domain::ids::IdempotencyKey;
-use domain::price::List;
-use domain::rejection::Rejection;
-use domain::{Earnings, EarningsLine, Feature, PriceList};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::{price_list, responses};
-use prices::Event;
+use onsale_domain::command::Command;
+use onsale_domain::directory::RuleSlots;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::price::List;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{Earnings, EarningsLine, Feature, PriceList};
+use onsale_prices::Event;
 
 use crate::Admin;
 
@@ -81,7 +81,7 @@ impl Admin {
         event_id: u64,
         starts_at_ms: i64,
         source: String,
-        read: fn(&str) -> Result<prices::PriceList, Problem>,
+        read: fn(&str) -> Result<onsale_prices::PriceList, Problem>,
         is_corrected: bool,
     ) -> Answer<List> {
         let map = self.read_layout(event_id).await?.map;
@@ -166,7 +166,7 @@ impl Admin {
                 file: if reads_codes {
                     stored.source.clone()
                 } else {
-                    prices::redact(&stored.source)
+                    onsale_prices::redact(&stored.source)
                 },
             }
         });
@@ -176,7 +176,7 @@ impl Admin {
 
 /// Refuses a price list or policy whose codes were redacted for its reader.
 pub(crate) fn reject_redacted(source: &str) -> Result<(), Problem> {
-    if prices::is_redacted(source) {
+    if onsale_prices::is_redacted(source) {
         let reason = "this file is a redacted copy, which lacks the original's codes and comments. \
              Download the original with an organiser's or operator's key, and edit that";
         return Err(Problem::bad_request(reason));

@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use domain::ids::IdempotencyKey;
-use domain::policy::Policy;
 use futures::FutureExt as _;
 use onsale_api::operation::{Answer, EventChange, NewEvent, Operator};
 use onsale_api::products::{self, Edited, EventFromProducts, ProductEdits, ProductList};
@@ -11,7 +9,9 @@ use onsale_api::responses::EventSummary;
 use onsale_api::revision::Revised;
 use onsale_api::terms::{ChangeTerms, FileEdit, Saved};
 use onsale_api::timestamp;
-use plan::revision::Wanted;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::policy::Policy;
+use onsale_plan::revision::Wanted;
 
 use crate::Admin;
 use crate::commands::step;
@@ -93,9 +93,10 @@ impl Admin {
             policy,
             ..
         } = edited;
-        if map.sections.iter().filter(|it| it.slot.is_some()).count() > domain::inventory::SLOTS_MAX
+        if map.sections.iter().filter(|it| it.slot.is_some()).count()
+            > onsale_domain::inventory::SLOTS_MAX
         {
-            self.require_feature(domain::Feature::LongCalendars)?;
+            self.require_feature(onsale_domain::Feature::LongCalendars)?;
         }
         let saved = Saved {
             known: self.policy_names(&entry(event_id, 0, &event), &map, None, &Policy::default()),

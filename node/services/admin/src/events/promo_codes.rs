@@ -6,23 +6,23 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use domain::command::Service;
-use domain::ids::IdempotencyKey;
-use domain::organiser::offers::CODES_MAX;
-use domain::price::List;
-use domain::promo_codes::{ADDED_MAX, AddedCodes, Target, TargetKind};
-use domain::rejection::Rejection;
-use domain::{Feature, PriceList, Sale};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::promo_codes::{CodeFile, display, generate, noun, read_file};
 use onsale_api::requests::{GenerateCodes, ImportCodes, RemoveCodes, code_target};
 use onsale_api::responses::{CodesAdded, CodesRemoved};
+use onsale_domain::command::Service;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::organiser::offers::CODES_MAX;
+use onsale_domain::price::List;
+use onsale_domain::promo_codes::{ADDED_MAX, AddedCodes, Target, TargetKind};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{Feature, PriceList, Sale};
 use onsale_engine::shared_codes::allowances;
 use onsale_reports::Table;
 use onsale_reports::promo_codes::{COLUMNS, CodeReport};
+use onsale_units::text::{find, fold};
 use tokio::sync::OwnedMutexGuard;
-use units::text::{find, fold};
 
 use crate::Admin;
 use crate::money::reports::PAGE_SIZE;
@@ -127,7 +127,11 @@ impl Admin {
             }
             let count = existing.map_or(0, |it| it.len()) + new;
             if owner.is_some() && count > CODES_MAX {
-                return Err(conflict(units::message!("shared.many", CODES_MAX, count)));
+                return Err(conflict(onsale_units::message!(
+                    "shared.many",
+                    CODES_MAX,
+                    count
+                )));
             }
             let response = CodesAdded {
                 codes: codes.values().map(|code| display(code)).collect(),

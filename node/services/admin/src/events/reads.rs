@@ -1,17 +1,14 @@
 //! Reads events. Lists come from the cluster map, and everything else from this node's replica.
 
-use actors::SaleHandle;
-use actors::sale::{ChangeFeed, FreezeState, SeatsView, Summary, WatchFailure, WatchedChange};
-use actors::sales::encode_sale;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use cluster::map::{SaleEntry, SaleState};
-use domain::change::SeatState;
-use domain::ids::{Revision, SaleId};
-use domain::rules::SaleRules;
-use domain::{Feature, Purpose};
 use futures::{StreamExt as _, stream};
+use onsale_actors::SaleHandle;
+use onsale_actors::sale::{
+    ChangeFeed, FreezeState, SeatsView, Summary, WatchFailure, WatchedChange,
+};
+use onsale_actors::sales::encode_sale;
 use onsale_api::operation::{Answer, Dump, Layout, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::rejection::phase_name;
@@ -19,10 +16,15 @@ use onsale_api::requests::{Channel, Rules, Span};
 use onsale_api::responses::{self, Feed};
 use onsale_api::text::time_text;
 use onsale_api::timestamp;
+use onsale_cluster::map::{SaleEntry, SaleState};
+use onsale_domain::change::SeatState;
+use onsale_domain::ids::{Revision, SaleId};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::{Feature, Purpose};
 use onsale_engine::routing::Router as _;
 use onsale_engine::timeline::{EventIndex, View};
+use onsale_proto::channel::v1::SeatMap;
 use prost::Message as _;
-use proto::channel::v1::SeatMap;
 use serde_json::{Value, json};
 
 use crate::Admin;
@@ -234,7 +236,7 @@ impl Admin {
         let handle = self.replica(event_id)?;
         let packed = handle.layout().await;
         let packed = packed.map_err(|failure| self.read_failed(failure))?;
-        let (etag, map) = plan::layout_from_bytes(&packed).map_err(internal)?;
+        let (etag, map) = onsale_plan::layout_from_bytes(&packed).map_err(internal)?;
         Ok(Layout { etag, map })
     }
 

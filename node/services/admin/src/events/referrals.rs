@@ -1,18 +1,18 @@
 //! Creates, changes and ends referral links. A link is a row of the policy's `referrals`, so the safeguard checks its
 //! commission, and a new date copies it.
 
-use actors::normalization::find_referral;
-use cluster::map::MapRejection;
-use cluster::node::MapFailure;
-use domain::Feature;
-use domain::ids::IdempotencyKey;
-use domain::price::ShortString;
+use onsale_actors::normalization::find_referral;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::promotion::ReferralEdit;
 use onsale_api::terms::{ChangeTerms, FileEdit, Saved};
+use onsale_cluster::map::MapRejection;
+use onsale_cluster::node::MapFailure;
+use onsale_domain::Feature;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::price::ShortString;
+use onsale_units::message;
 use serde_json::{Value, json};
-use units::message;
 
 use crate::refusals::map_change_failed;
 use crate::{Admin, step};

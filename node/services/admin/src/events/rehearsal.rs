@@ -7,16 +7,18 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::codec::record;
-use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
-use domain::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, VisitorId};
-use domain::rejection::{Phase, Rejection};
-use domain::venue::SectionPlan;
-use domain::waiting_room::QueueState;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
+use onsale_actors::codec::record;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
+use onsale_domain::command::{
+    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
+};
+use onsale_domain::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, VisitorId};
+use onsale_domain::rejection::{Phase, Rejection};
+use onsale_domain::venue::SectionPlan;
+use onsale_domain::waiting_room::QueueState;
 use tokio::time::{sleep, timeout};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -84,7 +86,7 @@ impl Admin {
             };
             takes_visitors.then_some(target)
         });
-        let closed = || Problem::new(Reason::Conflict, units::message!("queue.simulate"));
+        let closed = || Problem::new(Reason::Conflict, onsale_units::message!("queue.simulate"));
         let target = read.await?.ok_or_else(closed)?;
         let organiser = self.event_entry(event_id)?.organiser;
         let permit = self.rehearsals.take(&organiser, &event_id.to_string());

@@ -5,23 +5,23 @@
 
 use std::sync::Arc;
 
-use cluster::map::SaleEntry;
-use domain::after_sale::EventStatus;
-use domain::command::Service;
-use domain::ids::IdempotencyKey;
-use domain::policy::Policy;
-use domain::rejection::Rejection;
-use domain::{Feature, Sale};
 use onsale_api::operation::{Answer, EventChange, Operator};
 use onsale_api::performance::{self, Details};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::Postpone;
 use onsale_api::responses::ChangedEvent;
 use onsale_api::time_zone::Zone;
-use prices::policy::missed_rules;
-use proto::log::v1::{Rescheduling, SaleDetails};
+use onsale_cluster::map::SaleEntry;
+use onsale_domain::after_sale::EventStatus;
+use onsale_domain::command::Service;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::policy::Policy;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{Feature, Sale};
+use onsale_prices::policy::missed_rules;
+use onsale_proto::log::v1::{Rescheduling, SaleDetails};
+use onsale_units::text::same_in_order;
 use serde_json::Value;
-use units::text::same_in_order;
 
 use crate::Admin;
 use crate::commands::step;
@@ -351,7 +351,7 @@ impl Admin {
             .await?;
         let can_send = !self.parts.settings.destinations.is_empty()
             || self.sends_email(&self.event_entry(event_id)?.organiser);
-        Ok((destinations == 0 || !can_send).then(|| units::message!("move.silent").into()))
+        Ok((destinations == 0 || !can_send).then(|| onsale_units::message!("move.silent").into()))
     }
 }
 

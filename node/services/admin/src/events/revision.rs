@@ -9,24 +9,24 @@ mod terms;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use actors::SaleHandle;
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, SeatRef};
-use domain::outcome::SeatRun;
-use domain::plan::PlanRevision;
-use domain::rejection::Rejection;
-use domain::season::renewal;
-use domain::{Feature, Sale};
+use onsale_actors::SaleHandle;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::revision::{CategoryPrice, PlanConflict, Revised};
 use onsale_api::text::id_text;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, SeatRef};
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::plan::PlanRevision;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::season::renewal;
+use onsale_domain::{Feature, Sale};
 use onsale_engine::seat_names::place_name;
-use plan::revision::{Hints, Merged, Wanted, capacity};
-use plan::slots::product_name;
-use proto::channel::v1::SeatMap;
-use units::message;
-use units::text::fold;
+use onsale_plan::revision::{Hints, Merged, Wanted, capacity};
+use onsale_plan::slots::product_name;
+use onsale_proto::channel::v1::SeatMap;
+use onsale_units::message;
+use onsale_units::text::fold;
 
 use crate::Admin;
 use crate::refusals::internal;
@@ -99,7 +99,7 @@ impl Admin {
             revision.hints.clone(),
         );
         let merge = move || {
-            let merged = plan::revision::merge(&current, &venue, wanted, &hints);
+            let merged = onsale_plan::revision::merge(&current, &venue, wanted, &hints);
             let mut merged =
                 merged.map_err(|error| Problem::new(Reason::InvalidPlan, error.to_string()))?;
             let changed = merged.seat_map != *current;
@@ -115,8 +115,8 @@ impl Admin {
             let command = PlanRevision {
                 replaces: current.version,
                 venue: merged.venue.clone(),
-                layout: Arc::new(plan::layout_bytes(map).map_err(internal)?.1.into()),
-                retired_seats: plan::revision::retired(map)
+                layout: Arc::new(onsale_plan::layout_bytes(map).map_err(internal)?.1.into()),
+                retired_seats: onsale_plan::revision::retired(map)
                     .filter(|it| !map.sections[usize::from(it.section)].retired)
                     .collect(),
                 retired_sections: retired.map(|(index, _)| index).collect(),
@@ -229,7 +229,9 @@ impl Admin {
             .layout()
             .await
             .map_err(|failure| self.read_failed(failure))?;
-        let decoded = self.parse(replica.id().0, move || plan::layout_from_bytes(&packed));
+        let decoded = self.parse(replica.id().0, move || {
+            onsale_plan::layout_from_bytes(&packed)
+        });
         Ok(Arc::new(decoded.await?.map_err(internal)?.1))
     }
 

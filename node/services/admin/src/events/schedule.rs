@@ -5,22 +5,22 @@
 
 use std::sync::Arc;
 
-use cluster::map::SaleEntry;
-use domain::Feature;
-use domain::command::Service;
-use domain::directory::{DirectoryEntry, NewSchedule};
-use domain::ids::IdempotencyKey;
-use domain::policy::Policy;
-use domain::schedule::Schedule;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::time_zone::Zone;
 use onsale_api::timestamp;
+use onsale_cluster::map::SaleEntry;
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::directory::{DirectoryEntry, NewSchedule};
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::policy::Policy;
+use onsale_domain::schedule::Schedule;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::directory;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{SaleDetails, ScheduleSale};
 use prost::Message as _;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{SaleDetails, ScheduleSale};
 
 use crate::Admin;
 
@@ -153,7 +153,7 @@ impl Admin {
         let zone = self.zone_of(entry).unwrap_or_default();
         let moved = self.parse(entry.sale_id, move || {
             let shifted = |at_ms| zone.local(zone.shift(at_ms, from_ms, to_ms)).to_string();
-            prices::policy::reschedule(&policy, to_ms as u64, timestamp::parse, shifted)
+            onsale_prices::policy::reschedule(&policy, to_ms as u64, timestamp::parse, shifted)
         });
         Ok(Arc::new(moved.await?))
     }
@@ -182,7 +182,10 @@ impl Admin {
         }
         let zones = self.parse(event_id, move || {
             let zones = files.iter().filter_map(|(file, source)| {
-                Some((*file, Zone::find(&prices::policy::named_zone(source)?)?))
+                Some((
+                    *file,
+                    Zone::find(&onsale_prices::policy::named_zone(source)?)?,
+                ))
             });
             zones.collect::<Vec<_>>()
         });

@@ -1,12 +1,12 @@
 //! Closes, reopens and cancels sections of an event, such as the time slots of one day.
 
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::IdempotencyKey;
-use domain::plan::SectionStatus;
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::section_status::{SectionStatusChange, SectionStatuses, SetSectionStatus};
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::plan::SectionStatus;
 
 use crate::Admin;
 

@@ -3,21 +3,21 @@
 
 use std::sync::Arc;
 
-use cluster::map::{MapRejection, Partner};
-use cluster::node::MapFailure;
-use domain::Feature;
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use domain::rules::{ChannelRules, SaleRules};
 use onsale_api::agents::{EventSeller, EventSellers, SellerEdit, SellerTerms};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::series::PerformanceOutcome::{Changed, Unchanged};
 use onsale_api::terms::{ChangeTerms, FileEdit, Saved};
+use onsale_cluster::map::{MapRejection, Partner};
+use onsale_cluster::node::MapFailure;
+use onsale_domain::Feature;
+use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+use onsale_domain::rules::{ChannelRules, SaleRules};
 use onsale_engine::sellers::SellerRule;
-use proto::log::v1::change_sellers::Action;
-use proto::log::v1::{AgentGrant, RestrictEvents};
+use onsale_proto::log::v1::change_sellers::Action;
+use onsale_proto::log::v1::{AgentGrant, RestrictEvents};
+use onsale_units::message;
 use serde_json::{Value, json};
-use units::message;
 
 use super::series::edits::{EditSeries, SeriesEdit, SeriesTask};
 use crate::refusals::map_change_failed;
@@ -30,7 +30,7 @@ impl Admin {
         self.query(event_id, move |sale, _| {
             let currency = sale
                 .price_list()
-                .and_then(|(_, it)| prices::Currency::from_code(&it.list.currency));
+                .and_then(|(_, it)| onsale_prices::Currency::from_code(&it.list.currency));
             let view = |partner: &Partner| {
                 let (seller, channel) = (
                     sale.policy().seller(PartnerId(partner.id)),
@@ -99,7 +99,8 @@ impl Admin {
             return Ok(());
         }
         // The creation has its own audit record.
-        cluster::author::scope(None, Box::pin(self.restrict_sellers(event_id, false, true))).await
+        onsale_cluster::author::scope(None, Box::pin(self.restrict_sellers(event_id, false, true)))
+            .await
     }
 
     /// The invitation comes last, so that the partner never sells without its allotment and commission.

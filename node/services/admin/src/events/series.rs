@@ -13,20 +13,20 @@ mod worker;
 
 use std::sync::Arc;
 
-use cluster::map::SaleState;
-use domain::Sale;
-use domain::after_sale::EventStatus;
-use domain::command::Command;
-use domain::ids::IdempotencyKey;
-use domain::rejection::Phase;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::EventEntry;
 use onsale_api::series::{ChangeSeries, PerformanceOutcome, Series, SeriesState};
 use onsale_api::{price_list, timestamp};
 use onsale_auth::secret::random;
+use onsale_cluster::map::SaleState;
+use onsale_domain::Sale;
+use onsale_domain::after_sale::EventStatus;
+use onsale_domain::command::Command;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::rejection::Phase;
 use onsale_engine::performance::Performance;
-use proto::log::v1::PutListing;
+use onsale_proto::log::v1::PutListing;
 
 use crate::Admin;
 use crate::commands::step;
@@ -235,7 +235,7 @@ impl Admin {
             // Try 12 hours before the start too, so that a rule for early entry does not count as another date.
             [start_ms, start_ms - EARLY_ENTRY_MS]
                 .into_iter()
-                .any(|at_ms| prices::policy::suits_start(text, timestamp::parse, at_ms))
+                .any(|at_ms| onsale_prices::policy::suits_start(text, timestamp::parse, at_ms))
         };
         if self.parse(event_id, suits).await? {
             return Ok(());
@@ -269,10 +269,11 @@ impl Admin {
             let shifted = |at_ms| zone.local(zone.shift(at_ms, from_ms, to_ms)).to_string();
             // With fixed sale dates, only the entry times move. Otherwise every date in both files does.
             if is_fixed {
-                let policy = policy.map(|it| prices::policy::shift(&it, timestamp::parse, shifted));
+                let policy =
+                    policy.map(|it| onsale_prices::policy::shift(&it, timestamp::parse, shifted));
                 return (list, policy);
             }
-            let all = |text: String| prices::dates::shift(&text, timestamp::parse, shifted);
+            let all = |text: String| onsale_prices::dates::shift(&text, timestamp::parse, shifted);
             (list.map(all), policy.map(all))
         };
         Ok(self.parse(event_id, shift).await?)
@@ -326,10 +327,10 @@ fn transition(
         (SeriesState::Paused, Phase::Announced) => Err("the sale has not opened yet"),
         (SeriesState::Open, Phase::Paused) => Ok(Some(Command::ResumeSale)),
         (SeriesState::Open, _) if sale.sale_opens_ms() > Some(now_ms) => {
-            Err(units::message!("setup.window"))
+            Err(onsale_units::message!("setup.window"))
         }
         (SeriesState::Open, Phase::Announced) if sale.room().is_some() => {
-            Err(units::message!("setup.queue"))
+            Err(onsale_units::message!("setup.queue"))
         }
         (SeriesState::Open, Phase::Announced) => Ok(Some(Command::OpenSale)),
         _ => Ok(None),

@@ -1,23 +1,23 @@
-//! Shares promo codes and their limits between events, and reports their total use. See `domain::shared_codes`.
+//! Shares promo codes and their limits between events, and reports their total use. See `onsale_domain::shared_codes`.
 
 mod members;
 mod safeguards;
 
 use std::sync::Arc;
 
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::IdempotencyKey;
-use domain::organiser::offers::{CODES_MAX, GetOfferCodes, ListOffers, OfferSummary};
-use domain::promo_codes::{Codes, Target, TargetKind};
-use domain::protocol::Serial;
-use domain::shared_codes::Terms;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::code_target;
 use onsale_api::shared_codes::{CodeScope, ShareCodes, SharedOffer, SharedOfferUse, SharedOffers};
-use units::message;
-use units::text::find;
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::organiser::offers::{CODES_MAX, GetOfferCodes, ListOffers, OfferSummary};
+use onsale_domain::promo_codes::{Codes, Target, TargetKind};
+use onsale_domain::protocol::Serial;
+use onsale_domain::shared_codes::Terms;
+use onsale_units::message;
+use onsale_units::text::find;
 
 use crate::Admin;
 use crate::commands::step;

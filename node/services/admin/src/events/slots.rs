@@ -1,14 +1,14 @@
 //! Lists an event's time slots by day, for the counter and the console's calendar.
 
-use domain::Sale;
-use domain::inventory::Slot;
-use domain::plan::SectionStatus;
 use jiff::civil::Date;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::products::hours::{UsualHours, read_day, usual_hours};
 use onsale_api::products::status_name;
+use onsale_domain::Sale;
+use onsale_domain::inventory::Slot;
+use onsale_domain::plan::SectionStatus;
 use onsale_engine::slots::Calendar;
-use proto::channel::v1::SeatMap;
+use onsale_proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -132,7 +132,7 @@ fn row(calendar: &Calendar<'_>, map: &SeatMap, slot: &Slot) -> Option<SlotRow> {
     let seat = section.rows.iter().find_map(|row| row.seats.first());
     Some(SlotRow {
         section: slot.section,
-        product: plan::slots::product_name(section).to_owned(),
+        product: onsale_plan::slots::product_name(section).to_owned(),
         name: section.name.clone(),
         category: seat.map_or(section.category, |seat| seat.category),
         has_seats: seat.is_some(),

@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use domain::Feature;
-use domain::after_sale::EventStatus;
-use domain::ids::IdempotencyKey;
 use onsale_api::operation::{Answer, EventChange, Operator};
 use onsale_api::performance::Details;
 use onsale_api::problem::Problem;
 use onsale_api::terms::{
     ChangeTerms, OnConflict, Saved, Terms, TermsCheck, TermsPreview, TermsSaved,
 };
+use onsale_domain::Feature;
+use onsale_domain::after_sale::EventStatus;
+use onsale_domain::ids::IdempotencyKey;
 
 use crate::commands::step;
 use crate::{Admin, shop};

@@ -1,14 +1,14 @@
 //! Takes an event out of test mode. The sale is the source of truth, and the cluster map is updated to match.
 
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::IdempotencyKey;
 use onsale_api::checklist::LeftTestMode;
 use onsale_api::operation::Answer;
 use onsale_auth::secret::random;
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::IdempotencyKey;
 use onsale_engine::archive::ArchiveSummary;
-use proto::log::v1::SetTestMode;
-use proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::SetTestMode;
+use onsale_proto::log::v1::map_change::Change;
 
 use crate::Admin;
 use crate::refusals::internal;
@@ -34,7 +34,7 @@ impl Admin {
             self.run_service(event_id, key, Service::LeaveTestMode { secret })
                 .await?;
             if has_used_room {
-                warnings.push(units::message!("setup.room").into());
+                warnings.push(onsale_units::message!("setup.room").into());
             }
         }
         self.sync_test_mode(event_id).await?;

@@ -5,16 +5,9 @@
 //! (its *commitment*) is published beforehand, and a public random value (a *beacon*) may be mixed in. In the
 //! statistics, *released* means admitted, and *at the desk* means admitted and still holding a valid pass.
 
-use actors::SaleHandle;
-use actors::sale::RoomReport;
 use bytes::Bytes;
-use cluster::map::{PassKey as StoredKey, TrustPurpose, TrustedKey as StoredTrust};
-use domain::command::{Command, CommandKind, SetRoom};
-use domain::ids::{IdempotencyKey, SaleId};
-use domain::waiting_room::options::RoomOptions;
-use domain::waiting_room::pace::AdmissionLimits;
-use domain::waiting_room::shuffle::Seed;
-use domain::waiting_room::{LaneRules, Plan, RoomPhase};
+use onsale_actors::SaleHandle;
+use onsale_actors::sale::RoomReport;
 use onsale_api::operation::{Answer, NewRoom};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{ArmQueue, QueueLane, QueueOptions, QueueSettings};
@@ -22,7 +15,14 @@ use onsale_api::{responses, timestamp};
 use onsale_audit::waiting_room::Evidence;
 use onsale_auth::pass::{PassKey, PassKeys as _, Purpose, Trust};
 use onsale_auth::secret::random;
-use proto::log::v1::map_change::Change;
+use onsale_cluster::map::{PassKey as StoredKey, TrustPurpose, TrustedKey as StoredTrust};
+use onsale_domain::command::{Command, CommandKind, SetRoom};
+use onsale_domain::ids::{IdempotencyKey, SaleId};
+use onsale_domain::waiting_room::options::RoomOptions;
+use onsale_domain::waiting_room::pace::AdmissionLimits;
+use onsale_domain::waiting_room::shuffle::Seed;
+use onsale_domain::waiting_room::{LaneRules, Plan, RoomPhase};
+use onsale_proto::log::v1::map_change::Change;
 use sha2::{Digest as _, Sha256};
 
 use crate::Admin;
@@ -270,7 +270,7 @@ impl Admin {
 }
 
 fn no_room() -> Problem {
-    Problem::rejected(domain::rejection::Rejection::NoRoom)
+    Problem::rejected(onsale_domain::rejection::Rejection::NoRoom)
 }
 
 fn view(

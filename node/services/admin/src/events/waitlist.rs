@@ -1,12 +1,12 @@
 //! Lists the parties on an event's waiting list.
 
-use domain::Sale;
-use domain::vault::{DisclosureKind, Origin, VaultEntry};
-use domain::waitlist::Wanted;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::timestamp;
 use onsale_api::waitlist::{WaitingList, WaitingParty};
+use onsale_domain::Sale;
+use onsale_domain::vault::{DisclosureKind, Origin, VaultEntry};
+use onsale_domain::waitlist::Wanted;
 
 use crate::{Admin, blocking};
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::responses::Applied;
 use onsale_api::timestamp;
-use prices::lint::{self, Times};
+use onsale_prices::lint::{self, Times};
 
 use crate::Admin;
 
@@ -59,9 +59,9 @@ impl Admin {
             let tickets = if ticket_type.is_empty() {
                 "tickets".into()
             } else {
-                units::message!("terms.gap.type", ticket_type)
+                onsale_units::message!("terms.gap.type", ticket_type)
             };
-            units::message!("terms.gap", tickets, section_names)
+            onsale_units::message!("terms.gap", tickets, section_names)
         };
         Ok(gaps.into_iter().map(warning).chain(late).collect())
     }
@@ -119,7 +119,7 @@ impl Admin {
             !organiser.is_empty() && *other != organiser && caller.can_access(other)
         });
         let mut others = std::collections::BTreeSet::from_iter(others).into_iter();
-        if let Some(other) = others.find(|other| units::text::same(other, organiser)) {
+        if let Some(other) = others.find(|other| onsale_units::text::same(other, organiser)) {
             warnings.push(format!(
                 "the key does not cover the events of {other:?}, because that name is spelled or encoded differently. \
                  To cover them, create a key with a copy of that name"

@@ -17,7 +17,6 @@ use tracing_subscriber::layer::Context;
 
 use super::STAFF_ACTIONS_TARGET;
 
-
 pub const REPORT_INTERVAL: Duration = Duration::from_secs(10);
 
 /// A layer that rate limits the lines that pass the filter.
@@ -96,7 +95,13 @@ pub(super) async fn report(call_sites: Arc<CallSites>) {
         for (metadata, lines_left_out) in call_sites.take_dropped() {
             let (target, line) = (metadata.target(), metadata.line());
             let level = metadata.level().as_str();
-            tracing::warn!(lines_left_out, target, line, level, "log lines were dropped by the rate limit");
+            tracing::warn!(
+                lines_left_out,
+                target,
+                line,
+                level,
+                "log lines were dropped by the rate limit"
+            );
         }
     }
 }

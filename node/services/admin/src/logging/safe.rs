@@ -2,10 +2,10 @@
 
 use std::{fmt, io};
 
+use onsale_units::text::{safe_json, safe_line};
 use tracing_subscriber::field::RecordFields;
 use tracing_subscriber::fmt::format::{DefaultFields, Writer};
 use tracing_subscriber::fmt::{FormatFields, MakeWriter};
-use units::text::{safe_json, safe_line};
 
 /// Formats the message and fields of a text log as one line.
 pub struct SafeFields;

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use cluster::map::SaleState;
-use domain::Sale;
 use onsale_api::accounting::{AccountingBasis, AccountingQuery, DailyRevenue, LocalPeriod};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::time_zone::Zone;
+use onsale_cluster::map::SaleState;
+use onsale_domain::Sale;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::timeline::in_any_zone;
 use onsale_reports::EventFacts;

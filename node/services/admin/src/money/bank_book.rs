@@ -4,22 +4,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use domain::command::{Command, PaymentReference, Service};
-use domain::exchange::queries::EventQuery as _;
-use domain::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
-use domain::organiser::bank::{
-    Booking, CHANGED, EventOrder, Excerpt, GetTransfers, ReadBook, Share, Texts, Transfer,
-};
-use domain::price::ShortString;
-use domain::vault::{Envelope, Tags};
-use domain::{ChargeName, Feature, Money, Payment, Sale};
 use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
+use onsale_domain::command::{Command, PaymentReference, Service};
+use onsale_domain::exchange::queries::EventQuery as _;
+use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
+use onsale_domain::organiser::bank::{
+    Booking, CHANGED, EventOrder, Excerpt, GetTransfers, ReadBook, Share, Texts, Transfer,
+};
+use onsale_domain::price::ShortString;
+use onsale_domain::vault::{Envelope, Tags};
+use onsale_domain::{ChargeName, Feature, Money, Payment, Sale};
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::customers::events_by_organiser;
-use statements::transfers::book::{Draft, Transfers};
+use onsale_statements::transfers::book::{Draft, Transfers};
 use tokio::time::{Instant, sleep};
 
 use crate::Admin;
@@ -45,7 +45,7 @@ pub(super) struct Book<'a> {
 }
 
 pub(super) fn decimals(currency: &str) -> u32 {
-    units::currency::exponent(currency).unwrap_or(2)
+    onsale_units::currency::exponent(currency).unwrap_or(2)
 }
 
 /// Returns the organisers whose books the caller may see.

@@ -4,9 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use domain::Feature;
-use domain::ids::{IdempotencyKey, OrderId, SaleId};
-use domain::organiser::bank::{Booking, Key, ReadBook, Reason, Status, Texts};
 use futures::FutureExt as _;
 use futures::future::join_all;
 use onsale_api::operation::{Answer, Operator};
@@ -14,12 +11,15 @@ use onsale_api::problem::{self, Problem};
 use onsale_api::responses::Matter;
 use onsale_api::text::id_text;
 use onsale_auth::role::Right;
+use onsale_domain::Feature;
+use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
+use onsale_domain::organiser::bank::{Booking, Key, ReadBook, Reason, Status, Texts};
 use onsale_engine::organisers::Freshness;
 use onsale_engine::routing::Router as _;
+use onsale_statements::transfers::book::Decision;
+use onsale_statements::transfers::date_of;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use statements::transfers::book::Decision;
-use statements::transfers::date_of;
 
 use crate::Admin;
 use crate::money::bank_book::{Book, Edit, decimals, organisers};

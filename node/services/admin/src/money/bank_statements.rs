@@ -4,20 +4,20 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::ids::SaleId;
-use domain::organiser::bank::{AMOUNT_MAX, Booking, EventOrder, Reason, Share, Status};
 use futures::FutureExt as _;
 use onsale_api::ledger::format_amount;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::text::id_text;
+use onsale_domain::ids::SaleId;
+use onsale_domain::organiser::bank::{AMOUNT_MAX, Booking, EventOrder, Reason, Share, Status};
+use onsale_statements::statement::{self, Reading};
+use onsale_statements::transfers::book::{Transfers, is_manual};
+use onsale_statements::transfers::day_of;
+use onsale_statements::transfers::lines::{self, Line};
+use onsale_statements::{Options, Row};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use statements::statement::{self, Reading};
-use statements::transfers::book::{Transfers, is_manual};
-use statements::transfers::day_of;
-use statements::transfers::lines::{self, Line};
-use statements::{Options, Row};
 use tokio::sync::Semaphore;
 
 use crate::Admin;
@@ -255,13 +255,15 @@ async fn read(
     transfers: &Arc<Transfers>,
 ) -> Answer<(Vec<Line>, Vec<StatementLine>, Reading)> {
     let given = |text: &Option<String>| text.clone().filter(|it| !it.is_empty());
-    let date_order = given(&options.date_order).map(|it| it.parse::<statements::DateOrder>());
+    let date_order =
+        given(&options.date_order).map(|it| it.parse::<onsale_statements::DateOrder>());
     let how = Options {
         date_order: date_order.transpose().map_err(Problem::bad_request)?,
         currency: given(&options.currency).or_else(|| default_currency(event, transfers)),
         ..Options::default()
     };
-    let account = units::text::fold(options.account.as_deref().unwrap_or_default()).to_uppercase();
+    let account =
+        onsale_units::text::fold(options.account.as_deref().unwrap_or_default()).to_uppercase();
     let mappings = book
         .admin
         .mappings(&book.organiser, options.mapping.as_deref())
@@ -283,7 +285,8 @@ async fn read(
             mappings,
         ))
     });
-    let refuse = |why: String| Problem::bad_request(units::message!("payments.statement", why));
+    let refuse =
+        |why: String| Problem::bad_request(onsale_units::message!("payments.statement", why));
     let (lines, statement, mappings) = read.await?.map_err(refuse)?;
     // A caller that knows about mappings gets a proposal from a dry run.
     let wants_proposal =

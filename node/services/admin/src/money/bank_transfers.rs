@@ -2,21 +2,21 @@
 
 use std::sync::Arc;
 
-use domain::ids::{IdempotencyKey, OrderId, SaleId};
-use domain::organiser::bank::{AMOUNT_MAX, Transfer};
-use domain::rejection::Rejection;
-use domain::{Money, Payment, Stage};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::{id_text, time_text};
+use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
+use onsale_domain::organiser::bank::{AMOUNT_MAX, Transfer};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{Money, Payment, Stage};
 use onsale_engine::privacy::PersonSearch;
+use onsale_statements::transfers::book::{ManualEntry, Transfers};
+use onsale_statements::transfers::manual_booking_name;
+use onsale_units::text::fold;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use statements::transfers::book::{ManualEntry, Transfers};
-use statements::transfers::manual_booking_name;
-use units::text::fold;
 
 use crate::Admin;
 use crate::money::bank_book::{Book, Edit};
@@ -194,13 +194,13 @@ fn reference(payment: &Payment) -> &str {
 }
 
 /// Explains why buyers cannot pay into a policy's account, if it is a Swiss or Liechtenstein QR-IBAN.
-pub(crate) fn qr_iban_problem(policy: &domain::policy::Policy) -> Option<String> {
+pub(crate) fn qr_iban_problem(policy: &onsale_domain::policy::Policy) -> Option<String> {
     let iban = &policy.bank_transfer.as_ref()?.account.iban;
     let is_qr = matches!(
         (iban.get(..2)?, iban.get(4..6)?),
         ("CH" | "LI", "30" | "31")
     );
-    is_qr.then(|| units::message!("bank.qr_iban", iban))
+    is_qr.then(|| onsale_units::message!("bank.qr_iban", iban))
 }
 
 fn view(payment: &Payment) -> BankTransfer {

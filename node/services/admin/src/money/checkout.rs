@@ -3,22 +3,23 @@
 
 use std::sync::Arc;
 
-use domain::exchange::queries::EventQuery as _;
-use domain::ids::{OrderId, SaleId};
-use domain::ledger::fee_query::{Fee, GetFee};
-use domain::rejection::Rejection;
-use domain::{Feature, Payment, Stage};
 use onsale_api::problem::{Problem, Reason};
+use onsale_domain::exchange::queries::EventQuery as _;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::ledger::fee_query::{Fee, GetFee};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{Feature, Payment, Stage};
 use onsale_engine::providers::unsettled::Work;
 use onsale_engine::providers::{self, LiveAccount, Provider, Providers};
-use payments::PaymentId;
-use payments::account::wire::Message;
-use payments::account::{Failure, NextAction, PaymentTerms, WebhookEvent, is_signature_test};
-use payments::link::Link;
-use payments::sandbox::PaymentStatus;
+use onsale_payments::PaymentId;
+use onsale_payments::account::wire::Message;
+use onsale_payments::account::{
+    Failure, NextAction, PaymentTerms, WebhookEvent, is_signature_test,
+};
+use onsale_payments::link::Link;
+use onsale_payments::sandbox::PaymentStatus;
 
 use crate::Admin;
-
 
 /// A payment provider other than the sandbox.
 #[derive(Clone)]

@@ -1,11 +1,5 @@
 //! Issues an organiser's gift cards, and lists, finds and blocks them.
 
-use domain::Feature;
-use domain::command::Service;
-use domain::gift_cards::{CardView, EntryKind, FindCards, Issue, ListCards};
-use domain::ids::{IdempotencyKey, OrderId, SaleId};
-use domain::rejection::Rejection;
-use domain::venue::SectionPlan;
 use onsale_api::gift_cards::{
     ConvertedVouchers, GiftCard, GiftCardEntry, GiftCardLiability, GiftCardList, GiftCardQuery,
     GiftCardRefund,
@@ -15,6 +9,12 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::Applied;
 use onsale_api::text::{id_text, time_text};
 use onsale_api::voucher;
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::gift_cards::{CardView, EntryKind, FindCards, Issue, ListCards};
+use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::venue::SectionPlan;
 
 use super::refunds::notes::refund_with_note;
 use crate::Admin;

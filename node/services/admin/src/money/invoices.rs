@@ -3,12 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, OrderId, SaleId};
-use domain::invoicing::Source;
-use domain::organiser::invoices::{GetInvoices, ListInvoices, PAGE_MAX, Record};
-use domain::vault::DisclosureKind;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
@@ -18,6 +12,12 @@ use onsale_api::responses::Applied;
 use onsale_api::text::{id_text, time_text};
 use onsale_api::time_zone::Zone;
 use onsale_auth::role::Right;
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
+use onsale_domain::invoicing::Source;
+use onsale_domain::organiser::invoices::{GetInvoices, ListInvoices, PAGE_MAX, Record};
+use onsale_domain::vault::DisclosureKind;
 use onsale_engine::customers::Customers;
 use onsale_engine::invoices::{day_number, kept_until, seller};
 use onsale_engine::organisers::Freshness;

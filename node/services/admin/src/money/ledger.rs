@@ -8,18 +8,18 @@ mod movements;
 
 use std::sync::Arc;
 
-use domain::after_sale::Creditor;
-use domain::command::{Service, Transfer};
-use domain::ids::{IdempotencyKey, OrderId, PartnerId};
-use domain::price::ShortString;
-use domain::rejection::Rejection;
 use onsale_api::agents::AgentPayment;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::Problem;
 use onsale_api::requests::{BookTransfer, Collected, Period, validate_text};
 use onsale_api::{ledger, responses, timestamp};
+use onsale_domain::after_sale::Creditor;
+use onsale_domain::command::{Service, Transfer};
+use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId};
+use onsale_domain::price::ShortString;
+use onsale_domain::rejection::Rejection;
+use onsale_units::message;
 use serde_json::{Value, json};
-use units::message;
 
 pub(crate) use self::debts::DebtTotals;
 use self::movements::Collector;
@@ -35,7 +35,7 @@ impl Admin {
     pub(crate) async fn read_ledger(
         &self,
         event_id: u64,
-    ) -> Answer<(domain::ledger::Ledger, Vec<u64>)> {
+    ) -> Answer<(onsale_domain::ledger::Ledger, Vec<u64>)> {
         self.query(event_id, |sale, _| {
             (
                 sale.ledger().clone(),
@@ -130,7 +130,7 @@ impl Admin {
             "partners": partners,
             "payouts": settlement["payouts"].take(),
             "debts": debts,
-            "unknown_holders": self.has_feature(domain::Feature::AccountHolders).then_some(unknown_holders),
+            "unknown_holders": self.has_feature(onsale_domain::Feature::AccountHolders).then_some(unknown_holders),
         }))
     }
 
@@ -146,9 +146,10 @@ impl Admin {
             .await
     }
 
-    async fn event_currency(&self, event_id: u64) -> Answer<prices::Currency> {
+    async fn event_currency(&self, event_id: u64) -> Answer<onsale_prices::Currency> {
         let list = self.query(event_id, |sale, _| sale.price_list()).await?;
-        let currency = list.and_then(|(_, it)| prices::Currency::from_code(&it.list.currency));
+        let currency =
+            list.and_then(|(_, it)| onsale_prices::Currency::from_code(&it.list.currency));
         Ok(currency.ok_or_else(|| Problem::rejected(Rejection::NoPrices))?)
     }
 
@@ -189,7 +190,7 @@ impl Admin {
         service: impl FnOnce(i64) -> Service,
     ) -> Answer<responses::Applied> {
         let currency = self.event_currency(event_id).await?;
-        let amount = prices::amount(input, &currency)
+        let amount = onsale_prices::amount(input, &currency)
             .map_err(|reason| Problem::bad_request(format!("amount: {reason}")))?;
         if amount <= 0 {
             let reason = format!("amount: {}", message!("money.positive"));
@@ -274,7 +275,7 @@ impl Admin {
             ..
         } = service
         {
-            self.require_feature(domain::Feature::AccountHolders)?;
+            self.require_feature(onsale_domain::Feature::AccountHolders)?;
         }
         // A voucher is identified by a key that is derived from its code, which needs the sale's state.
         if let Service::RecordTransfer {
@@ -312,7 +313,7 @@ impl Admin {
         key: IdempotencyKey,
         request: AgentPayment,
     ) -> Answer<responses::Applied> {
-        self.require_feature(domain::Feature::Agents)?;
+        self.require_feature(onsale_domain::Feature::Agents)?;
         validate_text("reference", &request.reference, true)?;
         let (map, event, id) = (self.map(), self.event_entry(event_id)?, request.partner_id);
         let is_own = map
@@ -325,7 +326,7 @@ impl Admin {
             return Err(Problem::bad_request(reason).into());
         }
         let currency = self.event_currency(event_id).await?;
-        let amount = prices::signed_amount(&request.amount, &currency)
+        let amount = onsale_prices::signed_amount(&request.amount, &currency)
             .map_err(|reason| Problem::bad_request(format!("amount: {reason}")))?;
         let service = Service::RecordTransfer {
             // The prefix keeps these apart from the platform's references.
@@ -340,7 +341,7 @@ impl Admin {
 
     /// Finds a provider that serves the event. An empty name selects the event's default.
     fn provider(&self, event_id: u64, name: &str) -> Result<ShortString, Problem> {
-        let sale = domain::ids::SaleId(event_id);
+        let sale = onsale_domain::ids::SaleId(event_id);
         let mut providers = self.providers().all();
         providers.retain(|provider| self.providers().serves(provider, sale));
         let names: Vec<&str> = providers.iter().map(|it| it.name.as_str()).collect();
@@ -375,7 +376,7 @@ impl Admin {
                 return Err(Problem::bad_request(reason).into());
             }
             (Some(id), None) => Collector::Partner(self.partner_id(id)?),
-            (None, Some(name)) if name == domain::Payment::BANK_TRANSFER => {
+            (None, Some(name)) if name == onsale_domain::Payment::BANK_TRANSFER => {
                 Collector::Provider(name)
             }
             (None, name) => {

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use domain::Feature;
-use domain::ids::PartnerId;
 use onsale_api::accounting::LocalPeriod;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
+use onsale_domain::Feature;
+use onsale_domain::ids::PartnerId;
 use onsale_engine::account::{Account, AccountError};
+use onsale_proto::channel::v1::StatementLine;
 use onsale_reports::{Cell, Column, Kind, Row, Table};
-use proto::channel::v1::StatementLine;
 use tokio::time::Instant;
 
 use crate::Admin;
@@ -98,7 +98,7 @@ impl Admin {
     fn partner_statement_row(&self, partner: &str, line: StatementLine) -> Row {
         let (zone, sums) = (self.zone(line.event_id), line.amounts.unwrap_or_default());
         let decimals =
-            prices::Currency::from_code(&sums.currency).map_or(0, |it| it.exponent as u8);
+            onsale_prices::Currency::from_code(&sums.currency).map_or(0, |it| it.exponent as u8);
         let start = match line.starts_at_ms {
             0 => Cell::Empty,
             at_ms => Cell::Moment(zone.local(at_ms)),

@@ -11,10 +11,10 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_auth::role::Right;
 use onsale_engine::privacy::MasterKeys;
 use onsale_engine::providers::{LiveAccount, stored};
-use payments::PaymentId;
-use payments::account::{Failure, PaymentTerms};
-use proto::log::v1::PutPaymentAccount;
-use proto::log::v1::map_change::Change;
+use onsale_payments::PaymentId;
+use onsale_payments::account::{Failure, PaymentTerms};
+use onsale_proto::log::v1::PutPaymentAccount;
+use onsale_proto::log::v1::map_change::Change;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

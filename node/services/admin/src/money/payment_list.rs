@@ -4,9 +4,9 @@
 //! that the provider refuses is *delayed* if it will be retried, and *stopped* if staff must act. *Outside* refunds
 //! were made in the provider's dashboard or by bank transfer.
 
-use domain::{Charge, ChargeDisposition, OutsideKind, Payment, Sale, Stage};
 use onsale_api::responses::{self, OtherRefund, RefusedRefund};
 use onsale_api::text::id_text;
+use onsale_domain::{Charge, ChargeDisposition, OutsideKind, Payment, Sale, Stage};
 
 /// The most rows in a list.
 pub(crate) const ROWS_MAX: usize = 1_000;

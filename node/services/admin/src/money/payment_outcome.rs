@@ -2,11 +2,11 @@
 //!
 //! The provider and the payer's app know the return link, so the result has no personal data and opens no order.
 
-use domain::ids::PartnerId;
-use domain::{ChargeDisposition, Payment, Stage};
+use onsale_domain::ids::PartnerId;
+use onsale_domain::{ChargeDisposition, Payment, Stage};
 use onsale_engine::routing::Router as _;
 use onsale_engine::shops::{OWN_SHOP, is_own_shop};
-use payments::PaymentId;
+use onsale_payments::PaymentId;
 
 use crate::Admin;
 

@@ -2,23 +2,22 @@
 
 use std::sync::Arc;
 
-use actors::codec::answer::Answer as Outcome;
-use actors::codec::record;
-use domain::Feature;
-use domain::command::{Command, PaymentReference, Request};
-use domain::ids::{IdempotencyKey, OrderId, SaleId};
-use domain::rejection::Rejection;
+use onsale_actors::codec::answer::Answer as Outcome;
+use onsale_actors::codec::record;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
+use onsale_domain::Feature;
+use onsale_domain::command::{Command, PaymentReference, Request};
+use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
+use onsale_domain::rejection::Rejection;
 use onsale_engine::providers::{Provider, WebhookError};
-use payments::PaymentId;
-use payments::sandbox::{DisputeState, PaymentStatus};
-use payments::signature::standard::Headers;
+use onsale_payments::PaymentId;
+use onsale_payments::sandbox::{DisputeState, PaymentStatus};
+use onsale_payments::signature::standard::Headers;
 
 use crate::Admin;
 use crate::commands::{NO_CHANNEL, OPERATOR, to_result, too_long};
-
 
 /// Providers' updates need no idempotency key, because repeating one changes nothing.
 const NO_KEY: IdempotencyKey = IdempotencyKey(0);
@@ -100,9 +99,11 @@ impl Admin {
         let current = self.map().log_level();
         let level = current.max(Feature::Payments.level());
         for command in commands.into_iter().filter(|it| it.level() <= level) {
-            self.record_update(payment.event, command).await.inspect_err(|problem| {
-                tracing::warn!(%payment, %problem, "a payment update could not be recorded");
-            })?;
+            self.record_update(payment.event, command)
+                .await
+                .inspect_err(|problem| {
+                    tracing::warn!(%payment, %problem, "a payment update could not be recorded");
+                })?;
         }
         Ok(())
     }

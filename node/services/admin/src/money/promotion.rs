@@ -2,13 +2,13 @@
 
 use std::cmp::Reverse;
 
-use domain::after_sale::GroupStage;
-use domain::ids::{OrderId, PartnerId, SaleId};
-use domain::order::OrderState;
-use domain::organiser::visits::{GetVisits, Visits};
-use domain::{Feature, Sale};
 use onsale_api::operation::Answer;
 use onsale_api::text::id_text;
+use onsale_domain::after_sale::GroupStage;
+use onsale_domain::ids::{OrderId, PartnerId, SaleId};
+use onsale_domain::order::OrderState;
+use onsale_domain::organiser::visits::{GetVisits, Visits};
+use onsale_domain::{Feature, Sale};
 use onsale_reports::Kind::{Count, Moment, Text};
 use onsale_reports::tallies::{Funnel, Tally as _};
 use onsale_reports::{Cell, Column, Table};

@@ -1,10 +1,10 @@
 //! Decides which payment account may report on which event, so that one organiser cannot forge another's payments.
 
-use domain::ids::SaleId;
 use onsale_api::problem::{Problem, Reason};
+use onsale_domain::ids::SaleId;
 use onsale_engine::providers::{Provider, Providers};
-use payments::PaymentId;
-use payments::account::wire::Message;
+use onsale_payments::PaymentId;
+use onsale_payments::account::wire::Message;
 
 use crate::{Admin, Checkout};
 

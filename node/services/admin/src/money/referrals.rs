@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::Feature;
-use domain::exchange::queries::EventQuery;
-use domain::ids::{PartnerId, SaleId};
-use domain::policy::query::GetPolicy;
-use domain::referrals::report::{ReferredSales, SumReferrals};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
+use onsale_domain::Feature;
+use onsale_domain::exchange::queries::EventQuery;
+use onsale_domain::ids::{PartnerId, SaleId};
+use onsale_domain::policy::query::GetPolicy;
+use onsale_domain::referrals::report::{ReferredSales, SumReferrals};
 use onsale_engine::exchanges;
 use onsale_reports::Kind::{Count, Money, Text};
 use onsale_reports::{Cell, Column, Table};

@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use actors::SaleHandle;
-use cluster::map::SaleEntry;
-use domain::order::OrderState;
+use onsale_actors::SaleHandle;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::reports::Report;
 use onsale_api::requests::{Period, ReportQuery};
 use onsale_api::responses::SeatSales;
 use onsale_api::text::time_text;
+use onsale_cluster::map::SaleEntry;
+use onsale_domain::order::OrderState;
 use onsale_reports::tallies::{self, Tally};
 use onsale_reports::{
     Cell, Column, EventFacts, Kind, OrderFacts, Provenance, Row, Table, section_counts,
@@ -247,7 +247,7 @@ impl Admin {
         }
         let rows = accounts.as_array().into_iter().flatten().map(|party| {
             let currency =
-                prices::Currency::from_code(party["currency"].as_str().unwrap_or_default());
+                onsale_prices::Currency::from_code(party["currency"].as_str().unwrap_or_default());
             let decimals = currency.map_or(0, |currency| currency.exponent as u8);
             // Each column is named after a field of the account's JSON. Every integer there is money in minor units.
             let cells = SETTLEMENT

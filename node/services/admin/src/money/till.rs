@@ -10,17 +10,16 @@ pub mod takings;
 
 use std::sync::Arc;
 
-use domain::organiser::tills::{CurrentSession, GetSession, Session};
-use domain::till::{Method, Tender, counter_of};
 use onsale_api::operation::Operator;
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::role::Right;
+use onsale_domain::organiser::tills::{CurrentSession, GetSession, Session};
+use onsale_domain::till::{Method, Tender, counter_of};
 use onsale_engine::organisers::Freshness;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{Admin, seller};
-
 
 #[derive(Clone)]
 struct Till {
@@ -133,7 +132,10 @@ async fn joined(
 }
 
 fn warn_unread(problem: &Problem) {
-    tracing::warn!(why = problem.detail, "cannot look up a clerk's cash session");
+    tracing::warn!(
+        why = problem.detail,
+        "cannot look up a clerk's cash session"
+    );
 }
 
 /// Returns the name of a key's holder, or else the key ID.
@@ -185,7 +187,7 @@ async fn find_from(
         }
         _ => Err(Problem::new(
             Reason::UnknownTill,
-            units::message!("till.unknown"),
+            onsale_units::message!("till.unknown"),
         )),
     }
 }

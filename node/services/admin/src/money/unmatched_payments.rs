@@ -4,22 +4,22 @@
 
 use std::collections::BTreeMap;
 
-use actors::payment_worker::{PaymentLookup, Providers as _};
-use cluster::map::{MapRejection, UnmatchedId, UnmatchedPayment};
-use cluster::node::MapFailure;
-use domain::command::{Command, PaymentReference, Service};
-use domain::ids::{OrderId, SaleId};
-use domain::price::ShortString;
-use domain::rejection::Rejection;
-use domain::sale::PaymentTask;
-use domain::{ChargeName, Feature, Money};
+use onsale_actors::payment_worker::{PaymentLookup, Providers as _};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
 use onsale_api::text::id_text;
-use payments::PaymentId;
-use proto::log::v1::PutStray;
-use proto::log::v1::map_change::Change;
+use onsale_cluster::map::{MapRejection, UnmatchedId, UnmatchedPayment};
+use onsale_cluster::node::MapFailure;
+use onsale_domain::command::{Command, PaymentReference, Service};
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::price::ShortString;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::sale::PaymentTask;
+use onsale_domain::{ChargeName, Feature, Money};
+use onsale_payments::PaymentId;
+use onsale_proto::log::v1::PutStray;
+use onsale_proto::log::v1::map_change::Change;
 
 use crate::Admin;
 use crate::money::payment_list::ROWS_MAX;

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use cluster::map::{Map, SaleEntry};
-use domain::{Sale, Ticket};
+use onsale_cluster::map::{Map, SaleEntry};
+use onsale_domain::{Sale, Ticket};
 use onsale_engine::performance::{Performance, calendar_id};
 use onsale_engine::profile::Profile;
-use post::Languages;
-use proto::channel::v1::SeatMap;
-use tickets::EventKey;
-use tickets::pdf::{Fonts, Printer};
+use onsale_post::Languages;
+use onsale_proto::channel::v1::SeatMap;
+use onsale_tickets::EventKey;
+use onsale_tickets::pdf::{Fonts, Printer};
 
 /// A node's languages and fonts.
 pub struct Resources {
@@ -50,7 +50,7 @@ pub struct RenderContext {
 }
 
 impl Resources {
-    pub fn new(config: &post::Config) -> anyhow::Result<Resources> {
+    pub fn new(config: &onsale_post::Config) -> anyhow::Result<Resources> {
         let languages = Languages::load(&config.languages_dir).map_err(anyhow::Error::msg)?;
         let fonts = Fonts::load(&config.fonts)?;
         Ok(Resources {
@@ -62,7 +62,12 @@ impl Resources {
 
 impl Resources {
     /// Returns the organiser as the head and the foot of an email show it.
-    pub fn organiser(&self, profile: &Profile, tag: &str, with_logo: bool) -> post::Organiser {
+    pub fn organiser(
+        &self,
+        profile: &Profile,
+        tag: &str,
+        with_logo: bool,
+    ) -> onsale_post::Organiser {
         let logo = profile.logo.as_ref();
         let logo = logo.filter(|_| with_logo).map(|logo| {
             let upright = self.printer.upright_logo(&logo.content);
@@ -75,14 +80,14 @@ impl Resources {
                     logo.height,
                 ),
             };
-            let picture = post::Attachment {
+            let picture = onsale_post::Attachment {
                 name: media_type.replace("image/", "logo."),
                 content_type: media_type.to_owned(),
                 bytes: content.into(),
             };
             (picture, width, height)
         });
-        post::Organiser {
+        onsale_post::Organiser {
             name: profile.name.clone(),
             address: profile.address.clone(),
             email: profile.email.clone(),
@@ -96,7 +101,7 @@ impl Resources {
 }
 
 /// Reads the logo's file, which blocks. A logo that is being repaired is left out.
-pub fn load_logo(profile: &mut Profile, cluster: Option<&cluster::Cluster>) {
+pub fn load_logo(profile: &mut Profile, cluster: Option<&onsale_cluster::Cluster>) {
     profile.logo = profile.logo.take().and_then(|mut logo| {
         logo.content = cluster?.read_local_upload(&logo)?;
         Some(logo)
@@ -144,7 +149,7 @@ impl RenderContext {
     }
 
     /// Reads the logo's file, which blocks. Tickets are sent without a logo that is being repaired.
-    pub fn with_logo(mut self, cluster: Option<&cluster::Cluster>) -> RenderContext {
+    pub fn with_logo(mut self, cluster: Option<&onsale_cluster::Cluster>) -> RenderContext {
         load_logo(&mut self.profile, cluster);
         self
     }

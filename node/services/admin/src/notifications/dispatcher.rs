@@ -22,18 +22,18 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use actors::SaleHandle;
-use actors::outbox_worker::{DeliveryRound, Destinations};
 use anyhow::anyhow;
 use async_trait::async_trait;
-use cluster::map::Map;
-use domain::after_sale::OutboxCursor;
-use domain::command::{Attempts, Service};
-use domain::ids::PartnerId;
+use onsale_actors::SaleHandle;
+use onsale_actors::outbox_worker::{DeliveryRound, Destinations};
 use onsale_auth::breaker::{Breakers, Kind};
+use onsale_cluster::map::Map;
+use onsale_domain::after_sale::OutboxCursor;
+use onsale_domain::command::{Attempts, Service};
+use onsale_domain::ids::PartnerId;
 use onsale_engine::routing::{ClusterRouter, Router as _};
 use onsale_engine::seat_names::SeatNames;
-use post::{Adapter, DestinationConfig, PayloadKind};
+use onsale_post::{Adapter, DestinationConfig, PayloadKind};
 use prometheus::Registry;
 use tokio::sync::watch;
 
@@ -100,7 +100,7 @@ fn partner_of(map: &Map, config: &DestinationConfig) -> anyhow::Result<Option<Pa
 
 impl Dispatcher {
     pub fn new(
-        config: &post::Config,
+        config: &onsale_post::Config,
         router: &Arc<ClusterRouter>,
         breakers: &Breakers,
     ) -> anyhow::Result<Dispatcher> {

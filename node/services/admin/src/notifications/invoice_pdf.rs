@@ -1,13 +1,13 @@
 //! Writes the PDF of a filed document. It reads nothing but that document and its customer.
 
-use domain::after_sale::{InvoiceItem, InvoiceLine};
-use domain::invoicing::{Document, Source};
-use domain::organiser::invoices::Record;
 use onsale_api::privacy::Person;
 use onsale_api::time_zone::Zone;
+use onsale_domain::after_sale::{InvoiceItem, InvoiceLine};
+use onsale_domain::invoicing::{Document, Source};
+use onsale_domain::organiser::invoices::Record;
 use onsale_locale::DateStyle;
-use post::Language;
-use tickets::pdf::Invoice;
+use onsale_post::Language;
+use onsale_tickets::pdf::Invoice;
 
 use super::context::Resources;
 

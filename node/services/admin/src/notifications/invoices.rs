@@ -2,22 +2,22 @@
 
 use std::sync::Arc;
 
-use domain::after_sale::{InvoiceItem, InvoiceKind, InvoiceLine, Reversal};
-use domain::ids::{PartnerId, SeatRef};
-use domain::invoicing::{Document, Seller};
-use domain::price::List;
-use domain::rejection::Rejection;
-use domain::sale::IssuedInvoice;
-use domain::vault::Envelope;
-use domain::{Sale, TicketNumber};
 use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
+use onsale_domain::after_sale::{InvoiceItem, InvoiceKind, InvoiceLine, Reversal};
+use onsale_domain::ids::{PartnerId, SeatRef};
+use onsale_domain::invoicing::{Document, Seller};
+use onsale_domain::price::List;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::sale::IssuedInvoice;
+use onsale_domain::vault::Envelope;
+use onsale_domain::{Sale, TicketNumber};
 use onsale_engine::performance::Performance;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::seat_names::ticket_seat_name;
-use proto::channel::v1::SeatMap;
+use onsale_proto::channel::v1::SeatMap;
+use onsale_tickets::TicketId;
 use serde_json::{Value, json};
-use tickets::TicketId;
 
 use super::reversals;
 use crate::order_details::WholeOrder;

@@ -3,10 +3,10 @@
 //! A contact stores the link that was valid at the time of purchase, but the shop's URL or secret may have changed
 //! since. Shops that run as separate instances announce theirs to the cluster.
 
-use cluster::map::Map;
-use domain::ids::PartnerId;
+use onsale_cluster::map::Map;
+use onsale_domain::ids::PartnerId;
 use onsale_engine::routing::{ClusterRouter, Router as _};
-use proto::cluster::v1::RelayShopRequest as Announced;
+use onsale_proto::cluster::v1::RelayShopRequest as Announced;
 
 use crate::shop;
 

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use onsale_api::problem::{Problem, Reason};
-use post::{Adapter, DeliveryError, SmtpFailure, SmtpStep};
-use units::message;
+use onsale_post::{Adapter, DeliveryError, SmtpFailure, SmtpStep};
+use onsale_units::message;
 
 use super::staff_email::StaffEmail;
 use crate::Admin;

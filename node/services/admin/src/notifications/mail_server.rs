@@ -6,8 +6,8 @@ use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::role::Right;
 use onsale_engine::master_key::mail_context;
-use proto::log::v1::PutMailServer;
-use proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::PutMailServer;
+use onsale_proto::log::v1::map_change::Change;
 
 use crate::refusals::internal;
 use crate::{Admin, organiser};
@@ -118,12 +118,12 @@ impl Admin {
     ) -> Result<PutMailServer, Problem> {
         let (mut put, secret) = server.to_stored(organiser(owner, caller)?.unwrap_or_default())?;
         if put.oauth.is_some() {
-            self.require_level(cluster::level::MAIL_OAUTH)?;
+            self.require_level(onsale_cluster::level::MAIL_OAUTH)?;
         }
         // A mail server's owner can read password-reset links, and could use them to keep access after their key has
         // expired. So only a key that never expires (0) may set one.
         self.must_not_outlive(caller, 0)
-            .map_err(|_| Problem::new(Reason::Forbidden, units::message!("smtp.expires")))?;
+            .map_err(|_| Problem::new(Reason::Forbidden, onsale_units::message!("smtp.expires")))?;
         put.is_trusted = caller.organiser.is_none() && caller.role.may(Right::ManageNodes);
         let old = self.map().mail_servers.get(&put.organiser).cloned();
         if !secret.is_empty() {
@@ -139,7 +139,9 @@ impl Admin {
             // Reuse the stored password only for the same server and user, so that it cannot be sent to another host.
             (put.encrypted_password, put.is_trusted) = (old.encrypted_password, old.is_trusted);
         } else if put.oauth.is_some() {
-            return Err(Problem::bad_request(units::message!("smtp.oauth.secret")));
+            return Err(Problem::bad_request(onsale_units::message!(
+                "smtp.oauth.secret"
+            )));
         } else if !put.username.is_empty() {
             let reason = "password: is required for a new server, port, encryption or username";
             return Err(Problem::bad_request(reason));

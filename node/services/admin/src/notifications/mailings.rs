@@ -1,4 +1,4 @@
-//! Mailings: messages to buyers, reminders and campaigns. `domain::organiser::mailings` has their state.
+//! Mailings: messages to buyers, reminders and campaigns. `onsale_domain::organiser::mailings` has their state.
 //!
 //! Staff's requests are checked in `draft`. The organiser's leader runs the `sender`, which reads `recipients` and has
 //! `compose` fill each `template`. An event's leader creates its `reminders`.
@@ -15,10 +15,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::SaleHandle;
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, SaleId};
-use domain::organiser::mailings::{self as stored, Audience, GetMailing, ListMailings, Status};
+use onsale_actors::SaleHandle;
 use onsale_api::mailings::{
     Mailing, MailingAudience, MailingFailure, MailingList, MailingPreview, MailingQuery,
     MailingTest, MailingTestResult, MailingText, NewMailing,
@@ -27,6 +24,11 @@ use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::{id_text, time_text};
 use onsale_api::time_zone::Zone;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, SaleId};
+use onsale_domain::organiser::mailings::{
+    self as stored, Audience, GetMailing, ListMailings, Status,
+};
 use tokio::time::{Instant, timeout_at};
 
 use self::compose::Composer;
@@ -108,7 +110,7 @@ impl Admin {
             text.subject.insert_str(0, "[TEST] ");
         }
         let to = request.to.trim();
-        units::email::to_ascii(to).map_err(|reason| {
+        onsale_units::email::to_ascii(to).map_err(|reason| {
             Problem::bad_request(format!(
                 "to: is not a valid email address, because {reason}"
             ))
@@ -161,9 +163,11 @@ impl Admin {
             draft::check_time(&content, self.now_ms())?;
             let (count, _) = Recipients::new(self, &organiser, &content).count().await?;
             if count == 0 && content.send_at_ms == 0 {
-                return Err(
-                    Problem::new(Reason::Conflict, units::message!("mailing.nobody")).into(),
-                );
+                return Err(Problem::new(
+                    Reason::Conflict,
+                    onsale_units::message!("mailing.nobody"),
+                )
+                .into());
             }
             content.expected = count;
         }
@@ -233,7 +237,9 @@ impl Admin {
         let after = self.query_organiser(organiser, &GetMailing { id }).await?;
         let mailing = after.map_or(before, |it| self.show_mailing(organiser, &it));
         if mailing.state == too_late {
-            return Err(Problem::new(Reason::Conflict, units::message!("mailing.finished")).into());
+            return Err(
+                Problem::new(Reason::Conflict, onsale_units::message!("mailing.finished")).into(),
+            );
         }
         Ok(mailing)
     }

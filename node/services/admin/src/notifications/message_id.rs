@@ -1,9 +1,9 @@
 //! Computes the fingerprint in a message's ID. After a restore, sequence numbers are reused, and the fingerprint
 //! distinguishes a new message from the lost one with the same number.
 
-use domain::after_sale::{OutboxEntry, hash_key};
-use domain::ids::OrderId;
-use domain::stored::Stored as _;
+use onsale_domain::after_sale::{OutboxEntry, hash_key};
+use onsale_domain::ids::OrderId;
+use onsale_domain::stored::Stored as _;
 
 /// Hashes an outbox entry's time, subject and topic. It uses no counter that a restore or recovery could rewind.
 /// Receivers store the result, so this function must never change.
@@ -16,7 +16,7 @@ pub fn fingerprint(entry: OutboxEntry, order: Option<OrderId>) -> u32 {
 
 #[cfg(test)]
 mod tests {
-    use domain::after_sale::OutboxTopic::{Placed, Reissued};
+    use onsale_domain::after_sale::OutboxTopic::{Placed, Reissued};
 
     use super::*;
 

@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::after_sale::{EventStatus, OutboxEntry, OutboxTopic, Reversal};
-use domain::basket::Basket;
-use domain::ids::{OrderId, PartnerId};
-use domain::rejection::Rejection;
-use domain::vault::Envelope;
 use onsale_api::ledger;
 use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
+use onsale_domain::Sale;
+use onsale_domain::after_sale::{EventStatus, OutboxEntry, OutboxTopic, Reversal};
+use onsale_domain::basket::Basket;
+use onsale_domain::ids::{OrderId, PartnerId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::vault::Envelope;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::ClusterRouter;
-use post::{DestinationConfig, Notification, PayloadKind};
+use onsale_post::{DestinationConfig, Notification, PayloadKind};
 use serde_json::{Value, json};
 
 pub use super::context::{RenderContext, Resources, SaleFacts};
@@ -203,7 +203,11 @@ impl Draft {
     }
 
     /// Writes the content of an email. See `render`.
-    pub(super) fn notice(&self, context: &RenderContext, with_files: bool) -> Option<post::Notice> {
+    pub(super) fn notice(
+        &self,
+        context: &RenderContext,
+        with_files: bool,
+    ) -> Option<onsale_post::Notice> {
         let Subject::Notice(facts, ..) = &self.subject else {
             return None;
         };
@@ -360,11 +364,11 @@ impl Draft {
 /// Returns whether the first event of a season ticket sends this message for all of its events.
 fn is_sent_by_first_event(sale: &Sale, order: OrderId, entry: OutboxEntry) -> bool {
     let is_later_part = sale.season(order).is_some_and(|season| {
-        !season.is_coordinator() && season.standing != domain::season::SeasonStatus::Unsold
+        !season.is_coordinator() && season.standing != onsale_domain::season::SeasonStatus::Unsold
     });
     is_later_part
         && match entry.what {
-            domain::season::renewal::INVITED | domain::plan::PASS_SHORTENED => false,
+            onsale_domain::season::renewal::INVITED | onsale_domain::plan::PASS_SHORTENED => false,
             OutboxTopic::HolderNamed { .. } => true,
             OutboxTopic::Addressed { .. } => {
                 let placed_at_ms = sale.order(order).map(|it| it.placed_at_ms);
@@ -399,7 +403,7 @@ fn link_target(sale: &Sale, entry: OutboxEntry, order: Option<OrderId>) -> LinkT
             (place.map(|it| OrderId(it.party.id.0)), None)
         }
         OutboxTopic::GiftPassedOn {
-            contact: domain::sale::Gift::GIVER,
+            contact: onsale_domain::sale::Gift::GIVER,
             ..
         } => (order, None),
         OutboxTopic::Given { place, .. }
@@ -420,7 +424,7 @@ fn link_target(sale: &Sale, entry: OutboxEntry, order: Option<OrderId>) -> LinkT
 
 pub(super) fn format_for(destination: &DestinationConfig) -> Format {
     match destination.to.split(':').next() {
-        _ if destination.service == Some(post::SmsService::Aliyun) => Format::SmsTemplate,
+        _ if destination.service == Some(onsale_post::SmsService::Aliyun) => Format::SmsTemplate,
         _ if destination.carries == PayloadKind::Sms => Format::Sms,
         Some("file" | "http" | "https") => Format::Text,
         _ => Format::Email,
@@ -454,7 +458,7 @@ fn invoice_facts(context: &RenderContext) -> EventFacts<'_> {
         event_id: context.event_id,
         map: &context.map,
         performance: &context.performance,
-        seller: domain::invoicing::Seller {
+        seller: onsale_domain::invoicing::Seller {
             name: profile.name.clone(),
             address: profile.address.clone(),
             vat_number: profile.vat_number.clone(),

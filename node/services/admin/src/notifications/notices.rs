@@ -12,15 +12,15 @@ mod times;
 
 pub use facts::Facts;
 
-use domain::TicketNumber;
-use domain::after_sale::{EventStatus, GroupStage};
 use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
-use post::{
+use onsale_domain::TicketNumber;
+use onsale_domain::after_sale::{EventStatus, GroupStage};
+use onsale_post::{
     Details, EventChange, Language, Notice, NoticeKind, NoticeTicket, Organiser, RefundMethod,
     TicketOutcome,
 };
-use tickets::TicketId;
+use onsale_tickets::TicketId;
 
 use self::facts::{Occasion, TypeNames};
 use super::context::RenderContext;

@@ -1,10 +1,10 @@
 //! Reports the delivery state of the messages about one order.
 
-use domain::Sale;
-use domain::after_sale::UndeliveredMessage;
 use onsale_api::operation::Answer;
 use onsale_api::responses::{MessageState, OrderMessage};
-use post::PayloadKind;
+use onsale_domain::Sale;
+use onsale_domain::after_sale::UndeliveredMessage;
+use onsale_post::PayloadKind;
 
 use super::dispatcher::CHANNELS;
 use super::messages::Draft;

@@ -4,7 +4,7 @@ use onsale_api::operation::Answer;
 use onsale_api::partner_webhooks::{PartnerWebhook, PartnerWebhookList};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::timestamp;
-use proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::map_change::Change;
 
 use crate::Admin;
 

@@ -5,14 +5,14 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use domain::ids::IdempotencyKey;
-use domain::vault::DisclosureKind;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{EmailList, EmailSummary};
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
-use post::{DestinationConfig, Email, PayloadKind};
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::vault::DisclosureKind;
+use onsale_post::{DestinationConfig, Email, PayloadKind};
 
 use super::dispatcher::{STORED_SERVER, serves};
 use super::messages::{Draft, RenderContext, SaleFacts};

@@ -1,8 +1,8 @@
 //! Describes a *reversal*, such as a refund, exchange or chargeback, to buyers and other systems: what happened to the
 //! tickets, and where the money went.
 
-use domain::after_sale::{EventStatus, Reversal, ReversalReason};
-use post::{NoticeKind, PayloadKind, RefundMethod, TicketOutcome};
+use onsale_domain::after_sale::{EventStatus, Reversal, ReversalReason};
+use onsale_post::{NoticeKind, PayloadKind, RefundMethod, TicketOutcome};
 use serde_json::{Value, json};
 
 /// Returns whether a kind of destination is notified of a reversal.

@@ -7,7 +7,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_auth::secret::random;
 use onsale_engine::notifier::Notifications as _;
 use onsale_engine::profile::Profile;
-use post::{Adapter, DeliveryError, Details, Notice, NoticeKind, Notification, Organiser};
+use onsale_post::{Adapter, DeliveryError, Details, Notice, NoticeKind, Notification, Organiser};
 
 use crate::Admin;
 use crate::refusals::internal;
@@ -94,7 +94,7 @@ impl Admin {
 
     pub(crate) fn staff_message(&self, email: StaffEmail) -> Result<Notification, Problem> {
         let to = email.to.trim().to_owned();
-        units::email::to_ascii(&to).map_err(|reason| {
+        onsale_units::email::to_ascii(&to).map_err(|reason| {
             Problem::bad_request(format!(
                 "to: is not a valid email address, because {reason}"
             ))

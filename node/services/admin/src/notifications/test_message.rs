@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use domain::ids::IdempotencyKey;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::TestMessage;
 use onsale_api::responses::TestMessageSent;
-use post::{DestinationConfig, Notice, NoticeKind, Notification, PayloadKind, SmsService};
+use onsale_domain::ids::IdempotencyKey;
+use onsale_post::{DestinationConfig, Notice, NoticeKind, Notification, PayloadKind, SmsService};
 
 use super::mail_probe::MailFault;
 use super::staff_email::StaffEmail;
@@ -80,14 +80,14 @@ fn find_destination<'a>(
     };
     let to = request.to.trim();
     let result = match destination.carries {
-        PayloadKind::Mail => units::email::to_ascii(to)
+        PayloadKind::Mail => onsale_units::email::to_ascii(to)
             .map(drop)
             .map_err(|reason| format!("to: is not a valid email address, because {reason}")),
         PayloadKind::Sms if destination.service == Some(SmsService::Aliyun) => Err(
             "destination: Alibaba Cloud sends only approved templates. Place an order to test it"
                 .into(),
         ),
-        PayloadKind::Sms => units::phone::read(to)
+        PayloadKind::Sms => onsale_units::phone::read(to)
             .map(drop)
             .map_err(|reason| format!("to: is not a valid phone number, because {reason}")),
         _ => Err("destination: must carry email or SMS".into()),

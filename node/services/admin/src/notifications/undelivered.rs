@@ -4,20 +4,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::level::FIRST;
-use domain::Feature;
-use domain::after_sale::{OutboxTopic, RETRYING_MAX, SlowPaymentStage, UndeliveredMessage};
-use domain::command::{Resolution, Service};
-use domain::ids::IdempotencyKey;
-use domain::rejection::Rejection;
-use domain::vault::Envelope;
 use onsale_api::operation::Answer;
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::Applied;
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
-use post::PayloadKind;
+use onsale_cluster::level::FIRST;
+use onsale_domain::Feature;
+use onsale_domain::after_sale::{OutboxTopic, RETRYING_MAX, SlowPaymentStage, UndeliveredMessage};
+use onsale_domain::command::{Resolution, Service};
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::vault::Envelope;
+use onsale_post::PayloadKind;
 use serde_json::{Value, json};
 
 use super::dispatcher::NO_SERVER;
@@ -304,7 +304,7 @@ fn has_other_failures(failed: &[UndeliveredMessage], message: &UndeliveredMessag
 
 #[cfg(test)]
 mod tests {
-    use domain::ids::OrderId;
+    use onsale_domain::ids::OrderId;
 
     use super::*;
 

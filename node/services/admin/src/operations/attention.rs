@@ -1,6 +1,6 @@
 //! Lists the issues that need the staff's attention, in all events of which this node has a replica.
 
-use actors::sale::ReadFailure;
+use onsale_actors::sale::ReadFailure;
 use onsale_api::operation::Operator;
 use onsale_api::responses::{Attention, Matter};
 use onsale_auth::role::Right;
@@ -24,7 +24,7 @@ impl Admin {
             let totals = match self.replica(event.sale_id) {
                 Ok(replica) => {
                     let if_archived = |note: &ArchiveSummary| Some((note.attention, [0; 2]));
-                    let read = |sale: &domain::Sale, now_ms| {
+                    let read = |sale: &onsale_domain::Sale, now_ms| {
                         let awaited = u64::from(sale.awaited_places_at_cap());
                         let disowned = sale.disowned_orders().count() as u64;
                         (counts(sale, now_ms), [awaited, disowned])

@@ -10,15 +10,10 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use actors::sale::ReadFailure;
-use actors::sales::AuditScope;
 use bytes::Bytes;
-use cluster::author;
-use cluster::map::Map;
-use cluster::node::MapFailure;
-use cluster::types::{GroupId, ROOT_GROUP};
-use domain::Feature;
 use futures::TryStreamExt as _;
+use onsale_actors::sale::ReadFailure;
+use onsale_actors::sales::AuditScope;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_audit::export::{Lines, SignedCheckpoint};
@@ -27,9 +22,14 @@ use onsale_audit::note::Signer;
 use onsale_audit::search::{Page, Query, Search};
 use onsale_audit::trees::MerkleTrees;
 use onsale_auth::secret::random;
+use onsale_cluster::author;
+use onsale_cluster::map::Map;
+use onsale_cluster::node::MapFailure;
+use onsale_cluster::types::{GroupId, ROOT_GROUP};
+use onsale_domain::Feature;
 use onsale_engine::forward::ForwardedRequest;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{ExtendTrail, PutAuditKey};
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{ExtendTrail, PutAuditKey};
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -118,8 +118,8 @@ impl Admin {
         let map = self.map();
         // A node of an earlier release would refuse the newer parameters.
         if query.destinations {
-            self.require_level(cluster::level::AUDITED_VALUES)?;
-        } else if map.log_level() < cluster::level::AUDITED_VALUES {
+            self.require_level(onsale_cluster::level::AUDITED_VALUES)?;
+        } else if map.log_level() < onsale_cluster::level::AUDITED_VALUES {
             query.max_scan = None;
         }
         if let (Some(event_id), Some(organiser)) = (query.event_id, &caller.organiser) {

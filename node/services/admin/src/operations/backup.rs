@@ -6,19 +6,19 @@ mod stored;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use cluster::map::MapRejection;
-use cluster::node::MapFailure;
-use domain::Feature;
 use onsale_api::backup::{BackupDestination, BackupStatus, RecoveryFile};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::secret::random;
 use onsale_backup::ProbeFailure;
 use onsale_backup::service::{BackupService, Destination};
-use proto::log::v1::PutBackup;
-use proto::log::v1::map_change::Change;
+use onsale_cluster::map::MapRejection;
+use onsale_cluster::node::MapFailure;
+use onsale_domain::Feature;
+use onsale_proto::log::v1::PutBackup;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_units::message;
 use tokio::time::{Instant, sleep, timeout};
-use units::message;
 
 pub use self::stored::open_stored_backup;
 use crate::Admin;

@@ -52,7 +52,7 @@ impl Admin {
                      Correct the system clocks that are wrong"
                 )
             } else {
-                units::message!(
+                onsale_units::message!(
                     "clock.differs",
                     node_id,
                     proposed,

@@ -3,15 +3,15 @@
 
 use std::time::Duration;
 
-use cluster::map::{FEATURE_FLAGS_MAX, Map, MapRejection};
-use cluster::node::MapFailure;
-use domain::Feature;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::SetRelease;
 use onsale_api::responses::{ReleaseList, ReleaseView};
-use proto::log::v1::PutRelease;
-use proto::log::v1::map_change::Change;
+use onsale_cluster::map::{FEATURE_FLAGS_MAX, Map, MapRejection};
+use onsale_cluster::node::MapFailure;
+use onsale_domain::Feature;
+use onsale_proto::log::v1::PutRelease;
+use onsale_proto::log::v1::map_change::Change;
 use ring::rand::{SecureRandom as _, SystemRandom};
 
 use crate::Admin;

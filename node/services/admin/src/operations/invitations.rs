@@ -1,10 +1,10 @@
 //! Stores invitations: encrypted certificates that wait in the cluster map until a joining node collects them.
 
-use domain::Feature;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{PutInvitation, TakeInvitation};
+use onsale_domain::Feature;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{PutInvitation, TakeInvitation};
 
 use crate::Admin;
 

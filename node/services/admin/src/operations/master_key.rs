@@ -7,29 +7,28 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use actors::SaleHandle;
-use cluster::map::MapRejection;
-use cluster::node::MapFailure;
-use cluster::types::ROOT_GROUP;
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::IdempotencyKey;
 use futures::future::join_all;
+use onsale_actors::SaleHandle;
 use onsale_api::master_key::{MasterKey, NodeKey, RotateMasterKey, key_name};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
+use onsale_cluster::map::MapRejection;
+use onsale_cluster::node::MapFailure;
+use onsale_cluster::types::ROOT_GROUP;
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::IdempotencyKey;
 use onsale_engine::master_key::{envelope_keys, status, status_of, stored_secrets};
 use onsale_engine::privacy::MasterKeys;
 use onsale_engine::routing::Router as _;
+use onsale_proto::cluster::v1::GetKeyStatusResponse;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{PutKey, PutKeyring};
 use prometheus::{IntGauge, Registry};
-use proto::cluster::v1::GetKeyStatusResponse;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{PutKey, PutKeyring};
 use tokio::time::{Instant, sleep};
 
 use crate::refusals::{internal, map_change_failed};
 use crate::{Admin, shop};
-
 
 /// The encrypted records that one command rewraps. Such a command has about 18 kB.
 const BATCH: u32 = 200;
@@ -235,7 +234,11 @@ impl Admin {
                 && let Err(Refusal::Problem(problem)) = self.rewrap_event(&sale, master).await
             {
                 let (event_id, reason) = (sale.id().0, problem.detail);
-                tracing::warn!(event_id, why = reason, "cannot move an event to the new master key yet");
+                tracing::warn!(
+                    event_id,
+                    why = reason,
+                    "cannot move an event to the new master key yet"
+                );
             }
         }
     }

@@ -1,18 +1,17 @@
 //! Lists and manages nodes and Raft groups. The lists combine the cluster map with the status of this node's replicas.
 
-use cluster::map::NodeState;
-use cluster::types::{GroupId, NodeId, ROOT_GROUP};
-use cluster::{DigestStatus, GroupStatus, ReplicaState};
 use onsale_api::operation::{Answer, NewNode};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::SetAddresses;
 use onsale_api::responses::{
     FatalZone, GroupList, GroupView, LogFilter, MemberView, NodeList, NodeView, Sampling,
 };
-use proto::log::v1::PutNode;
+use onsale_cluster::map::NodeState;
+use onsale_cluster::types::{GroupId, NodeId, ROOT_GROUP};
+use onsale_cluster::{DigestStatus, GroupStatus, ReplicaState};
+use onsale_proto::log::v1::PutNode;
 
 use crate::Admin;
-
 
 impl Admin {
     /// Returns a node's log filter, after setting it if one is given.
@@ -125,7 +124,7 @@ impl Admin {
             peer_address: node.peer_address,
             partner_address: node.partner_address,
             http_address: node.http_address,
-            state: proto::log::v1::NodeState::Learner.into(),
+            state: onsale_proto::log::v1::NodeState::Learner.into(),
         };
         let result = cluster.add_node(put).await;
         result.map_err(|failure| self.admin_failed(failure))

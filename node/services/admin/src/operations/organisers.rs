@@ -1,12 +1,12 @@
 //! Lists, moves and unfreezes organiser actors for operators.
 
-use actors::SaleHandle;
-use cluster::map::SaleState;
-use cluster::types::GroupId;
-use domain::ids::SaleId;
+use onsale_actors::SaleHandle;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{OrganiserActor, OrganiserActorList};
+use onsale_cluster::map::SaleState;
+use onsale_cluster::types::GroupId;
+use onsale_domain::ids::SaleId;
 
 use crate::Admin;
 

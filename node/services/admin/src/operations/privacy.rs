@@ -8,20 +8,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::SaleHandle;
-use cluster::node::Indexes;
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, OrderId, PartnerId};
-use domain::organiser::customers::consents::Reach;
-use domain::vault::{DisclosureKind, Envelope, Purpose};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use onsale_actors::SaleHandle;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::privacy::{Criterion, Field, Person, receipt};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{ChangePrivacy, SubjectQuery};
 use onsale_api::responses;
 use onsale_api::text::{id_text, time_text};
+use onsale_cluster::node::Indexes;
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId};
+use onsale_domain::organiser::customers::consents::Reach;
+use onsale_domain::vault::{DisclosureKind, Envelope, Purpose};
 use onsale_engine::privacy::{Decryptor, MasterKeys};
 use onsale_engine::privacy_search::purchase::Purchase;
 use onsale_engine::privacy_search::{self, CONCURRENT_EVENTS, Findings, Search, SearchFailure};

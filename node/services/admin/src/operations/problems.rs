@@ -19,9 +19,9 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use onsale_api::platform_problems::{PlatformProblem, PlatformProblems};
-use post::Language;
+use onsale_post::Language;
+use onsale_proto::cluster::v1::ProblemReport;
 use prometheus::Registry;
-use proto::cluster::v1::ProblemReport;
 use tokio::time::Instant;
 
 pub use self::emails::Recipients;
@@ -232,7 +232,7 @@ mod tests {
 
     #[test]
     fn events_are_named_unless_they_are_gone() {
-        let (languages, mut found) = (post::Languages::default(), Findings::default());
+        let (languages, mut found) = (onsale_post::Languages::default(), Findings::default());
         found.subjects.extend(["1", "2"].map(String::from));
         for kind in [
             Kind::TEST_ACCOUNT,
@@ -249,7 +249,7 @@ mod tests {
 
     #[test]
     fn every_kind_has_a_cause_and_a_remedy() {
-        let languages = post::Languages::default();
+        let languages = onsale_post::Languages::default();
         for kind in Kind::ALL {
             let problem = kind.describe(&Findings::default(), languages.find("en"), |_| None);
             assert!(problem.cause.ends_with('.'), "{kind:?}");

@@ -5,17 +5,17 @@
 
 use std::collections::BTreeMap;
 
-use actors::moves::MoveFailure;
-use cluster::map::Map;
-use cluster::types::GroupId;
-use domain::ids::SaleId;
-use domain::{Feature, SaleImage};
+use onsale_actors::moves::MoveFailure;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::Reapply;
 use onsale_api::responses::Reapplied;
 use onsale_api::text::id_text;
 use onsale_backup::reapply::Report;
+use onsale_cluster::map::Map;
+use onsale_cluster::types::GroupId;
+use onsale_domain::ids::SaleId;
+use onsale_domain::{Feature, SaleImage};
 use tokio::sync::oneshot;
 
 use crate::Admin;

@@ -7,18 +7,18 @@
 
 mod blocks;
 
-use actors::codec::record;
-use domain::command::{Command, HoldLine, PlaceHold};
-use domain::ids::{IdempotencyKey, SeatRef};
-use domain::order::{Order, OrderState};
-use domain::rejection::Rejection;
-use domain::venue::SectionPlan;
-use domain::waiting_room::Token;
-use domain::{ChargeName, Feature, Money};
+use onsale_actors::codec::record;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{Acknowledged, LostOperation};
 use onsale_api::responses::Reinstated;
+use onsale_domain::command::{Command, HoldLine, PlaceHold};
+use onsale_domain::ids::{IdempotencyKey, SeatRef};
+use onsale_domain::order::{Order, OrderState};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::venue::SectionPlan;
+use onsale_domain::waiting_room::Token;
+use onsale_domain::{ChargeName, Feature, Money};
 
 use self::blocks::{Block, encode};
 use crate::Admin;
@@ -271,7 +271,7 @@ impl Admin {
             token,
             wishes: lost.wishes.as_ref(),
         };
-        let fault = domain::rejection::PassFault::AnotherPassUsed;
+        let fault = onsale_domain::rejection::PassFault::AnotherPassUsed;
         let own_pass_reason = Problem::rejected(Rejection::PassInvalid { fault }).reason;
         let result = self.submit_hold(event_id, step(key, 6), lost, hold, blocks);
         match result.await {

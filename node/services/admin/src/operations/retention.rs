@@ -6,20 +6,19 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::SaleHandle;
-use cluster::map::SaleEntry;
-use domain::Sale;
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, OrderId, SaleId};
-use domain::organiser::invoices::KEEP_YEARS;
+use onsale_actors::SaleHandle;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::time_zone::Zone;
+use onsale_cluster::map::SaleEntry;
+use onsale_domain::Sale;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
+use onsale_domain::organiser::invoices::KEEP_YEARS;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::customers::Customers;
 
 use crate::Admin;
-
 
 /// The most commands for one event in one round. The next round continues the work.
 const COMMANDS_MAX: usize = 200;

@@ -1,15 +1,15 @@
 //! Lets operators override load shedding and circuit breakers. Each override (`PutBrake`) is stored in the cluster map,
 //! so it applies to every node.
 
-use domain::Feature;
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::responses::{BreakerList, BreakerView, Shedding};
 use onsale_api::shedding::Class;
 use onsale_api::timestamp;
 use onsale_auth::breaker::BreakerState;
-use proto::log::v1::PutBrake;
-use proto::log::v1::map_change::Change;
+use onsale_domain::Feature;
+use onsale_proto::log::v1::PutBrake;
+use onsale_proto::log::v1::map_change::Change;
 
 use crate::Admin;
 

@@ -6,18 +6,17 @@
 //! A *survey* finds a site's most complete copy of each Raft group. An event is *endangered* if those copies lack it,
 //! or may lack orders from before the time up to which they are reported complete.
 
-use actors::moves::RelistFailure;
-use cluster::node::{AcceptedLoss, AdminFailure, ForcedTakeover, SiteProgress};
-use domain::ids::SaleId;
+use onsale_actors::moves::RelistFailure;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::Recover;
 use onsale_api::responses::{Standby, StandbyGroup, TakenOver};
 use onsale_api::timestamp;
+use onsale_cluster::node::{AcceptedLoss, AdminFailure, ForcedTakeover, SiteProgress};
+use onsale_domain::ids::SaleId;
 
 use crate::Admin;
 use crate::refusals::map_change_failed;
-
 
 impl Admin {
     /// Makes a node without replicas a standby.

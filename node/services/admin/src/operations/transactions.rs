@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, SaleId};
-use domain::{Feature, Sale};
 use futures::StreamExt as _;
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::transactions::{
     DiscrepancyView, ITEMS_MAX, PendingWork, ResolverStarted, TransactionList,
 };
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, SaleId};
+use onsale_domain::{Feature, Sale};
 use onsale_engine::archive::ArchiveSummary;
 use tokio::time::{sleep, timeout};
 
@@ -97,7 +97,7 @@ impl Admin {
         let map = self.map();
         let created = map
             .actors()
-            .filter(|it| it.state != cluster::map::SaleState::Reserved);
+            .filter(|it| it.state != onsale_cluster::map::SaleState::Reserved);
         created.map(|it| it.sale_id).collect()
     }
 }

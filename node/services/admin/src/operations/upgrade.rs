@@ -7,12 +7,12 @@ mod effects;
 
 use std::time::Duration;
 
-use cluster::map::{SaleEntry, SaleState};
-use cluster::{Levels, RaiseFailure};
 use futures::StreamExt as _;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{AffectedEvent, Upgrade, UpgradeReport, UpgradedNode};
+use onsale_cluster::map::{SaleEntry, SaleState};
+use onsale_cluster::{Levels, RaiseFailure};
 use onsale_engine::archive::ArchiveSummary;
 use tokio::time::{Instant, timeout_at};
 

@@ -3,16 +3,18 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use cluster::map::Map;
-use domain::ids::PartnerId;
-use domain::organiser::halls::{GetHall, Hall, ListHalls};
-use domain::organiser::tills::{Action, CurrentSession, GetSession, ListSessions, Session, Step};
-use domain::organiser::{NumberedQuery, Organiser};
 use onsale_api::problem::Problem;
 use onsale_api::requests;
 use onsale_api::text::id_text;
+use onsale_cluster::map::Map;
+use onsale_domain::ids::PartnerId;
+use onsale_domain::organiser::halls::{GetHall, Hall, ListHalls};
+use onsale_domain::organiser::tills::{
+    Action, CurrentSession, GetSession, ListSessions, Session, Step,
+};
+use onsale_domain::organiser::{NumberedQuery, Organiser};
+use onsale_proto::log::v1::{PutHall, Till, TillAction, TillStep};
 use prost::Message as _;
-use proto::log::v1::{PutHall, Till, TillAction, TillStep};
 
 use crate::refusals::internal;
 
@@ -61,7 +63,7 @@ pub(super) fn sessions<'a>(
 ) -> Vec<Arc<Session>> {
     // Nodes write both kinds of ID with `id_text`.
     let id = |text: &str| {
-        requests::id("id", text).unwrap_or_else(|_| domain::after_sale::hash_key(text))
+        requests::id("id", text).unwrap_or_else(|_| onsale_domain::after_sale::hash_key(text))
     };
     let step = |step: &TillStep| Step {
         action: match step.action() {

@@ -7,22 +7,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::author;
-use cluster::map::SaleState;
-use cluster::types::ROOT_GROUP;
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::IdempotencyKey;
-use domain::organiser::IsMigrated;
-use domain::stored::Stored as _;
 use onsale_api::operation::{Answer, Refusal};
-use proto::log::v1::DropMigrated;
-use proto::log::v1::map_change::Change;
+use onsale_cluster::author;
+use onsale_cluster::map::SaleState;
+use onsale_cluster::types::ROOT_GROUP;
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::organiser::IsMigrated;
+use onsale_domain::stored::Stored as _;
+use onsale_proto::log::v1::DropMigrated;
+use onsale_proto::log::v1::map_change::Change;
 use tokio::time::{Instant, sleep};
 
 use super::legacy;
 use crate::Admin;
-
 
 const INTERVAL: Duration = Duration::from_secs(1);
 /// How long the map keeps its copy. The groups' backups and standby replicas end at different times, and must not miss
@@ -47,7 +46,11 @@ impl Admin {
                 if let Err(Refusal::Problem(problem)) =
                     self.maintain(&organiser, &mut migrated_at).await
                 {
-                    tracing::warn!(organiser, why = problem.detail, "cannot set up an organiser yet");
+                    tracing::warn!(
+                        organiser,
+                        why = problem.detail,
+                        "cannot set up an organiser yet"
+                    );
                 }
             }
         }
@@ -111,7 +114,10 @@ impl Admin {
             }
         }
         adopt(batch, Vec::new(), true).await?;
-        tracing::info!(organiser = name, "moved cash sessions and halls to their organiser");
+        tracing::info!(
+            organiser = name,
+            "moved cash sessions and halls to their organiser"
+        );
         Ok(true)
     }
 }

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use domain::ids::SaleId;
 use onsale_api::rehearsal::Echo;
+use onsale_domain::ids::SaleId;
 use onsale_engine::providers::{LiveAccount, Provider, WebhookCounts};
-use payments::account::{PaymentTerms, probe};
-use post::AddressGuard;
+use onsale_payments::account::{PaymentTerms, probe};
+use onsale_post::AddressGuard;
 use tokio::time::{Instant, sleep};
 
 use super::browser::{Browser, is_local};

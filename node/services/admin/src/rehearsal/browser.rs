@@ -7,11 +7,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::components::Io;
 use http_body_util::{BodyExt as _, Full};
 use hyper::{HeaderMap, Request, Uri};
 use hyper_util::rt::TokioIo;
-use post::AddressGuard;
+use onsale_cluster::components::Io;
+use onsale_post::AddressGuard;
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, RootCertStore};
 use tokio::net::{TcpSocket, TcpStream, lookup_host};
@@ -167,7 +167,7 @@ impl Browser {
                 let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
                 certificate_ends_s = chain
                     .first()
-                    .and_then(|it| tls::directory::not_after_s(it).ok());
+                    .and_then(|it| onsale_tls::directory::not_after_s(it).ok());
                 Box::new(stream)
             }
             None => Box::new(tcp),
@@ -233,7 +233,7 @@ async fn connect(address: SocketAddr) -> io::Result<TcpStream> {
 fn connector() -> TlsConnector {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    let config = ClientConfig::builder_with_provider(tls::cryptography())
+    let config = ClientConfig::builder_with_provider(onsale_tls::cryptography())
         .with_safe_default_protocol_versions()
         .expect("ring supports the default versions")
         .with_root_certificates(roots);

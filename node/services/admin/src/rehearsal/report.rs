@@ -1,16 +1,16 @@
 //! Presents a stored rehearsal in its reader's language, and decides whether it still applies.
 
-use cluster::map::SaleEntry;
-use domain::ids::SaleId;
 use onsale_api::checklist::Checklist;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::rehearsal::{
     Readiness, RehearsalReport, RehearsalStep, RehearsalSummary, RehearsalVerdict,
 };
 use onsale_auth::role::Right;
+use onsale_cluster::map::SaleEntry;
+use onsale_domain::ids::SaleId;
 use onsale_engine::routing::Router as _;
-use post::Language;
-use proto::log::v1 as pb;
+use onsale_post::Language;
+use onsale_proto::log::v1 as pb;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::steps::has_failed;
@@ -202,7 +202,7 @@ fn describe(step: &pb::RehearsalStep, language: &Language, reads_private: bool) 
 mod tests {
     #[test]
     fn every_step_has_a_title_and_every_cause_a_remedy() {
-        let languages = post::Languages::default();
+        let languages = onsale_post::Languages::default();
         for file in [
             "accounts", "browser", "console", "proxy", "run", "shop", "steps",
         ] {

@@ -2,9 +2,6 @@
 
 use std::time::Duration;
 
-use cluster::level;
-use cluster::map::SaleEntry;
-use domain::ids::SaleId;
 use futures::FutureExt as _;
 use futures::future::join_all;
 use onsale_api::checklist::Checklist;
@@ -12,11 +9,14 @@ use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::rehearsal::{RehearsalReport, StartRehearsal};
 use onsale_auth::username;
+use onsale_cluster::level;
+use onsale_cluster::map::SaleEntry;
+use onsale_domain::ids::SaleId;
 use onsale_engine::offer::opens_at_ms;
 use onsale_engine::profile::Profile;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{PutRehearsal, RehearsalStep};
 use prost::Message as _;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{PutRehearsal, RehearsalStep};
 
 use super::report::reads_private;
 use super::steps::{Steps, Verdict, failed, has_failed, reported, require, unproven};
@@ -46,10 +46,10 @@ impl Admin {
             ];
             request.to = known
                 .into_iter()
-                .find(|it| units::email::to_ascii(it).is_ok())
+                .find(|it| onsale_units::email::to_ascii(it).is_ok())
                 .unwrap_or_default()
                 .into();
-        } else if let Err(reason) = units::email::to_ascii(&request.to) {
+        } else if let Err(reason) = onsale_units::email::to_ascii(&request.to) {
             return Err(Problem::bad_request(format!(
                 "to: is not a valid email address, because {reason}"
             ))

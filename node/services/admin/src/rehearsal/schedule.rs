@@ -5,11 +5,11 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::level;
-use domain::rejection::Phase;
 use futures::FutureExt as _;
 use onsale_api::operation::Answer;
 use onsale_api::rehearsal::{RehearsalVerdict, StartRehearsal};
+use onsale_cluster::level;
+use onsale_domain::rejection::Phase;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::offer;
 use tokio::time::{sleep, timeout};
@@ -19,7 +19,6 @@ use super::steps::{Steps, failed, has_failed};
 use crate::Admin;
 use crate::locks::lock;
 use crate::notifications::StaffEmail;
-
 
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
 /// In the last minute nobody could react, and buyers need the providers' request budgets.
@@ -139,7 +138,12 @@ impl Admin {
             .steps;
         failures.retain(|it| it.verdict == RehearsalVerdict::Failed);
         let is_stored = self.store_rehearsal(result).await.is_ok();
-        tracing::info!(event = event_id, failed = failures.len(), is_stored, "rehearsed an on-sale");
+        tracing::info!(
+            event = event_id,
+            failed = failures.len(),
+            is_stored,
+            "rehearsed an on-sale"
+        );
         if failures.is_empty() {
             return Ok(());
         }
@@ -158,7 +162,11 @@ impl Admin {
                 ..StaffEmail::default()
             };
             if let Err(problem) = self.send_staff_email(email).await {
-                tracing::warn!(event = event_id, why = problem.detail, "cannot email a failed rehearsal");
+                tracing::warn!(
+                    event = event_id,
+                    why = problem.detail,
+                    "cannot email a failed rehearsal"
+                );
             }
         }
         Ok(())

@@ -1,6 +1,6 @@
 //! Collects the verdicts of one part of a rehearsal.
 
-use proto::log::v1::RehearsalStep;
+use onsale_proto::log::v1::RehearsalStep;
 
 /// Other servers choose some of the text, and the map stores it.
 const TEXT_BYTES_MAX: usize = 500;

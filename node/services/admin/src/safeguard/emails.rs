@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_auth::role::Right;
 use onsale_auth::username;
-use proto::log::v1::OwnerEmail;
+use onsale_proto::log::v1::OwnerEmail;
 
 use super::{DestinationChange, MAIL_SERVER, RECOVERY_FILE, Requester};
 use crate::Admin;
@@ -119,7 +119,7 @@ impl Admin {
                     member(key)?.language.clone(),
                 ))
             })
-            .filter(|(name, _)| units::email::to_ascii(name).is_ok())
+            .filter(|(name, _)| onsale_units::email::to_ascii(name).is_ok())
             .collect()
     }
 }

@@ -7,15 +7,15 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use cluster::map::Map;
-use cluster::node::MapFailure;
-use cluster::types::ROOT_GROUP;
-use cluster::{author, level};
 use futures::FutureExt as _;
 use onsale_api::operation::Answer;
-use proto::log::v1::change_owner_emails::Step;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{ChangeOwnerEmails, OwnerEmail, OwnerEmails};
+use onsale_cluster::map::Map;
+use onsale_cluster::node::MapFailure;
+use onsale_cluster::types::ROOT_GROUP;
+use onsale_cluster::{author, level};
+use onsale_proto::log::v1::change_owner_emails::Step;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{ChangeOwnerEmails, OwnerEmail, OwnerEmails};
 use tokio::task::JoinHandle;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -24,7 +24,6 @@ use crate::Admin;
 use crate::locks::lock;
 use crate::notifications::StaffEmail;
 use crate::refusals::map_change_failed;
-
 
 /// The pause after each failed attempt. The last one repeats.
 const PAUSES_S: [u64; 6] = [5, 30, 300, 900, 3_600, PAUSE_S_MAX];
@@ -85,7 +84,10 @@ impl Admin {
             }
         }
         // A refusal would also prevent the repair of the mail server.
-        tracing::warn!(organiser = change.organiser, "cannot email the owners about a change: too many emails are waiting");
+        tracing::warn!(
+            organiser = change.organiser,
+            "cannot email the owners about a change: too many emails are waiting"
+        );
         Ok(None)
     }
 
@@ -160,7 +162,11 @@ impl Admin {
         let pause_s = if emails.unsent.is_empty() {
             REMEMBERED_S
         } else {
-            tracing::warn!(organiser = emails.organiser, attempt, "cannot email the owners about a change: test the mail server");
+            tracing::warn!(
+                organiser = emails.organiser,
+                attempt,
+                "cannot email the owners about a change: test the mail server"
+            );
             PAUSES_S.get(attempt).copied().unwrap_or(PAUSE_S_MAX)
         };
         Step::Update(OwnerEmails {

@@ -4,17 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use domain::command::Service;
-use domain::ids::{PartnerId, SaleId};
-use domain::ledger::holders::{Holders, Holding};
-use domain::policy::query::GetPolicy;
-use domain::policy::{BankAccount, Policy};
-use domain::rejection::Phase;
-use domain::reseating::TicketMoves;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{PartnerId, SaleId};
+use onsale_domain::ledger::holders::{Holders, Holding};
+use onsale_domain::policy::query::GetPolicy;
+use onsale_domain::policy::{BankAccount, Policy};
+use onsale_domain::rejection::Phase;
+use onsale_domain::reseating::TicketMoves;
 use onsale_engine::customers::events_by_organiser;
 use onsale_engine::exchanges;
 use onsale_engine::notifier::Notifications as _;
@@ -90,7 +90,11 @@ impl Payees {
     }
 }
 
-fn describe_share(share: Share, name: Option<&str>, currency: Option<&prices::Currency>) -> String {
+fn describe_share(
+    share: Share,
+    name: Option<&str>,
+    currency: Option<&onsale_prices::Currency>,
+) -> String {
     let (kind, id, ppm, per_ticket) = share;
     let percent = f64::from(ppm) / 10_000.0;
     let text = match name {
@@ -244,7 +248,7 @@ impl Admin {
             .query(event_id, |sale, _| {
                 let currency = sale
                     .price_list()
-                    .and_then(|(_, it)| prices::Currency::from_code(&it.list.currency));
+                    .and_then(|(_, it)| onsale_prices::Currency::from_code(&it.list.currency));
                 (Arc::clone(sale.policy()), sale.phase(), currency)
             })
             .await?;
@@ -360,7 +364,7 @@ impl Admin {
                 .await
             {
                 Ok(Ok(found)) => found,
-                Err(failure @ actors::codec::answer::FailureReason::NoLeader) => {
+                Err(failure @ onsale_actors::codec::answer::FailureReason::NoLeader) => {
                     return Err(Problem::failed(failure, 0).into());
                 }
                 // It is frozen, or has just been deleted.
@@ -385,7 +389,7 @@ impl Admin {
 mod tests {
     #[test]
     fn share_names_its_partner_and_currency() {
-        let pounds = prices::Currency::from_code("GBP");
+        let pounds = onsale_prices::Currency::from_code("GBP");
         let text =
             super::describe_share(("seller", 7, 125_000, 150), Some("Kiosk"), pounds.as_ref());
         assert_eq!(text, "Kiosk (seller 7): 12.5% + 1.50 GBP per ticket");

@@ -1,10 +1,10 @@
 //! Finds the destinations that a change to the cluster map replaces.
 
-use cluster::map::Map;
+use onsale_cluster::map::Map;
 use onsale_engine::providers::stored::{self, Field};
 use onsale_engine::routing::Router as _;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{MailSecurity, PutMailServer, PutPaymentAccount};
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{MailSecurity, PutMailServer, PutPaymentAccount};
 
 use super::{DestinationChange, MAIL_SERVER};
 use crate::Admin;

@@ -2,23 +2,23 @@
 
 use std::time::Duration;
 
-use domain::command::{Command, CounterCart, HoldLine, Service};
-use domain::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, SaleId};
-use domain::rejection::Rejection;
-use domain::season::queries::GetPart;
-use domain::season::{MEMBER, SeasonStatus};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::privacy::Person;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{self, CounterHold, CounterOrder};
 use onsale_api::responses::PrintedOrder;
 use onsale_api::text::id_text;
+use onsale_domain::command::{Command, CounterCart, HoldLine, Service};
+use onsale_domain::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, SaleId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::season::queries::GetPart;
+use onsale_domain::season::{MEMBER, SeasonStatus};
 use onsale_engine::input::{CallerIdentity, ToRecord as _};
 use onsale_engine::seat_names::place_name;
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
-use units::message;
 
 use super::{conflict, event_ids, events_to_sell, seat_names};
 use crate::box_office::counter::{check_amounts, check_printable, decode_cart};

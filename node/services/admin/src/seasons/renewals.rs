@@ -6,18 +6,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, OrderId, SaleId, SeatRef};
-use domain::season::queries::{FindUnavailable, ListHolders};
-use domain::season::renewal::{BATCH_MAX, Invitation, Offer, Period};
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::text::id_text;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId, SeatRef};
+use onsale_domain::season::queries::{FindUnavailable, ListHolders};
+use onsale_domain::season::renewal::{BATCH_MAX, Invitation, Offer, Period};
 use onsale_engine::seat_names::place_name;
-use proto::channel::v1::SeatMap;
+use onsale_proto::channel::v1::SeatMap;
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use units::message;
 
 use super::{conflict, event_ids, events_to_sell, layout, seat_names, seats};
 use crate::refusals::internal;
@@ -241,7 +241,7 @@ async fn drop_unavailable(admin: &Admin, new_ids: &[u64], holders: &mut [Holder]
 /// Returns a plan with its GUIDs, which the cache of seat names drops.
 async fn full_plan(admin: &Admin, event_id: u64) -> Answer<SeatMap> {
     let layout = layout(admin, event_id).await?;
-    let (_, map) = blocking(move || plan::layout_from_bytes(&layout))
+    let (_, map) = blocking(move || onsale_plan::layout_from_bytes(&layout))
         .await?
         .map_err(internal)?;
     Ok(map)

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use domain::ids::SeatRef;
-use proto::channel::v1::SeatMap;
+use onsale_domain::ids::SeatRef;
+use onsale_proto::channel::v1::SeatMap;
 
 /// A seat, or a standing area.
 struct Place<'a> {
@@ -90,7 +90,7 @@ pub fn matching(old: &SeatMap, new: &SeatMap) -> BTreeMap<SeatRef, SeatRef> {
 
 #[cfg(test)]
 mod tests {
-    use proto::channel::v1::{Row, Seat, Section};
+    use onsale_proto::channel::v1::{Row, Seat, Section};
 
     use super::*;
 

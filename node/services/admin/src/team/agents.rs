@@ -6,22 +6,22 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use cluster::author;
-use cluster::map::{Map, MapRejection, Partner};
-use cluster::node::MapFailure;
-use domain::Feature;
-use domain::ids::IdempotencyKey;
 use onsale_api::agents::{AgentList, AgentView, InviteAgent, InvitedAgent};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{EventSummary, SeatCounts};
 use onsale_api::team::InviteMember;
 use onsale_auth::role::Role;
+use onsale_cluster::author;
+use onsale_cluster::map::{Map, MapRejection, Partner};
+use onsale_cluster::node::MapFailure;
+use onsale_domain::Feature;
+use onsale_domain::ids::IdempotencyKey;
 use onsale_engine::sellers::SellerRule;
-use proto::log::v1::ChangeSellers;
-use proto::log::v1::change_sellers::Action;
-use proto::log::v1::map_change::Change;
-use units::message;
+use onsale_proto::log::v1::ChangeSellers;
+use onsale_proto::log::v1::change_sellers::Action;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_units::message;
 
 use crate::refusals::map_change_failed;
 use crate::{Admin, house_box_office};
@@ -111,7 +111,7 @@ impl Admin {
     /// Returns the ID of the organiser's agent with this name, and creates the agent if necessary.
     pub(super) async fn agent_named(&self, organiser: &str, name: &str) -> Answer<u32> {
         let map = self.map();
-        let is_same = |it: &Partner| units::text::same_in_order(&it.name, name);
+        let is_same = |it: &Partner| onsale_units::text::same_in_order(&it.name, name);
         let is_own = |it: &Partner| map.sellers.owner(it.id).is_some();
         if let Some(own) = known_partners(&map, organiser).find(|it| is_same(it) && is_own(it)) {
             return Ok(own.id);

@@ -5,11 +5,11 @@
 
 use std::time::Duration;
 
-use cluster::map::ApiKey;
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::access_token::{self, AccessClaims};
 use onsale_auth::pass::{PassKey, PassKeys as _};
-use units::message;
+use onsale_cluster::map::ApiKey;
+use onsale_units::message;
 
 use crate::team::login::{Token, throttled};
 use crate::team::members::member;

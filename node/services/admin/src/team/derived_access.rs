@@ -3,16 +3,16 @@
 //! A key that a key creates has the same source as its creator. Revoking the old key of a rotation therefore leaves the
 //! new one alone, and removing the member behind them ends both. A login has a source while its creator knows the password.
 
-use cluster::map::{ApiKey, Map};
-use domain::Feature;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::team_security::{DerivedAccess, DerivedAccessQuery, DerivedKey};
 use onsale_api::text::time_text;
 use onsale_api::{requests, team};
 use onsale_auth::{Identity, Refused, username};
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{ReplaceKey, RevokeKey};
+use onsale_cluster::map::{ApiKey, Map};
+use onsale_domain::Feature;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{ReplaceKey, RevokeKey};
 
 use crate::refusals::internal;
 use crate::team::members::{find_member, member};

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::map::RootAuditLog;
+use onsale_cluster::map::RootAuditLog;
+use onsale_proto::log::v1::Byline;
 use prost::Message as _;
-use proto::log::v1::Byline;
 
 #[derive(Default)]
 pub(crate) struct KeyHistory {

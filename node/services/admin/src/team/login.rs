@@ -3,11 +3,11 @@
 
 use std::time::Duration;
 
-use cluster::map::ApiKey;
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::pass::PassKeys as _;
 use onsale_auth::password::Throttled;
 use onsale_auth::{Refused, access_token};
+use onsale_cluster::map::ApiKey;
 
 use crate::team::usernames;
 use crate::{Admin, auth_problem};
@@ -28,8 +28,10 @@ pub(crate) fn throttled(error: Throttled) -> Problem {
             "too many people are signing in at once. Try again shortly",
         )
         .retry_after_ms(1000),
-        Throttled::TooOften(limit) => Problem::new(Reason::Busy, units::message!("team.often"))
-            .retry_after_ms(limit.retry_after.as_millis() as u32),
+        Throttled::TooOften(limit) => {
+            Problem::new(Reason::Busy, onsale_units::message!("team.often"))
+                .retry_after_ms(limit.retry_after.as_millis() as u32)
+        }
     }
 }
 

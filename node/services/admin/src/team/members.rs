@@ -6,10 +6,6 @@
 
 use std::collections::BTreeSet;
 
-use cluster::map::{ApiKey, Map};
-use domain::Feature;
-use domain::ids::IdempotencyKey;
-use domain::rejection::Rejection;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
@@ -19,9 +15,13 @@ use onsale_auth::pass::PassKeys as _;
 use onsale_auth::role::{Role, Roles};
 use onsale_auth::secret::random;
 use onsale_auth::{password, password_link, username};
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{Access, PutKey, ReplaceKey};
-use units::message;
+use onsale_cluster::map::{ApiKey, Map};
+use onsale_domain::Feature;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::rejection::Rejection;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{Access, PutKey, ReplaceKey};
+use onsale_units::message;
 
 use crate::Admin;
 use crate::notifications::StaffEmail;

@@ -3,14 +3,7 @@
 //! Retries are recognised through the audit log, which records each change with its `Byline`: the caller (`actor`) and
 //! the request's idempotency key (`call`).
 
-use actors::sale::ReadFailure;
-use cluster::author;
-use cluster::map::{ApiKey, MapRejection, Partner, RootAuditLog};
-use cluster::node::MapFailure;
-use cluster::types::ROOT_GROUP;
-use domain::Feature;
-use domain::ids::IdempotencyKey;
-use domain::rejection::Rejection;
+use onsale_actors::sale::ReadFailure;
 use onsale_api::operation::{Answer, NewKeyParams, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{KeyList, KeyView, NewKey, PartnerList, PartnerView};
@@ -18,10 +11,17 @@ use onsale_api::text::time_text;
 use onsale_auth::role::{Role, Roles};
 use onsale_auth::secret::random;
 use onsale_auth::{key, username};
+use onsale_cluster::author;
+use onsale_cluster::map::{ApiKey, MapRejection, Partner, RootAuditLog};
+use onsale_cluster::node::MapFailure;
+use onsale_cluster::types::ROOT_GROUP;
+use onsale_domain::Feature;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::rejection::Rejection;
+use onsale_proto::log::v1 as log;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{PutKey, RevokeKey};
 use prost::Message as _;
-use proto::log::v1 as log;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{PutKey, RevokeKey};
 use ring::hmac;
 
 use crate::refusals::{internal, map_change_failed};
@@ -299,7 +299,7 @@ impl Admin {
         if ends_ms == 0 || (1..=ends_ms).contains(&until_ms) {
             return Ok(());
         }
-        let reason = units::message!("team.outlive", time_text(ends_ms));
+        let reason = onsale_units::message!("team.outlive", time_text(ends_ms));
         Err(Problem::new(Reason::Forbidden, reason))
     }
 

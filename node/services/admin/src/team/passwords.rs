@@ -3,17 +3,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::author::{self, Author};
-use cluster::map::ApiKey;
-use domain::Feature;
 use onsale_api::operation::Refusal;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::team::{ForgotPassword, SetPassword, TeamMember};
 use onsale_auth::pass::PassKeys as _;
 use onsale_auth::role::Right;
 use onsale_auth::{password, password_link};
-use proto::log::v1::Byline;
-use units::message;
+use onsale_cluster::author::{self, Author};
+use onsale_cluster::map::ApiKey;
+use onsale_domain::Feature;
+use onsale_proto::log::v1::Byline;
+use onsale_units::message;
 
 use crate::Admin;
 use crate::refusals::internal;
@@ -101,7 +101,12 @@ impl Admin {
         // After the timeout, the delivery continues on its own thread.
         let sent = tokio::time::timeout(EMAIL_WAIT, self.send_staff_email(email)).await;
         if let Ok(Err(problem)) = sent {
-            tracing::warn!(user = key.key_id, occasion, why = problem.detail, "cannot email a security notice");
+            tracing::warn!(
+                user = key.key_id,
+                occasion,
+                why = problem.detail,
+                "cannot email a security notice"
+            );
         }
     }
 
@@ -184,6 +189,10 @@ impl Admin {
                 .unwrap_or_else(|| "there is no mail server or email address".into()),
             Err(problem) => problem.detail,
         };
-        tracing::warn!(user = key.key_id, why = reason, "cannot email a password reset link");
+        tracing::warn!(
+            user = key.key_id,
+            why = reason,
+            "cannot email a password reset link"
+        );
     }
 }

@@ -1,12 +1,12 @@
 //! Reads and replaces an organiser's profile, and the languages that it offers.
 
-use domain::Feature;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::profile::{AvailableLanguage, LanguageChoice, OfferedLanguages, Profile};
-use proto::log::v1::OfferLanguages;
-use proto::log::v1::map_change::Change;
-use tickets::pdf::Logo;
+use onsale_domain::Feature;
+use onsale_proto::log::v1::OfferLanguages;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_tickets::pdf::Logo;
 
 use crate::{Admin, organiser};
 

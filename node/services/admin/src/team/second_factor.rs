@@ -7,10 +7,7 @@ mod codes;
 
 use std::time::Duration;
 
-use cluster::author;
-use cluster::map::ApiKey;
 use data_encoding::BASE32_NOPAD;
-use domain::Feature;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::team_security::{
@@ -21,10 +18,13 @@ use onsale_auth::pass::PassKeys as _;
 use onsale_auth::role::Role;
 use onsale_auth::secret::random;
 use onsale_auth::username;
+use onsale_cluster::author;
+use onsale_cluster::map::ApiKey;
+use onsale_domain::Feature;
 use onsale_engine::master_key::second_factor_context;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{RequireSecondFactor, SecondFactor};
-use units::message;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{RequireSecondFactor, SecondFactor};
+use onsale_units::message;
 
 use crate::refusals::internal;
 use crate::team::confirmation::require_recent;
@@ -194,7 +194,7 @@ impl Admin {
         let issuer = percent_encode(format!("Onsale {team}").trim());
         let name = percent_encode(username::without_suffix(&user.key_id));
         let uri = format!("otpauth://totp/{issuer}:{name}?secret={secret}&issuer={issuer}");
-        let qr = tickets::svg(&uri).unwrap_or_default();
+        let qr = onsale_tickets::svg(&uri).unwrap_or_default();
         Ok(SecondFactorSecret { secret, uri, qr })
     }
 

@@ -64,7 +64,7 @@ impl Admin {
     ) -> Result<Token, Problem> {
         // Do this first, so that a failure does not use up the link.
         self.ensure_signing_key().await?;
-        let reason = units::message!("first.link");
+        let reason = onsale_units::message!("first.link");
         let key_id = self.first_link.take(secret, self.now_ms());
         let key_id = key_id.ok_or_else(|| Problem::new(Reason::Unauthenticated, reason))?;
         self.issue_token(&key_id, lifetime).await

@@ -6,7 +6,6 @@
 
 use std::time::Duration;
 
-use domain::Feature;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::sso::{
@@ -19,10 +18,11 @@ use onsale_auth::issuer::{Claims, IssuerConfig};
 use onsale_auth::pass::PassKeys as _;
 use onsale_auth::password;
 use onsale_auth::role::Right;
+use onsale_domain::Feature;
 use onsale_engine::master_key::sign_on_context;
-use proto::log::v1::PutIdentityProvider;
-use proto::log::v1::map_change::Change;
-use units::message;
+use onsale_proto::log::v1::PutIdentityProvider;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_units::message;
 
 use crate::refusals::internal;
 use crate::team::login::Token;
@@ -269,7 +269,9 @@ impl Admin {
             connect: if stored.is_trusted {
                 Box::new(flow::connect_configured)
             } else {
-                Box::new(move |url: &str| post::guarded_agent(url, &allowed, flow::CALL_TIMEOUT))
+                Box::new(move |url: &str| {
+                    onsale_post::guarded_agent(url, &allowed, flow::CALL_TIMEOUT)
+                })
             },
         }
     }

@@ -1,19 +1,19 @@
 //! Uploads: logos and pictures, which belong to an organiser, and the settings that limit them.
 
 use bytes::Bytes;
-use cluster::author;
-use cluster::map::{Map, MapRejection, SaleEntry};
-use cluster::uploads::UploadFailure;
-use domain::Feature;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::uploads::{
     UnusedUpload, UnusedUploads, UploadList, UploadQuery, UploadSettings, UploadedPicture,
 };
 use onsale_api::{requests, timestamp};
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{self as log, PutUpload, RemoveUpload};
-use tickets::picture::Picture;
+use onsale_cluster::author;
+use onsale_cluster::map::{Map, MapRejection, SaleEntry};
+use onsale_cluster::uploads::UploadFailure;
+use onsale_domain::Feature;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{self as log, PutUpload, RemoveUpload};
+use onsale_tickets::picture::Picture;
 
 use crate::refusals::{map_change_failed, rejected};
 use crate::{Admin, organiser};
@@ -37,7 +37,7 @@ impl Admin {
             Ok(()) => Ok(uploaded),
             Err(UploadFailure::Map(failure)) => Err(map_change_failed(failure)),
             Err(UploadFailure::NoQuorum(reason)) => {
-                let detail = units::message!("upload.quorum", reason);
+                let detail = onsale_units::message!("upload.quorum", reason);
                 Err(Problem::new(Reason::NotReady, detail).into())
             }
         }
@@ -68,7 +68,7 @@ impl Admin {
             owner.as_ref().is_none_or(|own| *own == upload.organiser)
                 && !used.contains(upload.id.as_str())
         });
-        let format = |ms: u64| timestamp::format(ms.min(domain::sale::TIME_MAX_MS) as i64);
+        let format = |ms: u64| timestamp::format(ms.min(onsale_domain::sale::TIME_MAX_MS) as i64);
         let uploads = unused.map(|upload| UnusedUpload {
             upload_id: upload.id.clone(),
             freed_at: map.upload_freed_at_ms(upload).map(format),
@@ -160,7 +160,7 @@ pub(crate) fn events_showing<'a>(map: &'a Map, id: &'a str) -> impl Iterator<Ite
 }
 
 fn with_content(upload: PutUpload, content: Option<Bytes>) -> Result<PutUpload, Problem> {
-    let missing = || Problem::new(Reason::NotReady, units::message!("upload.missing"));
+    let missing = || Problem::new(Reason::NotReady, onsale_units::message!("upload.missing"));
     let content = content.ok_or_else(missing)?;
     Ok(PutUpload {
         content,
@@ -179,7 +179,7 @@ fn upload_record(organiser: String, name: String, content: Bytes) -> Result<PutU
     let picture =
         Picture::identify(&content).map_err(|error| Problem::bad_request(error.to_string()))?;
     Ok(PutUpload {
-        id: cluster::uploads::id_of(&organiser, &content),
+        id: onsale_cluster::uploads::id_of(&organiser, &content),
         organiser,
         name,
         media_type: picture.media_type.to_owned(),

@@ -1,8 +1,8 @@
 //! Finds users by name. Several organisers may have a user of the same name; see `onsale_auth::username`.
 
-use cluster::map::{ApiKey, Map};
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::username::{SEPARATOR, with_suffix};
+use onsale_cluster::map::{ApiKey, Map};
 
 /// The most passwords that one sign-in is checked against.
 const CANDIDATES_MAX: usize = 8;

@@ -7,13 +7,13 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use domain::ids::PartnerId;
-use domain::ledger::holders::{
+use onsale_domain::ids::PartnerId;
+use onsale_domain::ledger::holders::{
     AGENT_PAYMENTS, FORMER_ORGANISER, GIFT_CARD_COVER, Holders, OWN_FUNDS, agent_account,
     payout_account,
 };
-use domain::ledger::{Account, Cause, Ledger};
-use domain::till::{HOUSE_BOX_OFFICE, counter_of};
+use onsale_domain::ledger::{Account, Cause, Ledger};
+use onsale_domain::till::{HOUSE_BOX_OFFICE, counter_of};
 use serde_json::{Value, json};
 
 use super::{HOUSE_BOX_OFFICE_NAME, account_name, currency_name};
@@ -123,7 +123,7 @@ impl Parties {
                     "organiser": organiser,
                     "currency": currency_name(currency),
                     "owed": owed,
-                    "decimals": units::currency::exponent(&currency_name(currency)).unwrap_or(0),
+                    "decimals": onsale_units::currency::exponent(&currency_name(currency)).unwrap_or(0),
                     "counter_cash": cash,
                     "in_own_accounts": held,
                     "net": owed.wrapping_sub(cash).wrapping_sub(held),

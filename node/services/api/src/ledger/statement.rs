@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use domain::Sale;
-use domain::ids::PartnerId;
-use domain::ledger::Currency;
-use domain::policy::Seller;
-use domain::sale::partner_money::PartnerItem;
-use domain::till::counter_of;
-use proto::channel::v1::{StatementAmounts, StatementLine};
+use onsale_domain::Sale;
+use onsale_domain::ids::PartnerId;
+use onsale_domain::ledger::Currency;
+use onsale_domain::policy::Seller;
+use onsale_domain::sale::partner_money::PartnerItem;
+use onsale_domain::till::counter_of;
+use onsale_proto::channel::v1::{StatementAmounts, StatementLine};
 use serde_json::{Value, json};
 
 use super::{HOUSE_BOX_OFFICE_NAME, currency_name};
@@ -113,7 +113,7 @@ impl PartnerSums {
                     "account": format!("partner:{}", partner.0),
                     "name": name,
                     "currency": sums.currency,
-                    "decimals": units::currency::exponent(&sums.currency).unwrap_or(0),
+                    "decimals": onsale_units::currency::exponent(&sums.currency).unwrap_or(0),
                     "gross": sums.gross,
                     "refunds": sums.refunds,
                     "commission": sums.commission,

@@ -1,9 +1,9 @@
 //! The bodies of the mail server's routes. They extend the released types, which cannot gain fields.
 
-use proto::log::v1 as pb;
+use onsale_proto::log::v1 as pb;
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use units::message;
 
 use super::{MailServer, MailSettings};
 use crate::problem::Problem;

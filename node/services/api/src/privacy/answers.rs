@@ -5,12 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use domain::answers::WHOLE_ORDER;
-use domain::questions::{Question, QuestionKind, TEXT_CHARS_MAX};
-use domain::vault::CHECKOUT_HOLDERS_MAX;
+use onsale_domain::answers::WHOLE_ORDER;
+use onsale_domain::questions::{Question, QuestionKind, TEXT_CHARS_MAX};
+use onsale_domain::vault::CHECKOUT_HOLDERS_MAX;
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use units::message;
 
 const SEPARATOR: char = '\u{1f}';
 
@@ -107,8 +107,9 @@ impl NewAnswer {
         let question = question.ok_or_else(|| String::from(message!("questions.unknown")))?;
         let (label, value) = (&question.label, self.value.trim());
         let is_line = value.chars().count() <= TEXT_CHARS_MAX
-            && !value
-                .contains(|letter: char| letter.is_control() || units::text::is_forbidden(letter));
+            && !value.contains(|letter: char| {
+                letter.is_control() || onsale_units::text::is_forbidden(letter)
+            });
         let is_date = || {
             value
                 .parse::<jiff::civil::Date>()

@@ -1,9 +1,9 @@
 //! Personal data in plain text. It exists only in a node's memory, and is stored in an encrypted record called an
 //! *envelope*.
 
-use domain::Feature;
-use domain::stored::Stored;
-use units::text::person::Terms;
+use onsale_domain::Feature;
+use onsale_domain::stored::Stored;
+use onsale_units::text::person::Terms;
 
 use super::answers;
 
@@ -103,17 +103,17 @@ impl Person {
     pub fn errors(&self) -> Vec<(&'static str, String)> {
         let check = |field, text: &str| match field {
             _ if text.is_empty() => None,
-            "mail" => units::email::to_ascii(text)
+            "mail" => onsale_units::email::to_ascii(text)
                 .err()
-                .map(|error| units::message!("order.email", error)),
-            "phone" => units::phone::read(text).err().map(|error| {
+                .map(|error| onsale_units::message!("order.email", error)),
+            "phone" => onsale_units::phone::read(text).err().map(|error| {
                 format!("must be a phone number such as +44 7700 900123, but {error}")
             }),
             "order_url" if !is_web_address(text) => Some(format!(
                 "must be an https:// or http:// URL of at most {URL_BYTES_MAX} bytes, without spaces"
             )),
             "vat_number" if text.len() > VAT_BYTES_MAX => {
-                Some(units::message!("order.bytes", VAT_BYTES_MAX))
+                Some(onsale_units::message!("order.bytes", VAT_BYTES_MAX))
             }
             _ => None,
         };
@@ -196,10 +196,10 @@ impl Person {
         ];
         let personal: Vec<String> = texts
             .into_iter()
-            .flat_map(|text| units::text::words(text))
+            .flat_map(|text| onsale_units::text::words(text))
             .collect();
         let redact = |piece| {
-            let mut words = units::text::words(piece).into_iter();
+            let mut words = onsale_units::text::words(piece).into_iter();
             // A longer personal word also matches inside another word. A short one would match too much.
             let is_personal = |word: String| {
                 personal
@@ -258,7 +258,7 @@ fn is_web_address(url: &str) -> bool {
             .iter()
             .any(|web| web.eq_ignore_ascii_case(scheme))
         && rest.starts_with(|c: char| c.is_alphanumeric() || c == '[')
-        && !rest.contains(|c: char| c.is_whitespace() || units::text::is_forbidden(c))
+        && !rest.contains(|c: char| c.is_whitespace() || onsale_units::text::is_forbidden(c))
 }
 
 #[cfg(test)]

@@ -1,9 +1,9 @@
 //! Checks the status, error code and retry advice of every rejection and failure.
 
 use actix_web::ResponseError as _;
-use domain::ids::SeatRef;
-use domain::rejection::{Packed, Rejection};
-use proto::channel::v1::{FailureReason, RejectionReason};
+use onsale_domain::ids::SeatRef;
+use onsale_domain::rejection::{Packed, Rejection};
+use onsale_proto::channel::v1::{FailureReason, RejectionReason};
 
 use super::{Problem, Reason};
 

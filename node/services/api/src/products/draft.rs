@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use domain::inventory::Inventory;
-use proto::channel::v1::{Category, SeatMap, Section};
+use onsale_domain::inventory::Inventory;
+use onsale_proto::channel::v1::{Category, SeatMap, Section};
+use onsale_units::text::same_in_order;
 use serde_json::{Value, json};
-use units::text::same_in_order;
 
 use crate::terms::Saved;
 use crate::terms::rewrite::rewrite;
@@ -236,7 +236,7 @@ fn retain(table: &mut Value, key: &str, mut keep: impl FnMut(&mut Value) -> bool
 
 fn notation(saved: &Saved) -> Notation<'_> {
     let categories = saved.map.categories.iter().map(|it| it.name.clone());
-    let mut sections = plan::revision::section_names(&saved.map);
+    let mut sections = onsale_plan::revision::section_names(&saved.map);
     let slots = saved.map.sections.iter().filter_map(|it| it.slot.as_ref());
     let products = std::collections::BTreeSet::from_iter(slots.map(|slot| &slot.product));
     sections.extend(products.into_iter().cloned());

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::ids::IdempotencyKey;
-use domain::venue::SEATS_MAX;
-use proto::channel::v1::{SeatMap, Section};
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::venue::SEATS_MAX;
+use onsale_proto::channel::v1::{SeatMap, Section};
+use onsale_units::message;
+use onsale_units::text::same_in_order;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use units::message;
-use units::text::same_in_order;
 
 use super::draft::{Draft, as_list, items, remove_key, strings};
 use super::entry::{Validity, door_name};
@@ -128,7 +128,7 @@ impl EventFromProducts {
         }
         edited.map.name.clone_from(&event.name);
         let (from_ms, until_ms) = edited.span_ms.unzip();
-        let plan = bytes::Bytes::from(plan::write(&edited.map));
+        let plan = bytes::Bytes::from(onsale_plan::write(&edited.map));
         let request = CreateEvent {
             name: event.name,
             venue: event.venue,
@@ -371,7 +371,7 @@ impl<'a> Step<'a> {
     /// Renames and resizes a product. Returns its category, which becomes its own if its prices change.
     fn change(&self, draft: &mut Draft, old: &Product, members: &[usize]) -> Result<u32, Problem> {
         let today = draft.zone.civil(draft.now_ms as i64).start_of_day();
-        let today_ms = units::slot::to_local_ms(today);
+        let today_ms = onsale_units::slot::to_local_ms(today);
         let mut renames = BTreeMap::from([(old.name.clone(), Some(self.name.clone()))]);
         for at in members {
             let section = &mut draft.map.sections[*at];
@@ -388,7 +388,7 @@ impl<'a> Step<'a> {
                     .filter(|_| old.slots > 0)
                     .map(|it| it.local_start_ms)
                 {
-                    Some(start_ms) => plan::slots::assign(section, &self.name, start_ms),
+                    Some(start_ms) => onsale_plan::slots::assign(section, &self.name, start_ms),
                     None => section.name = old_name.replacen(&old.name, &self.name, 1),
                 }
                 renames.insert(old_name, Some(section.name.clone()));
@@ -549,7 +549,7 @@ fn remove(draft: &mut Draft, product: &Product, members: &[usize]) -> Result<(),
         names.insert(section.name.clone(), None);
     }
     draft.rename_in_terms(&names);
-    if plan::slots::products(&draft.map).is_empty() {
+    if onsale_plan::slots::products(&draft.map).is_empty() {
         remove_key(&mut draft.policy, "slots");
     }
     Ok(())
@@ -582,7 +582,7 @@ fn find_name(map: &SeatMap, typed: &str) -> Result<String, Problem> {
         return Ok(typed.to_owned());
     }
     let names = Vec::from_iter(BTreeSet::from_iter(live().map(product_name)));
-    match units::text::find(&names, typed) {
+    match onsale_units::text::find(&names, typed) {
         Some(at) => Ok(names[at].to_owned()),
         None => invalid(message!("products.missing", typed)),
     }

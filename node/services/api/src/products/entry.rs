@@ -38,7 +38,7 @@ impl Draft {
         let times = texts.map(|text| self.zone.parse_time(text));
         let is_invalid = |at: usize| times[at].is_none() && !texts[at].is_empty();
         if is_invalid(0) || is_invalid(1) || times[1].is_some() && times[1] <= times[0] {
-            return Err(Problem::bad_request(units::message!(
+            return Err(Problem::bad_request(onsale_units::message!(
                 "products.period",
                 name
             )));
@@ -65,8 +65,9 @@ impl Draft {
         if let Some(periods) = &validity.periods
             && *periods != self.periods_of(name)
         {
-            rules = in_periods(&rules, periods)
-                .ok_or_else(|| Problem::bad_request(units::message!("products.rules", name)))?;
+            rules = in_periods(&rules, periods).ok_or_else(|| {
+                Problem::bad_request(onsale_units::message!("products.rules", name))
+            })?;
         }
         if rules == old {
             return Ok(());
@@ -119,8 +120,8 @@ impl Draft {
             .chain(MORNING_HOUR..24)
             .chain(0..MORNING_HOUR);
         let hour = hours.find(suits);
-        let hour =
-            hour.ok_or_else(|| Problem::bad_request(units::message!("products.days", name)))?;
+        let hour = hour
+            .ok_or_else(|| Problem::bad_request(onsale_units::message!("products.days", name)))?;
         if hour != current {
             self.policy["day_begins_at_hour"] = json!(hour.to_string());
         }
@@ -170,7 +171,7 @@ impl Draft {
         for row in rows.iter_mut().filter(|row| row["sections"].is_null()) {
             let mut seen = BTreeSet::from([""]);
             if let Some(name) = names.iter().find(|name| !seen.insert(name.as_str())) {
-                return Err(Problem::bad_request(units::message!(
+                return Err(Problem::bad_request(onsale_units::message!(
                     "products.ambiguous",
                     name
                 )));
@@ -185,7 +186,7 @@ impl Draft {
 pub(super) fn door_name(product: &str) -> String {
     let plain = product.replace([',', ';', '|', '，', '；', '、', '،'], " ");
     let mut name = Vec::from_iter(plain.split_whitespace()).join(" ");
-    while name.len() > domain::price::ID_MAX || name.ends_with(' ') {
+    while name.len() > onsale_domain::price::ID_MAX || name.ends_with(' ') {
         name.pop();
     }
     name

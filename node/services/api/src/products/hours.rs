@@ -9,15 +9,15 @@ mod usual;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::venue::SEATS_MAX;
 use jiff::ToSpan as _;
 use jiff::civil::{Date, DateTime, Time};
-use proto::channel::v1::Section;
+use onsale_domain::venue::SEATS_MAX;
+use onsale_proto::channel::v1::Section;
+use onsale_units::message;
+use onsale_units::slot::{from_local_ms, to_local_ms};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use units::message;
-use units::slot::{from_local_ms, to_local_ms};
 
 pub use self::usual::{UsualHours, usual_hours};
 use super::draft::Draft;
@@ -116,7 +116,7 @@ pub(super) fn apply(
                 category: *categories.get(&weekday(start.date())).unwrap_or(&category),
                 ..Section::default()
             };
-            plan::slots::assign(&mut section, name, to_local_ms(*start));
+            onsale_plan::slots::assign(&mut section, name, to_local_ms(*start));
             draft.map.sections.push(section);
             draft.cover(at_ms, at_ms + every_ms);
         }
@@ -212,7 +212,7 @@ fn weekday_categories(
             || categories.values().any(|it| *it == category)
             || draft
                 .sections_in(category)
-                .any(|it| plan::slots::product_name(&draft.map.sections[it]) != product);
+                .any(|it| onsale_plan::slots::product_name(&draft.map.sections[it]) != product);
         // Plan files use brackets for a category's attributes.
         if is_taken || !(1..=100).contains(&name.chars().count()) || name.contains(['[', ']']) {
             return Err(Problem::bad_request(message!("slots.name", name)));

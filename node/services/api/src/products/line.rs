@@ -7,13 +7,13 @@ mod vehicles;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::inventory::STOPS_MAX;
-use prices::Currency;
-use proto::channel::v1::Section;
+use onsale_domain::inventory::STOPS_MAX;
+use onsale_prices::Currency;
+use onsale_proto::channel::v1::Section;
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use units::message;
 
 use super::draft::{Draft, items, strings};
 use crate::problem::Problem;
@@ -131,7 +131,8 @@ pub(super) fn apply(draft: &mut Draft, line: &LineEdit) -> Result<(), Problem> {
 fn are_names<'a>(names: impl IntoIterator<Item = &'a String>) -> bool {
     let mut seen = BTreeSet::from([String::new()]);
     names.into_iter().all(|name| {
-        name.len() <= domain::price::ID_MAX && seen.insert(domain::check_in::normalize_name(name))
+        name.len() <= onsale_domain::price::ID_MAX
+            && seen.insert(onsale_domain::check_in::normalize_name(name))
     })
 }
 
@@ -145,7 +146,7 @@ fn read_fares(
         let cell = texts.get(from).and_then(|row| row.get(to - from - 1));
         cell.map_or("", |it| it.trim())
     };
-    let amount = |from: usize, to: usize| match prices::amount(text(from, to), currency) {
+    let amount = |from: usize, to: usize| match onsale_prices::amount(text(from, to), currency) {
         Ok(fare @ 1..) => Ok(i128::from(fare)),
         _ => Err(Problem::bad_request(message!(
             "line.fare",
@@ -199,7 +200,7 @@ fn set_prices(
         }
     }
     let old = |class: &str, kind: &str| {
-        let amount = prices::amount(before["prices"][class][kind].as_str()?, currency);
+        let amount = onsale_prices::amount(before["prices"][class][kind].as_str()?, currency);
         amount.ok().map(i128::from)
     };
     let full = |class: &str| old(class, types.first()?).filter(|price| *price > 0);
@@ -232,7 +233,7 @@ fn set_prices(
 }
 
 fn categories(section: &Section) -> BTreeSet<u32> {
-    let seats = plan::revision::seats(section).filter(|(_, seat)| !seat.retired);
+    let seats = onsale_plan::revision::seats(section).filter(|(_, seat)| !seat.retired);
     let standing = section.rows.is_empty().then_some(section.category);
     seats
         .map(|(_, seat)| seat.category)

@@ -1,9 +1,9 @@
 //! Tests that the entry rules written for products admit whom the organiser means.
 
-use domain::check_in::{Scan, TicketClass};
-use domain::ids::IdempotencyKey;
-use domain::policy::Policy;
-use prices::policy::PolicyContext;
+use onsale_domain::check_in::{Scan, TicketClass};
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::policy::Policy;
+use onsale_prices::policy::PolicyContext;
 use serde_json::{Value, json};
 
 use super::EventFromProducts;
@@ -23,7 +23,7 @@ fn parse(text: &str, sections: Vec<String>) -> (Policy, Vec<String>) {
         sections,
         ..PolicyContext::default()
     };
-    prices::policy::read_with_warnings(text, &names, timestamp::parse).unwrap()
+    onsale_prices::policy::read_with_warnings(text, &names, timestamp::parse).unwrap()
 }
 
 fn build(products: &[Value]) -> Result<Policy, String> {

@@ -5,10 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use domain::price::ID_MAX;
-use domain::promo_codes::Codes;
-use sheets::{Cell, Sheet};
-use units::text::fold;
+use onsale_domain::price::ID_MAX;
+use onsale_domain::promo_codes::Codes;
+use onsale_sheets::{Cell, Sheet};
+use onsale_units::text::fold;
 
 use super::{BATCH_MAX, to_entry};
 use crate::problem::Problem;
@@ -36,7 +36,7 @@ pub struct CodeFile {
 
 pub fn read_file(file: &[u8], options: &ImportCodes) -> Result<CodeFile, Problem> {
     let read = || {
-        let sheets = sheets::read(file).map_err(|error| error.to_string())?;
+        let sheets = onsale_sheets::read(file).map_err(|error| error.to_string())?;
         read_sheet(choose_sheet(&sheets, options)?, options)
     };
     read()
@@ -45,13 +45,13 @@ pub fn read_file(file: &[u8], options: &ImportCodes) -> Result<CodeFile, Problem
 
 fn choose_sheet<'a>(sheets: &'a [Sheet], options: &ImportCodes) -> Result<&'a Sheet, String> {
     let matches = |sheet: &&Sheet| match &options.sheet {
-        Some(name) => units::text::same(name, &sheet.name),
+        Some(name) => onsale_units::text::same(name, &sheet.name),
         None => sheets.len() == 1 || !headings(sheet, options.column.as_deref()).is_empty(),
     };
     let matching: Vec<_> = sheets.iter().filter(matches).collect();
     match (&matching[..], sheets) {
         ([sheet], _) => Ok(*sheet),
-        (_, []) => Err(units::message!("import.empty").into()),
+        (_, []) => Err(onsale_units::message!("import.empty").into()),
         (_, [only]) if only.name.is_empty() => {
             Err("a CSV file has no sheets. Leave out the option `sheet`".into())
         }
@@ -152,7 +152,10 @@ fn choose_column<'a>(
             .next()
             .filter(|_| candidates.next().is_none())
             .map(|(column, _)| *column),
-        (_, Some(name)) => name.parse().ok().or_else(|| sheets::column_number(name)),
+        (_, Some(name)) => name
+            .parse()
+            .ok()
+            .or_else(|| onsale_sheets::column_number(name)),
         _ => None,
     };
     let column = column.filter(|it| columns.contains_key(it)).ok_or_else(|| {

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use domain::outcome::SeatRun;
-use domain::price::TICKETS_MAX;
-use proto::channel::v1::SeatMap;
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::price::TICKETS_MAX;
+use onsale_proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -124,7 +124,7 @@ impl TakeLease {
     pub fn until_ms(&self, now_ms: u64) -> Result<u64, Problem> {
         let until_ms = parse_unix_ms("until", &self.until)?;
         (until_ms > now_ms).then_some(until_ms).ok_or_else(|| {
-            Problem::bad_request(format!("until: {}", units::message!("input.future")))
+            Problem::bad_request(format!("until: {}", onsale_units::message!("input.future")))
         })
     }
 
@@ -136,13 +136,13 @@ impl TakeLease {
             ));
         }
         let seats = self.seats.iter().map(|name| {
-            let by_number = super::Span::read(name).map(|span| plan::names::SeatRange {
+            let by_number = super::Span::read(name).map(|span| onsale_plan::names::SeatRange {
                 section: span.section,
                 first: span.seat,
                 count: span.count,
             });
             let range = by_number
-                .or_else(|_| plan::names::resolve(map, name))
+                .or_else(|_| onsale_plan::names::resolve(map, name))
                 .map_err(|error| Problem::bad_request(format!("seats: {error}")))?;
             let count = u16::try_from(range.count).unwrap_or(u16::MAX);
             Ok(SeatRun {
@@ -153,7 +153,7 @@ impl TakeLease {
         });
         let sections = map.sections.iter().enumerate();
         let areas = Vec::from_iter(sections.filter(|(_, it)| it.rows.is_empty()));
-        let names = units::text::Names::new(areas.iter().map(|(_, area)| &area.name));
+        let names = onsale_units::text::Names::new(areas.iter().map(|(_, area)| &area.name));
         let standing = self.standing.iter().map(|(name, &count)| {
             let found = names.find(name).map(|at| areas[at].0);
             let section = found.ok_or_else(|| {

@@ -1,10 +1,10 @@
 //! Requests for sales at the box office counter, and for rehearsing an on-sale with simulated visitors.
 
 use bytes::Bytes;
-use domain::command::PaymentReference;
-use domain::ids::{HoldId, IdempotencyKey};
-use proto::channel::v1 as pb;
-use proto::channel::v1::hold_line::Line;
+use onsale_domain::command::PaymentReference;
+use onsale_domain::ids::{HoldId, IdempotencyKey};
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::hold_line::Line;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -234,9 +234,12 @@ impl CounterOrder {
 fn phone(input: &str) -> Result<String, Problem> {
     let phone = personal("phone", input)?;
     if !phone.is_empty()
-        && let Err(detail) = units::phone::read(&phone)
+        && let Err(detail) = onsale_units::phone::read(&phone)
     {
-        return Err(Problem::bad_request(units::message!("sell.phone", detail)));
+        return Err(Problem::bad_request(onsale_units::message!(
+            "sell.phone",
+            detail
+        )));
     }
     Ok(phone)
 }
@@ -255,7 +258,7 @@ impl Reserve {
 
 impl Holder {
     pub fn into_person(self) -> Result<Person, Problem> {
-        let normalized = domain::check_in::normalize_name(&self.holder);
+        let normalized = onsale_domain::check_in::normalize_name(&self.holder);
         validate_text("holder", &normalized, true)?;
         Ok(Person {
             name: personal("holder", &self.holder)?,
@@ -269,7 +272,7 @@ impl Holder {
 /// Validates and trims personal data. The sale cannot validate it, because it only receives the ciphertext.
 fn personal(field: &str, value: &str) -> Result<String, Problem> {
     validate_text(field, value, false)?;
-    if value.len() > domain::after_sale::TEXT_MAX {
+    if value.len() > onsale_domain::after_sale::TEXT_MAX {
         return Err(Problem::bad_request(format!("{field}: is too long")));
     }
     Ok(value.trim().into())
@@ -278,7 +281,7 @@ fn personal(field: &str, value: &str) -> Result<String, Problem> {
 fn email(value: &str) -> Result<String, Problem> {
     let mail = personal("email", value)?;
     if !mail.is_empty()
-        && let Err(detail) = units::email::to_ascii(&mail)
+        && let Err(detail) = onsale_units::email::to_ascii(&mail)
     {
         return Err(Problem::bad_request(format!(
             "email: {mail:?} is not a valid email address: {detail}"

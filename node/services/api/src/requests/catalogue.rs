@@ -1,11 +1,11 @@
 //! The query for searching the event catalogue, and the validation of an event's public listing.
 
+use onsale_proto::channel::v1::{EventOrder, SearchEventsRequest};
+use onsale_proto::log::v1::{ListedMedium, ListedName, ListedText, PutListing};
+use onsale_units::message;
 use prost::Message as _;
-use proto::channel::v1::{EventOrder, SearchEventsRequest};
-use proto::log::v1::{ListedMedium, ListedName, ListedText, PutListing};
 use schemars::JsonSchema;
 use serde::Deserialize;
-use units::message;
 
 use super::{parse_time, validate_text};
 use crate::listing::{Listing, Medium, Text};
@@ -60,10 +60,10 @@ impl CatalogueQuery {
         };
         let amount = |field: &str, text: &Option<String>| {
             let Some(text) = text else { return Ok(None) };
-            let currency = prices::Currency::from_code(&self.currency);
+            let currency = onsale_prices::Currency::from_code(&self.currency);
             let currency =
                 currency.ok_or_else(|| Problem::bad_request(message!("input.currency")))?;
-            prices::amount(text, &currency)
+            onsale_prices::amount(text, &currency)
                 .map(Some)
                 .map_err(|detail| Problem::bad_request(format!("{field}: {detail}")))
         };
@@ -137,9 +137,9 @@ pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
 fn listed_text((tag, input): (String, Text)) -> Result<ListedText, Problem> {
     validate_text("texts.title", &input.title, false)?;
     let description = input.description.replace("\r\n", "\n");
-    if description
-        .contains(|letter: char| units::text::is_forbidden(letter) && !"\n\t".contains(letter))
-    {
+    if description.contains(|letter: char| {
+        onsale_units::text::is_forbidden(letter) && !"\n\t".contains(letter)
+    }) {
         return Err(Problem::bad_request(
             "texts.description: must not contain control characters other than line breaks \
              and tabs",

@@ -3,12 +3,12 @@
 //! A *medium* is the ID of a card or wristband that is linked to a ticket. `Passed` is an offline scan (its `passage`)
 //! with the ticket. *Check letters* end a ticket number, and tie it to its event and order.
 
-use domain::after_sale::TEXT_MAX;
-use domain::ids::IdempotencyKey;
+use onsale_domain::after_sale::TEXT_MAX;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_tickets::kit::Passed;
+use onsale_tickets::{Claim, CodeError, TicketId, Verdict};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tickets::kit::Passed;
-use tickets::{Claim, CodeError, TicketId, Verdict};
 
 use super::validate_text;
 use crate::problem::{Problem, Reason};
@@ -45,7 +45,7 @@ pub struct Upload {
 /// Checks the name of a gate or door, and trims it.
 pub fn gate_name<'a>(field: &str, name: &'a str) -> Result<&'a str, Problem> {
     if name.len() > GATE_BYTES_MAX {
-        let reason = units::message!("input.bytes", 64);
+        let reason = onsale_units::message!("input.bytes", 64);
         return Err(Problem::bad_request(format!("{field}: {reason}")));
     }
     validate_text(field, name, true)?;
@@ -73,7 +73,7 @@ impl Redeem {
 
     /// Returns the gate's name, normalised for comparison with door names.
     pub fn gate_name(&self) -> String {
-        prices::lowercase_non_ascii(self.gate.trim())
+        onsale_prices::lowercase_non_ascii(self.gate.trim())
     }
 
     /// Returns the scan's ID, or derives one from the idempotency key that fits JavaScript's 53-bit integers.
@@ -127,7 +127,7 @@ impl Upload {
         }
         for Passed { passage, .. } in &mut self.scans {
             gate_name("gate", &passage.gate)?;
-            passage.gate = prices::lowercase_non_ascii(passage.gate.trim());
+            passage.gate = onsale_prices::lowercase_non_ascii(passage.gate.trim());
         }
         Ok(self)
     }

@@ -4,7 +4,7 @@
 //! with the other fields in the query string.
 
 use bytes::Bytes;
-use domain::ids::IdempotencyKey;
+use onsale_domain::ids::IdempotencyKey;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;

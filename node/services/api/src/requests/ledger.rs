@@ -1,10 +1,10 @@
 //! Requests about the ledger: manual transfers, reporting periods, and debts to buyers.
 
-use domain::after_sale::voucher_key;
-use domain::check_in::normalize_name;
-use domain::command::{Service, Transfer};
-use domain::ids::PartnerId;
-use domain::price::ShortString;
+use onsale_domain::after_sale::voucher_key;
+use onsale_domain::check_in::normalize_name;
+use onsale_domain::command::{Service, Transfer};
+use onsale_domain::ids::PartnerId;
+use onsale_domain::price::ShortString;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -115,12 +115,12 @@ impl BookTransfer {
     /// Validates the transfer, and converts it to a command for the sale.
     pub fn into_service(
         self,
-        currency: &prices::Currency,
+        currency: &onsale_prices::Currency,
         provider: Option<ShortString>,
         partner: Option<PartnerId>,
     ) -> Result<Service, Problem> {
         validate_text("reference", &self.reference, true)?;
-        let rate = self.rate.as_deref().map(prices::percent).transpose();
+        let rate = self.rate.as_deref().map(onsale_prices::percent).transpose();
         let rate = rate.map_err(|detail| Problem::bad_request(format!("rate: {detail}")))?;
         let kind = self.kind.to_lowercase().replace(['-', ' '], "_");
         let mut direction = 1;
@@ -170,7 +170,7 @@ impl BookTransfer {
                 ));
             }
         };
-        let amount = prices::signed_amount(&self.amount, currency)
+        let amount = onsale_prices::signed_amount(&self.amount, currency)
             .map_err(|detail| Problem::bad_request(format!("amount: {detail}")))?;
         Ok(Service::RecordTransfer {
             reference: self.reference.trim().to_owned(),

@@ -2,7 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use cluster::node::AcceptedLoss;
+use onsale_cluster::node::AcceptedLoss;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

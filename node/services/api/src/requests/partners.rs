@@ -23,7 +23,7 @@ impl AddPartner {
         match self.partner_id {
             Some(0) => Err(Problem::bad_request(format!(
                 "partner_id: {}",
-                units::message!("input.one")
+                onsale_units::message!("input.one")
             ))),
             _ => Ok(()),
         }

@@ -1,6 +1,6 @@
 //! The request to refund a payment that matches no order.
 
-use domain::command::PaymentReference;
+use onsale_domain::command::PaymentReference;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -3,9 +3,9 @@
 //! Data is stored for one of three purposes: `contact`, `admission` or `reminder`. Each has a *term*: the organiser's
 //! statement and a retention period. An *entry* is the data that one request supplied.
 
-use cluster::node::Indexes;
-use domain::ids::PartnerId;
-use domain::vault::{KEEP_DAYS_MAX, Terms};
+use onsale_cluster::node::Indexes;
+use onsale_domain::ids::PartnerId;
+use onsale_domain::vault::{KEEP_DAYS_MAX, Terms};
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -1,6 +1,6 @@
 //! The query strings of reports and lists.
 
-use domain::order::OrderState;
+use onsale_domain::order::OrderState;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -83,7 +83,7 @@ impl OrderQuery {
         if self.q.len() > WORDS_BYTES_MAX {
             return Err(Problem::bad_request(format!(
                 "q: {}",
-                units::message!("input.bytes", WORDS_BYTES_MAX)
+                onsale_units::message!("input.bytes", WORDS_BYTES_MAX)
             )));
         }
         let time = |field, text: &Option<String>, default| {

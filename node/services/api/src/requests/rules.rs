@@ -1,10 +1,10 @@
 //! A sale's hold times, limits and channel quotas as JSON, and their validation.
 
-use domain::ids::ChannelId;
-use domain::rules::{ChannelRules, SaleRules};
+use onsale_domain::ids::ChannelId;
+use onsale_domain::rules::{ChannelRules, SaleRules};
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use units::message;
 
 use super::milliseconds;
 use crate::problem::Problem;

@@ -1,7 +1,7 @@
 //! Requests that list seats to block or unblock, and notes for staff.
 
-use domain::ids::SeatRef;
-use proto::channel::v1::SeatMap;
+use onsale_domain::ids::SeatRef;
+use onsale_proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -55,7 +55,7 @@ impl SeatList {
             if purpose.len() > PURPOSE_BYTES_MAX {
                 let detail = format!(
                     "purpose: {}",
-                    units::message!("input.bytes", PURPOSE_BYTES_MAX)
+                    onsale_units::message!("input.bytes", PURPOSE_BYTES_MAX)
                 );
                 return Err(Problem::bad_request(detail));
             }
@@ -102,7 +102,7 @@ impl SeatList {
         let mut non_adjacent = std::collections::BTreeSet::new();
         let mut ranges = Vec::new();
         for name in &self.names {
-            let parts = plan::names::resolve_parts(map, name);
+            let parts = onsale_plan::names::resolve_parts(map, name);
             ranges.extend(parts.map_err(|error| Problem::bad_request(format!("names: {error}")))?);
         }
         for range in ranges {
@@ -111,7 +111,7 @@ impl SeatList {
                 seat: range.first,
                 count: range.count,
             });
-            let (section, more) = (range.section, plan::names::rest_of_range(map, range));
+            let (section, more) = (range.section, onsale_plan::names::rest_of_range(map, range));
             non_adjacent.extend(more.into_iter().map(|seat| SeatRef { section, seat }));
         }
         self.check()?;
@@ -127,7 +127,8 @@ impl SeatList {
         seats.extend(non_adjacent);
         // A named row or range may span retired seats.
         if !self.names.is_empty() {
-            let retired = std::collections::BTreeSet::from_iter(plan::revision::retired(map));
+            let retired =
+                std::collections::BTreeSet::from_iter(onsale_plan::revision::retired(map));
             seats.retain(|seat| !retired.contains(seat));
         }
         Ok(seats)
@@ -168,9 +169,12 @@ pub struct Note {
 
 impl Note {
     pub fn into_text(self) -> Result<String, Problem> {
-        let is_control = |letter: char| units::text::is_forbidden(letter) && letter != '\n';
+        let is_control = |letter: char| onsale_units::text::is_forbidden(letter) && letter != '\n';
         if self.note.len() > NOTE_BYTES_MAX {
-            let detail = format!("note: {}", units::message!("input.bytes", NOTE_BYTES_MAX));
+            let detail = format!(
+                "note: {}",
+                onsale_units::message!("input.bytes", NOTE_BYTES_MAX)
+            );
             return Err(Problem::bad_request(detail));
         }
         if self.note.chars().any(is_control) {

@@ -6,12 +6,12 @@
 
 use std::collections::BTreeMap;
 
-use domain::command::{Command, Service};
-use domain::ids::{ChannelId, PartnerId, VisitorId};
-use domain::waiting_room::options::{MESSAGE_BYTES_MAX, MESSAGE_LANGUAGES_MAX};
-use domain::waiting_room::pace::AdmissionLimits;
-use domain::waiting_room::{LANES_MAX, LaneRules};
 use onsale_auth::pass;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::{ChannelId, PartnerId, VisitorId};
+use onsale_domain::waiting_room::options::{MESSAGE_BYTES_MAX, MESSAGE_LANGUAGES_MAX};
+use onsale_domain::waiting_room::pace::AdmissionLimits;
+use onsale_domain::waiting_room::{LANES_MAX, LaneRules};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

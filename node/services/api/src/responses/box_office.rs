@@ -1,6 +1,6 @@
 //! Responses for the box office: holds with their prices, reservations, and orders with their ticket codes.
 
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -2,7 +2,7 @@
 //!
 //! The API calls such an issue a *matter*.
 
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -1,6 +1,6 @@
 //! The results of adding, removing and entering promo codes.
 
-use proto::channel::v1 as pb;
+use onsale_proto::channel::v1 as pb;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

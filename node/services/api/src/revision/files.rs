@@ -2,10 +2,10 @@
 
 use std::collections::HashMap;
 
-use plan::revision::{is_live, section_names};
-use proto::channel::v1::{SeatMap, Section};
+use onsale_plan::revision::{is_live, section_names};
+use onsale_proto::channel::v1::{SeatMap, Section};
+use onsale_units::text::Names;
 use toml_edit::{DocumentMut, InlineTable, Item, TableLike, Value};
-use units::text::Names;
 
 use super::CategoryPrice;
 

@@ -4,12 +4,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use domain::policy::Policy;
-use domain::promo_codes::Target;
-use prices::policy::PolicyContext;
-use prices::{Currency, ParseErrors, PriceList};
-use proto::channel::v1::SeatMap;
-use proto::log::v1::SaleDetails;
+use onsale_domain::policy::Policy;
+use onsale_domain::promo_codes::Target;
+use onsale_prices::policy::PolicyContext;
+use onsale_prices::{Currency, ParseErrors, PriceList};
+use onsale_proto::channel::v1::SeatMap;
+use onsale_proto::log::v1::SaleDetails;
 use serde_json::{Value, json};
 use toml::de::DeTable;
 
@@ -69,7 +69,7 @@ impl Saved {
         let (mut notation, in_use) = (self.notation(), price_list::categories_in_use(&self.map));
         let categories = self.map.categories.iter().map(|it| &it.name);
         // No form can list the slots of a long calendar, so their products stand for them.
-        let is_long = self.policy.inventory.slots.len() > domain::inventory::SLOTS_MAX;
+        let is_long = self.policy.inventory.slots.len() > onsale_domain::inventory::SLOTS_MAX;
         let live = self.map.sections.iter().filter(|it| !it.retired);
         let sections = live.map(|section| match &section.slot {
             Some(slot) if is_long => &slot.product,
@@ -136,7 +136,7 @@ impl Draft {
     /// Refuses a draft that has a conflict or an error.
     pub fn check(&self) -> Result<(), Problem> {
         if let Some(conflict) = self.conflicts.first() {
-            let detail = units::message!("terms.changed");
+            let detail = onsale_units::message!("terms.changed");
             return Err(
                 Problem::new(Reason::Conflict, detail).with("setting", conflict.path.join("."))
             );
@@ -187,7 +187,7 @@ impl Editor<'_> {
                 // A rule or ticket type that has promo codes must stay in the list.
                 let targets = saved.code_targets.iter();
                 for target in targets.filter(|it| it.audience_in(&list.list).is_none()) {
-                    let detail = units::message!("terms.added", target.id);
+                    let detail = onsale_units::message!("terms.added", target.id);
                     self.error(&["prices", "rule"], detail);
                 }
                 self.draft.list = Some(list);
@@ -221,11 +221,11 @@ impl Editor<'_> {
             names
         };
         let parser = if is_edited {
-            prices::policy::read_strictly
+            onsale_prices::policy::read_strictly
         } else {
-            prices::policy::read_for_plan
+            onsale_prices::policy::read_for_plan
         };
-        let starts = plan::slots::starts(&saved.map);
+        let starts = onsale_plan::slots::starts(&saved.map);
         let parse = |list: Option<&PriceList>| {
             parser(&text, &policy_context(list), &starts, timestamp::parse)
                 .map(|(policy, ..)| policy)
@@ -276,7 +276,10 @@ impl Editor<'_> {
                 // The detail has the form "field: message".
                 Some((key, detail)) => {
                     let readable = detail.replace("sale_closes_at", "closing time");
-                    self.error(&["window", key], units::message::reword(detail, readable));
+                    self.error(
+                        &["window", key],
+                        onsale_units::message::reword(detail, readable),
+                    );
                 }
                 None => self.error(&["window"], problem.detail.clone()),
             },
@@ -295,10 +298,10 @@ impl Editor<'_> {
         };
         let input = edit.text.as_ref().unwrap_or(&edit.base);
         let input = input.trim_start_matches('\u{feff}');
-        if input.len().max(edit.base.len()) > prices::BYTES_MAX {
+        if input.len().max(edit.base.len()) > onsale_prices::BYTES_MAX {
             return Err(Problem::bad_request(format!(
                 "{part}: a file can be at most {} bytes",
-                prices::BYTES_MAX
+                onsale_prices::BYTES_MAX
             )));
         }
         let text = match &edit.values {
@@ -336,9 +339,9 @@ impl Editor<'_> {
         match self.from_ms {
             None => text.to_owned(),
             Some(_) if self.has_fixed_sale_dates => {
-                prices::policy::shift(text, timestamp::parse, shifted)
+                onsale_prices::policy::shift(text, timestamp::parse, shifted)
             }
-            Some(_) => prices::dates::shift(text, timestamp::parse, shifted),
+            Some(_) => onsale_prices::dates::shift(text, timestamp::parse, shifted),
         }
     }
 

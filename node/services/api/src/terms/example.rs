@@ -6,12 +6,12 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::check_in::{CheckInPolicy, EntryViolation, Scan, TicketClass};
-use domain::policy::{Policy, RefundTier};
-use domain::price::TICKETS_MAX;
-use domain::schedule::Schedule;
-use prices::{Preview, Quote, QuoteError, QuoteRequest, TicketRequest};
+use onsale_domain::Sale;
+use onsale_domain::check_in::{CheckInPolicy, EntryViolation, Scan, TicketClass};
+use onsale_domain::policy::{Policy, RefundTier};
+use onsale_domain::price::TICKETS_MAX;
+use onsale_domain::schedule::Schedule;
+use onsale_prices::{Preview, Quote, QuoteError, QuoteRequest, TicketRequest};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -126,7 +126,8 @@ impl Draft {
             codes: Vec::from_iter(order.code.clone()),
             ..QuoteRequest::default()
         };
-        let kind = prices::lowercase_non_ascii(order.tickets.first().map_or("", String::as_str));
+        let kind =
+            onsale_prices::lowercase_non_ascii(order.tickets.first().map_or("", String::as_str));
         let list = self.list.clone().filter(|_| !request.tickets.is_empty());
         let ticket = TicketClass {
             kind: &kind,

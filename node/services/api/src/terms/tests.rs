@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use prices::policy::PolicyContext;
+use onsale_prices::policy::PolicyContext;
 use serde_json::{Value, json};
 
 use super::*;
@@ -14,13 +14,13 @@ const POLICY: &str = include_str!("../../../../../config/policies/theatre.toml")
 const START: &str = "2083-03-26T19:30:00+01:00";
 
 fn saved(prices: &str, policy: &str) -> Saved {
-    let map = plan::read(plan::THEATRE, &plan::Options::default())
+    let map = onsale_plan::read(onsale_plan::THEATRE, &onsale_plan::Options::default())
         .unwrap()
         .seat_map;
     let starts_at_ms = timestamp::parse(START).unwrap();
     Saved {
         prices: prices.into(),
-        policy: Arc::new(domain::policy::Policy {
+        policy: Arc::new(onsale_domain::policy::Policy {
             source: policy.into(),
             ..Default::default()
         }),

@@ -1,10 +1,10 @@
 //! Converts a price list or policy from TOML to canonical JSON, resolving shorthands, old key names and spellings.
 
-use domain::price::TYPES_MAX;
+use onsale_domain::price::TYPES_MAX;
+use onsale_units::text::Names;
 use serde_json::{Map, Value, json};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
-use units::text::Names;
 
 use crate::time_zone::Zone;
 

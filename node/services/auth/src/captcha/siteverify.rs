@@ -4,7 +4,6 @@ use serde::Deserialize;
 
 use super::{CaptchaConfig, Service};
 
-
 const RESPONSE_BYTES_MAX: u64 = 16 << 10;
 const TURNSTILE_TOKEN_MAX: usize = 2048;
 const SCORE_MIN: f64 = 0.5;
@@ -98,7 +97,11 @@ fn evaluate(config: &CaptchaConfig, answer: &Answer) -> Finding {
     }
     if let Some(code) = KEY_CODES.into_iter().find(has) {
         let service = config.service.name();
-        tracing::warn!(service, code, "a CAPTCHA service rejected the site key or secret");
+        tracing::warn!(
+            service,
+            code,
+            "a CAPTCHA service rejected the site key or secret"
+        );
         return Finding::Refused("keys");
     }
     if !answer.success || !codes.is_empty() {

@@ -83,7 +83,7 @@ impl Claims {
         };
         let letters = name
             .chars()
-            .filter(|letter| !units::text::is_forbidden(*letter) && !"()".contains(*letter));
+            .filter(|letter| !onsale_units::text::is_forbidden(*letter) && !"()".contains(*letter));
         let name = String::from_iter(letters.take(NAME_CHARS_MAX));
         format!("{name} ({subject})")
     }

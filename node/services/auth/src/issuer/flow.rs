@@ -10,10 +10,10 @@ use anyhow::{Context as _, anyhow, bail, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use jsonwebtoken::DecodingKey;
+use onsale_units::message;
 use serde::Deserialize;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
-use units::message;
 use ureq::http::{Response, Uri};
 use ureq::{Agent, Body};
 
@@ -83,13 +83,13 @@ pub fn connect_configured(url: &str) -> Result<Agent, String> {
     let tls = Trust::default()
         .config()
         .map_err(|error| error.to_string())?;
-    let options = outbound::Options {
+    let options = onsale_outbound::Options {
         tls: Some(tls),
         timeout: Some(CALL_TIMEOUT),
         ..Default::default()
     };
-    Ok(outbound::agent(
-        outbound::Destination::IdentityProvider,
+    Ok(onsale_outbound::agent(
+        onsale_outbound::Destination::IdentityProvider,
         options,
     ))
 }

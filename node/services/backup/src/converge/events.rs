@@ -5,14 +5,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use actors::codec::snapshot;
-use cluster::level::{self, Level};
-use cluster::types::GroupId;
-use domain::Sale;
-use domain::command::{Command, Request, Service};
-use domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use domain::vault::ENVELOPES_PER_COMMAND_MAX;
-use proto::log::v1::{GroupSnapshot, SaleSnapshot};
+use onsale_actors::codec::snapshot;
+use onsale_cluster::level::{self, Level};
+use onsale_cluster::types::GroupId;
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use onsale_domain::vault::ENVELOPES_PER_COMMAND_MAX;
+use onsale_proto::log::v1::{GroupSnapshot, SaleSnapshot};
 
 use crate::carry_over::apply;
 use crate::cut::unpack;

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use domain::Sale;
-use domain::protocol::{Status, Transaction};
+use onsale_domain::Sale;
+use onsale_domain::protocol::{Status, Transaction};
 
 use super::events::{Events, advance_clock};
 use crate::reapply::placeholder;

@@ -6,13 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::ensure;
-use domain::command::Service;
-use domain::extensions::Extensions;
-use domain::ids::{PartnerId, SaleId};
-use domain::outcome::Outcome;
-use domain::protocol::{Batch, Channel, DIRECTORY, Message, Packet, Status, TransactionId};
-use domain::{Feature, Sale};
 use onsale_api::transactions::{AffectedOrder, DiscrepancyView, name_work};
+use onsale_domain::command::Service;
+use onsale_domain::extensions::Extensions;
+use onsale_domain::ids::{PartnerId, SaleId};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::protocol::{Batch, Channel, DIRECTORY, Message, Packet, Status, TransactionId};
+use onsale_domain::{Feature, Sale};
 
 use super::events::Events;
 use crate::carry_over::apply;

@@ -9,14 +9,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use domain::after_sale::{AfterSaleState, EventStatus, OutboxEntry, OutboxTopic};
-use domain::ids::OrderId;
-use domain::ledger::Account;
-use domain::policy::Policy;
-use domain::season::PINNED_MS;
-use domain::state::SaleState;
-use domain::vault::Origin;
-use domain::{Reissued, TicketNumber};
+use onsale_domain::after_sale::{AfterSaleState, EventStatus, OutboxEntry, OutboxTopic};
+use onsale_domain::ids::OrderId;
+use onsale_domain::ledger::Account;
+use onsale_domain::policy::Policy;
+use onsale_domain::season::PINNED_MS;
+use onsale_domain::state::SaleState;
+use onsale_domain::vault::Origin;
+use onsale_domain::{Reissued, TicketNumber};
 
 use super::plan::Plan;
 use super::record::{self, FOREIGN, Record, TRANSFERS, Versions, index_or_push, merge_value};

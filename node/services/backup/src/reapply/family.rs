@@ -8,9 +8,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::after_sale::FundSource;
-use domain::ids::{HoldId, OrderId, PartnerId};
-use domain::ledger::{Account, Cause};
+use onsale_domain::after_sale::FundSource;
+use onsale_domain::ids::{HoldId, OrderId, PartnerId};
+use onsale_domain::ledger::{Account, Cause};
 
 use super::record::{Record, TRANSFERS, Versions};
 

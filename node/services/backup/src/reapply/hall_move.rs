@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use domain::after_sale::{AfterSaleState, EventStatus, OutboxTopic};
-use domain::ids::OrderId;
-use domain::state::ActorState;
-use domain::vault::Origin;
+use onsale_domain::after_sale::{AfterSaleState, EventStatus, OutboxTopic};
+use onsale_domain::ids::OrderId;
+use onsale_domain::state::ActorState;
+use onsale_domain::vault::Origin;
 
 /// Gives each order that has taken its recorded places the numbering of tickets that goes with them.
 pub fn adopt_numbering(

@@ -7,9 +7,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use domain::ids::{HoldId, OrderId};
-use domain::ledger::Posting;
 use onsale_api::text::id_text;
+use onsale_domain::ids::{HoldId, OrderId};
+use onsale_domain::ledger::Posting;
 
 use super::record::{self, PricedHold, Record, Records, Versions, merge_value};
 use super::seats::Occupancy;
@@ -351,7 +351,7 @@ fn missing_postings(recorded: &Record, current: &Record) -> Vec<(usize, Posting)
 
 #[cfg(test)]
 mod tests {
-    use domain::check_in::Scan;
+    use onsale_domain::check_in::Scan;
 
     use super::*;
 

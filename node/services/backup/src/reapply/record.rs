@@ -4,16 +4,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use domain::after_sale::{Case, RebookDecision, TicketRecord};
-use domain::hold::Hold;
-use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
-use domain::ledger::{Account, Posting};
-use domain::order::{Order, OrderState};
-use domain::outcome::{SeatRun, SeatRuns};
-use domain::price::{Price, ShortString};
-use domain::season::{PINNED_MS, PURCHASE_ROUND, Season};
-use domain::state::{ActorState, SaleState};
-use domain::{Charge, ChargeDisposition, Payment, Stage};
+use onsale_domain::after_sale::{Case, RebookDecision, TicketRecord};
+use onsale_domain::hold::Hold;
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
+use onsale_domain::ledger::{Account, Posting};
+use onsale_domain::order::{Order, OrderState};
+use onsale_domain::outcome::{SeatRun, SeatRuns};
+use onsale_domain::price::{Price, ShortString};
+use onsale_domain::season::{PINNED_MS, PURCHASE_ROUND, Season};
+use onsale_domain::state::{ActorState, SaleState};
+use onsale_domain::{Charge, ChargeDisposition, Payment, Stage};
 use sha2::{Digest as _, Sha256};
 
 /// The pseudo-order that holds the ledger postings without an order.
@@ -223,7 +223,8 @@ pub fn placeholder(number: u32, placed_at_ms: u64) -> Order {
         buyer: BuyerId(id),
         partner: PartnerId(0),
         channel: ChannelId(0),
-        payment: domain::command::PaymentReference::new(PLACEHOLDER_REFERENCE).unwrap_or_default(),
+        payment: onsale_domain::command::PaymentReference::new(PLACEHOLDER_REFERENCE)
+            .unwrap_or_default(),
         placed_at_ms,
         seats: SeatRuns::One(SeatRun {
             section: 0,

@@ -5,9 +5,9 @@
 use std::sync::Arc;
 
 use anyhow::ensure;
-use domain::SectionPlanes::{General, Seated};
-use domain::plan::{PlanState, SectionStatus};
-use domain::state::{ActorState, SaleState};
+use onsale_domain::SectionPlanes::{General, Seated};
+use onsale_domain::plan::{PlanState, SectionStatus};
+use onsale_domain::state::{ActorState, SaleState};
 
 use super::record::merge_value;
 use super::seats::{bits, cleared, rebuild_planes};

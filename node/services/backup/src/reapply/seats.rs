@@ -3,13 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::SectionPlanes::{General, Seated};
-use domain::after_sale::OCCUPIED;
-use domain::ids::{HoldId, OrderId};
-use domain::order::OrderState;
-use domain::outcome::SeatRun;
-use domain::state::SaleState;
-use domain::{Purpose, SectionPlanes};
+use onsale_domain::SectionPlanes::{General, Seated};
+use onsale_domain::after_sale::OCCUPIED;
+use onsale_domain::ids::{HoldId, OrderId};
+use onsale_domain::order::OrderState;
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::state::SaleState;
+use onsale_domain::{Purpose, SectionPlanes};
 
 use super::LOST_ORDER_PURPOSE;
 use super::record::{PricedHold, Record, Versions};

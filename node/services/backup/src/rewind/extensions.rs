@@ -4,15 +4,15 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use cluster::map::UndoneChanges;
-use domain::Sale;
-use domain::extensions::Extensions;
-use domain::ids::OrderId;
-use domain::organiser::Organiser;
-use domain::plan::{PlanState, SectionStatus};
-use domain::state::ActorState;
+use onsale_cluster::map::UndoneChanges;
+use onsale_domain::Sale;
+use onsale_domain::extensions::Extensions;
+use onsale_domain::ids::OrderId;
+use onsale_domain::organiser::Organiser;
+use onsale_domain::plan::{PlanState, SectionStatus};
+use onsale_domain::state::ActorState;
+use onsale_proto::log::v1::ScheduleSale;
 use prost::Message as _;
-use proto::log::v1::ScheduleSale;
 
 /// Applies the rules of a point-in-time restore to an actor. Returns the notes for an organiser.
 pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChanges) -> Vec<String> {

@@ -7,13 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use cluster::types::{GroupId, ROOT_GROUP};
+use onsale_cluster::types::{GroupId, ROOT_GROUP};
 
 use super::{ErrorLog, Shared};
 use crate::layout::{self, Chunk, Damage, Object};
 use crate::reader::{read_heads, read_history};
 use crate::{Backup, History, compaction, retention};
-
 
 /// The time between two maintenance passes, in backup upload intervals.
 const PASS_ROUNDS: u32 = 30;

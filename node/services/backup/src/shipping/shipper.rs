@@ -12,12 +12,12 @@ use std::thread::JoinHandle;
 use std::time::Instant;
 
 use anyhow::{Context as _, bail};
-use cluster::GroupStatus;
-use cluster::machine::Committed;
-use cluster::node::LogPiece;
-use cluster::types::{GroupId, ROOT_GROUP};
 use futures::StreamExt as _;
-use proto::log::v1::{BackupChunk, BackupDigest, BackupEntry, BackupMark};
+use onsale_cluster::GroupStatus;
+use onsale_cluster::machine::Committed;
+use onsale_cluster::node::LogPiece;
+use onsale_cluster::types::{GroupId, ROOT_GROUP};
+use onsale_proto::log::v1::{BackupChunk, BackupDigest, BackupEntry, BackupMark};
 
 use super::{Shared, lock};
 use crate::claim::Claim;
@@ -25,7 +25,6 @@ use crate::layout::{self, BaseSnapshot, Chunk, Damage, Mark, Object};
 use crate::read_ahead::read_chunk;
 use crate::reader::read_heads;
 use crate::{History, base, format_time};
-
 
 const CHUNK_BYTES: usize = 4 << 20;
 /// A new leader first lists the chunks of this many recent entries.
@@ -370,7 +369,7 @@ fn put_base(
 ) -> anyhow::Result<BaseSnapshot> {
     let _only_one_in_memory = lock(&shared.uploading);
     // Nodes of earlier releases verify snapshots too, and read only one object.
-    let has_parts = shared.cluster.map().log_level() >= cluster::level::SNAPSHOT_PARTS;
+    let has_parts = shared.cluster.map().log_level() >= onsale_cluster::level::SNAPSHOT_PARTS;
     let part_bytes = if has_parts {
         base::PART_BYTES
     } else {

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Instant;
 
 use bytes::Bytes;
-use cluster::machine::Committed;
-use cluster::types::ROOT_GROUP;
+use onsale_cluster::machine::Committed;
+use onsale_cluster::types::ROOT_GROUP;
 
 use super::{Shared, lock};
 use crate::claim::Claim;

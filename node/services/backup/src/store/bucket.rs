@@ -80,7 +80,7 @@ impl Bucket {
         filter: Option<AddressFilter>,
     ) -> anyhow::Result<Bucket> {
         // The HTTP client uses the process-wide crypto provider. If one is already installed, it is the same.
-        let _installed = Arc::unwrap_or_clone(tls::cryptography()).install_default();
+        let _installed = Arc::unwrap_or_clone(onsale_tls::cryptography()).install_default();
         let (bucket, prefix) = location.split_once('/').unwrap_or((location, ""));
         let is_plain = |it: char| it.is_ascii_alphanumeric() || "-._".contains(it);
         ensure!(

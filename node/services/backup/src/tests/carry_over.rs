@@ -1,19 +1,21 @@
 //! Tests how a restore handles moves, feature flags and API keys. Also has the helpers that write logs entry by entry.
 
-use actors::codec::{record, rules, venue};
-use cluster::map::sale_index;
-use cluster::types::{GroupId, ROOT_GROUP};
-use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
-use domain::rules::SaleRules;
-use domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_actors::codec::{record, rules, venue};
 use onsale_api::gap::Line;
 use onsale_api::text::id_text;
+use onsale_cluster::map::sale_index;
+use onsale_cluster::types::{GroupId, ROOT_GROUP};
+use onsale_domain::command::{
+    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
+};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_proto::log::v1 as log;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::move_step::Step;
+use onsale_proto::log::v1::part::Body;
 use prost::Message as _;
-use proto::log::v1 as log;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::move_step::Step;
-use proto::log::v1::part::Body;
 
 use super::*;
 use crate::carry_over::prepare;
@@ -34,7 +36,9 @@ impl Fixture {
     /// appended to the cluster map's log, and the `steps` of a move to group 1's. Without them, the next free log
     /// indexes of groups 0, 1 and 2 are 6, 7 and 1.
     pub fn backup_with_sales(changes: Vec<(u64, Change)>, steps: Vec<(u64, Step)>) -> Fixture {
-        let (fixture, level) = (Fixture::new(), || cluster::level::to_proto(2).unwrap());
+        let (fixture, level) = (Fixture::new(), || {
+            onsale_cluster::level::to_proto(2).unwrap()
+        });
         let node = log::PutNode {
             node_id: 1,
             peer_address: "127.0.0.1:0".into(),
@@ -359,7 +363,11 @@ async fn unfenced_copy_lists_manual_steps_for_the_running_cluster() {
     let fixture = Fixture::backup_with_sales(changes, Vec::new());
     let later = [
         command(LATER_MS, 90, Command::SetTicketSecret { secret: [7; 32] }),
-        command(LATER_MS, 91, domain::command::Service::CancelEvent.into()),
+        command(
+            LATER_MS,
+            91,
+            onsale_domain::command::Service::CancelEvent.into(),
+        ),
     ];
     fixture.log(1, 7, later.map(sale_entry));
     let options = restore_options_at(POINT_MS);
@@ -391,7 +399,7 @@ async fn user_who_changed_the_password_later_is_kept() {
     let changes = vec![
         (
             START_MS,
-            Change::RaiseLevel(cluster::level::to_proto(3).unwrap()),
+            Change::RaiseLevel(onsale_cluster::level::to_proto(3).unwrap()),
         ),
         (START_MS, Change::PutKey(user("old"))),
         (LATER_MS, Change::ReplaceKey(replace)),

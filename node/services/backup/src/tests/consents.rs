@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::command::Service;
-use domain::ids::{OrderId, PartnerId, SaleId};
-use domain::organiser::Query as _;
-use domain::organiser::customers::consents::{ListSubscribers, Source};
-use domain::organiser::customers::{Block, Update};
-use domain::outcome::Outcome;
-use domain::vault::Envelope;
+use onsale_domain::Sale;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{OrderId, PartnerId, SaleId};
+use onsale_domain::organiser::Query as _;
+use onsale_domain::organiser::customers::consents::{ListSubscribers, Source};
+use onsale_domain::organiser::customers::{Block, Update};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::vault::Envelope;
+use onsale_proto::log::v1 as log;
 use prost::Message as _;
-use proto::log::v1 as log;
 
 use super::Fixture;
 use super::carry_over::{COMPLETE_MS, EVENT, POINT_MS, command};
@@ -83,13 +83,13 @@ async fn later_withdrawals_are_kept_even_behind_a_hole() {
     fixture.log(2, 100, [log::Entry { parts }.encode_to_vec().into()]);
     for (last, expected) in [(&changed, vec![4]), (&base, vec![1, 4])] {
         let mut state = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
-        let level = domain::Feature::Customers.level();
+        let level = onsale_domain::Feature::Customers.level();
         for (groups, sale) in [(&mut state.groups, &base), (&mut state.later_groups, last)] {
             let group = groups.get_mut(&2).unwrap();
-            group.log_level = cluster::level::to_proto(level);
+            group.log_level = onsale_cluster::level::to_proto(level);
             group.sales.push(log::SaleSnapshot {
                 sale_id,
-                ..actors::codec::snapshot::encode(&sale.actor_state(), level)
+                ..onsale_actors::codec::snapshot::encode(&sale.actor_state(), level)
             });
         }
         prepare(&mut state).unwrap();
@@ -101,6 +101,6 @@ async fn later_withdrawals_are_kept_even_behind_a_hole() {
         };
         let (active, _) = query.run_with_vault(restored.organiser().unwrap(), restored.vault());
         assert_eq!(Vec::from_iter(active.iter().map(|it| it.key)), expected);
-        assert!(domain::invariants::check(&restored).is_empty());
+        assert!(onsale_domain::invariants::check(&restored).is_empty());
     }
 }

@@ -6,18 +6,20 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::after_sale::{Rebooking, TradeIn};
-use domain::command::{Command, CounterCart, HoldLine, PaymentReference, RebookStep, Service};
-use domain::ids::{ChannelId, HoldId, OrderId, PartnerId, SaleId, SeatRef};
-use domain::import::{
+use onsale_api::text::id_text;
+use onsale_domain::Sale;
+use onsale_domain::after_sale::{Rebooking, TradeIn};
+use onsale_domain::command::{
+    Command, CounterCart, HoldLine, PaymentReference, RebookStep, Service,
+};
+use onsale_domain::ids::{ChannelId, HoldId, OrderId, PartnerId, SaleId, SeatRef};
+use onsale_domain::import::{
     ImportedOrder, ImportedTicket, Item, Manifest, NO_HOME, Places, StagedPart, Step,
 };
-use domain::order::OrderState;
-use onsale_api::text::id_text;
+use onsale_domain::order::OrderState;
+use onsale_proto::log::v1 as log;
+use onsale_proto::log::v1::part::Body;
 use prost::Message as _;
-use proto::log::v1 as log;
-use proto::log::v1::part::Body;
 
 use super::Fixture;
 use super::carry_over::{START_MS, command, creation, purchase};
@@ -33,7 +35,7 @@ fn truncated_backup(logs: &Logs, ends: [usize; 3]) -> Fixture {
     let fixture = Fixture::new();
     fixture.log(0, 0, [bytes::Bytes::new()]);
     for ((group, log), end) in (1_u32..).zip(logs).zip(ends) {
-        let level = Body::RaiseLevel(cluster::level::to_proto(3).unwrap());
+        let level = Body::RaiseLevel(onsale_cluster::level::to_proto(3).unwrap());
         let opening = [
             (START_MS, level),
             (START_MS, creation()),
@@ -75,7 +77,7 @@ fn paid_orders<'a>(groups: impl Iterator<Item = &'a log::GroupSnapshot>) -> Vec<
     for sale in groups.map(sale) {
         let header = sale.after_sale_header();
         assert!(header.rebookings.is_empty() && header.imports.current.is_none());
-        assert!(domain::invariants::check(&sale).is_empty());
+        assert!(onsale_domain::invariants::check(&sale).is_empty());
         let orders = sale.orders().filter(|it| it.state == OrderState::Paid);
         paid.extend(orders.map(|it| it.id.0));
     }
@@ -115,7 +117,7 @@ fn exchange_chain() -> Logs {
         });
         let begin = RebookStep::Begin {
             hold: HoldId(order.0),
-            price: domain::Money::new("", 0),
+            price: onsale_domain::Money::new("", 0),
             payment: PaymentReference::default(),
             rebooking: Box::new(Rebooking {
                 old_event: SaleId(old.into()),
@@ -268,7 +270,7 @@ fn imported_order(id: u64) -> Arc<Vec<Item>> {
 async fn import_and_its_undo_are_reinstated() {
     let (restored, _) = restore_truncated(&import(), [0; 3], START_MS).await;
     let (mut sale, id, event) = (sale(&restored.groups[&1]), 5, SaleId(1));
-    sale.raise_level(domain::Feature::HIGHEST_LEVEL);
+    sale.raise_level(onsale_domain::Feature::HIGHEST_LEVEL);
     let empty = sale.actor_state();
     let parts = vec![StagedPart {
         event,

@@ -2,12 +2,12 @@
 
 use std::time::{Duration, Instant};
 
-use actors::codec::venue;
-use domain::command::{Command, HoldLine, PlaceHold};
-use domain::ids::{BuyerId, HoldId};
-use domain::venue::{SectionPlan, Venue};
-use proto::log::v1::map_change::Change;
-use proto::log::v1::part::Body;
+use onsale_actors::codec::venue;
+use onsale_domain::command::{Command, HoldLine, PlaceHold};
+use onsale_domain::ids::{BuyerId, HoldId};
+use onsale_domain::venue::{SectionPlan, Venue};
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::part::Body;
 
 use super::carry_over::{START_MS, command, creation, map_entry, purchase, sale_entry};
 use super::mock_store::{Mock, config};
@@ -26,7 +26,7 @@ fn day_of_sales() -> Fixture {
         category: 0,
     }];
     create.venue = Some(venue::to_proto(&Venue { sections }));
-    let level = Body::RaiseLevel(cluster::level::to_proto(2).unwrap());
+    let level = Body::RaiseLevel(onsale_cluster::level::to_proto(2).unwrap());
     let opening = [
         (START_MS, level),
         (START_MS, Body::CreateSale(create)),
@@ -56,7 +56,7 @@ fn day_of_sales() -> Fixture {
     }
     // Idle groups are backed up too. A restore reads everything after the end of the shortest log a second time.
     let end_ms = START_MS + CHUNKS * 2_000;
-    let level = || cluster::level::to_proto(2).unwrap();
+    let level = || onsale_cluster::level::to_proto(2).unwrap();
     fixture.log_until(
         0,
         6,

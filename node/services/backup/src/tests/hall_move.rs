@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, Service};
-use domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
-use domain::outcome::Outcome;
-use domain::plan::PlanRevision;
-use domain::reseating::TicketMoves;
-use domain::rules::SaleRules;
-use domain::sale::partner_feed::Update;
-use domain::venue::{SectionPlan, Venue};
-use domain::{Feature, Sale};
+use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, Service};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::plan::PlanRevision;
+use onsale_domain::reseating::TicketMoves;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::sale::partner_feed::Update;
+use onsale_domain::venue::{SectionPlan, Venue};
+use onsale_domain::{Feature, Sale};
 
 use crate::reapply::{Choices, Recording};
 
@@ -92,7 +92,7 @@ fn reinstated_move_keeps_ticket_numbers_venue_and_refund_offer() {
         sale.extensions().directory_entry
     );
     assert!(merged.has_full_refund(order, 5));
-    let (mut cursor, mut date_changes) = (domain::OrderCursor::default(), 0);
+    let (mut cursor, mut date_changes) = (onsale_domain::OrderCursor::default(), 0);
     while let Some((next, update)) = merged.step_feed(PartnerId(1), cursor, merged.feed_end()) {
         date_changes += u32::from(matches!(update, Some(Update::DateChange(_))));
         cursor = next;

@@ -6,7 +6,7 @@ use std::net::TcpStream;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use mocks::http::{Request, respond_with, serve};
+use onsale_mocks::http::{Request, respond_with, serve};
 
 use crate::BackupConfig;
 

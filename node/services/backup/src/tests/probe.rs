@@ -3,8 +3,8 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use mocks::http::{respond_with, serve};
 use onsale_api::backup::BackupDestination;
+use onsale_mocks::http::{respond_with, serve};
 
 use super::mock_store::Mock;
 use crate::claim::{Claim, Takeover};

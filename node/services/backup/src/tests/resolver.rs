@@ -8,20 +8,20 @@ mod seasons;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use actors::codec::snapshot;
-use cluster::level::HIGHEST;
-use domain::Sale;
-use domain::after_sale::TradeIn;
-use domain::command::{Command, CounterCart, HoldLine, Service};
-use domain::exchange::Exchange;
-use domain::ids::{HoldId, OrderId, PartnerId, SaleId, SeatRef};
-use domain::order::OrderState;
-use domain::organiser::tills::Session;
-use domain::outcome::Outcome;
-use domain::protocol::Work;
+use onsale_actors::codec::snapshot;
 use onsale_api::text::id_text;
 use onsale_api::transactions::DiscrepancyView;
-use proto::log::v1 as log;
+use onsale_cluster::level::HIGHEST;
+use onsale_domain::Sale;
+use onsale_domain::after_sale::TradeIn;
+use onsale_domain::command::{Command, CounterCart, HoldLine, Service};
+use onsale_domain::exchange::Exchange;
+use onsale_domain::ids::{HoldId, OrderId, PartnerId, SaleId, SeatRef};
+use onsale_domain::order::OrderState;
+use onsale_domain::organiser::tills::Session;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::protocol::Work;
+use onsale_proto::log::v1 as log;
 
 use super::Fixture;
 use super::carry_over::{POINT_MS, START_MS, creation};
@@ -84,7 +84,7 @@ fn exchange(old: u64, new: u64) -> Service {
         ticket_types: vec![String::new()],
         hold: HoldId(new.into()),
         seller: PartnerId(0),
-        price: domain::Money::new("", 0),
+        price: onsale_domain::Money::new("", 0),
         by_buyer: false,
         payment: Default::default(),
     });
@@ -101,7 +101,7 @@ fn pack(sales: &Sales) -> Groups {
             sale_id: id.0,
             ..snapshot::encode(&sale.actor_state(), HIGHEST)
         }],
-        log_level: cluster::level::to_proto(HIGHEST),
+        log_level: onsale_cluster::level::to_proto(HIGHEST),
         ..Default::default()
     });
     (1..).zip(groups).collect()
@@ -133,7 +133,7 @@ fn open_sales() -> Sales {
     let log::part::Body::CreateSale(created) = creation() else {
         unreachable!()
     };
-    let venue = actors::codec::venue::from_proto(&created.venue.unwrap()).unwrap();
+    let venue = onsale_actors::codec::venue::from_proto(&created.venue.unwrap()).unwrap();
     Sales::from([1, 2, 3].map(|id| {
         let mut sale = Sale::new(&venue, Default::default(), id).unwrap();
         sale.raise_level(HIGHEST);
@@ -169,7 +169,7 @@ fn history() -> Vec<Groups> {
 fn paid(sales: &Sales) -> Vec<u128> {
     for (id, sale) in sales {
         assert_eq!(sale.pending_work(*id).next(), None);
-        assert_eq!(domain::invariants::check(sale), []);
+        assert_eq!(onsale_domain::invariants::check(sale), []);
     }
     let orders = sales.values().flat_map(Sale::orders);
     orders
@@ -342,7 +342,7 @@ fn lost_part_of_a_reversed_exchange_names_the_difference_paid() {
     let (id, record) = protocol.transactions().next().unwrap();
     let (id, mut record) = (*id, record.clone());
     if let Work::Exchange(work) = &mut Arc::make_mut(&mut record.plan).work {
-        work.exchange.price = domain::Money::new("EUR", 6_000);
+        work.exchange.price = onsale_domain::Money::new("EUR", 6_000);
         (work.exchange.trade_in.total, work.exchange.trade_in.credit) = (6_000, 5_000);
     }
     protocol.closed.insert(id, record);
@@ -372,7 +372,8 @@ fn lost_event_is_reported_until_dismissed() {
 
 #[tokio::test]
 async fn organiser_from_after_the_restore_point_keeps_its_cash_sessions() {
-    let raise = log::map_change::Change::RaiseLevel(cluster::level::to_proto(HIGHEST).unwrap());
+    let raise =
+        log::map_change::Change::RaiseLevel(onsale_cluster::level::to_proto(HIGHEST).unwrap());
     let fixture = Fixture::backup_with_sales(vec![(START_MS, raise)], Vec::new());
     let mut restore = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
     let (id, mut sale) = (

@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::command::{Command, Service};
-use domain::ids::{HoldId, OrderId, PartnerId, SaleId, SeatRef};
-use domain::outcome::Outcome;
-use domain::price::List;
-use domain::rejection::Phase;
-use domain::rules::SaleRules;
-use domain::schedule::Schedule;
-use domain::vault::Terms;
-use proto::log::v1 as log;
-use proto::log::v1::map_change::Change;
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::{HoldId, OrderId, PartnerId, SaleId, SeatRef};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::price::List;
+use onsale_domain::rejection::Phase;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::schedule::Schedule;
+use onsale_domain::vault::Terms;
+use onsale_proto::log::v1 as log;
+use onsale_proto::log::v1::map_change::Change;
 
 use super::carry_over::{COMPLETE_MS, EVENT, POINT_MS, START_MS, purchase, sale_entry};
 use super::*;
@@ -25,7 +25,7 @@ struct Scenario(RestoreState);
 
 impl Scenario {
     async fn new() -> Scenario {
-        let level = cluster::level::to_proto(cluster::level::HIGHEST);
+        let level = onsale_cluster::level::to_proto(onsale_cluster::level::HIGHEST);
         let raise = (START_MS, Change::RaiseLevel(level.clone().unwrap()));
         let fixture = Fixture::backup_with_sales(vec![raise], Vec::new());
         let mut state = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
@@ -37,7 +37,9 @@ impl Scenario {
             group.log_level.clone_from(&level);
         }
         let mut case = Scenario(state);
-        case.edit(BEFORE, |sale| sale.raise_level(cluster::level::HIGHEST));
+        case.edit(BEFORE, |sale| {
+            sale.raise_level(onsale_cluster::level::HIGHEST)
+        });
         case
     }
 
@@ -47,7 +49,7 @@ impl Scenario {
             let stored = &mut groups.get_mut(&1).unwrap().sales[0];
             let mut sale = unpack(stored).unwrap();
             edit(&mut sale);
-            stored.chapters = actors::codec::snapshot::chapters::encode(&sale.actor_state());
+            stored.chapters = onsale_actors::codec::snapshot::chapters::encode(&sale.actor_state());
         }
     }
 
@@ -105,13 +107,13 @@ async fn unfinished_season_ticket_keeps_its_recorded_part_and_later_order_number
     for (_, pin) in coordinator.next_season_step(OrderId(9)).unwrap().asks {
         apply(&mut participant, PartnerId(0), pin.into());
     }
-    participant.raise_level(cluster::level::HIGHEST);
+    participant.raise_level(onsale_cluster::level::HIGHEST);
     let mut case = Scenario::new().await;
     case.edit(LATER, |sale| sale.clone_from(&participant));
     let Scenario(mut state) = case;
     state.later_groups.get_mut(&2).unwrap().sales = vec![log::SaleSnapshot {
         sale_id: 1,
-        ..actors::codec::snapshot::write(&coordinator.export(), 2)
+        ..onsale_actors::codec::snapshot::write(&coordinator.export(), 2)
     }];
 
     // The restore replaces the later orders with placeholders, which reserve their numbers. It saves the real orders in
@@ -130,7 +132,7 @@ async fn unfinished_season_ticket_keeps_its_recorded_part_and_later_order_number
 
 #[tokio::test]
 async fn later_plan_is_undone_and_comes_back_with_its_orders() {
-    use domain::plan::{PlanRevision, SectionStatus};
+    use onsale_domain::plan::{PlanRevision, SectionStatus};
     let revise = |sale: &mut Sale, layout: u8| {
         let mut revision = PlanRevision {
             venue: sale.venue().clone(),
@@ -153,7 +155,8 @@ async fn later_plan_is_undone_and_comes_back_with_its_orders() {
                 unreachable!("a purchase consists of commands");
             };
             let mut scratch = Default::default();
-            let request = actors::codec::record::decode(&batch.records, &mut scratch).unwrap();
+            let request =
+                onsale_actors::codec::record::decode(&batch.records, &mut scratch).unwrap();
             apply(sale, PartnerId(1), request.command);
         }
     });
@@ -186,17 +189,17 @@ async fn later_plan_is_undone_and_comes_back_with_its_orders() {
 
 #[tokio::test]
 async fn reinstated_payments_have_their_platform_fee_once() {
-    use domain::ledger::holders::{Holding, PlatformFee};
-    let provider = domain::price::ShortString::new("stripe").unwrap();
+    use onsale_domain::ledger::holders::{Holding, PlatformFee};
+    let provider = onsale_domain::price::ShortString::new("stripe").unwrap();
     let pay = |sale: &mut Sale, order: u8| {
-        let reference = domain::command::PaymentReference::new(&[order]).unwrap();
+        let reference = onsale_domain::command::PaymentReference::new(&[order]).unwrap();
         let command = Command::RecordCharge {
             order: OrderId(order.into()),
-            charge: Box::new(domain::ChargeName {
+            charge: Box::new(onsale_domain::ChargeName {
                 provider,
                 reference,
             }),
-            money: domain::Money::new("EUR", 1_000),
+            money: onsale_domain::Money::new("EUR", 1_000),
             is_open: false,
         };
         apply(sale, PartnerId(0), command);
@@ -234,7 +237,7 @@ async fn reinstated_payments_have_their_platform_fee_once() {
             .merge_actor(&restored.actor_state(), &Default::default(), 0)
             .unwrap();
         let mut balances = merged.ledger().balances();
-        let fees = balances.find(|leg| leg.account == domain::ledger::Account::FeeIncome);
+        let fees = balances.find(|leg| leg.account == onsale_domain::ledger::Account::FeeIncome);
         assert_eq!(fees.map(|leg| leg.amount), Some(-60));
         assert_eq!(merged.extensions().holders, sale.extensions().holders);
     }
@@ -243,7 +246,7 @@ async fn reinstated_payments_have_their_platform_fee_once() {
 #[tokio::test]
 async fn later_plan_comes_back_without_orders_unless_it_was_replaced() {
     let revise = |sale: &mut Sale, layout: u8| {
-        let revision = Arc::new(domain::plan::PlanRevision {
+        let revision = Arc::new(onsale_domain::plan::PlanRevision {
             venue: sale.venue().clone(),
             layout: Arc::new(vec![layout]),
             retired_seats: vec![SeatRef {
@@ -297,7 +300,7 @@ fn removal() -> Change {
 fn prices(amount: i64, codes: &[&str]) -> Command<'static> {
     let mut list = List::plain(&[amount]);
     list.types[0].who.codes = codes.iter().map(|code| code.to_string()).collect();
-    Command::SetPrices(Arc::new(domain::PriceList {
+    Command::SetPrices(Arc::new(onsale_domain::PriceList {
         list,
         source: String::new(),
     }))
@@ -305,8 +308,8 @@ fn prices(amount: i64, codes: &[&str]) -> Command<'static> {
 
 #[tokio::test]
 async fn renewal_is_reinstated_while_its_seat_is_still_kept() {
-    use domain::command::{CounterCart, HoldLine};
-    use domain::season::renewal::{Offer, Period};
+    use onsale_domain::command::{CounterCart, HoldLine};
+    use onsale_domain::season::renewal::{Offer, Period};
     let (seat, hold, order) = (
         SeatRef {
             section: 0,
@@ -332,7 +335,10 @@ async fn renewal_is_reinstated_while_its_seat_is_still_kept() {
         seats: vec![seat],
         ..CounterCart::default()
     });
-    let (buyer, code) = (domain::ids::BuyerId(9), Period::default().code(order));
+    let (buyer, code) = (
+        onsale_domain::ids::BuyerId(9),
+        Period::default().code(order),
+    );
     let mut case = Scenario::new().await;
     case.send(BEFORE, offer(u64::MAX));
     case.send(
@@ -532,7 +538,7 @@ async fn longer_retention_is_kept_and_a_shorter_one_is_undone() {
 #[tokio::test]
 async fn orders_after_an_upgrade_are_recorded() {
     use super::carry_over::{LATER_MS, restore_options_at, sale_entry};
-    let level = || cluster::level::to_proto(cluster::level::HIGHEST).unwrap();
+    let level = || onsale_cluster::level::to_proto(onsale_cluster::level::HIGHEST).unwrap();
     let fixture =
         Fixture::backup_with_sales(vec![(LATER_MS, Change::RaiseLevel(level()))], Vec::new());
     let raise = log::part::Body::RaiseLevel(level());

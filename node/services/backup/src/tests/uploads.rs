@@ -1,8 +1,8 @@
 //! Tests the retention and verification of pictures.
 
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{MapChange, MapEntry, PutUpload};
 use prost::Message as _;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{MapChange, MapEntry, PutUpload};
 
 use super::*;
 use crate::uploads::{object_name, prune, verify};
@@ -10,7 +10,10 @@ use crate::uploads::{object_name, prune, verify};
 #[tokio::test]
 async fn deleted_picture_is_kept_and_verified_until_its_restore_points_expire() {
     let fixture = Fixture::new();
-    let (store, id) = (&fixture.store, cluster::uploads::id_of("", b"picture"));
+    let (store, id) = (
+        &fixture.store,
+        onsale_cluster::uploads::id_of("", b"picture"),
+    );
     let object = object_name(&id);
     let change = Some(Change::PutUpload(PutUpload {
         id,

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use actors::codec::answer::FailureReason;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use futures::future::join_all;
+use onsale_actors::codec::answer::FailureReason;
+use onsale_proto::channel::v1::ReadFeedResponse;
+use onsale_proto::cluster::v1::{AccountQuery, FeedPosition, FeedQuery, GroupPosition};
 use prost::Message as _;
-use proto::channel::v1::ReadFeedResponse;
-use proto::cluster::v1::{AccountQuery, FeedPosition, FeedQuery, GroupPosition};
 use tokio::time::{Instant, sleep};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 

@@ -5,13 +5,13 @@
 
 use std::time::Duration;
 
-use actors::codec::answer::FailureReason::{self, NoLeader};
-use cluster::Cluster;
-use cluster::types::GroupId;
-use domain::ids::PartnerId;
-use domain::{OrderCursor, Sale};
+use onsale_actors::codec::answer::FailureReason::{self, NoLeader};
+use onsale_cluster::Cluster;
+use onsale_cluster::types::GroupId;
+use onsale_domain::ids::PartnerId;
+use onsale_domain::{OrderCursor, Sale};
+use onsale_proto::cluster::v1::{AccountPart, FeedQuery, GroupPosition};
 use prost::Message as _;
-use proto::cluster::v1::{AccountPart, FeedQuery, GroupPosition};
 use tokio::time::Instant;
 use xxhash_rust::xxh3::xxh3_64;
 

@@ -3,20 +3,20 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use actors::SaleHandle;
-use actors::codec::answer::FailureReason::{self, DeadlinePassed, NoLeader, SaleFrozen};
-use actors::sale::ReadFailure;
-use cluster::map::{Map, SaleEntry, SaleState};
-use cluster::types::GroupId;
-use domain::ids::{PartnerId, SaleId};
-use domain::ledger;
-use domain::sale::partner_money::PartnerSummary;
+use onsale_actors::SaleHandle;
+use onsale_actors::codec::answer::FailureReason::{self, DeadlinePassed, NoLeader, SaleFrozen};
+use onsale_actors::sale::ReadFailure;
 use onsale_api::accounting::LocalPeriod;
 use onsale_api::ledger::statement::{PartnerSums, line, totals};
 use onsale_api::performance::zone_of;
 use onsale_api::time_zone::Zone;
-use proto::channel::v1::{StatementAmounts, StatementLine};
-use proto::cluster::v1::{AccountPart, AccountQuery, EventPeriod};
+use onsale_cluster::map::{Map, SaleEntry, SaleState};
+use onsale_cluster::types::GroupId;
+use onsale_domain::ids::{PartnerId, SaleId};
+use onsale_domain::ledger;
+use onsale_domain::sale::partner_money::PartnerSummary;
+use onsale_proto::channel::v1::{StatementAmounts, StatementLine};
+use onsale_proto::cluster::v1::{AccountPart, AccountQuery, EventPeriod};
 use tokio::time::{Instant, sleep};
 
 use super::{Account, AccountError, PATIENCE, RETRY_DELAY, ask_leader, upgraded_cluster};
@@ -38,7 +38,7 @@ impl Account {
         let period_ms = crate::timeline::in_any_zone(in_zone(period, &Zone::default())?);
         let cluster = upgraded_cluster(router)?;
         let (map, mut pending) = (cluster.map(), Vec::new());
-        if cluster.is_stale(cluster::types::ROOT_GROUP) {
+        if cluster.is_stale(onsale_cluster::types::ROOT_GROUP) {
             return Err(AccountError::Failed(NoLeader));
         }
         let mut organisers = BTreeMap::new();

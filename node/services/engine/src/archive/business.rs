@@ -2,10 +2,10 @@
 
 use std::ops::RangeInclusive;
 
-use domain::Sale;
-use domain::ids::PartnerId;
-use domain::ledger::Account;
-use domain::price::ShortString;
+use onsale_domain::Sale;
+use onsale_domain::ids::PartnerId;
+use onsale_domain::ledger::Account;
+use onsale_domain::price::ShortString;
 
 use super::order_filter::OrderFilter;
 

@@ -8,10 +8,9 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::{fs, io};
 
-use actors::archive::ArchivedBytes;
+use onsale_actors::archive::ArchivedBytes;
 use onsale_auth::secret::random;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
-
 
 #[derive(Debug)]
 pub struct Directory {

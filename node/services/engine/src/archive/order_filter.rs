@@ -6,15 +6,15 @@
 
 use std::ops::{Range, RangeInclusive};
 
-use domain::Sale;
-use domain::after_sale::TicketIndexKey;
-use domain::ids::OrderId;
-use domain::import::barcode_key;
-use domain::venue::SectionPlan;
 use onsale_api::privacy::{Person, normalize};
 use onsale_api::requests::parse_partner_key;
-use tickets::{CodeError, CodeKeys, TicketId};
-use units::text::person::{self, Terms};
+use onsale_domain::Sale;
+use onsale_domain::after_sale::TicketIndexKey;
+use onsale_domain::ids::OrderId;
+use onsale_domain::import::barcode_key;
+use onsale_domain::venue::SectionPlan;
+use onsale_tickets::{CodeError, CodeKeys, TicketId};
+use onsale_units::text::person::{self, Terms};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::privacy::MasterKeys;
@@ -67,7 +67,7 @@ fn contact_hashes(name: &str, phone: &str) -> Vec<u64> {
 }
 
 fn typed_words(text: &str) -> impl Iterator<Item = u64> {
-    let words = normalize::words(text).take(domain::vault::WORDS_MAX - 1);
+    let words = normalize::words(text).take(onsale_domain::vault::WORDS_MAX - 1);
     words.map(|word| Kind::Word.hash(normalize::fold_text(&word)))
 }
 
@@ -187,11 +187,11 @@ impl OrderFilter {
                 .iter()
                 .any(|it| matches!(it, SectionPlan::General { .. }))
             {
-                let (_, map) = plan::layout_from_bytes(layout).ok()?;
+                let (_, map) = onsale_plan::layout_from_bytes(layout).ok()?;
                 for (number, section) in (0..).zip(&map.sections) {
-                    let words = section_hashes(units::text::words(&section.name));
+                    let words = section_hashes(onsale_units::text::words(&section.name));
                     hashes.extend(words.map(|it| in_lane(it, number)));
-                    hashes.extend(section_hashes(units::text::keys(&section.name)));
+                    hashes.extend(section_hashes(onsale_units::text::keys(&section.name)));
                 }
             }
             Some(Hashes::new(hashes))
@@ -243,7 +243,7 @@ impl OrderQuery {
             whole.extend([order_hash(OrderId(id)), Kind::Id.hash(id.to_le_bytes())]);
         }
         whole.extend(ticket_hash(&TicketIndexKey::Barcode(barcode_key(text))));
-        for id in units::text::normal_forms(text) {
+        for id in onsale_units::text::normal_forms(text) {
             whole.extend(ticket_hash(&TicketIndexKey::medium(&id)));
         }
         let mut tickets = CodeKeys::claimed_tickets(text);
@@ -259,7 +259,7 @@ impl OrderQuery {
             .and_then(|id| u128::from_str_radix(id, 16).ok());
         whole.extend(season.map(|id| order_hash(OrderId(id))));
         let section = if text.contains('@') { "" } else { text };
-        whole.extend(section_hashes(units::text::keys(section)));
+        whole.extend(section_hashes(onsale_units::text::keys(section)));
         let is_number = !matches!(
             TicketId::parse_display_number(0, text),
             Err(CodeError::NoNumber)
@@ -270,7 +270,7 @@ impl OrderQuery {
             order_number: text.trim_start_matches('#').parse().unwrap_or(0),
             ticket_number: is_number.then(|| text.to_owned()),
             whole,
-            section: section_hashes(units::text::words(section)).collect(),
+            section: section_hashes(onsale_units::text::words(section)).collect(),
             words: typed_words(personal).collect(),
             terms: Terms::of_query(personal).map(|term| Kind::Word.hash(term)),
         }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use domain::Sale;
+use onsale_domain::Sale;
 
 /// Determines when a sale's earliest personal data expires, even if the event is rescheduled in the cluster map.
 pub struct Expiries {

@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use proto::channel::v1::{Facet, LocalName, SearchEventsResponse};
-use units::text::fold;
+use onsale_proto::channel::v1::{Facet, LocalName, SearchEventsResponse};
+use onsale_units::text::fold;
 
 use super::Hit;
 

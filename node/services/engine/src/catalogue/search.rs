@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use cluster::map::{Map, SaleState};
-use domain::ids::SaleId;
 use jiff::civil::Date;
-use proto::channel::v1::{EventOrder, EventPhase, SearchEventsRequest};
-use units::text;
+use onsale_cluster::map::{Map, SaleState};
+use onsale_domain::ids::SaleId;
+use onsale_proto::channel::v1::{EventOrder, EventPhase, SearchEventsRequest};
+use onsale_units::text;
 
 use super::Hit;
 use super::words::{Documents, Words};
@@ -90,7 +90,10 @@ impl Search {
             ("organiser", organiser, NAME_BYTES_MAX),
         ] {
             if text.len() > max {
-                return Err(InvalidField(field, units::message!("input.bytes", max)));
+                return Err(InvalidField(
+                    field,
+                    onsale_units::message!("input.bytes", max),
+                ));
             }
         }
         let currency = currency.trim().to_uppercase();
@@ -146,7 +149,7 @@ impl Search {
             || matches!(self.order, EventOrder::Hot | EventOrder::Upcoming);
         // With words, the other events decide how far they are relaxed.
         let ids = if !self.event_ids.is_empty() && self.words.is_empty() {
-            let map = router.cluster().map(cluster::Cluster::map);
+            let map = router.cluster().map(onsale_cluster::Cluster::map);
             map.map(|map| {
                 let is_created = |id: &u64| {
                     map.sales
@@ -355,8 +358,8 @@ fn parse_day(field: &'static str, text: &str) -> Result<Option<Date>, InvalidFie
 mod tests {
     use std::sync::Arc;
 
-    use proto::channel::v1::PriceRange;
-    use proto::log::v1::{ListedText, PutListing};
+    use onsale_proto::channel::v1::PriceRange;
+    use onsale_proto::log::v1::{ListedText, PutListing};
 
     use super::*;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use units::text;
+use onsale_units::text;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// Folded words that stand for each other.

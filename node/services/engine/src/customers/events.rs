@@ -6,9 +6,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use domain::ids::SaleId;
-use domain::organiser::customers::FindEvents;
 use futures::FutureExt as _;
+use onsale_domain::ids::SaleId;
+use onsale_domain::organiser::customers::FindEvents;
 use tokio::time::{Instant, timeout_at};
 
 use super::{Customers, address_key, run_all};

@@ -7,17 +7,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use actors::SaleHandle;
-use actors::codec::answer::FailureReason;
-use cluster::types::GroupId;
-use domain::command::Service;
-use domain::ids::SaleId;
-use domain::organiser::customers::{
+use futures::FutureExt as _;
+use onsale_actors::SaleHandle;
+use onsale_actors::codec::answer::FailureReason;
+use onsale_cluster::types::GroupId;
+use onsale_domain::command::Service;
+use onsale_domain::ids::SaleId;
+use onsale_domain::organiser::customers::{
     BLOCK_BITS, Block, GetChecksums, GetMirrors, Mirror, Scanned, updates,
 };
-use domain::rejection::Rejection;
-use domain::{Feature, Sale};
-use futures::FutureExt as _;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{Feature, Sale};
 use tokio::task::yield_now;
 use tokio::time::sleep;
 

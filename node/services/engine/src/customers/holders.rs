@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use actors::codec::answer::FailureReason;
 use bytes::Bytes;
-use domain::ids::SaleId;
-use domain::organiser::customers::{FindContacts, Key, KeyRange, NodeCall};
-use domain::organiser::mailings::{Events, Filter, Holder, Holders};
-use domain::stored::Stored as _;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use onsale_actors::codec::answer::FailureReason;
+use onsale_domain::ids::SaleId;
+use onsale_domain::organiser::customers::{FindContacts, Key, KeyRange, NodeCall};
+use onsale_domain::organiser::mailings::{Events, Filter, Holder, Holders};
+use onsale_domain::stored::Stored as _;
 
 use super::{Customers, Unavailable, read_failed, retry, run_all};
 use crate::routing::Router as _;

@@ -5,19 +5,21 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use actors::codec::answer::Answer;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, OrderId, SaleId};
-use domain::organiser::customers::consents::{Consent, GetConsents, Reach, SealedConsent, Source};
-use domain::organiser::customers::{Key, Lookup, NodeCall, Selection};
-use domain::stored::Stored;
-use domain::vault::{DisclosureKind, Tags};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use onsale_actors::codec::answer::Answer;
 use onsale_api::privacy::Person;
 use onsale_api::text::time_text;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
+use onsale_domain::organiser::customers::consents::{
+    Consent, GetConsents, Reach, SealedConsent, Source,
+};
+use onsale_domain::organiser::customers::{Key, Lookup, NodeCall, Selection};
+use onsale_domain::stored::Stored;
+use onsale_domain::vault::{DisclosureKind, Tags};
 
 use super::{Customers, Unavailable, retry};
 use crate::privacy::MasterKeys;
@@ -264,7 +266,7 @@ impl Customers {
         Box::pin(async move {
             let actor = SaleId::of_organiser(organiser, 0);
             let answer = self.organisers.submit(actor, IdempotencyKey(0), command);
-            match cluster::author::with_organiser(organiser, answer).await {
+            match onsale_cluster::author::with_organiser(organiser, answer).await {
                 Answer::Done { .. } => Ok(()),
                 _ => Err(Unavailable(actor.0)),
             }

@@ -4,17 +4,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use actors::codec::answer::FailureReason;
 use bytes::Bytes;
-use domain::check_in::Reason;
-use domain::ids::{ChannelId, HoldId, PartnerId, SaleId};
-use domain::memberships::{Card, CardSelection, CardStatus, ListPlans, Member, PlanCards};
-use domain::organiser::customers::{Customer, Key, Lookup, NodeCall};
-use domain::rejection::Phase;
-use domain::stored::Stored;
-use domain::{Sale, Ticket};
 use futures::FutureExt as _;
-use tickets::{Claim, EventKey, TicketId};
+use onsale_actors::codec::answer::FailureReason;
+use onsale_domain::check_in::Reason;
+use onsale_domain::ids::{ChannelId, HoldId, PartnerId, SaleId};
+use onsale_domain::memberships::{Card, CardSelection, CardStatus, ListPlans, Member, PlanCards};
+use onsale_domain::organiser::customers::{Customer, Key, Lookup, NodeCall};
+use onsale_domain::rejection::Phase;
+use onsale_domain::stored::Stored;
+use onsale_domain::{Sale, Ticket};
+use onsale_tickets::{Claim, EventKey, TicketId};
 
 use super::reads::Words;
 use super::{
@@ -315,7 +315,7 @@ fn ticket_with_code(
         .and_then(|secret| EventKey::new(event_id, secret).verify(text, now_ms).ok());
     let claim = signed
         .map(Claim::Code)
-        .or_else(|| Claim::imported_in(sale, domain::import::barcode_key(text)));
+        .or_else(|| Claim::imported_in(sale, onsale_domain::import::barcode_key(text)));
     let (number, code) = match claim {
         Some(Claim::Code(code)) => (code.ticket.number, Some(code)),
         Some(Claim::Number(number)) => (number, None),

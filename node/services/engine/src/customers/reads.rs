@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use actors::codec::answer::FailureReason;
-use domain::Sale;
-use domain::ids::SaleId;
-use domain::organiser::customers::{Contact, Selection, Viewer};
-use domain::vault::Tag;
+use onsale_actors::codec::answer::FailureReason;
 use onsale_api::privacy::Field;
-use units::text::person::Terms;
+use onsale_domain::Sale;
+use onsale_domain::ids::SaleId;
+use onsale_domain::organiser::customers::{Contact, Selection, Viewer};
+use onsale_domain::vault::Tag;
+use onsale_units::text::person::Terms;
 
 use super::read_failed;
 use crate::archive::ArchiveSummary;

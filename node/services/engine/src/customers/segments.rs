@@ -5,16 +5,16 @@ use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use actors::codec::answer::FailureReason;
 use bytes::Bytes;
-use domain::Sale;
-use domain::ids::SaleId;
-use domain::organiser::customers::NodeCall;
-use domain::organiser::customers::tags::{Buyers, Rule, Segment, Tag, TagId, TicketFilter};
-use domain::stored::Stored as _;
 use futures::FutureExt as _;
+use onsale_actors::codec::answer::FailureReason;
+use onsale_domain::Sale;
+use onsale_domain::ids::SaleId;
+use onsale_domain::organiser::customers::NodeCall;
+use onsale_domain::organiser::customers::tags::{Buyers, Rule, Segment, Tag, TagId, TicketFilter};
+use onsale_domain::stored::Stored as _;
+use onsale_units::text::fold;
 use tokio::time::Instant;
-use units::text::fold;
 
 use super::feed::{Head, read_head};
 use super::{Customers, Unavailable, events_by_organiser, read_failed, retry, run_all};
@@ -117,7 +117,7 @@ impl Customers {
             products.extend(
                 map.sections
                     .iter()
-                    .map(|it| fold(plan::slots::product_name(it))),
+                    .map(|it| fold(onsale_plan::slots::product_name(it))),
             );
         }
         // Each read of an archived event would load it again.

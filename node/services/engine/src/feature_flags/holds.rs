@@ -4,12 +4,12 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::calls::{AnswerReceiver, Calls};
-use actors::codec::record::{self, Records};
 use bytes::Bytes;
-use cluster::map::FEATURE_FLAGS_MAX;
-use domain::ids::SaleId;
+use onsale_actors::calls::{AnswerReceiver, Calls};
+use onsale_actors::codec::record::{self, Records};
 use onsale_api::feature_flags::Behaviour;
+use onsale_cluster::map::FEATURE_FLAGS_MAX;
+use onsale_domain::ids::SaleId;
 use tokio::time::Instant;
 
 use super::{Buyer, FeatureFlag, FeatureFlags};

@@ -4,7 +4,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer as Controller, LoadSample};
+use onsale_domain::waiting_room::pace::{
+    AdmissionLimits, AdmissionPacer as Controller, LoadSample,
+};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use actors::size::Size;
+use onsale_actors::size::Size;
 use prometheus::{Counter, Gauge, GaugeVec, IntCounter, IntGauge, IntGaugeVec, Opts, Registry};
 
 use super::store::{LOOK_AHEADS, State};
@@ -195,7 +195,7 @@ fn set(gauges: &[Gauge; 3], band: PredictionInterval<f64>) {
 
 #[cfg(test)]
 mod tests {
-    use domain::rejection::Phase;
+    use onsale_domain::rejection::Phase;
 
     use super::*;
     use crate::forecast::{Outlook, Sample};

@@ -5,10 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use actors::sale::SaleStats;
-use actors::size::Size;
-use domain::ids::SaleId;
-use domain::rejection::Phase;
+use onsale_actors::sale::SaleStats;
+use onsale_actors::size::Size;
+use onsale_domain::ids::SaleId;
+use onsale_domain::rejection::Phase;
 use tokio::time::Instant;
 
 use super::curve::Sample;
@@ -211,7 +211,7 @@ pub fn target_times(closes_in_s: Option<f64>) -> Vec<f64> {
 mod tests {
     use std::time::Duration;
 
-    use domain::sale::Counts;
+    use onsale_domain::sale::Counts;
 
     use super::*;
     use crate::forecast::{Forecaster as _, Model, Smoothing};

@@ -4,9 +4,9 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use cluster::Cluster;
-use cluster::components::WallClock;
-use domain::ids::SaleId;
+use onsale_cluster::Cluster;
+use onsale_cluster::components::WallClock;
+use onsale_domain::ids::SaleId;
 
 use super::store::target_times;
 use super::{ForecastMetrics, ForecastStore, Forecaster};

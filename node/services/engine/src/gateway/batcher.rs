@@ -5,10 +5,10 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use actors::calls::{AnswerReceiver, Calls};
-use actors::codec::answer::{self, Answer};
 use bytes::Bytes;
-use domain::ids::SaleId;
+use onsale_actors::calls::{AnswerReceiver, Calls};
+use onsale_actors::codec::answer::{self, Answer};
+use onsale_domain::ids::SaleId;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Duration, Instant, timeout_at};

@@ -3,9 +3,9 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use actors::calls::CallIds;
-use actors::codec::record::{self, Records};
-use domain::command::{CommandKind, MetricCategory};
+use onsale_actors::calls::CallIds;
+use onsale_actors::codec::record::{self, Records};
+use onsale_domain::command::{CommandKind, MetricCategory};
 
 use crate::answers::CallOutcome;
 
@@ -133,8 +133,8 @@ impl Tally {
 
 #[cfg(test)]
 mod tests {
-    use actors::codec::record::{Header, put_header};
-    use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+    use onsale_actors::codec::record::{Header, put_header};
+    use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
 
     use super::*;
 

@@ -14,14 +14,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use actors::calls::{AnswerReceiver, CallIds, Calls};
-use actors::codec::answer;
-use actors::codec::record::{self, Records};
 use bytes::{Bytes, BytesMut};
-use cluster::types::NodeId;
-use domain::command::MetricCategory;
-use domain::ids::{ChannelId, SaleId};
+use onsale_actors::calls::{AnswerReceiver, CallIds, Calls};
+use onsale_actors::codec::answer;
+use onsale_actors::codec::record::{self, Records};
 use onsale_auth::bugs::{Bug, planted};
+use onsale_cluster::types::NodeId;
+use onsale_domain::command::MetricCategory;
+use onsale_domain::ids::{ChannelId, SaleId};
 use tokio::time::Instant;
 
 use super::Gateway;
@@ -247,7 +247,7 @@ impl InFlightBatch {
         }
         #[cfg(feature = "bugs")]
         if planted(Bug::SentAgainUnderNewKey) {
-            actors::bugs::rekey(&mut records, self.attempt + 1);
+            onsale_actors::bugs::rekey(&mut records, self.attempt + 1);
         }
         self.gateway.inner.metrics.observe_retry(call_ids.len());
         let call = self.span.as_ref().map(|span| Arc::clone(span.call()));

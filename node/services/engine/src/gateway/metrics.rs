@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use domain::command::MetricCategory;
-use domain::ids::ChannelId;
+use onsale_domain::command::MetricCategory;
+use onsale_domain::ids::ChannelId;
 use prometheus::{
     IntCounter, IntGauge, Registry, register_int_counter_vec_with_registry,
     register_int_counter_with_registry, register_int_gauge_with_registry,
@@ -276,7 +276,7 @@ impl GatewayMetrics {
 
 #[cfg(test)]
 mod tests {
-    use proto::channel::v1::FailureReason;
+    use onsale_proto::channel::v1::FailureReason;
 
     use super::*;
 

@@ -8,7 +8,6 @@ use tokio::time::Instant;
 
 use crate::throttle::Throttle;
 
-
 const LINES_PER_SECOND: u32 = 10;
 
 pub struct SlowBatches {

@@ -6,15 +6,15 @@ use std::collections::VecDeque;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use actors::calls::AnswerReceiver;
-use actors::codec::answer::{self, Answer};
-use actors::codec::record::{self, Records};
 use bytes::Bytes;
-use cluster::types::NodeId;
-use domain::command::{Command, CommandKind, Request};
-use domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId};
-use domain::outcome::Done;
-use domain::rejection::Rejection;
+use onsale_actors::calls::AnswerReceiver;
+use onsale_actors::codec::answer::{self, Answer};
+use onsale_actors::codec::record::{self, Records};
+use onsale_cluster::types::NodeId;
+use onsale_domain::command::{Command, CommandKind, Request};
+use onsale_domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId};
+use onsale_domain::outcome::Done;
+use onsale_domain::rejection::Rejection;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 

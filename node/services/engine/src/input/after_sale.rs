@@ -2,18 +2,18 @@
 //! *place* is a ticket's position in its order. `unsealed` validates a request's personal data, and returns a
 //! placeholder for its encrypted form.
 
-use domain::TicketNumber;
-use domain::after_sale::{Deal, TEXT_MAX, voucher_key};
-use domain::command::{Command, MakeDeal, Payer, PaymentReference, Service};
-use domain::ids::{BuyerId, HoldId, OrderId};
-use domain::price::{ShortString, TICKETS_MAX};
-use proto::channel::v1 as pb;
-use proto::channel::v1::make_deal_request::Deal as DealKind;
-use proto::channel::v1::{
+use onsale_domain::TicketNumber;
+use onsale_domain::after_sale::{Deal, TEXT_MAX, voucher_key};
+use onsale_domain::command::{Command, MakeDeal, Payer, PaymentReference, Service};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId};
+use onsale_domain::price::{ShortString, TICKETS_MAX};
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::make_deal_request::Deal as DealKind;
+use onsale_proto::channel::v1::{
     AskReminderRequest, DescribeOrderRequest, DescribeTicketRequest, GiveTicketRequest,
     JoinGroupRequest, MakeDealRequest, OfferTicketRequest, ReturnTicketsRequest,
 };
-use tickets::TicketId;
+use onsale_tickets::TicketId;
 
 use super::{CommandBuffers, HasPersonalData as _, ToRecord, Violations};
 
@@ -103,7 +103,7 @@ impl Violations {
         }
         // One run over the limit is enough for the sale to reject the command.
         let runs = request.seats.iter().take(TICKETS_MAX + 1);
-        let seats = runs.map(|run| domain::outcome::SeatRun {
+        let seats = runs.map(|run| onsale_domain::outcome::SeatRun {
             section: self.section("exchange.seats", run.section),
             count: self.quantity("exchange.seats", run.count),
             first: run.first,
@@ -118,7 +118,7 @@ impl Violations {
     /// Reads one trimmed line of text.
     pub fn text_line(&mut self, field: &str, text: &str) -> String {
         let text = text.trim();
-        if text.len() > TEXT_MAX || text.contains(units::text::is_forbidden) {
+        if text.len() > TEXT_MAX || text.contains(onsale_units::text::is_forbidden) {
             self.add(
                 field,
                 format!("must be at most {TEXT_MAX} bytes, without control characters"),
@@ -212,7 +212,9 @@ order_request!(DescribeOrderRequest, |request, check, order| {
     Service::DescribeOrder {
         order,
         contact: request.unsealed(check),
-        referral: prices::lowercase_non_ascii(&check.text_line("referral", &request.referral)),
+        referral: onsale_prices::lowercase_non_ascii(
+            &check.text_line("referral", &request.referral),
+        ),
     }
 });
 
@@ -268,7 +270,10 @@ impl ToRecord for MakeDealRequest {
         );
         let reference =
             PaymentReference::new(self.payment_reference.as_bytes()).unwrap_or_else(|| {
-                violations.add("payment_reference", units::message!("order.bytes", 255));
+                violations.add(
+                    "payment_reference",
+                    onsale_units::message!("order.bytes", 255),
+                );
                 PaymentReference::default()
             });
         let provider = ShortString::new(&new_order.provider).unwrap_or_default();

@@ -1,14 +1,14 @@
 //! Validates the contact and ticket holders sent with a payment. They reach the sale in a separate command.
 
-use domain::after_sale::Deal;
-use domain::check_in::normalize_name;
-use domain::command::{Command, Service};
-use domain::ids::{HoldId, OrderId};
-use domain::stored::Stored as _;
-use domain::vault::CHECKOUT_HOLDERS_MAX;
 use onsale_api::privacy::Person;
 use onsale_api::privacy::answers::{self, QuestionAnswer};
-use proto::channel::v1 as pb;
+use onsale_domain::after_sale::Deal;
+use onsale_domain::check_in::normalize_name;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::{HoldId, OrderId};
+use onsale_domain::stored::Stored as _;
+use onsale_domain::vault::CHECKOUT_HOLDERS_MAX;
+use onsale_proto::channel::v1 as pb;
 
 use super::{CommandBuffers, Refused, ToRecord, Violations};
 

@@ -1,12 +1,12 @@
 //! Validates the list fields of a hold request: its seats, ticket types and promo codes.
 
-use actors::codec::command::options::{CODES_MAX, TYPES_MAX};
-use actors::codec::command::place_hold::{LINES_MAX, SEATS_MAX, SECTIONS_MAX};
-use domain::command::{CategoryChoice, HoldLine};
-use domain::ids::SeatRef;
-use domain::price::{PurchaseOptions, ShortString, TicketChoice};
-use proto::channel::v1::hold_line::Line;
-use proto::channel::v1::{
+use onsale_actors::codec::command::options::{CODES_MAX, TYPES_MAX};
+use onsale_actors::codec::command::place_hold::{LINES_MAX, SEATS_MAX, SECTIONS_MAX};
+use onsale_domain::command::{CategoryChoice, HoldLine};
+use onsale_domain::ids::SeatRef;
+use onsale_domain::price::{PurchaseOptions, ShortString, TicketChoice};
+use onsale_proto::channel::v1::hold_line::Line;
+use onsale_proto::channel::v1::{
     BestAvailable, ChosenSeats, GeneralAdmission, PlaceHoldRequest, TicketCount, Trip,
 };
 
@@ -25,7 +25,7 @@ impl CommandBuffers {
     /// Reads the lines of a hold.
     pub(super) fn read(
         &mut self,
-        lines: &[proto::channel::v1::HoldLine],
+        lines: &[onsale_proto::channel::v1::HoldLine],
         violations: &mut Violations,
     ) {
         if lines.is_empty() || lines.len() > LINES_MAX {
@@ -118,7 +118,7 @@ impl CommandBuffers {
             return;
         }
         for seat in seats {
-            let proto::channel::v1::SeatRef { section, seat } = *seat;
+            let onsale_proto::channel::v1::SeatRef { section, seat } = *seat;
             let section = violations.section(&field, section);
             self.seats.push(SeatRef { section, seat });
         }
@@ -236,12 +236,12 @@ pub fn read_trip(
 
 /// Reads a name that is looked up in the price list, which stores non-ASCII letters in lower case.
 fn read_name(field: &str, text: &str, violations: &mut Violations) -> ShortString {
-    short_string(field, &prices::lowercase_non_ascii(text), violations)
+    short_string(field, &onsale_prices::lowercase_non_ascii(text), violations)
 }
 
 fn short_string(field: &str, text: &str, violations: &mut Violations) -> ShortString {
     ShortString::new(text).unwrap_or_else(|| {
-        let problem = units::message!("order.bytes", ShortString::LEN_MAX);
+        let problem = onsale_units::message!("order.bytes", ShortString::LEN_MAX);
         violations.add(field, problem);
         ShortString::default()
     })

@@ -3,12 +3,12 @@
 
 use std::sync::Arc;
 
-use domain::check_in::normalize_name;
-use domain::command::Command;
-use domain::vault::Envelope;
 use onsale_api::privacy::Person;
-use proto::channel::v1 as pb;
-use proto::channel::v1::{
+use onsale_domain::check_in::normalize_name;
+use onsale_domain::command::Command;
+use onsale_domain::vault::Envelope;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::{
     AskReminderRequest, DescribeOrderRequest, DescribeTicketRequest, GiveTicketRequest,
 };
 
@@ -75,7 +75,7 @@ impl Violations {
             &mut contact.paper_to,
             &mut contact.invoice_to,
         ] {
-            text.retain(|letter| letter.is_control() || !units::text::is_forbidden(letter));
+            text.retain(|letter| letter.is_control() || !onsale_units::text::is_forbidden(letter));
         }
         let person = self.contact_texts(field, &contact);
         let others = [&person.phone, &person.paper_to, &person.invoice_to];
@@ -117,7 +117,7 @@ impl Violations {
         let mut note = String::new();
         if let Some(pb::OptIn { organiser, wording }) = opt_in {
             let is_line = |text: &str| {
-                text.len() <= WORDING_BYTES_MAX && !text.contains(units::text::is_forbidden)
+                text.len() <= WORDING_BYTES_MAX && !text.contains(onsale_units::text::is_forbidden)
             };
             if wording.trim().is_empty() || !is_line(wording) || !is_line(organiser) {
                 let reason = format!(
@@ -180,7 +180,7 @@ fn is_private_address(address: &str) -> bool {
     address
         .rsplit_once('@')
         .is_some_and(|(_, domain)| !domain.contains('.'))
-        && units::email::to_ascii(&format!("{address}.example")).is_ok()
+        && onsale_units::email::to_ascii(&format!("{address}.example")).is_ok()
 }
 
 impl HasPersonalData for GiveTicketRequest {

@@ -1,13 +1,13 @@
 //! Converts partners' hold, order and waiting-room requests to commands. Each conversion adds invalid fields to
 //! `violations` and still returns a command, which the caller then discards.
 
-use actors::codec::command::place_hold::SEATS_MAX;
-use domain::command::{ChangeHold, Command, PaymentReference, PlaceHold};
-use domain::ids::{BuyerId, HoldId, OrderId};
-use domain::outcome::{SeatRun, SeatRuns};
-use domain::price::ShortString;
+use onsale_actors::codec::command::place_hold::SEATS_MAX;
 use onsale_auth::captcha::TOKEN_BYTES_MAX;
-use proto::channel::v1::{
+use onsale_domain::command::{ChangeHold, Command, PaymentReference, PlaceHold};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId};
+use onsale_domain::outcome::{SeatRun, SeatRuns};
+use onsale_domain::price::ShortString;
+use onsale_proto::channel::v1::{
     CancelOrderRequest, ChangeHoldRequest, ConfirmHoldRequest, ExtendHoldRequest, JoinRequest,
     LeaveRequest, PlaceHoldRequest, ReissueTicketRequest, ReleaseHoldRequest, ReleaseSeatsRequest,
     StartPaymentRequest,
@@ -95,7 +95,7 @@ impl ToRecord for ChangeHoldRequest {
     }
 }
 
-impl ToRecord for proto::channel::v1::HoldAddOnsRequest {
+impl ToRecord for onsale_proto::channel::v1::HoldAddOnsRequest {
     fn event_id(&self) -> u64 {
         self.event_id
     }
@@ -119,7 +119,7 @@ impl ToRecord for proto::channel::v1::HoldAddOnsRequest {
         };
         lists.read(&asked.lines, violations);
         lists.read_options(&asked, violations);
-        Command::Service(Box::new(domain::command::Service::HoldAddOns {
+        Command::Service(Box::new(onsale_domain::command::Service::HoldAddOns {
             order: OrderId(violations.uuid("order_id", &self.order_id)),
             hold: HoldId(violations.uuid_or("hold_id", &self.hold_id, key)),
             buyer: BuyerId(violations.buyer("buyer", &self.buyer)),
@@ -324,11 +324,11 @@ impl ToRecord for JoinRequest {
         violations.padded_key("address_hash", &self.address_hash);
         violations.padded_key("device_hash", &self.device_hash);
         if self.proof_of_work.len() > PROOF_MAX {
-            let message = units::message!("order.bytes", PROOF_MAX);
+            let message = onsale_units::message!("order.bytes", PROOF_MAX);
             violations.add("proof_of_work", message);
         }
         if self.captcha_token.len() > TOKEN_BYTES_MAX {
-            let message = units::message!("order.bytes", TOKEN_BYTES_MAX);
+            let message = onsale_units::message!("order.bytes", TOKEN_BYTES_MAX);
             violations.add("captcha_token", message);
         }
         Command::JoinRoom {

@@ -1,10 +1,10 @@
 //! Converts `SeasonService` requests to commands.
 
-use domain::command::{Command, CounterCart, PaymentReference, Service};
-use domain::ids::{HoldId, OrderId, SaleId};
-use domain::price::ShortString;
-use domain::season::EVENTS_MAX;
-use proto::channel::v1::{
+use onsale_domain::command::{Command, CounterCart, PaymentReference, Service};
+use onsale_domain::ids::{HoldId, OrderId, SaleId};
+use onsale_domain::price::ShortString;
+use onsale_domain::season::EVENTS_MAX;
+use onsale_proto::channel::v1::{
     CancelSeasonRequest, ConfirmSeasonRequest, PlaceHoldRequest, StartPaymentRequest,
     StartSeasonPaymentRequest,
 };

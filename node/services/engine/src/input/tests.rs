@@ -1,11 +1,11 @@
 //! Tests that valid requests are encoded correctly, and that errors name each invalid field.
 
-use actors::codec::command::Scratch;
-use actors::codec::command::place_hold::{LINES_MAX, SECTIONS_MAX};
-use domain::command::{CategoryChoice, HoldLine, PlaceHold};
-use domain::ids::{BuyerId, HoldId, OrderId, SeatRef};
-use proto::channel::v1::hold_line::Line;
-use proto::channel::v1::{
+use onsale_actors::codec::command::Scratch;
+use onsale_actors::codec::command::place_hold::{LINES_MAX, SECTIONS_MAX};
+use onsale_domain::command::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId, SeatRef};
+use onsale_proto::channel::v1::hold_line::Line;
+use onsale_proto::channel::v1::{
     BestAvailable, ChosenSeats, ConfirmHoldRequest, GeneralAdmission, HoldLine as LineMessage,
     PlaceHoldRequest,
 };
@@ -83,7 +83,7 @@ fn idempotency_key_must_be_a_uuid_v7() {
 
 #[test]
 fn a_hold_becomes_its_record() {
-    let wire_seat = |seat| proto::channel::v1::SeatRef { section: 2, seat };
+    let wire_seat = |seat| onsale_proto::channel::v1::SeatRef { section: 2, seat };
     let request = hold(vec![
         line(Line::Seats(ChosenSeats {
             seats: vec![wire_seat(70_000), wire_seat(1)],

@@ -3,18 +3,18 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
-use cluster::map::Map;
-use domain::after_sale::InvoiceItem;
-use domain::ids::{OrderId, PartnerId, SaleId, SeatRef};
-use domain::invoicing::{Document, Draft, Heading, Seller, Source, customer_digest};
-use domain::organiser::invoices::{History, Record};
-use domain::rejection::Rejection;
-use domain::sale::PriceWithList;
-use domain::vault::{Envelope, Tags};
-use domain::{BankTransfer, Sale};
 use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
-use proto::channel::v1::SeatMap;
+use onsale_cluster::map::Map;
+use onsale_domain::after_sale::InvoiceItem;
+use onsale_domain::ids::{OrderId, PartnerId, SaleId, SeatRef};
+use onsale_domain::invoicing::{Document, Draft, Heading, Seller, Source, customer_digest};
+use onsale_domain::organiser::invoices::{History, Record};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::sale::PriceWithList;
+use onsale_domain::vault::{Envelope, Tags};
+use onsale_domain::{BankTransfer, Sale};
+use onsale_proto::channel::v1::SeatMap;
 
 use super::event_copy;
 use crate::performance::Performance;

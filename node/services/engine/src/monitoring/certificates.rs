@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use cluster::components::WallClock;
+use onsale_cluster::components::WallClock;
+use onsale_tls::Tls;
 use prometheus::core::{Collector, Desc};
 use prometheus::proto::MetricFamily;
 use prometheus::{GaugeVec, IntCounter, IntGauge, Opts, Registry};
-use tls::Tls;
 
 /// A collector that refreshes its values on each scrape.
 pub struct Certificates {

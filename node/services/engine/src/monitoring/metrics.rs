@@ -9,12 +9,12 @@ mod waiting_room;
 
 use std::collections::BTreeMap;
 
-use actors::sale::SaleStats;
-use actors::size::Size;
-use cluster::types::GroupId;
-use domain::ids::ChannelId;
-use domain::rejection::Phase;
-use domain::waiting_room::VisitorCounts;
+use onsale_actors::sale::SaleStats;
+use onsale_actors::size::Size;
+use onsale_cluster::types::GroupId;
+use onsale_domain::ids::ChannelId;
+use onsale_domain::rejection::Phase;
+use onsale_domain::waiting_room::VisitorCounts;
 use prometheus::{
     IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
     register_int_gauge_with_registry,

@@ -4,11 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use domain::ids::SaleId;
+use onsale_domain::ids::SaleId;
 use tokio::time::Instant;
 
 use super::stalls::AdmissionBlocker;
-
 
 /// Problems that last less than this are not logged.
 const GRACE: Duration = Duration::from_secs(10);

@@ -7,13 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::Sales;
-use actors::sale::{SaleHandle, StatsReading};
-use actors::sales::sweep::led_groups;
-use cluster::Cluster;
-use cluster::types::{GroupId, ROOT_GROUP};
-use domain::ids::SaleId;
 use futures::StreamExt as _;
+use onsale_actors::Sales;
+use onsale_actors::sale::{SaleHandle, StatsReading};
+use onsale_actors::sales::sweep::led_groups;
+use onsale_cluster::Cluster;
+use onsale_cluster::types::{GroupId, ROOT_GROUP};
+use onsale_domain::ids::SaleId;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::metrics::{AdmissionRates, LeaderMetrics, PreviousPoll, Totals};

@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use actors::sale::RoomView;
-use domain::rejection::Phase;
-use domain::waiting_room::RoomPhase;
+use onsale_actors::sale::RoomView;
+use onsale_domain::rejection::Phase;
+use onsale_domain::waiting_room::RoomPhase;
 use tokio::time::Instant;
 
 /// A room counts as stalled only after at least this long, whatever its target rate.
@@ -128,7 +128,7 @@ fn grace(target_per_1000_s: u64) -> Duration {
 
 #[cfg(test)]
 mod tests {
-    use domain::waiting_room::VisitorCounts;
+    use onsale_domain::waiting_room::VisitorCounts;
 
     use super::*;
     use crate::example::open_room;

@@ -3,19 +3,19 @@
 
 use std::sync::Arc;
 
-use actors::calls::reply_channel;
-use actors::codec::answer::{self, Answer, FailureReason};
-use actors::sale::ReadFailure;
-use actors::sales::CreateFailure;
 use bytes::Bytes;
-use cluster::map::{SaleEntry, SaleState};
-use cluster::types::ROOT_GROUP;
-use domain::ids::SaleId;
-use proto::cluster::v1::actor_service_server::{ActorService, ActorServiceServer};
-use proto::cluster::v1::call_actor_request::Call;
-use proto::cluster::v1::{CallActorRequest, CallActorResponse, OrganiserQuery};
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{self as log, Document, SetSaleState};
+use onsale_actors::calls::reply_channel;
+use onsale_actors::codec::answer::{self, Answer, FailureReason};
+use onsale_actors::sale::ReadFailure;
+use onsale_actors::sales::CreateFailure;
+use onsale_cluster::map::{SaleEntry, SaleState};
+use onsale_cluster::types::ROOT_GROUP;
+use onsale_domain::ids::SaleId;
+use onsale_proto::cluster::v1::actor_service_server::{ActorService, ActorServiceServer};
+use onsale_proto::cluster::v1::call_actor_request::Call;
+use onsale_proto::cluster::v1::{CallActorRequest, CallActorResponse, OrganiserQuery};
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{self as log, Document, SetSaleState};
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use domain::rejection::Rejection;
-use domain::vault::Envelope;
 use onsale_api::privacy::Person;
 use onsale_api::privacy::answers::{self, QuestionAnswer};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::vault::Envelope;
 
 use super::MasterKeyFile;
 

@@ -3,7 +3,7 @@
 //! The current key can therefore decrypt everything that the cluster ever wrote, and a retired key nothing newer.
 
 use onsale_auth::secret::random;
-use proto::log::v1::Keyring;
+use onsale_proto::log::v1::Keyring;
 
 use super::master::{Key, MasterKeys};
 
@@ -66,9 +66,9 @@ impl MasterKeys {
 
 #[cfg(test)]
 mod tests {
-    use domain::ids::PartnerId;
-    use domain::rejection::Rejection;
     use onsale_api::privacy::Person;
+    use onsale_domain::ids::PartnerId;
+    use onsale_domain::rejection::Rejection;
 
     use super::*;
 

@@ -10,15 +10,15 @@
 use std::fmt;
 use std::sync::Arc;
 
-use domain::ids::PartnerId;
-use domain::rejection::Rejection;
-use domain::vault::{Envelope, Tag, Tags, WORDS_MAX};
 use onsale_api::privacy::{Field, Person, normalize};
 use onsale_auth::secret::random;
-use proto::log::v1::Keyring;
+use onsale_domain::ids::PartnerId;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::vault::{Envelope, Tag, Tags, WORDS_MAX};
+use onsale_proto::log::v1::Keyring;
+use onsale_units::text::person::{self, Terms};
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::hmac;
-use units::text::person::{self, Terms};
 
 /// Plain text is padded to a multiple of this, to obscure its length.
 const PADDED_BYTES: usize = 64;
@@ -248,9 +248,9 @@ impl MasterKeys {
         if matches!(field, Field::Subject(_)) {
             return vec![self.tag(event_id, field, text)];
         }
-        let mut encodings = units::text::normal_forms(text);
+        let mut encodings = onsale_units::text::normal_forms(text);
         if matches!(field, Field::Mail) {
-            encodings.extend(units::email::spellings(text));
+            encodings.extend(onsale_units::email::spellings(text));
         }
         encodings
             .into_iter()
@@ -283,7 +283,7 @@ impl MasterKeys {
     fn tags(&self, event_id: u64, partner: PartnerId, person: &Person) -> Tags {
         if onsale_api::privacy::answers::is_encoded(&person.note) {
             return Tags {
-                invoice_to: domain::answers::MARKER,
+                invoice_to: onsale_domain::answers::MARKER,
                 ..Tags::default()
             };
         }
@@ -314,7 +314,7 @@ impl MasterKeys {
 
     /// Tags a plain address as releases before 0.4 did. That tag would confuse `a-b` with `ab`, so others get a new one.
     fn inbox_tag(&self, event_id: u64, mail: &str) -> Tag {
-        let inbox = units::email::inbox(mail).unwrap_or_else(|| normalize::mail(mail));
+        let inbox = onsale_units::email::inbox(mail).unwrap_or_else(|| normalize::mail(mail));
         let mut local_part = inbox.chars().take_while(|it| *it != '@');
         if local_part.all(char::is_alphanumeric) {
             self.tag(event_id, Field::Address, &inbox)

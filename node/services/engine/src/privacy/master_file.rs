@@ -10,13 +10,12 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use anyhow::{Context as _, ensure};
-use domain::rejection::Rejection;
 use onsale_auth::secret::random;
+use onsale_domain::rejection::Rejection;
+use onsale_proto::log::v1::Keyring;
 use prost::Message as _;
-use proto::log::v1::Keyring;
 
 use super::{MasterKeys, PrivacyConfig};
-
 
 const DEFAULT_NAME: &str = "master.key";
 /// The copy of the keyring in the data directory, for commands that cannot read the cluster map.
@@ -96,8 +95,8 @@ impl MasterKeyFile {
 
     /// Reads the keys of a file, in their order. There is at least one.
     pub fn read_keys(path: &Path) -> anyhow::Result<Vec<[u8; 32]>> {
-        let bytes = units::file::read(path, units::file::SETTINGS_BYTES_MAX)?;
-        let text = plan::encoding::utf8(&bytes);
+        let bytes = onsale_units::file::read(path, onsale_units::file::SETTINGS_BYTES_MAX)?;
+        let text = onsale_plan::encoding::utf8(&bytes);
         let lines = text
             .split(u8::is_ascii_whitespace)
             .filter(|line| !line.is_empty());

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use domain::vault::{Envelope, Tag};
 use onsale_api::privacy::Field;
-use units::text::person::{self, Terms};
+use onsale_domain::vault::{Envelope, Tag};
+use onsale_units::text::person::{self, Terms};
 
 use super::master::MasterKeys;
 
@@ -77,8 +77,8 @@ impl PersonSearch {
 
 #[cfg(test)]
 mod tests {
-    use domain::ids::PartnerId;
     use onsale_api::privacy::Person;
+    use onsale_domain::ids::PartnerId;
 
     use super::*;
 

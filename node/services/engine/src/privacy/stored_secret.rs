@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use onsale_auth::secret::random;
-use proto::log::v1::ReplaceSecret;
+use onsale_proto::log::v1::ReplaceSecret;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 
 use super::master::{Key, MasterKeys, derive};

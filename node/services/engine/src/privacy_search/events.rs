@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cluster::map::{Map, SaleState};
-use domain::ids::SaleId;
+use onsale_cluster::map::{Map, SaleState};
+use onsale_domain::ids::SaleId;
 
 use crate::routing::Router;
 

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use cluster::node::Indexes;
-use domain::ids::SaleId;
-use domain::vault::Origin;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::privacy::{Criterion, Field, Person};
-use proto::cluster::v1::FoundEnvelope;
+use onsale_cluster::node::Indexes;
+use onsale_domain::ids::SaleId;
+use onsale_domain::vault::Origin;
+use onsale_proto::cluster::v1::FoundEnvelope;
 
 use super::events::Events;
 use super::{CONCURRENT_EVENTS, ENTRIES_MAX, Entry, Findings, Search, SearchFailure, check_limit};

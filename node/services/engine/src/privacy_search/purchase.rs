@@ -6,13 +6,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use domain::command::{Correction, Service};
-use domain::ids::{OrderId, SaleId};
-use domain::rejection::Rejection;
-use domain::stored::Stored as _;
-use domain::vault::VaultEntry;
 use onsale_api::privacy::{Person, normalize};
-use proto::cluster::v1::{FindEnvelopesRequest, FoundOrder};
+use onsale_domain::command::{Correction, Service};
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::stored::Stored as _;
+use onsale_domain::vault::VaultEntry;
+use onsale_proto::cluster::v1::{FindEnvelopesRequest, FoundOrder};
 
 use super::{Search, SearchFailure, check_limit, leader};
 use crate::privacy::MasterKeys;
@@ -183,7 +183,8 @@ impl Purchase {
 }
 
 fn is_same_address(one: &str, other: &str) -> bool {
-    units::email::address(one).is_some_and(|it| units::email::address(other) == Some(it))
+    onsale_units::email::address(one)
+        .is_some_and(|it| onsale_units::email::address(other) == Some(it))
 }
 
 /// Compares two addresses as a sale does, to which another spelling of the domain is a change.

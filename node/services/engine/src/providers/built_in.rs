@@ -1,13 +1,13 @@
 //! The built-in payment provider for events in test mode. It keeps no state and moves no money: the partner declares a
 //! payment as made, and every refund succeeds.
 
-use domain::command::{Command, PaymentReference};
-use domain::ids::OrderId;
-use domain::price::ShortString;
-use domain::sale::PaymentTask;
-use domain::{ChargeName, Money};
+use onsale_domain::command::{Command, PaymentReference};
+use onsale_domain::ids::OrderId;
+use onsale_domain::price::ShortString;
+use onsale_domain::sale::PaymentTask;
+use onsale_domain::{ChargeName, Money};
 
-pub const NAME: &str = domain::Payment::TEST_PROVIDER;
+pub const NAME: &str = onsale_domain::Payment::TEST_PROVIDER;
 
 fn provider() -> ShortString {
     ShortString::new(NAME).unwrap_or_default()

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use outbound::Destination;
-use payments::account::{Account, AccountContext, Secret};
+use onsale_outbound::Destination;
+use onsale_payments::account::{Account, AccountContext, Secret};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -37,7 +37,7 @@ pub struct ProviderConfig {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timeout_ms: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub account: Option<payments::account::AccountConfig>,
+    pub account: Option<onsale_payments::account::AccountConfig>,
     /// The only organiser whose events may use this provider. By default, all may.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub organiser: Option<String>,
@@ -77,7 +77,7 @@ impl ProviderConfig {
         let Some(allowed) = stored.and_then(|it| it.allow_private.as_ref()) else {
             return Ok(Destination::PaymentProvider);
         };
-        let guard = post::AddressGuard::new(allowed)?;
+        let guard = onsale_post::AddressGuard::new(allowed)?;
         Ok(Destination::OrganiserAccount(Box::new(guard)))
     }
 

@@ -3,7 +3,7 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use payments::account::Failure;
+use onsale_payments::account::Failure;
 use tokio::time::Instant;
 
 /// A single failure may be specific to its payment.

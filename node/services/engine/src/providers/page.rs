@@ -4,7 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use onsale_locale::{Language, Languages};
-use payments::account::PaymentTerms;
+use onsale_payments::account::PaymentTerms;
 use sha2::{Digest as _, Sha256};
 
 const SUBMIT: &str = "document.forms[0].submit()";
@@ -72,7 +72,7 @@ impl Pages {
     }
 
     pub fn qr_code(&self, title: &str, terms: &PaymentTerms, code: &str, back: &str) -> String {
-        let svg = tickets::svg(code).unwrap_or_default();
+        let svg = onsale_tickets::svg(code).unwrap_or_default();
         self.document(&html! {
             h1 { (self.price(terms.amount, &terms.currency)) }
             p { (title) }
@@ -83,7 +83,7 @@ impl Pages {
     }
 
     pub fn price(&self, minor: i64, currency: &str) -> String {
-        let decimals = prices::Currency::from_code(currency).map_or(0, |it| it.exponent);
+        let decimals = onsale_prices::Currency::from_code(currency).map_or(0, |it| it.exponent);
         self.0.money(minor, currency, decimals)
     }
 

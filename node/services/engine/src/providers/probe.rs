@@ -1,8 +1,8 @@
 //! Runs an account's probes, and adds the results that are alike for all providers: the credentials and the mode.
 
-use domain::ids::SaleId;
-use payments::account::Failure;
-use payments::account::probe::{Probe, Subject};
+use onsale_domain::ids::SaleId;
+use onsale_payments::account::Failure;
+use onsale_payments::account::probe::{Probe, Subject};
 
 use super::{Provider, Providers};
 

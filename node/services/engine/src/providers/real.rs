@@ -7,14 +7,14 @@
 use std::sync::{Arc, OnceLock};
 
 use onsale_auth::breaker::Breaker;
-use payments::account::probe::Probe;
-use payments::account::wire::Message;
-use payments::account::{
+use onsale_payments::account::probe::Probe;
+use onsale_payments::account::wire::Message;
+use onsale_payments::account::{
     Account, AccountConfig, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase,
     RefundRequest, WebhookEvent,
 };
-use payments::link::Link;
-use payments::sandbox::PaymentStatus;
+use onsale_payments::link::Link;
+use onsale_payments::sandbox::PaymentStatus;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout, timeout_at};
 
@@ -69,7 +69,7 @@ impl LiveAccount {
         })
     }
 
-    pub fn connect(&self) -> Option<&payments::account::Connect> {
+    pub fn connect(&self) -> Option<&onsale_payments::account::Connect> {
         match &self.settings {
             AccountConfig::Stripe { connect, .. } => connect.as_ref(),
             _ => None,
@@ -203,7 +203,7 @@ impl LiveAccount {
     }
 
     /// Returns the provider's page that the buyer must visit again, if any. It makes no request.
-    pub fn page_to_revisit(&self, payment: payments::PaymentId) -> Option<String> {
+    pub fn page_to_revisit(&self, payment: onsale_payments::PaymentId) -> Option<String> {
         self.account().ok()?.page_to_revisit(payment)
     }
 

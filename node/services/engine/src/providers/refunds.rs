@@ -4,19 +4,18 @@
 //! reports the lost refund as if it were retried. That amount counts towards the new refund, because requesting the
 //! full amount under a new number would refund the same tickets twice.
 //!
-//! [`Charge`] is the provider's view of a charge, and `domain::Charge` is the sale's record of it.
+//! [`Charge`] is the provider's view of a charge, and `onsale_domain::Charge` is the sale's record of it.
 
-use actors::payment_worker::PaymentLookup;
-use domain::after_sale::TEXT_MAX;
-use domain::command::{Command, Service};
-use domain::ids::OrderId;
-use domain::sale::PaymentTask;
-use domain::{ChargeDisposition, ChargeName, Money, OutsideKind, OutsideRefund, Payment};
-use payments::PaymentId;
-use payments::sandbox::{Charge, DisputeState, PaymentStatus, Refund, RefundState};
+use onsale_actors::payment_worker::PaymentLookup;
+use onsale_domain::after_sale::TEXT_MAX;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::OrderId;
+use onsale_domain::sale::PaymentTask;
+use onsale_domain::{ChargeDisposition, ChargeName, Money, OutsideKind, OutsideRefund, Payment};
+use onsale_payments::PaymentId;
+use onsale_payments::sandbox::{Charge, DisputeState, PaymentStatus, Refund, RefundState};
 
 use super::{Provider, ProviderClient, Reply};
-
 
 /// Returns the command that stops a refund which the provider will never make. It is empty for other steps.
 pub fn stop_commands(task: &PaymentTask, reason: &str) -> Vec<Command<'static>> {
@@ -154,7 +153,7 @@ impl Provider {
         }
     }
 
-    fn check_charge(&self, charge: &mut Charge, recorded: Option<&domain::Charge>) {
+    fn check_charge(&self, charge: &mut Charge, recorded: Option<&onsale_domain::Charge>) {
         // The amount requested under a refund number. The provider may have executed even a withdrawn request.
         let owed = |number| {
             let recorded = recorded?;

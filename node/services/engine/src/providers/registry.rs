@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 use std::time::Duration;
 
-use cluster::map::Map;
-use domain::ids::SaleId;
-use domain::ledger::holders::{Holding, PlatformFee};
 use onsale_auth::breaker::{Breaker, Breakers, Kind};
-use payments::account::Connect;
-use payments::account::wire::Message;
-use proto::log::v1::PutPaymentAccount;
+use onsale_cluster::map::Map;
+use onsale_domain::ids::SaleId;
+use onsale_domain::ledger::holders::{Holding, PlatformFee};
+use onsale_payments::account::Connect;
+use onsale_payments::account::wire::Message;
+use onsale_proto::log::v1::PutPaymentAccount;
 use tokio::time::Instant;
 
 use super::unsettled::Unsettled;
@@ -23,7 +23,6 @@ use super::webhooks::Misaddressed;
 use super::{PaymentConfig, Provider, stored};
 use crate::privacy::MasterKeys;
 use crate::routing::{ClusterRouter, Router as _};
-
 
 /// The pause before another attempt to open an account.
 const RETRY_AFTER: Duration = Duration::from_secs(30);
@@ -282,7 +281,7 @@ impl Providers {
         map.payment_accounts
             .get(platform)
             .filter(|it| it.kind == stored::PLATFORM)?;
-        let id = payments::account::connected_account(webhook)?;
+        let id = onsale_payments::account::connected_account(webhook)?;
         Some(stored::connected(&map, platform, &id)?.name.clone())
     }
 
@@ -345,9 +344,18 @@ impl Providers {
             .map_err(|error| format!("cannot read the master key: {error:#}"))
             .and_then(|master| stored::config(account, map, &master, &self.allow_private))
             .inspect_err(|error| {
-                tracing::error!(provider = account.name, why = error, "this node cannot use a payment account");
+                tracing::error!(
+                    provider = account.name,
+                    why = error,
+                    "this node cannot use a payment account"
+                );
             })
-            .map(|config| Arc::new(Provider::new(&config, self.breakers.get_or_create(Kind::Payment, &account.name))))
+            .map(|config| {
+                Arc::new(Provider::new(
+                    &config,
+                    self.breakers.get_or_create(Kind::Payment, &account.name),
+                ))
+            })
             .ok();
         opened.retain(|name, _| map.payment_accounts.contains_key(name));
         opened.insert(

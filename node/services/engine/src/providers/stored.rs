@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use cluster::map::Map;
-use payments::account::{AccountConfig, Secret};
-use post::AddressGuard;
-use proto::log::v1::PutPaymentAccount;
+use onsale_cluster::map::Map;
+use onsale_payments::account::{AccountConfig, Secret};
+use onsale_post::AddressGuard;
+use onsale_proto::log::v1::PutPaymentAccount;
 use serde_json::json;
 
 use super::config::{ProviderConfig, StoredParts};
@@ -192,7 +192,7 @@ fn connect_settings(settings: &Settings) -> Result<serde_json::Value, &'static s
     if !text("account_id").starts_with("acct_") {
         return Err("account_id: must begin with acct_");
     }
-    let share = basis_points(text("fee_percent")).ok_or(units::message!("accounts.fee"))?;
+    let share = basis_points(text("fee_percent")).ok_or(onsale_units::message!("accounts.fee"))?;
     let fixed: u32 = text("fee_fixed")
         .parse()
         .map_err(|_| "fee_fixed: must be a whole number of minor units, such as 30 for 0.30 EUR")?;

@@ -1,10 +1,10 @@
 //! Keeps test money from buying real tickets. An account in test mode is *barred* from a real event as soon as a shop
 //! with a public URL could sell it, unless the operator allows test payments.
 
-use domain::command::{Command, Service};
-use domain::ids::{OrderId, SaleId};
-use payments::PaymentId;
-use payments::sandbox::PaymentStatus;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_payments::PaymentId;
+use onsale_payments::sandbox::PaymentStatus;
 
 use super::{Provider, Providers, WebhookError};
 use crate::routing::Router as _;
@@ -50,7 +50,7 @@ impl Providers {
         let (id, mut commands) = provider.commands(status)?;
         if !status.charges.is_empty() && self.is_barred(provider, SaleId(id.event)) {
             let (order, provider) = (OrderId(id.order), provider.name);
-            let note = domain::PaymentNote::refused(Self::BARRED);
+            let note = onsale_domain::PaymentNote::refused(Self::BARRED);
             commands.insert(
                 0,
                 Service::NotePayment {

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use domain::sale::PaymentTask;
-use payments::PaymentId;
-use payments::account::Failure;
+use onsale_domain::sale::PaymentTask;
+use onsale_payments::PaymentId;
+use onsale_payments::account::Failure;
 use tokio::time::Instant;
 
 /// An error that may pass by itself is reported once it has recurred for this long.

@@ -3,8 +3,8 @@
 use std::sync::Weak;
 use std::time::Duration;
 
-use actors::Sales;
-use cluster::Cluster;
+use onsale_actors::Sales;
+use onsale_cluster::Cluster;
 use prometheus::{
     Registry, register_int_counter_vec_with_registry, register_int_counter_with_registry,
     register_int_gauge_vec_with_registry,

@@ -8,7 +8,6 @@ use tokio::time::Instant;
 
 use super::Provider;
 
-
 /// Anyone can send a webhook, so the warning is rate-limited for each account.
 const WARN_EVERY: Duration = Duration::from_secs(60);
 

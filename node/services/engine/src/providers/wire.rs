@@ -7,8 +7,8 @@ use std::thread::sleep;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use onsale_auth::trust::Trust;
-use payments::account::Failure;
-use payments::account::wire::{Message, Request, Response, Transport};
+use onsale_payments::account::Failure;
+use onsale_payments::account::wire::{Message, Request, Response, Transport};
 use tokio::time::Instant;
 use ureq::Agent;
 
@@ -64,19 +64,19 @@ pub struct Https {
 
 impl Https {
     pub(super) fn new(
-        destination: outbound::Destination,
+        destination: onsale_outbound::Destination,
         timeout: Duration,
         connections: usize,
         budget: Arc<Budget>,
     ) -> anyhow::Result<Https> {
-        let options = outbound::Options {
+        let options = onsale_outbound::Options {
             tls: Some(Trust::default().config()?),
             timeout: Some(timeout),
             idle_connections: Some(connections),
             ..Default::default()
         };
         Ok(Https {
-            agent: outbound::agent(destination, options),
+            agent: onsale_outbound::agent(destination, options),
             budget,
         })
     }

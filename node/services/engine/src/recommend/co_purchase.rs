@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use domain::ids::SaleId;
+use onsale_domain::ids::SaleId;
 
 use super::{Pseudonym, Recommendation, Recommender};
 

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use domain::ids::SaleId;
-use index::Index;
+use onsale_domain::ids::SaleId;
+use onsale_index::Index;
 use tokio::sync::Semaphore;
 
 use super::Recommendations;

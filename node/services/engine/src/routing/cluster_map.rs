@@ -4,16 +4,16 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 
-use actors::calls::Calls;
-use actors::{SaleHandle, Sales};
-use cluster::Cluster;
-use cluster::level::{self, Level};
-use cluster::map::{Map, SaleEntry, SaleState, TrustPurpose};
-use cluster::types::NodeId;
-use domain::ids::{ChannelId, PartnerId, SaleId};
+use onsale_actors::calls::Calls;
+use onsale_actors::{SaleHandle, Sales};
 use onsale_auth::pass::{PassKey, PassKeys, Purpose, Trust};
 use onsale_auth::role::{Role, Roles};
 use onsale_auth::{KeyRecord, Keys, PartnerRecord};
+use onsale_cluster::Cluster;
+use onsale_cluster::level::{self, Level};
+use onsale_cluster::map::{Map, SaleEntry, SaleState, TrustPurpose};
+use onsale_cluster::types::NodeId;
+use onsale_domain::ids::{ChannelId, PartnerId, SaleId};
 use tokio::sync::watch;
 
 use super::{CustomerService, EventEntry, LeaderLocation, Router};
@@ -67,7 +67,7 @@ impl ClusterRouter {
     }
 
     /// Gives partners recommendations from this index, for as long as the caller keeps the result.
-    pub fn recommend_from(&self, index: index::Index) -> Arc<AlsoBought> {
+    pub fn recommend_from(&self, index: onsale_index::Index) -> Arc<AlsoBought> {
         let also_bought = Arc::new(AlsoBought::new(index));
         let _already_set = self.also_bought.set(Arc::downgrade(&also_bought));
         also_bought
@@ -365,7 +365,7 @@ impl PassKeys for ClusterRouter {
 
     /// Returns the partner's public key whose waiting-room tokens this event accepts.
     fn trust(&self, event: SaleId, partner: PartnerId) -> Option<Trust> {
-        let cluster::map::TrustedKey { key, purpose } =
+        let onsale_cluster::map::TrustedKey { key, purpose } =
             *self.map()?.trusts.get(&(event.0, partner.0))?;
         let purpose = match purpose {
             TrustPurpose::Room => Purpose::Room,

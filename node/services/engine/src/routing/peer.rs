@@ -1,11 +1,11 @@
 //! Forwards reads to another node on behalf of a partner.
 
-use domain::ids::{ChannelId, PartnerId, SaleId};
-use domain::rejection::Rejection;
 use onsale_api::rejection;
 use onsale_auth::{Caller, OrganiserScope};
-use proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
-use proto::channel::v1::{Event, GetEventRequest};
+use onsale_domain::ids::{ChannelId, PartnerId, SaleId};
+use onsale_domain::rejection::Rejection;
+use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
+use onsale_proto::channel::v1::{Event, GetEventRequest};
 use tokio::time::Instant;
 use tonic::metadata::MetadataValue;
 use tonic::{Request, Status};

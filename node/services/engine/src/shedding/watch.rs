@@ -5,16 +5,15 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use actors::admission::HaltSwitch;
-use cluster::Cluster;
-use cluster::components::WallClock;
+use onsale_actors::admission::HaltSwitch;
 use onsale_api::shedding::Class;
 use onsale_auth::breaker::Breakers;
+use onsale_cluster::Cluster;
+use onsale_cluster::components::WallClock;
 use tokio::time::{Instant, timeout_at};
 
 use super::pressure::{Pressure, Sample};
 use super::{ShedMetrics, Shedder, SheddingConfig};
-
 
 const SAMPLE_EVERY: Duration = Duration::from_millis(500);
 

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Range, RangeInclusive};
 use std::sync::{Arc, Weak};
 
-use cluster::map::{SaleEntry, SaleState};
-use cluster::types::GroupId;
-use domain::ids::PartnerId;
+use onsale_cluster::map::{SaleEntry, SaleState};
+use onsale_cluster::types::GroupId;
+use onsale_domain::ids::PartnerId;
 
 use crate::archive::business::Business;
 
@@ -217,7 +217,7 @@ impl EventIndex {
 
 #[cfg(test)]
 mod tests {
-    use proto::log::v1::PastPeriod;
+    use onsale_proto::log::v1::PastPeriod;
 
     use super::*;
 

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use actors::trace::Context;
 use bytes::Bytes;
+use onsale_actors::trace::Context;
 
 pub const TRACE_HEADER: &str = "traceparent";
 pub const STATE_HEADER: &str = "tracestate";

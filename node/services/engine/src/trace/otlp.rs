@@ -19,7 +19,6 @@ use tonic::transport::{Channel, Endpoint};
 use super::metrics::TraceMetrics;
 use super::span::{Kind, Sink, Span, TracePart, Value};
 
-
 /// The capacity of the queue, in traced calls.
 const QUEUE: usize = 2048;
 /// The maximum number of traced calls in one request.
@@ -140,7 +139,10 @@ async fn send(
         Err(status) => {
             metrics.observe_dropped(spans);
             if !*is_down {
-                tracing::warn!(why = status.message(), "spans are dropped because the collector is not accepting them");
+                tracing::warn!(
+                    why = status.message(),
+                    "spans are dropped because the collector is not accepting them"
+                );
             }
             *is_down = true;
         }

@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use actors::trace::{CallTrace, Stage};
 use futures::future::BoxFuture;
+use onsale_actors::trace::{CallTrace, Stage};
 use tokio::time::Instant;
 
 use super::metrics::TraceMetrics;

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use cluster::components::WallClock;
+use onsale_cluster::components::WallClock;
 use prometheus::Registry;
 
 use super::{Settings, Sink, TraceMetrics, TracePart, Tracer};

@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
-use actors::trace::Context;
-use cluster::components::WallClock;
+use onsale_actors::trace::Context;
+use onsale_cluster::components::WallClock;
 use prometheus::Registry;
 use sha2::{Digest as _, Sha256};
 use tokio::time::{Instant, timeout};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use actors::trace::{CallTrace, Stage};
+use onsale_actors::trace::{CallTrace, Stage};
 use tokio::time::Instant;
 
 use super::context;

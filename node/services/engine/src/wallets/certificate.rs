@@ -3,12 +3,11 @@
 use std::path::Path;
 
 use anyhow::{Context as _, anyhow};
+use onsale_tickets::wallet::cms::{Certificate, Identity, IdentityError};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use tickets::wallet::cms::{Certificate, Identity, IdentityError};
 
 use super::{WalletConfig, is_set, now_s, read};
-
 
 const EXPIRY_WARNING_S: i64 = 30 * 86_400;
 

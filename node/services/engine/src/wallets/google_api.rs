@@ -5,12 +5,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow, ensure};
 use onsale_auth::trust::Trust;
+use onsale_tickets::wallet::google::{Account, Pass};
 use serde_json::Value;
-use tickets::wallet::google::{Account, Pass};
 use tokio::sync::Semaphore;
 use ureq::typestate::WithBody;
 use ureq::{Agent, RequestBuilder};
-
 
 const CALLS_MAX: usize = 16;
 /// Google's access tokens last an hour.
@@ -27,13 +26,13 @@ pub struct GoogleApi {
 
 impl GoogleApi {
     pub(super) fn new(url: &str) -> anyhow::Result<GoogleApi> {
-        let options = outbound::Options {
+        let options = onsale_outbound::Options {
             tls: Some(Trust::default().config()?),
             ..Default::default()
         };
         Ok(GoogleApi {
             url: format!("{}/walletobjects/v1", url.trim_end_matches('/')),
-            agent: outbound::agent(outbound::Destination::GoogleWallet, options),
+            agent: onsale_outbound::agent(onsale_outbound::Destination::GoogleWallet, options),
             calls: Semaphore::new(CALLS_MAX),
             token: Mutex::default(),
         })

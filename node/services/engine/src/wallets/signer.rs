@@ -7,12 +7,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, ensure};
-use tickets::wallet::apple;
-use tickets::wallet::cms::Identity;
+use onsale_tickets::wallet::apple;
+use onsale_tickets::wallet::cms::Identity;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::Command;
 use tokio::sync::Semaphore;
-
 
 /// The limits on concurrent signatures, and on calls that are running or waiting.
 const RUNNING_MAX: usize = 4;
@@ -92,7 +91,10 @@ impl Signer {
             }
         };
         signed.map_err(|error| {
-            tracing::warn!(why = format!("{error:#}"), "wallet.{key} failed to sign a pass");
+            tracing::warn!(
+                why = format!("{error:#}"),
+                "wallet.{key} failed to sign a pass"
+            );
             SignError::Failed
         })
     }

@@ -6,12 +6,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::types::ROOT_GROUP;
 use onsale_api::text::id_text;
-use post::{DeliveryError, Endpoint, Notification};
-use proto::channel::v1::{FeedEntry, ReadFeedResponse};
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{PartnerWebhook, RefusedEntry, WebhookProgress};
+use onsale_cluster::types::ROOT_GROUP;
+use onsale_post::{DeliveryError, Endpoint, Notification};
+use onsale_proto::channel::v1::{FeedEntry, ReadFeedResponse};
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{PartnerWebhook, RefusedEntry, WebhookProgress};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 

@@ -5,18 +5,18 @@ use std::sync::{Arc, PoisonError};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use cluster::level;
-use cluster::map::MapRejection;
-use cluster::node::MapFailure;
-use domain::ids::PartnerId;
-use domain::rejection::Rejection;
 use onsale_auth::secret::random;
 use onsale_auth::{Caller, OverLimit};
-use post::{Endpoint, Notification};
-use proto::channel::v1::redeliver_webhook_request::Start;
-use proto::channel::v1::{self as pb, FailureReason};
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{PartnerWebhook, WebhookProgress};
+use onsale_cluster::level;
+use onsale_cluster::map::MapRejection;
+use onsale_cluster::node::MapFailure;
+use onsale_domain::ids::PartnerId;
+use onsale_domain::rejection::Rejection;
+use onsale_post::{Endpoint, Notification};
+use onsale_proto::channel::v1::redeliver_webhook_request::Start;
+use onsale_proto::channel::v1::{self as pb, FailureReason};
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{PartnerWebhook, WebhookProgress};
 use sha2::{Digest as _, Sha256};
 use tokio::time::Instant;
 
@@ -330,7 +330,7 @@ impl Requests {
 
     async fn check_url(&self, url: &str) -> Result<()> {
         let error = if url.len() > URL_BYTES_MAX {
-            Some(units::message!("order.bytes", URL_BYTES_MAX))
+            Some(onsale_units::message!("order.bytes", URL_BYTES_MAX))
         } else {
             self.probe(url.to_owned(), vec!["unused".into()], None)
                 .await?

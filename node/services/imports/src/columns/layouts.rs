@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use units::text::fold;
+use onsale_units::text::fold;
 
 pub(super) struct Layout {
     /// The folded headings that identify it.

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use jiff::civil::Date;
 use onsale_api::time_zone::Zone;
-use sheets::{Row, Table};
-use units::currency::signs::is_sign;
-use units::text::{fold, words};
+use onsale_sheets::{Row, Table};
+use onsale_units::currency::signs::is_sign;
+use onsale_units::text::{fold, words};
 
 use super::{SKIP_IF_SET, STATUS};
 use crate::dates::ParsedDate;
@@ -122,7 +122,7 @@ impl Unknown<'_> {
             .all(|it| yes_or_no(it).is_some() && (keyword != "paid" || *it != "0"));
         let is_currency = |it: &&str| {
             let code = it.to_uppercase();
-            units::currency::exponent(&code).is_some() && !is_in("ALL TOP CUP BOB", &code)
+            onsale_units::currency::exponent(&code).is_some() && !is_in("ALL TOP CUP BOB", &code)
                 || !it.is_ascii() && is_sign(it)
                 || *it == "$"
         };

@@ -1,11 +1,11 @@
 //! Decides an import before log level 4. The *home* event, which has the lowest ID, records the decision, and an event
 //! that misses the announcement asks it.
 
-use actors::relay::SaleClient;
-use domain::command::Service;
-use domain::import::Step;
-use domain::season::StepReply;
+use onsale_actors::relay::SaleClient;
 use onsale_api::problem::Problem;
+use onsale_domain::command::Service;
+use onsale_domain::import::Step;
+use onsale_domain::season::StepReply;
 
 use super::Importer;
 use crate::changes::Changes;

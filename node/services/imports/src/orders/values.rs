@@ -1,9 +1,9 @@
 //! Reads the ticket type and the total of a row against an event's price list.
 
-use domain::PriceList;
-use sheets::Row;
-use units::message;
-use units::text::fold;
+use onsale_domain::PriceList;
+use onsale_sheets::Row;
+use onsale_units::message;
+use onsale_units::text::fold;
 
 use crate::cells;
 use crate::columns::{Columns, SKIP};
@@ -79,7 +79,7 @@ pub(super) fn total(
 ) -> Result<Option<i64>, RowError> {
     let (list, currency) = (&prices.list, cells::currency(&prices.list));
     // Fees and taxes need not be multiples of the price step.
-    let exact = prices::Currency {
+    let exact = onsale_prices::Currency {
         step: 1,
         ..currency
     };

@@ -3,12 +3,12 @@
 //! The [`Theatre`] has three events, indexed from 0. Its `import` returns the numbers of `(new, existing)` entries, and
 //! `counts` returns each event's `[sold, held, blocked]` seats. Row numbers in errors count the heading as row 1.
 
-use domain::after_sale::{Deal, voucher_key};
-use domain::command::{MakeDeal, Payer};
-use domain::ids::{BuyerId, HoldId, OrderId};
-use domain::import::barcode_key;
-use domain::ledger::Account;
-use domain::outcome::SeatRun;
+use onsale_domain::after_sale::{Deal, voucher_key};
+use onsale_domain::command::{MakeDeal, Payer};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId};
+use onsale_domain::import::barcode_key;
+use onsale_domain::ledger::Account;
+use onsale_domain::outcome::SeatRun;
 
 use super::*;
 
@@ -106,7 +106,7 @@ async fn season_ticket_divides_its_price_and_is_cancelled_as_one() {
     theatre.apply(0, Service::CancelSeason { order });
     // Run the coordinator's pending steps, which cancel the order in the other events.
     while let Some(step) = theatre.sale(0).next_season_step(order) {
-        assert!(actors::relay::legacy::take_season_step(&theatre, &step, START_MS).await);
+        assert!(onsale_actors::relay::legacy::take_season_step(&theatre, &step, START_MS).await);
     }
     assert_eq!(theatre.counts(), [[0; 3]; 3]);
 }

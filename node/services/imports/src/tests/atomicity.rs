@@ -6,9 +6,9 @@
 
 use std::collections::BTreeSet;
 
-use domain::command::{HoldLine, PlaceHold};
-use domain::ids::{BuyerId, HoldId, SeatRef};
-use domain::protocol::Finding;
+use onsale_domain::command::{HoldLine, PlaceHold};
+use onsale_domain::ids::{BuyerId, HoldId, SeatRef};
+use onsale_domain::protocol::Finding;
 
 use super::*;
 

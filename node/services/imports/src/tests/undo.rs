@@ -1,9 +1,9 @@
 //! Tests that an import is undone in all of its events or in none, and that its file can then be imported again.
 
-use domain::check_in::Scan;
-use domain::import::barcode_key;
-use domain::inventory::Pass;
-use domain::policy::Policy;
+use onsale_domain::check_in::Scan;
+use onsale_domain::import::barcode_key;
+use onsale_domain::inventory::Pass;
+use onsale_domain::policy::Policy;
 
 use super::*;
 

@@ -4,16 +4,16 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use actors::sale::Bookings;
 use async_trait::async_trait;
-use domain::Sale;
-use domain::change::{Change, Fact};
-use domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
-use domain::ids::{
+use onsale_actors::sale::Bookings;
+use onsale_domain::Sale;
+use onsale_domain::change::{Change, Fact};
+use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
+use onsale_domain::ids::{
     BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision, SaleId,
 };
-use domain::rules::SaleRules;
-use domain::venue::{SectionPlan, Venue};
+use onsale_domain::rules::SaleRules;
+use onsale_domain::venue::{SectionPlan, Venue};
 
 use super::super::row::{Row, RowState};
 use super::super::{Kind, Query, Source};
@@ -155,7 +155,7 @@ impl ModelSale {
             }
             Action::Return(n) => {
                 let (_, order, partner) = nth(&self.rows, n);
-                let refund = domain::command::Service::TakeBack {
+                let refund = onsale_domain::command::Service::TakeBack {
                     order,
                     places: vec![0],
                 };

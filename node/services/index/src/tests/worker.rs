@@ -6,8 +6,8 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use actors::feed::{FeedItem, Reservation};
-use domain::ids::SaleId;
+use onsale_actors::feed::{FeedItem, Reservation};
+use onsale_domain::ids::SaleId;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 

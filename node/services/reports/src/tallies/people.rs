@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
 
-use domain::ids::PartnerId;
+use onsale_domain::ids::PartnerId;
 use onsale_engine::recommend::Pseudonym;
 
 use super::{MINUTE_MS, ORDERS, TICKETS, Tally};

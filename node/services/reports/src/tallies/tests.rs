@@ -1,11 +1,11 @@
 //! Report tests that need orders from several days or shops. `node/tests/admin/reports.rs` checks a real sale's totals.
 
-use domain::TicketNumber;
-use domain::command::PaymentReference;
-use domain::ids::{BuyerId, ChannelId, HoldId, OrderId, SeatRef};
-use domain::order::{Order, OrderState};
 use onsale_api::time_zone::Zone;
 use onsale_api::timestamp;
+use onsale_domain::TicketNumber;
+use onsale_domain::command::PaymentReference;
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId, SeatRef};
+use onsale_domain::order::{Order, OrderState};
 use serde_json::{Value, json};
 
 use super::*;

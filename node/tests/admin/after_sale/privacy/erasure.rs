@@ -207,7 +207,8 @@ fn archived_event_supports_reads_and_erasure() {
     let ada = Footprint::collect(&dir, &[sale.event], ADA.name);
     sale.ctl("events close EVENT");
     let metric = |node: usize, name: &str| {
-        let scrape = || tools::local::api::metrics(&sale.local.nodes()[node].http_address).ok();
+        let scrape =
+            || onsale_tools::local::api::metrics(&sale.local.nodes()[node].http_address).ok();
         let metrics = until("the node shows its metrics", scrape);
         let value = metrics
             .lines()
@@ -254,7 +255,7 @@ fn expires_while_archived(starts_in_s: u64) -> bool {
     sale.ctl("events close EVENT");
     let lead = std::time::Duration::from_secs(starts_in_s);
     let starts = std::time::Instant::now() + lead;
-    let body = json!({ "starts_at": tools::local::api::time_in(lead) });
+    let body = json!({ "starts_at": onsale_tools::local::api::time_in(lead) });
     until("the start is set", || {
         let changed = sale.call(0, "PATCH /v1/events/EVENT", body.clone());
         (changed.status == 200).then_some(())
@@ -263,7 +264,7 @@ fn expires_while_archived(starts_in_s: u64) -> bool {
     // Reading the event would load it from the archive, so watch the node's metrics and log instead.
     let (node, mut was_archived) = (&sale.local.nodes()[0], false);
     while std::time::Instant::now() < starts {
-        let metrics = tools::local::api::metrics(&node.http_address).unwrap_or_default();
+        let metrics = onsale_tools::local::api::metrics(&node.http_address).unwrap_or_default();
         was_archived |=
             std::time::Instant::now() < starts && metrics.contains("\nonsale_sale_resting 1\n");
         std::thread::sleep(std::time::Duration::from_millis(250));

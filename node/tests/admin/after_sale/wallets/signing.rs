@@ -3,8 +3,8 @@
 use std::net::TcpListener;
 use std::time::Duration;
 
-use mocks::http::{Request, respond};
-use tickets::wallet::{PassContent, apple, google};
+use onsale_mocks::http::{Request, respond};
+use onsale_tickets::wallet::{PassContent, apple, google};
 
 use super::*;
 use crate::providers::keys::{CA, MERCHANT, PROVIDER};

@@ -108,7 +108,7 @@ fn create(operator: &Api, slots: u32) -> anyhow::Result<u64> {
         venue: "Benchmark",
         test_mode: true,
         hold_ttl_s: 600,
-        plan: &plan::to_plan_json(sketch.into())?,
+        plan: &onsale_plan::to_plan_json(sketch.into())?,
         dedupe: false,
     })?;
     operator.set_prices(event.event_id, PRICES)?;

@@ -9,9 +9,9 @@ use std::rc::Rc;
 
 use anyhow::{bail, ensure};
 use bytes::{Buf as _, BufMut as _, BytesMut};
-use cluster::components::Io;
+use onsale_cluster::components::Io;
+use onsale_proto::{PARTNER_METHODS, Rpc};
 use prost::Message as _;
-use proto::{PARTNER_METHODS, Rpc};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::{Notify, oneshot};
 
@@ -179,7 +179,7 @@ impl State {
 #[cfg(test)]
 mod tests {
     use futures::FutureExt as _;
-    use proto::channel::v1::{ConfirmHoldRequest, ConfirmHoldResponse};
+    use onsale_proto::channel::v1::{ConfirmHoldRequest, ConfirmHoldResponse};
 
     use super::*;
 

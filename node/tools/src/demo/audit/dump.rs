@@ -2,8 +2,8 @@
 
 use std::collections::HashMap;
 
+use onsale_proto::log::v1::{PricesChapter, SaleSnapshot};
 use prost::Message as _;
-use proto::log::v1::{PricesChapter, SaleSnapshot};
 
 use crate::load::Run;
 use crate::load::call::Id;

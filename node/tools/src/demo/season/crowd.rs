@@ -9,8 +9,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::ensure;
-use proto::channel::v1 as pb;
-use proto::channel::v1::hold_line::Line;
+use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::hold_line::Line;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tokio::sync::{Semaphore, SemaphorePermit};

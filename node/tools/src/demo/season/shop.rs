@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use anyhow::anyhow;
 use bytes::Bytes;
-use cluster::components::WallClock;
 use onsale_client::{Client, Rpc};
-use proto::channel::v1 as pb;
+use onsale_cluster::components::WallClock;
+use onsale_proto::channel::v1 as pb;
 use tokio::time::Instant;
 
 use crate::demo::queue::Admitted;

@@ -1,6 +1,6 @@
 //! Draws the seat map for each scenario, with every seat coloured by the time at which it was sold.
 
-use domain::venue::{SeatPlan, SectionPlan, Venue};
+use onsale_domain::venue::{SeatPlan, SectionPlan, Venue};
 
 use super::curves::{main_selling_ms, time_step_ms};
 use super::label_html;

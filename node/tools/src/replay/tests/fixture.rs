@@ -8,25 +8,27 @@ use std::collections::{BTreeMap, BinaryHeap};
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-use actors::codec::command::Scratch;
-use actors::codec::{record, rules, venue};
 use bytes::Bytes;
-use cluster::machine::Committed;
-use cluster::map::{SaleEntry, SaleState};
-use domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
-use domain::ids::*;
-use domain::outcome::Outcome;
-use domain::price::ShortString;
-use domain::rules::SaleRules;
-use domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer, LoadSample};
-use domain::waiting_room::shuffle::Seed;
-use domain::waiting_room::{LaneRules, Plan};
-use domain::{ChargeName, PriceList, Sale, Stage};
+use onsale_actors::codec::command::Scratch;
+use onsale_actors::codec::{record, rules, venue};
 use onsale_api::price_list;
 use onsale_backup::Item;
+use onsale_cluster::machine::Committed;
+use onsale_cluster::map::{SaleEntry, SaleState};
+use onsale_domain::command::{
+    CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
+};
+use onsale_domain::ids::*;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::price::ShortString;
+use onsale_domain::rules::SaleRules;
+use onsale_domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer, LoadSample};
+use onsale_domain::waiting_room::shuffle::Seed;
+use onsale_domain::waiting_room::{LaneRules, Plan};
+use onsale_domain::{ChargeName, PriceList, Sale, Stage};
+use onsale_proto::log::v1 as pb;
+use onsale_proto::log::v1::part::Body;
 use prost::Message as _;
-use proto::log::v1 as pb;
-use proto::log::v1::part::Body;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
@@ -106,9 +108,9 @@ pub fn price_file(seats: u32, euros: u32) -> String {
     text
 }
 
-fn hall(seats: u32) -> plan::Imported {
+fn hall(seats: u32) -> onsale_plan::Imported {
     let hall = crate::load::venue::plan("Hall", seats / 100, 100);
-    plan::read(&hall, &plan::Options::default()).unwrap()
+    onsale_plan::read(&hall, &onsale_plan::Options::default()).unwrap()
 }
 
 impl Fixture {
@@ -157,7 +159,7 @@ impl Fixture {
             tickets_held: 0,
         };
         let create = Body::CreateSale(pb::CreateSale {
-            layout: plan::layout_bytes(&hall.seat_map).unwrap().1,
+            layout: onsale_plan::layout_bytes(&hall.seat_map).unwrap().1,
             venue: Some(venue::to_proto(&hall.venue)),
             rules: Some(rules::to_proto(&rules)),
             hash_seed: params.seed,
@@ -165,7 +167,10 @@ impl Fixture {
         // The group also has another event, which the replay must ignore. It runs version (level) 2 of the log's rules.
         fixture.write(EVENT + 1, create.clone());
         fixture.write(EVENT, create);
-        fixture.write(0, Body::RaiseLevel(cluster::level::to_proto(2).unwrap()));
+        fixture.write(
+            0,
+            Body::RaiseLevel(onsale_cluster::level::to_proto(2).unwrap()),
+        );
         fixture.sale.raise_level(2);
         if let Some(euros) = params.price {
             let source = price_file(params.seats, euros);

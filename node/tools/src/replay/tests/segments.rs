@@ -4,9 +4,9 @@
 //! it, *opens* it in the target, and *discards* the source's copy. An aborted move *lifts* the fence.
 
 use bytes::Bytes;
-use cluster::machine::Committed;
+use onsale_cluster::machine::Committed;
+use onsale_proto::log::v1::{self as pb, move_step::Step, part::Body};
 use prost::Message as _;
-use proto::log::v1::{self as pb, move_step::Step, part::Body};
 
 use super::fixture::{EVENT, GroupBackup, source_in};
 use super::*;

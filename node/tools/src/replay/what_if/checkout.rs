@@ -4,13 +4,13 @@
 //! A *task* is a purchase in the simulated scenario, and its *template* is the recorded purchase whose steps it
 //! follows. A `grant` is the hold that a recorded purchase got. `guesses` counts the assumptions made, for the report.
 
-use actors::codec::command::Scratch;
-use domain::command::{Command, Payer, PaymentReference, Request, Service};
-use domain::ids::{HoldId, OrderId};
-use domain::outcome::{Outcome, SeatRun, SeatRuns};
-use domain::rejection::Rejection;
-use domain::venue::SectionPlan;
-use domain::{ChargeName, Stage};
+use onsale_actors::codec::command::Scratch;
+use onsale_domain::command::{Command, Payer, PaymentReference, Request, Service};
+use onsale_domain::ids::{HoldId, OrderId};
+use onsale_domain::outcome::{Outcome, SeatRun, SeatRuns};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::venue::SectionPlan;
+use onsale_domain::{ChargeName, Stage};
 
 use super::Simulation;
 use super::schedule::{Due, UNRECORDED};

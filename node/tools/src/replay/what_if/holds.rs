@@ -4,11 +4,11 @@
 //! A recorded *purchase* has `tries` (requests for seats), and a `grant` if the last one got a hold. A request's
 //! `wishes` are its purchase options, such as a price limit. `guesses` counts the assumptions made, for the report.
 
-use actors::codec::command::Scratch;
-use domain::command::{Command, PlaceHold, Request};
-use domain::ids::HoldId;
-use domain::outcome::Outcome;
-use domain::price::PurchaseOptions;
+use onsale_actors::codec::command::Scratch;
+use onsale_domain::command::{Command, PlaceHold, Request};
+use onsale_domain::ids::HoldId;
+use onsale_domain::outcome::Outcome;
+use onsale_domain::price::PurchaseOptions;
 
 use super::Simulation;
 use super::schedule::{Due, UNRECORDED};

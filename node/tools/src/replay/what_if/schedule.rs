@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use domain::ids::OrderId;
+use onsale_domain::ids::OrderId;
 
 use crate::replay::intentions::LogTime;
 

@@ -1,10 +1,10 @@
 //! Chooses the substitute seats that a simulated buyer requests when the original ones are taken.
 
-use domain::command::{CategoryChoice, HoldLine, PlaceHold};
-use domain::ids::SeatRef;
-use domain::inventory::Inventory;
-use domain::venue::SectionPlan;
-use domain::{Sale, SectionPlanes};
+use onsale_domain::command::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_domain::ids::SeatRef;
+use onsale_domain::inventory::Inventory;
+use onsale_domain::venue::SectionPlan;
+use onsale_domain::{Sale, SectionPlanes};
 
 #[derive(Clone, Copy)]
 pub enum Fallback {

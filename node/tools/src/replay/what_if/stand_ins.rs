@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use domain::ids::ChannelId;
+use onsale_domain::ids::ChannelId;
 
 use crate::replay::intentions::{Intentions, Person};
 

@@ -1,6 +1,6 @@
 //! Tests exchanges of tickets from a basket. The first event takes the payment.
 
-use domain::basket::{Basket, BasketPart};
+use onsale_domain::basket::{Basket, BasketPart};
 
 use super::*;
 use crate::policy::shop::DAY_MS;

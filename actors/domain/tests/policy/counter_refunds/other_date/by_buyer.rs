@@ -1,7 +1,7 @@
 //! Tests the exchanges between dates that buyers ask for.
 
-use domain::exchange::Progress;
-use domain::exchange::queries::{EventQuery as _, GetCost, GetOldTickets, GetProgress};
+use onsale_domain::exchange::Progress;
+use onsale_domain::exchange::queries::{EventQuery as _, GetCost, GetOldTickets, GetProgress};
 
 use super::*;
 

@@ -77,7 +77,7 @@ impl Balances {
                 if let Some([stated, sum]) =
                     context.compare_balance(stated, sum, money::decimals(&currency))
                 {
-                    let note = units::message!("statement.balance", line, stated, sum);
+                    let note = onsale_units::message!("statement.balance", line, stated, sum);
                     context.reading.notes.push(note);
                 }
             };

@@ -1,9 +1,9 @@
 //! Reads the cells of one row of a bank's table. Doubt gives an error that names the column.
 
 use jiff::tz::TimeZone;
-use sheets::mapping::{self, Mapping, Proposal};
-use units::currency::signs::matches_currency;
-use units::message;
+use onsale_sheets::mapping::{self, Mapping, Proposal};
+use onsale_units::currency::signs::matches_currency;
+use onsale_units::message;
 
 use super::columns::Field::{self, *};
 use super::columns::{AMOUNTS, Columns, DATES, FIELDS};

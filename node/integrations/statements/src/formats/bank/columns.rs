@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use sheets::mapping::{IGNORE, Mapping};
-use units::currency::signs::is_sign;
+use onsale_sheets::mapping::{IGNORE, Mapping};
+use onsale_units::currency::signs::is_sign;
 
 use self::Field::*;
 use super::header::{Heading, Sample, is_date};
@@ -127,7 +127,11 @@ impl Columns {
             &[Account],
         ] {
             if let [first, second, ..] = Vec::from_iter(columns.each(fields))[..] {
-                return Err(units::message!("statement.conflict", first + 1, second + 1));
+                return Err(onsale_units::message!(
+                    "statement.conflict",
+                    first + 1,
+                    second + 1
+                ));
             }
         }
         columns.assign_by_heading(sample);

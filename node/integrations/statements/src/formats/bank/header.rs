@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use jiff::tz::TimeZone;
-use units::currency::signs::matches_currency;
-use units::text::fold;
+use onsale_units::currency::signs::matches_currency;
+use onsale_units::text::fold;
 
 use super::words::{self, has_part, is_among};
 use crate::table::{Table, normalize_column};
@@ -96,10 +96,13 @@ impl Sample {
     /// Returns the key of the saved mapping. Without a header, the delimiter and the shape of the columns must do.
     pub fn layout(&self) -> String {
         if !self.header.is_empty() {
-            return sheets::mapping::layout("statement", self.header.iter().map(String::as_str));
+            return onsale_sheets::mapping::layout(
+                "statement",
+                self.header.iter().map(String::as_str),
+            );
         }
         let shape = (0..self.width()).map(|it| if self.holds(it, is_date) { "date" } else { "" });
-        sheets::mapping::layout(&format!("statement-{}", self.delimiter), shape)
+        onsale_sheets::mapping::layout(&format!("statement-{}", self.delimiter), shape)
     }
 
     /// Returns the only IBAN above the table.

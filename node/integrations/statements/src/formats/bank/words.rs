@@ -1,7 +1,7 @@
 //! The headings and values that are recognised without a mapping. A word that is missing here causes a question, so a
 //! list holds only words with one meaning. All are folded (see `fold`), and headings are in order of preference.
 
-use units::text::{fold, words};
+use onsale_units::text::{fold, words};
 
 // Whole headings.
 pub const DATE: &str = "bookingdate bookedon bookedat postingdate postdate posteddate completeddate datecompleted \
@@ -171,7 +171,7 @@ pub fn currency(text: &str) -> Option<String> {
         "元" | "人民币" | "RMB" => "CNY",
         other => other,
     };
-    units::currency::exponent(code).map(|_| code.into())
+    onsale_units::currency::exponent(code).map(|_| code.into())
 }
 
 /// Returns an IBAN without its spaces, if its check digits are right.

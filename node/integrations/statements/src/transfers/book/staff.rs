@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use domain::Money;
-use domain::organiser::bank::{Booking, EventOrder, Key, Reason, Share, Status};
 use jiff::civil::Date;
-use units::message;
+use onsale_domain::Money;
+use onsale_domain::organiser::bank::{Booking, EventOrder, Key, Reason, Share, Status};
+use onsale_units::message;
 
 use super::{Draft, NEAR_DAYS, is_manual, is_near};
 use crate::money::format_amount;

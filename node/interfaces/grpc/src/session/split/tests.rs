@@ -2,13 +2,13 @@
 //!
 //! `collect_packed(bytes, 100, 50)` accepts up to 100 calls, and refuses the rest with a retry delay of 50 ms.
 
-use actors::codec::answer::{self, Answer};
-use actors::codec::command::Scratch;
-use actors::codec::command::place_hold::BODY_LENS;
-use actors::codec::record::Records;
-use domain::command::Command;
-use domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId};
+use onsale_actors::codec::answer::{self, Answer};
+use onsale_actors::codec::command::Scratch;
+use onsale_actors::codec::command::place_hold::BODY_LENS;
+use onsale_actors::codec::record::Records;
 use onsale_auth::pass::NoPassKeys;
+use onsale_domain::command::Command;
+use onsale_domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId};
 use proptest::prelude::*;
 
 use super::*;

@@ -1,16 +1,16 @@
 //! Prepares a new event before anything is written to the cluster: parses its seating plan, and builds a throwaway sale
 //! to check that the plan and the rules are valid.
 
-use actors::codec::{rules, venue};
 use bytes::Bytes;
-use cluster::level::Level;
-use domain::ids::{IdempotencyKey, SeatRef};
-use domain::rejection::Rejection;
-use domain::venue::{SectionPlan, Venue, VenueError};
-use domain::{Feature, Sale};
+use onsale_actors::codec::{rules, venue};
 use onsale_api::operation::NewEvent;
 use onsale_api::problem::{Problem, Reason};
-use plan::{Options, StageChoice};
+use onsale_cluster::level::Level;
+use onsale_domain::ids::{IdempotencyKey, SeatRef};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::venue::{SectionPlan, Venue, VenueError};
+use onsale_domain::{Feature, Sale};
+use onsale_plan::{Options, StageChoice};
 use prost::Message as _;
 use xxhash_rust::xxh3::Xxh3;
 
@@ -42,14 +42,14 @@ impl Blueprint {
             stage: event.stage.as_deref().map(StageChoice::from),
             ..Options::default()
         };
-        let mut imported = plan::read(&event.plan, &options).map_err(invalid_plan)?;
-        let (_, with_drawing) = plan::layout_bytes(&imported.seat_map).map_err(internal)?;
+        let mut imported = onsale_plan::read(&event.plan, &options).map_err(invalid_plan)?;
+        let (_, with_drawing) = onsale_plan::layout_bytes(&imported.seat_map).map_err(internal)?;
         // The seed ignores the drawing and the slots, so that a creation begun by an earlier release can be retried.
         (imported.seat_map.stage, imported.seat_map.shapes) = (None, Vec::new());
         for section in &mut imported.seat_map.sections {
             section.slot = None;
         }
-        let (etag, plain) = plan::layout_bytes(&imported.seat_map).map_err(internal)?;
+        let (etag, plain) = onsale_plan::layout_bytes(&imported.seat_map).map_err(internal)?;
         let layout = if Feature::PlanDrawings.is_active_at(level) {
             with_drawing
         } else {
@@ -116,7 +116,7 @@ fn key_seed(key: IdempotencyKey) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use domain::rules::{ChannelRules, SaleRules};
+    use onsale_domain::rules::{ChannelRules, SaleRules};
 
     use super::*;
 
@@ -141,10 +141,10 @@ mod tests {
 
     #[test]
     fn seed_depends_on_the_plan_key_and_rules() {
-        let first = event(plan::theatre().to_json());
+        let first = event(onsale_plan::theatre().to_json());
         assert_eq!(seed(&first), seed(&first.clone()));
 
-        let mut others = vec![event(plan::bowl(500).to_json())];
+        let mut others = vec![event(onsale_plan::bowl(500).to_json())];
         others.push(NewEvent {
             key: IdempotencyKey(first.key.0 ^ 1),
             ..first.clone()
@@ -162,10 +162,10 @@ mod tests {
 
     #[test]
     fn drawing_is_stored_from_log_level_3_and_keeps_the_seed() {
-        let event = event(plan::theatre().to_json());
+        let event = event(onsale_plan::theatre().to_json());
         let [(has_stage_at_2, seed_at_2), (has_stage_at_3, seed_at_3)] = [2, 3].map(|level| {
             let blueprint = Blueprint::build(&event, level).map_err(drop).unwrap();
-            let (_, map) = plan::layout_from_bytes(&blueprint.layout).unwrap();
+            let (_, map) = onsale_plan::layout_from_bytes(&blueprint.layout).unwrap();
             (map.stage.is_some(), blueprint.hash_seed)
         });
         assert!(!has_stage_at_2 && has_stage_at_3);
@@ -174,10 +174,10 @@ mod tests {
 
     #[test]
     fn floors_that_the_venue_cannot_hold_are_refused_with_both_numbers() {
-        let mut event = event(plan::bowl(500).to_json());
+        let mut event = event(onsale_plan::bowl(500).to_json());
         let seats = capacity(&Blueprint::build(&event, 3).unwrap().venue);
         let floor = |channel, floor| ChannelRules {
-            channel: domain::ids::ChannelId(channel),
+            channel: onsale_domain::ids::ChannelId(channel),
             floor,
             cap: u32::MAX,
             hold_ttl_ms: 0,

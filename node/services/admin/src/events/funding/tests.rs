@@ -15,9 +15,9 @@ rule = [
 "#;
 
 fn list(source: &str) -> List {
-    let event = prices::Event {
+    let event = onsale_prices::Event {
         categories: &["Hall"],
-        ..prices::Event::default()
+        ..onsale_prices::Event::default()
     };
     price_list::read(source).unwrap().for_event(&event).0
 }

@@ -2,15 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::PriceList;
-use domain::plan::{PlanState, SectionStatus};
-use domain::policy::Policy;
 use onsale_api::hall_move::MoveToHall;
 use onsale_api::problem::Problem;
-use plan::revision::{Hints, is_live, seats};
-use proto::channel::v1::{SeatMap, Section};
-use units::message;
-use units::text::Names;
+use onsale_domain::PriceList;
+use onsale_domain::plan::{PlanState, SectionStatus};
+use onsale_domain::policy::Policy;
+use onsale_plan::revision::{Hints, is_live, seats};
+use onsale_proto::channel::v1::{SeatMap, Section};
+use onsale_units::message;
+use onsale_units::text::Names;
 
 /// The most sections that a warning names.
 const NAMED_MAX: usize = 10;

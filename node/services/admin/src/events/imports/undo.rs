@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, SaleId};
-use domain::import::Record;
-use domain::organiser::customers::NodeCall;
-use domain::protocol::Status;
-use domain::rejection::Rejection;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, SaleId};
+use onsale_domain::import::Record;
+use onsale_domain::organiser::customers::NodeCall;
+use onsale_domain::protocol::Status;
+use onsale_domain::rejection::Rejection;
 use onsale_imports::history::{ImportList, PastImport};
-use units::message;
+use onsale_units::message;
 
 use super::POLL_INTERVAL;
 use crate::Admin;

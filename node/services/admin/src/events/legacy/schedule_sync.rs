@@ -5,14 +5,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::map::SaleState;
-use cluster::types::GroupId;
-use domain::Feature;
-use domain::command::{Command, Service};
-use domain::directory::RuleSlots;
-use domain::ids::IdempotencyKey;
-use domain::schedule::Schedule;
 use onsale_api::operation::Answer;
+use onsale_cluster::map::SaleState;
+use onsale_cluster::types::GroupId;
+use onsale_domain::Feature;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::directory::RuleSlots;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::schedule::Schedule;
 use onsale_engine::archive::ArchiveSummary;
 use prost::Message as _;
 use tokio::time::{sleep, timeout};

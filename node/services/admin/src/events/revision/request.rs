@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use domain::ids::IdempotencyKey;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
 use onsale_api::revision::{RevisePlan, Revised, set_capacities};
 use onsale_api::text::id_text;
-use plan::Imported;
-use plan::revision::{Hints, Wanted};
+use onsale_domain::ids::IdempotencyKey;
+use onsale_plan::Imported;
+use onsale_plan::revision::{Hints, Wanted};
 use serde_json::value::RawValue;
 
 use super::Revision;
@@ -104,7 +104,7 @@ impl Admin {
             (None, Some(id)) => {
                 let id = id_text(requests::id("hall_id", &id)?);
                 self.read_hall(&id, caller, |hall| {
-                    import(&plan::unpack(&hall.plan).map_err(internal)?)
+                    import(&onsale_plan::unpack(&hall.plan).map_err(internal)?)
                 })
                 .await
             }
@@ -115,9 +115,10 @@ impl Admin {
 
 fn import(json: &[u8]) -> Result<Imported, Problem> {
     // The event may have been created from a file with duplicate IDs. Such seats are matched by their labels.
-    let options = plan::Options {
+    let options = onsale_plan::Options {
         dedupe: true,
-        ..plan::Options::default()
+        ..onsale_plan::Options::default()
     };
-    plan::read(json, &options).map_err(|error| Problem::new(Reason::InvalidPlan, error.to_string()))
+    onsale_plan::read(json, &options)
+        .map_err(|error| Problem::new(Reason::InvalidPlan, error.to_string()))
 }

@@ -3,16 +3,16 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use actors::SaleHandle;
-use domain::PriceList;
-use domain::plan::{NewPolicy, NewPrices};
-use domain::policy::Policy;
+use onsale_actors::SaleHandle;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::price_list;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::revision::{add_prices, admit_new_sections, rename_sections};
-use plan::revision::{seats, section_names};
-use proto::channel::v1::SeatMap;
+use onsale_domain::PriceList;
+use onsale_domain::plan::{NewPolicy, NewPrices};
+use onsale_domain::policy::Policy;
+use onsale_plan::revision::{seats, section_names};
+use onsale_proto::channel::v1::SeatMap;
 
 use super::{Prepared, Revision};
 use crate::Admin;
@@ -157,9 +157,9 @@ fn compile_prices(
         }
     };
     let categories = Vec::from_iter(map.categories.iter().map(|it| it.name.as_str()));
-    let event = prices::Event {
+    let event = onsale_prices::Event {
         categories: &categories,
-        ..prices::Event::default()
+        ..onsale_prices::Event::default()
     };
     let (in_use, mut unpriced) = (price_list::categories_in_use(map), Vec::new());
     let missing = read(&source, is_edited)?.for_event(&event).1.without_price;
@@ -169,7 +169,7 @@ fn compile_prices(
     {
         let mut given = revision.new_prices.iter();
         let price = given
-            .find(|(other, _)| units::text::same_in_order(other, &name))
+            .find(|(other, _)| onsale_units::text::same_in_order(other, &name))
             .map(|(_, price)| price);
         source = add_prices(&source, &name, price);
         is_edited |= price.is_some();
@@ -185,7 +185,7 @@ fn compile_prices(
 fn check_legs(
     policy: &Policy,
     map: &SeatMap,
-    changes: &[plan::revision::SectionChange],
+    changes: &[onsale_plan::revision::SectionChange],
 ) -> Result<(), Problem> {
     let labels = |leg: u16| {
         let seats = seats(&map.sections[usize::from(leg)]);
@@ -198,7 +198,7 @@ fn check_legs(
             let name = &map.sections[usize::from(*leg)].name;
             return Err(Problem::new(
                 Reason::InvalidPlan,
-                units::message!("revision.legs", name),
+                onsale_units::message!("revision.legs", name),
             ));
         }
     }

@@ -3,13 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use actors::sale::SeatsView;
-use cluster::map::{MapRejection, SaleState};
-use cluster::node::MapFailure;
-use domain::command::{Command, Service};
-use domain::ids::{IdempotencyKey, SeatRef};
-use domain::vault::Terms;
-use domain::{Feature, PriceList, Purpose};
+use onsale_actors::sale::SeatsView;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::performance::parse_timestamp;
 use onsale_api::problem::{Problem, Reason};
@@ -21,10 +15,16 @@ use onsale_api::series::{ChangeSeries, CopyEvent};
 use onsale_api::time_zone::Zone;
 use onsale_api::timestamp;
 use onsale_backup::reapply::LOST_ORDER_PURPOSE;
+use onsale_cluster::map::{MapRejection, SaleState};
+use onsale_cluster::node::MapFailure;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::{IdempotencyKey, SeatRef};
+use onsale_domain::vault::Terms;
+use onsale_domain::{Feature, PriceList, Purpose};
 use onsale_engine::performance::Performance;
-use prices::dates::MovedSlots;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{PutListing, PutSeriesMember};
+use onsale_prices::dates::MovedSlots;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{PutListing, PutSeriesMember};
 use serde_json::value::RawValue;
 
 use crate::Admin;
@@ -51,7 +51,7 @@ pub struct SourceEvent {
     is_funded_by_platform: bool,
     moved_slots: MovedSlots,
     /// The shared limits that a copy outside the series gets as its own.
-    offers: Vec<domain::shared_codes::Terms>,
+    offers: Vec<onsale_domain::shared_codes::Terms>,
     privacy: Arc<Terms>,
     /// The blocked seats, grouped by purpose.
     blocked: Vec<(Option<String>, Vec<SeatRef>)>,
@@ -82,7 +82,9 @@ impl Admin {
         // A fixed offset does not follow daylight saving time, so the copies could start at the wrong local time.
         let zone = original.zone.name();
         if zone == "UTC" || zone.starts_with(['+', '-']) {
-            original.warnings.push(units::message!("setup.zone", zone));
+            original
+                .warnings
+                .push(onsale_units::message!("setup.zone", zone));
         }
         Ok(original)
     }
@@ -142,20 +144,22 @@ impl Admin {
         let entry = &mut source.summary.entry;
         let is_test = copy.test_mode || copy.rehearsal;
         if entry.test_mode && !is_test {
-            source.warnings.push(units::message!("setup.test").into());
+            source
+                .warnings
+                .push(onsale_units::message!("setup.test").into());
         }
         entry.test_mode = is_test;
         if source.has_slots && by_ms == 0 && !entry.test_mode {
-            return Err(Problem::bad_request(units::message!("setup.slots")).into());
+            return Err(Problem::bad_request(onsale_units::message!("setup.slots")).into());
         }
         let layout = self.read_layout(event_id).await?.map;
-        let slots = MovedSlots::new(&plan::slots::starts(&layout), by_ms);
+        let slots = MovedSlots::new(&onsale_plan::slots::starts(&layout), by_ms);
         source.plan.plan =
             RawValue::from_string(slots.rename(source.plan.plan.get())).map_err(internal)?;
         if !slots.is_empty() && by_ms % WEEK_MS != 0 {
             source
                 .warnings
-                .push(units::message!("setup.weekdays").into());
+                .push(onsale_units::message!("setup.weekdays").into());
         }
         let listing = Arc::make_mut(source.listing.get_or_insert_default());
         listing.is_draft = true;
@@ -174,14 +178,16 @@ impl Admin {
             entry.sale_opens_at = None;
             source
                 .warnings
-                .push(units::message!("setup.opening").into());
+                .push(onsale_units::message!("setup.opening").into());
         }
         if source
             .price_list
             .iter()
             .any(|it| it.list.single_use_targets().next().is_some())
         {
-            source.warnings.push(units::message!("setup.codes").into());
+            source
+                .warnings
+                .push(onsale_units::message!("setup.codes").into());
         }
         if copy.rehearsal {
             (entry.ends_at, entry.sale_opens_at, entry.sale_closes_at) = (None, None, None);
@@ -190,7 +196,7 @@ impl Admin {
             self.check_copied_policy(event_id).await?;
             source.offers = self.series_limits(event_id).await?;
             for terms in &source.offers {
-                let warning = units::message!("shared.copy", terms.target.id);
+                let warning = onsale_units::message!("shared.copy", terms.target.id);
                 source.warnings.push(warning);
             }
         }
@@ -205,7 +211,7 @@ impl Admin {
         if let Some(terms) = &policy.bank_transfer
             && crate::money::bank_transfers::qr_iban_problem(&policy).is_some()
         {
-            let reason = units::message!("bank.qr_iban_copy", terms.account.iban);
+            let reason = onsale_units::message!("bank.qr_iban_copy", terms.account.iban);
             return Err(Problem::bad_request(reason).into());
         }
         self.check_copied_destinations(event_id, &policy).await
@@ -253,7 +259,7 @@ impl Admin {
         let event = self.performance(event_id)?;
         let mut warnings = Vec::new();
         if has_room {
-            warnings.push(units::message!("setup.rooms").into());
+            warnings.push(onsale_units::message!("setup.rooms").into());
         }
         let seats = replica
             // `false` skips the check for an up-to-date replica, which `fresh_replica` made above.
@@ -266,13 +272,15 @@ impl Admin {
             .read(&replica, |sale, _| sale.sells_gift_cards())
             .await?
         {
-            return Err(Problem::rejected(domain::rejection::Rejection::NotForGiftCards).into());
+            return Err(
+                Problem::rejected(onsale_domain::rejection::Rejection::NotForGiftCards).into(),
+            );
         }
         // A copy starts without the retired seats and sections, so its indices may differ.
         let map = self.whole_map(&replica).await?;
         let mut blocked = blocked_by_purpose(&seats, purposes);
         if map.version > 0 {
-            let indices = plan::revision::compact_indices(&map);
+            let indices = onsale_plan::revision::compact_indices(&map);
             for (_, seats) in &mut blocked {
                 *seats = seats
                     .iter()
@@ -302,7 +310,9 @@ impl Admin {
         };
         // These reads belong together only if no revision came between them.
         if self.read(&replica, |sale, _| sale.plan_version()).await? != version {
-            return Err(Problem::new(Reason::Busy, units::message!("revision.outdated")).into());
+            return Err(
+                Problem::new(Reason::Busy, onsale_units::message!("revision.outdated")).into(),
+            );
         }
         Ok(source)
     }
@@ -476,7 +486,8 @@ fn blocked_by_purpose(
         }
         // Seats that were blocked for a buyer whose order was lost in a restore concern only the original,
         // and so do those kept for the renewal of season tickets.
-        if !name.starts_with(LOST_ORDER_PURPOSE) && name != domain::season::renewal::PURPOSE {
+        if !name.starts_with(LOST_ORDER_PURPOSE) && name != onsale_domain::season::renewal::PURPOSE
+        {
             groups.push((Some(name), seats));
         }
     }

@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use domain::Feature;
-use domain::ids::SaleId;
-use domain::organiser::series::{GetSeries, SeriesChange, SeriesDetails, Values};
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{self, ChangeEvent};
 use onsale_api::series::details::{DateOverride, DescribeSeries, SeriesDescription, SharedDetails};
-use proto::log::v1::PutListing;
-use units::text::same_in_order;
+use onsale_domain::Feature;
+use onsale_domain::ids::SaleId;
+use onsale_domain::organiser::series::{GetSeries, SeriesChange, SeriesDetails, Values};
+use onsale_proto::log::v1::PutListing;
+use onsale_units::text::same_in_order;
 
 use crate::Admin;
 

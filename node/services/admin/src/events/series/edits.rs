@@ -1,6 +1,5 @@
 //! Edits that one request makes to several performances. Each has the body and the effect of a route for one event.
 
-use domain::ids::IdempotencyKey;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::requests::{ArmQueue, MoveQueue, QueueOptions, QueueSettings, SeatList};
@@ -8,6 +7,7 @@ use onsale_api::responses::EventEntry;
 use onsale_api::series::details::DescribeSeries;
 use onsale_api::series::{ChangeSeries, PerformanceFilter};
 use onsale_api::terms::ChangeTerms;
+use onsale_domain::ids::IdempotencyKey;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use domain::command::Service;
-use domain::ids::IdempotencyKey;
-use domain::organiser::series::{GetSeries, SeriesChange, Values};
 use onsale_api::operation::Answer;
 use onsale_api::series::details::SharedDetails;
-use proto::log::v1::PinUploads;
-use proto::log::v1::map_change::Change;
+use onsale_domain::command::Service;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::organiser::series::{GetSeries, SeriesChange, Values};
+use onsale_proto::log::v1::PinUploads;
+use onsale_proto::log::v1::map_change::Change;
 
 use crate::Admin;
 

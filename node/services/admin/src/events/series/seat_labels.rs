@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::ids::SeatRef;
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{SeatList, Span};
-use proto::channel::v1::SeatMap;
+use onsale_domain::ids::SeatRef;
+use onsale_proto::channel::v1::SeatMap;
 use serde::{Deserialize, Serialize};
 
 use super::edits::{EventEdit, SeriesTask};
@@ -86,7 +86,7 @@ impl SeatLabels {
                 Some([only]) => *only,
                 Some(several) if several.contains(&index) => index,
                 _ => {
-                    return Err(Problem::bad_request(units::message!(
+                    return Err(Problem::bad_request(onsale_units::message!(
                         "series.seat",
                         label.join("/")
                     )));
@@ -105,7 +105,7 @@ impl SeatLabels {
 /// Lists the seats that are not retired.
 fn labels(map: &SeatMap) -> impl Iterator<Item = (Index, Label<'_>)> {
     (0..=u16::MAX).zip(&map.sections).flat_map(|(at, section)| {
-        let seats = (0..).zip(plan::revision::seats(section));
+        let seats = (0..).zip(onsale_plan::revision::seats(section));
         let live = seats.filter(|(_, (_, seat))| !seat.retired);
         live.map(move |(index, (row, seat))| {
             (

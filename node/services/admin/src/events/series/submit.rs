@@ -4,27 +4,26 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::author::{self, Author};
-use cluster::types::ROOT_GROUP;
-use domain::Feature;
-use domain::after_sale::hash_key;
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, SaleId};
-use domain::organiser::series::{GetReports, GetSeries, Reports};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::series::{PerformanceOutcome, PerformanceResult};
+use onsale_cluster::author::{self, Author};
+use onsale_cluster::types::ROOT_GROUP;
+use onsale_domain::Feature;
+use onsale_domain::after_sale::hash_key;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, SaleId};
+use onsale_domain::organiser::series::{GetReports, GetSeries, Reports};
+use onsale_proto::log::v1::Byline;
+use onsale_units::message::{Collector, Message};
 use prost::Message as _;
-use proto::log::v1::Byline;
 use tokio::time::{Instant, sleep, timeout};
-use units::message::{Collector, Message};
 
 use super::edits::SeriesTask;
 use super::worker::{Report, Request, Worker};
 use crate::Admin;
 use crate::refusals::{creation_unfinished, internal};
 use crate::safeguard::Requester;
-
 
 /// How long a request waits for all reports, and for the next one.
 const WAIT_MAX: Duration = Duration::from_secs(15);
@@ -105,7 +104,7 @@ impl Admin {
                 Some(None) if heard_at.elapsed() < SILENCE_MAX => PerformanceResult::default(),
                 Some(None) => failed(Problem::new(
                     Reason::UnknownOutcome,
-                    units::message!("setup.unreached"),
+                    onsale_units::message!("setup.unreached"),
                 )),
                 None => failed(creation_unfinished(event.event_id)),
             };

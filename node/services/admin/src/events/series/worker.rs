@@ -3,23 +3,23 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
-use actors::series_worker::SeriesEditor;
-use cluster::author::{self, Author};
-use domain::ids::{IdempotencyKey, SaleId};
-use domain::series_inbox::SeriesUpdate;
+use onsale_actors::series_worker::SeriesEditor;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::series::PerformanceOutcome::{self, Changed, Failed, Unchanged};
 use onsale_api::series::PerformanceResult;
 use onsale_api::series::details::DescribeSeries;
 use onsale_auth::role::{Role, Roles};
+use onsale_cluster::author::{self, Author};
+use onsale_domain::ids::{IdempotencyKey, SaleId};
+use onsale_domain::series_inbox::SeriesUpdate;
 use onsale_engine::performance::Performance;
+use onsale_proto::log::v1::Byline;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_units::message::Collector;
 use prost::Message as _;
-use proto::log::v1::Byline;
-use proto::log::v1::map_change::Change;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
-use units::message::Collector;
 
 use super::edits::{EventEdit, SeriesTask};
 use super::seat_labels::SeatLabels;

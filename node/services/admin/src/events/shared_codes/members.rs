@@ -3,14 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::author;
-use cluster::map::SaleState;
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, SaleId};
-use domain::organiser::offers::{Events, ListOffers, Overview};
-use domain::protocol::Serial;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
+use onsale_cluster::author;
+use onsale_cluster::map::SaleState;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, SaleId};
+use onsale_domain::organiser::offers::{Events, ListOffers, Overview};
+use onsale_domain::protocol::Serial;
 use onsale_engine::organisers::Freshness;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -153,7 +153,7 @@ async fn pause(deadline: Instant, event_id: u64) -> Result<(), Problem> {
     if Instant::now() >= deadline {
         return Err(Problem::new(
             Reason::Busy,
-            units::message!("shared.waiting", event_id),
+            onsale_units::message!("shared.waiting", event_id),
         ));
     }
     sleep(POLL_INTERVAL).await;

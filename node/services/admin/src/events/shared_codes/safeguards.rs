@@ -1,14 +1,14 @@
 //! Keeps the limits of promo codes in force when events are repeated, copied or handed over.
 
-use domain::Feature;
-use domain::command::Service;
-use domain::ids::IdempotencyKey;
-use domain::organiser::offers::{ListOffers, OfferSummary, Overview};
-use domain::price::List;
-use domain::protocol::Serial;
-use domain::shared_codes::Terms;
 use onsale_api::operation::Answer;
-use units::message;
+use onsale_domain::Feature;
+use onsale_domain::command::Service;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::organiser::offers::{ListOffers, OfferSummary, Overview};
+use onsale_domain::price::List;
+use onsale_domain::protocol::Serial;
+use onsale_domain::shared_codes::Terms;
+use onsale_units::message;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::{ALL_OFFERS, conflict, limits};

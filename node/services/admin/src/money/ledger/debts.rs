@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use domain::after_sale::Debt;
-use domain::ids::PartnerId;
-use domain::{Money, Payment, Sale};
 use onsale_api::ledger::DebtKind;
 use onsale_api::operation::Answer;
 use onsale_api::requests::{self, DebtQuery};
 use onsale_api::text::id_text;
+use onsale_domain::after_sale::Debt;
+use onsale_domain::ids::PartnerId;
+use onsale_domain::{Money, Payment, Sale};
 use serde_json::{Value, json};
 
 use super::holders::iban_holder;

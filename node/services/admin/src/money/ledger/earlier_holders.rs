@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::sales::sweep::{Scope, Sweep};
-use domain::{Feature, Sale};
+use onsale_actors::sales::sweep::{Scope, Sweep};
 use onsale_api::operation::Answer;
+use onsale_domain::{Feature, Sale};
 use onsale_engine::archive::ArchiveSummary;
 use tokio::time::{sleep, timeout};
 

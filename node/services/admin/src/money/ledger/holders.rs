@@ -4,14 +4,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use domain::command::{Service, Transfer};
-use domain::ids::{IdempotencyKey, SaleId};
-use domain::ledger::holders::{Holders, Holding, payout_account};
-use domain::price::ShortString;
-use domain::{Feature, Payment, Sale};
 use onsale_api::ledger::{AccountHolder, SetAccountHolder};
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
+use onsale_domain::command::{Service, Transfer};
+use onsale_domain::ids::{IdempotencyKey, SaleId};
+use onsale_domain::ledger::holders::{Holders, Holding, payout_account};
+use onsale_domain::price::ShortString;
+use onsale_domain::{Feature, Payment, Sale};
 use serde_json::{Value, json};
 
 use crate::Admin;

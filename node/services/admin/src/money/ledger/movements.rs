@@ -3,13 +3,13 @@
 
 use std::collections::HashMap;
 
-use domain::after_sale::FundSource;
-use domain::ids::{OrderId, PartnerId};
-use domain::ledger::{Account, Cause, Ledger};
-use domain::season::SeasonStatus;
-use domain::{ChargeDisposition, DisputeStage, Payment, Sale};
-use payments::PaymentId;
-use statements::{Kind, Movement, Order};
+use onsale_domain::after_sale::FundSource;
+use onsale_domain::ids::{OrderId, PartnerId};
+use onsale_domain::ledger::{Account, Cause, Ledger};
+use onsale_domain::season::SeasonStatus;
+use onsale_domain::{ChargeDisposition, DisputeStage, Payment, Sale};
+use onsale_payments::PaymentId;
+use onsale_statements::{Kind, Movement, Order};
 
 /// The party that collected the money, and whose statement is compared.
 #[derive(Clone, Debug)]
@@ -193,7 +193,7 @@ fn provider_movements(
         let reported = reported.map(|(at_ms, it)| (*at_ms, it, it.amount));
         for (at_ms, refund, amount) in reported.chain(manual) {
             movements.push(Movement {
-                kind: if refund.kind == domain::OutsideKind::Reversal {
+                kind: if refund.kind == onsale_domain::OutsideKind::Reversal {
                     Kind::Dispute
                 } else {
                     Kind::Refund
@@ -239,8 +239,9 @@ fn describe_slow_payment(payment: &Payment, movements: &mut Vec<Movement>) {
         // The bank lists each incoming transfer separately, so those replace the ledger's charges.
         movements.retain(|it| it.kind != Kind::Charge || it.currency != payment.money.currency());
         movements.extend(transfer.bookings.iter().map(|(name, amount)| {
-            let at_ms =
-                statements::transfers::booked_at_ms(&String::from_utf8_lossy(name.as_bytes()));
+            let at_ms = onsale_statements::transfers::booked_at_ms(&String::from_utf8_lossy(
+                name.as_bytes(),
+            ));
             charge(*amount, at_ms.unwrap_or(payment.asked_at_ms), true)
         }));
     } else if payment.charges.is_empty() && (payment.is_pending() || payment.was_processing()) {

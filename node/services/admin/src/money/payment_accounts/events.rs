@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use domain::ids::SaleId;
-use domain::{ChargeDisposition, Sale};
 use futures::FutureExt as _;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
-use proto::log::v1::map_change::Change;
-use proto::log::v1::{BindPaymentAccounts, PutPaymentAccount};
+use onsale_domain::ids::SaleId;
+use onsale_domain::{ChargeDisposition, Sale};
+use onsale_proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::{BindPaymentAccounts, PutPaymentAccount};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -118,7 +118,7 @@ pub(super) async fn usage(
     let events: Vec<_> = map
         .sales
         .values()
-        .filter(|it| it.state != cluster::map::SaleState::Reserved)
+        .filter(|it| it.state != onsale_cluster::map::SaleState::Reserved)
         .filter(|it| {
             it.organiser == account.organiser || account.former_sale_ids.contains(&it.sale_id)
         })

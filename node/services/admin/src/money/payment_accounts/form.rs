@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use domain::Payment;
 use onsale_api::operation::Operator;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::{requests, team};
+use onsale_domain::Payment;
 use onsale_engine::privacy::MasterKeys;
 use onsale_engine::providers::stored::{self, Field, Settings};
-use proto::log::v1::PutPaymentAccount;
+use onsale_proto::log::v1::PutPaymentAccount;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -80,7 +80,7 @@ impl PaymentAccountForm {
         };
         check_can_manage(admin, &account.kind, caller)?;
         account.revision += 1;
-        if domain::Feature::AccountHolders.is_active_at(map.log_level()) {
+        if onsale_domain::Feature::AccountHolders.is_active_at(map.log_level()) {
             account.changed_at_ms = admin.now_ms();
         }
         account.is_active = self.is_active.unwrap_or(account.is_active);
@@ -110,7 +110,7 @@ impl PaymentAccountForm {
             let reason = match field {
                 Field::Address | Field::Text if !settings.contains_key(*name) => "is required",
                 Field::Secret if !secrets.contains_key(*name) => {
-                    units::message!("accounts.again")
+                    onsale_units::message!("accounts.again")
                 }
                 _ => continue,
             };

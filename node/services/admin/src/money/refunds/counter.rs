@@ -1,18 +1,18 @@
 //! Voids and refunds orders at the counter. One command records the refund, its reason and its till entry.
 
-use domain::Sale;
-use domain::command::{self, CommandKind, Service};
-use domain::ids::{IdempotencyKey, OrderId};
-use domain::rejection::Rejection;
-use domain::till::{Purpose, Tender};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
 use onsale_api::responses::Applied;
 use onsale_auth::role::Right;
+use onsale_domain::Sale;
+use onsale_domain::command::{self, CommandKind, Service};
+use onsale_domain::ids::{IdempotencyKey, OrderId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::till::{Purpose, Tender};
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use units::message;
 
 use crate::money::refunds::notes;
 use crate::money::till::{self, PaymentMethod};
@@ -79,7 +79,7 @@ impl CounterQuote {
     pub(crate) fn new(
         sale: &Sale,
         order: OrderId,
-        quote: domain::sale::CounterQuote,
+        quote: onsale_domain::sale::CounterQuote,
     ) -> CounterQuote {
         CounterQuote {
             difference: quote.difference(),

@@ -3,12 +3,12 @@
 
 use std::sync::Arc;
 
-use domain::command::{CommandKind, Service};
-use domain::ids::{IdempotencyKey, OrderId, PartnerId};
-use domain::vault::Envelope;
 use onsale_api::operation::Answer;
 use onsale_api::privacy::Person;
 use onsale_api::responses::Applied;
+use onsale_domain::command::{CommandKind, Service};
+use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId};
+use onsale_domain::vault::Envelope;
 
 use crate::{Admin, retry_with_same_key, step};
 

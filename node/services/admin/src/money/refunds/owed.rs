@@ -5,19 +5,19 @@
 
 use std::sync::Arc;
 
-use domain::Sale;
-use domain::after_sale::Creditor;
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, OrderId, PartnerId};
-use domain::rejection::Rejection;
-use domain::till::counter_of;
-use domain::vault::{DisclosureKind, Envelope};
 use futures::FutureExt as _;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::Problem;
 use onsale_api::responses::Applied;
 use onsale_api::text::id_text;
 use onsale_auth::role::Right;
+use onsale_domain::Sale;
+use onsale_domain::after_sale::Creditor;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::till::counter_of;
+use onsale_domain::vault::{DisclosureKind, Envelope};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -214,7 +214,7 @@ pub async fn pay_out(
     if let Err(Refusal::Problem(problem)) = &mut result
         && problem.reason == Problem::rejected(Rejection::AmountNotAllowed { most: 0 }).reason
     {
-        problem.detail = units::message!("till.paid").into();
+        problem.detail = onsale_units::message!("till.paid").into();
     }
     result
 }

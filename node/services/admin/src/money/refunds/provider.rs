@@ -1,16 +1,16 @@
 //! Lets staff retry a refund that the provider has not made, or record that it was made another way.
 
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, OrderId};
-use domain::rejection::Rejection;
-use domain::{Charge, ChargeName, Payment};
 use onsale_api::ledger::format_amount;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::{requests, responses};
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, OrderId};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{Charge, ChargeName, Payment};
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use units::message;
 
 use crate::Admin;
 

@@ -4,11 +4,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::map::SaleEntry;
-use domain::Sale;
 use futures::future::{BoxFuture, join_all};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::Problem;
+use onsale_cluster::map::SaleEntry;
+use onsale_domain::Sale;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::forward::HttpForwarder;
 use schemars::JsonSchema;

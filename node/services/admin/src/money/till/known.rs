@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-use domain::organiser::tills::Session;
+use onsale_domain::organiser::tills::Session;
 
 use super::Till;
 use crate::locks::lock;
@@ -48,7 +48,7 @@ impl KnownTills {
 
 #[cfg(test)]
 mod tests {
-    use domain::organiser::tills::{Action, Step};
+    use onsale_domain::organiser::tills::{Action, Step};
 
     use super::*;
 

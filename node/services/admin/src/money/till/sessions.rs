@@ -3,21 +3,21 @@
 
 use std::cmp::Reverse;
 
-use cluster::map::MapRejection;
-use domain::command::Service;
-use domain::ids::IdempotencyKey;
-use domain::organiser::tills::{self, Action, GetSession, ListSessions, Session, Step};
-use domain::rejection::Rejection;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
 use onsale_api::text::{id_text, time_text};
 use onsale_auth::role::Right;
+use onsale_cluster::map::MapRejection;
+use onsale_domain::command::Service;
+use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::organiser::tills::{self, Action, GetSession, ListSessions, Session, Step};
+use onsale_domain::rejection::Rejection;
 use onsale_engine::organisers::Freshness;
-use proto::log::v1::map_change::Change;
+use onsale_proto::log::v1::map_change::Change;
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use units::message;
 
 use super::events::{Caller, TillEvent};
 use super::takings::{self, EventTakings, TakingsQuery};
@@ -162,7 +162,7 @@ pub async fn page(admin: &Admin, caller: &Operator, query: &TillQuery) -> Answer
 pub async fn open(caller: &Caller, key: IdempotencyKey, body: OpenTill) -> Answer<TillSession> {
     requests::validate_text("name", &body.name, false)?;
     let currency = body.currency.trim().to_uppercase();
-    if units::currency::exponent(&currency).is_none() {
+    if onsale_units::currency::exponent(&currency).is_none() {
         return Err(Problem::bad_request("currency: must be an ISO 4217 code, such as EUR").into());
     }
     let session = Session {
@@ -341,7 +341,7 @@ fn view(admin: &Admin, till: &Till) -> TillSession {
         name: till.name.clone(),
         organiser,
         currency: till.currency.clone(),
-        decimals: units::currency::exponent(&till.currency).unwrap_or(0) as u8,
+        decimals: onsale_units::currency::exponent(&till.currency).unwrap_or(0) as u8,
         test_mode: till.test_mode,
         opening: till.steps.first().map(record).unwrap_or_default(),
         movements: movements.map(record).collect(),

@@ -3,11 +3,6 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::Sale;
-use domain::ids::{OrderId, PartnerId};
-use domain::ledger::{Account, Cause};
-use domain::organiser::tills::Session;
-use domain::till::{Purpose, TillEntry, counter_of};
 use futures::FutureExt as _;
 use onsale_api::accounting::LocalPeriod;
 use onsale_api::operation::{Answer, Operator};
@@ -16,6 +11,11 @@ use onsale_api::requests;
 use onsale_api::text::{id_text, time_text};
 use onsale_api::time_zone::Zone;
 use onsale_auth::role::Right;
+use onsale_domain::Sale;
+use onsale_domain::ids::{OrderId, PartnerId};
+use onsale_domain::ledger::{Account, Cause};
+use onsale_domain::organiser::tills::Session;
+use onsale_domain::till::{Purpose, TillEntry, counter_of};
 use onsale_engine::archive::ArchiveSummary;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

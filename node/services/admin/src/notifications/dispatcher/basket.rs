@@ -5,16 +5,16 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, ensure};
-use domain::basket::Basket;
-use domain::ids::{OrderId, SaleId};
 use onsale_api::rejection::explanation;
+use onsale_domain::basket::Basket;
+use onsale_domain::ids::{OrderId, SaleId};
 use onsale_engine::performance::Performance;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::{ClusterRouter, LeaderLocation, Router as _};
 use onsale_engine::seat_names::SeatNames;
-use post::{Attachment, EmailSection, Notice, NoticeKind};
-use proto::cluster::v1::notice_service_client::NoticeServiceClient;
-use proto::cluster::v1::{RenderSectionRequest, RenderSectionResponse, SectionFile};
+use onsale_post::{Attachment, EmailSection, Notice, NoticeKind};
+use onsale_proto::cluster::v1::notice_service_client::NoticeServiceClient;
+use onsale_proto::cluster::v1::{RenderSectionRequest, RenderSectionResponse, SectionFile};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::Dispatcher;

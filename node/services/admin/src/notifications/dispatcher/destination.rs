@@ -5,16 +5,16 @@ mod bulk;
 use std::sync::{Arc, LazyLock, Mutex, Weak};
 use std::time::Duration;
 
-use actors::SaleHandle;
-use domain::after_sale::CAUSE_MAX;
-use domain::command::Service;
-use domain::ids::PartnerId;
+use onsale_actors::SaleHandle;
 use onsale_api::privacy::Person;
 use onsale_auth::breaker::Breaker;
+use onsale_domain::after_sale::CAUSE_MAX;
+use onsale_domain::command::Service;
+use onsale_domain::ids::PartnerId;
 use onsale_engine::customers::Customers;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::{ClusterRouter, Router as _};
-use post::{
+use onsale_post::{
     Adapter, DeliveryError, DestinationConfig, EmailSection, Notification, PayloadKind, SmtpFailure,
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -28,7 +28,6 @@ use super::{invoices, threads};
 use crate::locks::lock;
 use crate::notifications::links::OwnShop;
 use crate::notifications::messages::{Draft, RenderContext, format_for};
-
 
 /// How many events can call a webhook at once, if each uses one connection.
 const EVENTS_MAX: usize = 4;
@@ -82,7 +81,7 @@ pub fn is_webhook(config: &DestinationConfig) -> bool {
 impl EventState {
     /// Makes sure that the document of an outbox entry has its number.
     async fn file_invoice(&self, index: u32) -> anyhow::Result<()> {
-        if !domain::Feature::InvoiceDocuments.is_active_at(self.router.log_level()) {
+        if !onsale_domain::Feature::InvoiceDocuments.is_active_at(self.router.log_level()) {
             return Ok(());
         }
         let customers =
@@ -101,7 +100,7 @@ impl EventState {
 
 impl Destination {
     pub fn new(
-        (config, adapter): post::Destination,
+        (config, adapter): onsale_post::Destination,
         breaker: Breaker,
         metrics: DeliveryMetrics,
     ) -> Destination {

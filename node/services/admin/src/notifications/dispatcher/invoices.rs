@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use domain::ids::SaleId;
-use domain::invoicing::Source;
-use domain::organiser::invoices::Record;
 use onsale_api::privacy::Person;
+use onsale_domain::ids::SaleId;
+use onsale_domain::invoicing::Source;
+use onsale_domain::organiser::invoices::Record;
 use onsale_engine::customers::Customers;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::{ClusterRouter, Router as _};
 use onsale_engine::shops::is_own_shop;
-use post::{Attachment, EmailSection};
+use onsale_post::{Attachment, EmailSection};
 use tokio::time::{Instant, timeout_at};
 
 use crate::notifications::messages::{Draft, Resources};
@@ -78,7 +78,7 @@ pub fn attach(resources: &Resources, (record, customer): &(Record, Person)) -> E
 
 #[cfg(test)]
 mod tests {
-    use domain::ids::HoldId;
+    use onsale_domain::ids::HoldId;
 
     use super::{Source, starts_with_correction};
 

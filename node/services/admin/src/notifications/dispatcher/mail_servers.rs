@@ -8,8 +8,8 @@ use std::sync::{Arc, Mutex};
 use onsale_auth::breaker::{Breakers, Kind};
 use onsale_engine::master_key::mail_context;
 use onsale_engine::routing::Router as _;
-use post::{Adapter, MailServer, OAuthConfig, Security};
-use proto::log::v1::{MailSecurity, PutMailServer};
+use onsale_post::{Adapter, MailServer, OAuthConfig, Security};
+use onsale_proto::log::v1::{MailSecurity, PutMailServer};
 
 use super::destination::Destination;
 use super::{Dispatcher, NO_SERVER};
@@ -114,7 +114,7 @@ impl Dispatcher {
         stored
             .chain(configured.map(|it| (it.config.name.clone(), it)))
             .filter(|(_, it)| {
-                it.config.carries == post::PayloadKind::Mail && it.breaker.failures() > 1
+                it.config.carries == onsale_post::PayloadKind::Mail && it.breaker.failures() > 1
             })
             .map(|(name, _)| name)
             .collect()
@@ -160,7 +160,10 @@ impl Dispatcher {
     }
 
     /// Validates a server's settings and creates its adapter, without connecting.
-    pub(crate) fn open_server(&self, server: &PutMailServer) -> Result<post::Destination, String> {
+    pub(crate) fn open_server(
+        &self,
+        server: &PutMailServer,
+    ) -> Result<onsale_post::Destination, String> {
         let password = self
             .password(server)
             .ok_or("password: cannot be decrypted with this node's master key. Enter it again")?;

@@ -1,6 +1,6 @@
 //! Counts the attempts to deliver notifications.
 
-use post::{DeliveryError, PayloadKind};
+use onsale_post::{DeliveryError, PayloadKind};
 use prometheus::{IntCounterVec, Opts, Registry};
 
 #[derive(Clone)]

@@ -2,12 +2,12 @@
 //!
 //! The request is added only on delivery, so staff cannot reach its link through a preview.
 
-use domain::Feature;
-use domain::ids::SaleId;
+use onsale_domain::Feature;
+use onsale_domain::ids::SaleId;
 use onsale_engine::customers::address_key;
 use onsale_engine::customers::marketing::{confirmation_token, origin_of};
 use onsale_engine::routing::{ClusterRouter, Router as _};
-use post::{EmailSection, Notice};
+use onsale_post::{EmailSection, Notice};
 
 use crate::notifications::messages::Draft;
 

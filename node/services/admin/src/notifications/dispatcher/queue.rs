@@ -9,10 +9,10 @@
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
-use domain::after_sale::{OutboxCursor, RETRYING_MAX, UndeliveredMessage};
-use domain::command::Attempts;
-use domain::ids::OrderId;
-use post::{DeliveryError, SmtpFailure};
+use onsale_domain::after_sale::{OutboxCursor, RETRYING_MAX, UndeliveredMessage};
+use onsale_domain::command::Attempts;
+use onsale_domain::ids::OrderId;
+use onsale_post::{DeliveryError, SmtpFailure};
 
 /// The most new messages in the queue, and the most listed ones in a progress record. Both together fit into 64 KiB.
 pub const BATCH_MAX: usize = 128;

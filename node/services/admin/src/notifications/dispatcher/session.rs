@@ -5,18 +5,18 @@ use std::pin::pin;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
-use actors::SaleHandle;
-use actors::outbox_worker::{self, propose, propose_with_key};
 use anyhow::{Context as _, ensure};
-use domain::Feature;
-use domain::Sale;
-use domain::after_sale::{OutboxCursor, OutboxTopic, UndeliveredMessage};
-use domain::command::{Attempts, Command, Delivery, Service};
-use domain::ids::{IdempotencyKey, OrderId, PartnerId};
+use onsale_actors::SaleHandle;
+use onsale_actors::outbox_worker::{self, propose, propose_with_key};
 use onsale_auth::breaker::{BreakerState, Permit};
+use onsale_domain::Feature;
+use onsale_domain::Sale;
+use onsale_domain::after_sale::{OutboxCursor, OutboxTopic, UndeliveredMessage};
+use onsale_domain::command::{Attempts, Command, Delivery, Service};
+use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId};
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::Router as _;
-use post::PayloadKind;
+use onsale_post::PayloadKind;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
@@ -422,7 +422,7 @@ impl Scan {
 /// Decides whether messages may overtake each other. Release 0.2 promised webhooks in strict order. That still holds
 /// for a destination that is set to one connection, and by default for *legacy* events, which that release created.
 fn allowed_reordering(
-    config: &post::DestinationConfig,
+    config: &onsale_post::DestinationConfig,
     level: u32,
     is_legacy_event: bool,
 ) -> Reordering {
@@ -449,7 +449,7 @@ mod tests {
             (None, false, Reordering::LastResort),
             (Some(4), true, Reordering::LastResort),
         ] {
-            let config = post::DestinationConfig {
+            let config = onsale_post::DestinationConfig {
                 to: "https://shop.example/hook".into(),
                 connections,
                 ..Default::default()

@@ -4,16 +4,18 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use domain::after_sale::hash_key;
-use domain::ids::{IdempotencyKey, PartnerId};
-use domain::organiser::invoices::Record;
 use onsale_api::privacy::Person;
 use onsale_auth::RateLimit;
 use onsale_auth::breaker::BreakerState;
+use onsale_domain::after_sale::hash_key;
+use onsale_domain::ids::{IdempotencyKey, PartnerId};
+use onsale_domain::organiser::invoices::Record;
 use onsale_engine::notifier::{NotQueued, Notifications, SignInEmail};
 use onsale_engine::profile::Profile;
-use post::{DeliveryError, Details, Notice, NoticeKind, Notification, Organiser, PayloadKind};
-use proto::cluster::v1::{RenderSectionRequest, RenderSectionResponse};
+use onsale_post::{
+    DeliveryError, Details, Notice, NoticeKind, Notification, Organiser, PayloadKind,
+};
+use onsale_proto::cluster::v1::{RenderSectionRequest, RenderSectionResponse};
 
 use super::destination::SIGN_INS_MAX;
 use super::{Dispatcher, NO_SERVER};
@@ -60,12 +62,13 @@ impl Notifications for Dispatcher {
         }
         let slot = Arc::clone(&destination.sign_ins).try_acquire_owned();
         let slot = slot.map_err(|_| NotQueued::Busy)?;
-        let inbox = units::email::inbox(&email.to.mail).unwrap_or_default();
+        let inbox = onsale_units::email::inbox(&email.to.mail).unwrap_or_default();
         limit
             .check((email.partner, hash_key(inbox)), 1)
             .or_else(|over| {
                 // A stranger can use up the inbox's allowance with tags, so an address without one has a reserve.
-                let address = units::email::address(&email.to.mail).filter(|it| !it.contains('+'));
+                let address =
+                    onsale_units::email::address(&email.to.mail).filter(|it| !it.contains('+'));
                 limit.check(
                     (email.partner, !hash_key(address.ok_or(over)?)),
                     RESERVE_COST,

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use domain::organiser::mailings::ListPaused;
 use futures::FutureExt as _;
 use futures::future::join_all;
 use onsale_api::operation::Operator;
 use onsale_api::responses::Matter;
 use onsale_auth::role::Right;
+use onsale_domain::organiser::mailings::ListPaused;
 use tokio::time::timeout;
 
 use crate::Admin;

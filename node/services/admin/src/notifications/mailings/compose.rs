@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use domain::after_sale::hash_key;
-use domain::ids::SaleId;
-use domain::organiser::mailings::{Content, Text};
-use domain::stored::Stored as _;
 use onsale_api::problem::Problem;
 use onsale_api::text::id_text;
+use onsale_domain::after_sale::hash_key;
+use onsale_domain::ids::SaleId;
+use onsale_domain::organiser::mailings::{Content, Text};
+use onsale_domain::stored::Stored as _;
 use onsale_engine::performance::Performance;
 use onsale_engine::profile::Profile;
-use post::{Details, Notice, NoticeKind, Notification};
+use onsale_post::{Details, Notice, NoticeKind, Notification};
 use serde_json::json;
 
 use super::recipients::Recipient;

@@ -1,12 +1,12 @@
 //! Checks a mailing that staff have written, and resolves its names and times.
 
-use domain::Feature;
-use domain::ids::SaleId;
-use domain::organiser::mailings::{Audience, Content, Filter, TEXT_BYTES_MAX, Text};
 use onsale_api::mailings::{MailingAudience, MailingText, NewMailing};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::time_zone::Zone;
+use onsale_domain::Feature;
+use onsale_domain::ids::SaleId;
+use onsale_domain::organiser::mailings::{Audience, Content, Filter, TEXT_BYTES_MAX, Text};
 
 use super::template::{self, NAMES};
 use crate::Admin;
@@ -60,7 +60,7 @@ pub fn check_time(content: &Content, now_ms: u64) -> Result<(), Problem> {
 }
 
 fn bad_time() -> Problem {
-    Problem::bad_request(units::message!("mailing.time"))
+    Problem::bad_request(onsale_units::message!("mailing.time"))
 }
 
 fn given(text: &Option<String>) -> Option<&str> {
@@ -149,7 +149,7 @@ fn texts(typed: Vec<MailingText>, names: &[&str]) -> Result<Vec<Text>, Problem> 
         .sum::<usize>()
         > TEXT_BYTES_MAX
     {
-        return Err(Problem::bad_request(units::message!(
+        return Err(Problem::bad_request(onsale_units::message!(
             "mailing.long",
             TEXT_BYTES_MAX
         )));
@@ -177,7 +177,9 @@ fn texts(typed: Vec<MailingText>, names: &[&str]) -> Result<Vec<Text>, Problem> 
             || subject.contains(char::is_control)
             || body.trim().is_empty()
         {
-            return Err(Problem::bad_request(units::message!("mailing.incomplete")));
+            return Err(Problem::bad_request(onsale_units::message!(
+                "mailing.incomplete"
+            )));
         }
         for (field, text) in [("subject", &subject), ("body", &body)] {
             template::fill(text, names).map_err(|unknown| {
@@ -188,7 +190,7 @@ fn texts(typed: Vec<MailingText>, names: &[&str]) -> Result<Vec<Text>, Problem> 
                 };
                 let known =
                     Vec::from_iter(names.iter().map(|name| format!("{{{name}}}"))).join(" ");
-                let reason = units::message!(
+                let reason = onsale_units::message!(
                     "mailing.placeholder",
                     field,
                     unknown.line,

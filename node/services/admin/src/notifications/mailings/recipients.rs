@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cluster::map::SaleState;
-use domain::ids::SaleId;
-use domain::organiser::customers::{FindContacts, Key, KeyRange};
-use domain::organiser::mailings::{Audience, Content, Events, Filter};
 use futures::future::BoxFuture;
 use onsale_api::operation::Answer;
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
+use onsale_cluster::map::SaleState;
+use onsale_domain::ids::SaleId;
+use onsale_domain::organiser::customers::{FindContacts, Key, KeyRange};
+use onsale_domain::organiser::mailings::{Audience, Content, Events, Filter};
 use onsale_engine::customers::holders::FoundHolder;
 use onsale_engine::routing::Router as _;
 
@@ -181,7 +181,7 @@ impl<'a> Recipients<'a> {
 
     pub fn default_route(self) -> Result<Arc<Destination>, Problem> {
         if !self.admin.sends_email(self.organiser) {
-            return Err(conflict(units::message!("mailing.no_server")));
+            return Err(conflict(onsale_units::message!("mailing.no_server")));
         }
         self.admin
             .dispatcher()

@@ -8,17 +8,17 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actors::codec::answer::Answer as Decision;
-use domain::command::Service;
-use domain::ids::{IdempotencyKey, SaleId};
-use domain::organiser::customers::Key;
-use domain::organiser::mailings::{
-    Audience, Content, Mailing, Progress, RETRIES_MAX, Retry, WINDOW,
-};
 use futures::FutureExt as _;
+use onsale_actors::codec::answer::Answer as Decision;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
-use post::DeliveryError;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{IdempotencyKey, SaleId};
+use onsale_domain::organiser::customers::Key;
+use onsale_domain::organiser::mailings::{
+    Audience, Content, Mailing, Progress, RETRIES_MAX, Retry, WINDOW,
+};
+use onsale_post::DeliveryError;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 

@@ -35,7 +35,7 @@ pub fn fill(template: &str, values: &[&str]) -> Result<String, Unknown> {
             if value.is_empty() && filled.ends_with(' ') {
                 filled.pop();
             }
-            filled.push_str(&units::text::safe_line(value));
+            filled.push_str(&onsale_units::text::safe_line(value));
             rest = after;
         }
         filled.push_str(rest);

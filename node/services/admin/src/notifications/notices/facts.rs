@@ -3,21 +3,23 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use domain::after_sale::{CodeChange, EventStatus, GroupStage, OutboxEntry, OutboxTopic, Reversal};
-use domain::ids::OrderId;
-use domain::order::Order;
-use domain::outcome::{SeatRun, SeatRuns};
-use domain::policy::RefundTier;
-use domain::purchase::SourceKind;
-use domain::rejection::{Phase, Rejection};
-use domain::sale::HoldLookup;
-use domain::till::{Method, Purpose};
-use domain::vault::Envelope;
-use domain::{Sale, Ticket, TicketNumber};
 use onsale_api::prices::price_message;
+use onsale_domain::after_sale::{
+    CodeChange, EventStatus, GroupStage, OutboxEntry, OutboxTopic, Reversal,
+};
+use onsale_domain::ids::OrderId;
+use onsale_domain::order::Order;
+use onsale_domain::outcome::{SeatRun, SeatRuns};
+use onsale_domain::policy::RefundTier;
+use onsale_domain::purchase::SourceKind;
+use onsale_domain::rejection::{Phase, Rejection};
+use onsale_domain::sale::HoldLookup;
+use onsale_domain::till::{Method, Purpose};
+use onsale_domain::vault::Envelope;
+use onsale_domain::{Sale, Ticket, TicketNumber};
 use onsale_engine::privacy::Decryptor;
-use post::IssueReason;
-use units::visit::TicketTimes;
+use onsale_post::IssueReason;
+use onsale_units::visit::TicketTimes;
 
 use super::slow_payment::SlowPayment;
 
@@ -86,7 +88,7 @@ pub enum Occasion {
     /// These days of the recipient's passes are cancelled, and the passes stay valid.
     PassShortened(BTreeSet<u16>),
     /// An invitation to renew a season ticket, with its renewal code.
-    Renewal(Arc<domain::season::renewal::Invitation>, u128),
+    Renewal(Arc<onsale_domain::season::renewal::Invitation>, u128),
     WaitlistJoined,
     WaitlistReserved {
         until_ms: u64,
@@ -278,7 +280,7 @@ impl Facts {
                 let payment = SlowPayment::new(sale, order, stage, entry.at_ms, held_until_ms);
                 (Occasion::SlowPayment(Box::new(payment)), None)
             }
-            domain::season::renewal::INVITED => {
+            onsale_domain::season::renewal::INVITED => {
                 let invitation = sale.renewal_invitation(order()?.id, sale.now_ms())?;
                 let email_changes = sale.email_changes(order()?.id);
                 let code = invitation.period.code_after(order()?.id, email_changes);
@@ -286,7 +288,7 @@ impl Facts {
             }
             // A cancellation makes all the remaining topics obsolete.
             _ if status == EventStatus::Cancelled => return None,
-            domain::plan::PASS_SHORTENED => (
+            onsale_domain::plan::PASS_SHORTENED => (
                 shortened_passes(sale, sale.tickets(order()?.id).ok()?)?,
                 None,
             ),
@@ -295,7 +297,7 @@ impl Facts {
             }
             OutboxTopic::GiftPassedOn {
                 place,
-                contact: domain::sale::Gift::GIVER,
+                contact: onsale_domain::sale::Gift::GIVER,
             } => (Occasion::GiftCameBack(ticket(place)), Some(place)),
             OutboxTopic::Given { place, .. } if sale.invitee(ticket(place)).is_some() => {
                 let giver = sale.contact(order()?.id).cloned();
@@ -315,7 +317,7 @@ impl Facts {
             }
             OutboxTopic::Admitted { until_ms } => (Occasion::YourTurn { until_ms }, None),
             OutboxTopic::AvailableAgain {
-                until_ms: domain::waitlist::JOINED,
+                until_ms: onsale_domain::waitlist::JOINED,
             } => (Occasion::WaitlistJoined, None),
             OutboxTopic::AvailableAgain { until_ms } if reservation.is_some() => {
                 (Occasion::WaitlistReserved { until_ms }, None)

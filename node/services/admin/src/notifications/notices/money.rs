@@ -1,7 +1,7 @@
 //! Writes the price and the refund terms in an email or SMS.
 
-use domain::price::WHOLE_PPM;
-use post::PriceLine;
+use onsale_domain::price::WHOLE_PPM;
+use onsale_post::PriceLine;
 
 use super::Writer;
 use super::facts::{Bill, Terms};

@@ -1,6 +1,6 @@
 //! Turns the notice of one event into that of a whole season ticket.
 
-use post::{Notice, NoticeKind, PriceLine};
+use onsale_post::{Notice, NoticeKind, PriceLine};
 
 use super::Writer;
 use super::facts::Occasion;

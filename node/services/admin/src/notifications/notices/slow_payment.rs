@@ -1,10 +1,10 @@
 //! Writes the messages about a slow payment: a bank transfer or a pending debit, which has no order yet.
 
-use domain::after_sale::SlowPaymentStage;
-use domain::ids::OrderId;
-use domain::policy::BankAccount;
-use domain::{Money, Sale};
-use post::{EventChange, NoticeKind};
+use onsale_domain::after_sale::SlowPaymentStage;
+use onsale_domain::ids::OrderId;
+use onsale_domain::policy::BankAccount;
+use onsale_domain::{Money, Sale};
+use onsale_post::{EventChange, NoticeKind};
 
 use super::Writer;
 

@@ -3,16 +3,16 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use domain::Ticket;
-use domain::after_sale::{Reversal, ReversalReason};
-use domain::ids::{OrderId, SeatRef};
-use domain::policy::RefundTier;
 use onsale_api::time_zone::Zone;
+use onsale_domain::Ticket;
+use onsale_domain::after_sale::{Reversal, ReversalReason};
+use onsale_domain::ids::{OrderId, SeatRef};
+use onsale_domain::policy::RefundTier;
 use onsale_engine::performance::{Move, Performance};
 use onsale_engine::profile::Profile;
-use post::{Email, IssueReason};
-use proto::channel::v1::{Row, Seat, SeatMap, Section};
-use tickets::EventKey;
+use onsale_post::{Email, IssueReason};
+use onsale_proto::channel::v1::{Row, Seat, SeatMap, Section};
+use onsale_tickets::EventKey;
 
 use super::facts::{Bill, Purchase, Terms, TicketFacts};
 use super::*;
@@ -63,7 +63,7 @@ fn context() -> RenderContext {
             ..Performance::default()
         },
         profile,
-        resources: Arc::new(Resources::new(&post::Config::default()).unwrap()),
+        resources: Arc::new(Resources::new(&onsale_post::Config::default()).unwrap()),
     }
 }
 
@@ -300,8 +300,8 @@ fn email_samples_say_what_happened_and_when() {
 
 #[test]
 fn slow_payment_notices_have_bank_details_only_while_money_is_expected() {
-    use domain::after_sale::SlowPaymentStage::*;
-    let account = domain::policy::BankAccount {
+    use onsale_domain::after_sale::SlowPaymentStage::*;
+    let account = onsale_domain::policy::BankAccount {
         holder: "Riverside <Company>".into(),
         iban: "DE89370400440532013000".into(),
         bic: String::new(),
@@ -325,7 +325,7 @@ fn slow_payment_notices_have_bank_details_only_while_money_is_expected() {
         let payment = slow_payment::SlowPayment {
             stage,
             order: ORDER,
-            due: domain::Money::new("EUR", 9_400),
+            due: onsale_domain::Money::new("EUR", 9_400),
             refunded: None,
             refund_until_ms: week_ms.filter(|_| name.ends_with("moved")),
             until_ms,
@@ -513,16 +513,16 @@ fn large_order_leaves_further_tickets_to_the_pdf() {
 
 #[test]
 fn closed_sale_sends_no_reminder() {
-    use domain::after_sale::{OutboxEntry, OutboxTopic};
-    use domain::command::{Command, Request};
-    use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-    use domain::venue::{SectionPlan, Venue};
+    use onsale_domain::after_sale::{OutboxEntry, OutboxTopic};
+    use onsale_domain::command::{Command, Request};
+    use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+    use onsale_domain::venue::{SectionPlan, Venue};
 
     let sections = vec![SectionPlan::General {
         capacity: 1,
         category: 0,
     }];
-    let mut sale = domain::Sale::new(&Venue { sections }, Default::default(), 1).unwrap();
+    let mut sale = onsale_domain::Sale::new(&Venue { sections }, Default::default(), 1).unwrap();
     let reminder = OutboxEntry {
         at_ms: NOW_MS,
         subject: 0,
@@ -544,24 +544,27 @@ fn closed_sale_sends_no_reminder() {
 
 #[test]
 fn held_pass_is_not_dated_by_its_second_day() {
-    use domain::command::{Request, Service};
-    use domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-    use domain::outcome::{SeatRun, SeatRuns};
-    use domain::venue::{SectionPlan, Venue};
+    use onsale_domain::command::{Request, Service};
+    use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+    use onsale_domain::outcome::{SeatRun, SeatRuns};
+    use onsale_domain::venue::{SectionPlan, Venue};
 
     let sections = Vec::from([1, 1, 1].map(|capacity| SectionPlan::General {
         capacity,
         category: 0,
     }));
-    let mut sale = domain::Sale::new(&Venue { sections }, Default::default(), 1).unwrap();
-    sale.raise_level(domain::Feature::HIGHEST_LEVEL);
-    let mut policy = domain::policy::Policy::default();
-    policy.inventory.passes.push(domain::inventory::Pass {
-        section: 2,
-        includes: vec![0, 1],
-    });
+    let mut sale = onsale_domain::Sale::new(&Venue { sections }, Default::default(), 1).unwrap();
+    sale.raise_level(onsale_domain::Feature::HIGHEST_LEVEL);
+    let mut policy = onsale_domain::policy::Policy::default();
+    policy
+        .inventory
+        .passes
+        .push(onsale_domain::inventory::Pass {
+            section: 2,
+            includes: vec![0, 1],
+        });
     for (sections, from_ms) in [(vec![0, 2], 0), (vec![1, 2], START_MS)] {
-        policy.entry.ways.push(domain::check_in::EntryRule {
+        policy.entry.ways.push(onsale_domain::check_in::EntryRule {
             sections,
             from_ms,
             ..Default::default()

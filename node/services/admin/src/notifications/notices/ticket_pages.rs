@@ -1,8 +1,8 @@
 //! Renders the tickets of an email, both for its body and as the pages of its PDF.
 
-use domain::after_sale::GroupStage;
-use post::NoticeTicket;
-use tickets::{TicketId, pdf};
+use onsale_domain::after_sale::GroupStage;
+use onsale_post::NoticeTicket;
+use onsale_tickets::{TicketId, pdf};
 
 use super::facts::TicketFacts;
 use super::{Format, Writer};
@@ -22,7 +22,7 @@ impl Writer<'_> {
                 && index < NoticeTicket::SHOWN_MAX
                 && !ticket.code.is_empty()
             {
-                ticket.png = tickets::png(&ticket.code).unwrap_or_default();
+                ticket.png = onsale_tickets::png(&ticket.code).unwrap_or_default();
             }
             ticket
         }))
@@ -196,6 +196,6 @@ impl Writer<'_> {
                 self.check_text(text);
             }
         }
-        printer.print_branded(&document, units::color::Brand::of(&profile.color))
+        printer.print_branded(&document, onsale_units::color::Brand::of(&profile.color))
     }
 }

@@ -1,8 +1,8 @@
 //! Formats the dates of an email or SMS in the venue's time zone, and builds its calendar entries.
 
-use post::{Calendar, CalendarEntry};
-use units::calendar;
-use units::visit::{TicketTimes, Visit};
+use onsale_post::{Calendar, CalendarEntry};
+use onsale_units::calendar;
+use onsale_units::visit::{TicketTimes, Visit};
 
 use super::facts::{Occasion, Terms, TicketFacts};
 use super::{Format, Writer};

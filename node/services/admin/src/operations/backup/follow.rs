@@ -4,11 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use onsale_backup::service::{BackupService, Destination};
-use proto::log::v1::PutBackup;
+use onsale_proto::log::v1::PutBackup;
 
 use super::stored;
 use crate::Admin;
-
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -56,7 +55,10 @@ impl Admin {
         if error.is_none() {
             followed.settings = Some(settings);
         } else if error != followed.last_error {
-            tracing::error!(why = error.as_deref(), "cannot apply the backup's settings yet");
+            tracing::error!(
+                why = error.as_deref(),
+                "cannot apply the backup's settings yet"
+            );
         }
         followed.last_error = error;
     }

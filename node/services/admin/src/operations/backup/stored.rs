@@ -11,8 +11,8 @@ use onsale_backup::Store;
 use onsale_backup::service::{Destination, SETTINGS_COPY};
 use onsale_engine::master_key::backup_context;
 use onsale_engine::privacy::{MasterKeyFile, MasterKeys};
+use onsale_proto::log::v1::PutBackup;
 use prost::Message as _;
-use proto::log::v1::PutBackup;
 
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -66,7 +66,7 @@ pub fn decrypt(stored: &PutBackup, master: &MasterKeys) -> anyhow::Result<Destin
 
 /// Opens a store whose endpoint must be public or listed in `allow_private`.
 pub fn open(destination: &Destination, allow_private: &[String]) -> anyhow::Result<Store> {
-    let guard = post::AddressGuard::new(allow_private).map_err(anyhow::Error::msg)?;
+    let guard = onsale_post::AddressGuard::new(allow_private).map_err(anyhow::Error::msg)?;
     destination.open(Some(Arc::new(move |url: &str| {
         guard.addresses(url, LOOKUP_TIMEOUT)
     })))

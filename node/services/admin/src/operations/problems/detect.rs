@@ -3,15 +3,14 @@
 use std::sync::Arc;
 
 use onsale_engine::providers::stored::PLATFORM;
+use onsale_proto::cluster::v1::ProblemFinding;
 use prometheus::Registry;
 use prometheus::proto::MetricFamily;
-use proto::cluster::v1::ProblemFinding;
 
 use super::money::MoneyProblems;
 use super::test_accounts::barred_events;
 use super::{EVENT_WITHOUT_FONT, Kind, POLL_INTERVAL};
 use crate::Admin;
-
 
 /// The thresholds of the alerts `TransactionsStuck`, `BackupBehind` and `BackupUndrilled`.
 const PENDING_S_MAX: f64 = 300.0;

@@ -12,8 +12,8 @@ use futures::future::join_all;
 use onsale_api::platform_problems::ProblemEmails;
 use onsale_auth::role::Right;
 use onsale_auth::username;
+use onsale_proto::cluster::v1::ProblemReport;
 use prost::Message as _;
-use proto::cluster::v1::ProblemReport;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
@@ -24,7 +24,6 @@ use crate::locks::lock;
 use crate::notifications::StaffEmail;
 use crate::team::members::{member, organisers};
 use crate::team::partners::roles_of;
-
 
 /// How often to save how long ago each email was sent.
 const SAVE_EVERY: Duration = Duration::from_secs(600);
@@ -43,7 +42,7 @@ impl FromStr for Recipients {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Recipients, String> {
-        let address = |input: &str| match units::email::to_ascii(input) {
+        let address = |input: &str| match onsale_units::email::to_ascii(input) {
             Ok(_) => Ok(input.to_owned()),
             Err(reason) => Err(format!(
                 "\"{input}\" is not a valid email address, because {reason}. List addresses with \
@@ -192,7 +191,11 @@ impl Admin {
             match self.send_staff_email(email.clone()).await {
                 Ok(()) => is_sent = true,
                 Err(failure) => {
-                    tracing::warn!(kind = kind.name, why = failure.detail, "cannot email a problem to an operator");
+                    tracing::warn!(
+                        kind = kind.name,
+                        why = failure.detail,
+                        "cannot email a problem to an operator"
+                    );
                     error = Some((failure.detail, Instant::now()));
                 }
             }
@@ -228,7 +231,7 @@ impl Admin {
                 });
                 operators
                     .map(|key| username::without_suffix(&key.key_id).to_owned())
-                    .filter(|name| units::email::to_ascii(name).is_ok())
+                    .filter(|name| onsale_units::email::to_ascii(name).is_ok())
                     .collect()
             }
             Some(Recipients::Named(addresses)) => addresses.iter().cloned().collect(),

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use domain::{Payment, Sale};
+use onsale_domain::{Payment, Sale};
 use onsale_engine::providers::unsettled::Work;
 use prometheus::proto::MetricFamily;
 use tokio::time::{Instant, timeout};

@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use proto::cluster::v1::ProblemEmail;
+use onsale_proto::cluster::v1::ProblemEmail;
 use tokio::time::Instant;
 
 use super::Kind;

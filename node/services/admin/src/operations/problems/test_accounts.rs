@@ -2,15 +2,14 @@
 
 use std::time::Duration;
 
-use domain::Sale;
-use domain::ids::SaleId;
-use domain::rejection::Phase;
+use onsale_domain::Sale;
+use onsale_domain::ids::SaleId;
+use onsale_domain::rejection::Phase;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::providers::Providers;
 use tokio::time::timeout;
 
 use crate::Admin;
-
 
 const READ_TIMEOUT: Duration = Duration::from_secs(1);
 

@@ -6,13 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use actors::codec::record;
-use domain::command::{Command, Request};
-use domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use domain::outcome::SeatRun;
-use domain::rejection::Phase;
-use domain::venue::SectionPlan;
-use domain::{Feature, Sale, SectionPlanes};
+use onsale_actors::codec::record;
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{Acknowledged, LostOperation};
@@ -20,6 +14,12 @@ use onsale_api::responses::Reinstated;
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
 use onsale_backup::reapply::LOST_ORDER_PURPOSE;
+use onsale_domain::command::{Command, Request};
+use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::rejection::Phase;
+use onsale_domain::venue::SectionPlan;
+use onsale_domain::{Feature, Sale, SectionPlanes};
 
 use crate::Admin;
 use crate::commands::{NO_CHANNEL, OPERATOR, step, to_result, too_long};
@@ -152,8 +152,8 @@ impl Admin {
             let unblock = Command::UnblockSeats { seats: &seats };
             records.push(encode((OPERATOR, NO_CHANNEL), extra_key(key, 0), unblock)?);
         }
-        if self.has_feature(domain::Feature::Agents) {
-            let admit = domain::command::Service::AdmitLostHold { hold_key: key.0 };
+        if self.has_feature(onsale_domain::Feature::Agents) {
+            let admit = onsale_domain::command::Service::AdmitLostHold { hold_key: key.0 };
             let admit_key = extra_key(key, blocks.len() as u32 + 1);
             records.push(encode((OPERATOR, NO_CHANNEL), admit_key, admit.into())?);
         }

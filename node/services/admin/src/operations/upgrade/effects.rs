@@ -1,12 +1,12 @@
 //! Lists, for each feature of a log level (a version of the replicated log's rules), the existing events that behave
 //! differently once it is active.
 
-use cluster::map::SaleEntry;
-use domain::policy::TransferPolicy;
-use domain::rejection::Phase;
-use domain::venue::{Attributes, SeatPlan, SectionPlan};
-use domain::{Feature, Sale};
 use onsale_api::responses::BehaviourChange;
+use onsale_cluster::map::SaleEntry;
+use onsale_domain::policy::TransferPolicy;
+use onsale_domain::rejection::Phase;
+use onsale_domain::venue::{Attributes, SeatPlan, SectionPlan};
+use onsale_domain::{Feature, Sale};
 
 type Affects = fn(&Sale, &SaleEntry) -> bool;
 
@@ -40,7 +40,7 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         // They make a difference only in a later move, deletion or dispute.
         PastPeriods | DisputeSequence | DisputedPremiums => vec![],
         PracticeTransfers => when(|sale, _| {
-            sale.rules().test_mode && sale.ledger().providers().iter().any(|it| it.is(domain::Payment::BANK_TRANSFER))
+            sale.rules().test_mode && sale.ledger().providers().iter().any(|it| it.is(onsale_domain::Payment::BANK_TRANSFER))
         }),
         // Only new messages are affected, and their IDs are opaque.
         StableMessageIds => vec![],
@@ -152,7 +152,7 @@ fn has_seat(sale: &Sale, matches: fn(&SeatPlan) -> bool) -> bool {
 
 /// Returns when the last entry rule ends, if all have an end.
 fn entry_ends_ms(sale: &Sale) -> Option<u64> {
-    domain::schedule::Schedule::default().sale_closes_ms(sale.policy())
+    onsale_domain::schedule::Schedule::default().sale_closes_ms(sale.policy())
 }
 
 fn lacks_end(sale: &Sale, entry: &SaleEntry) -> bool {

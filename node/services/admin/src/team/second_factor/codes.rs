@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use data_encoding::BASE32_NOPAD;
-use proto::log::v1::SecondFactor;
+use onsale_proto::log::v1::SecondFactor;
 use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
 
@@ -46,7 +46,7 @@ pub(super) fn step_of(secret: &str, typed: &str, now_ms: u64) -> Option<u64> {
     let key = key.filter(|key| key.len() == SECRET_BYTES)?;
     let (code, now) = (normalize(typed), now_ms / STEP_MS);
     (now.saturating_sub(1)..=now + 1).rfind(|step| {
-        let expected = tickets::rotating::password(&key, *step, DIGITS);
+        let expected = onsale_tickets::rotating::password(&key, *step, DIGITS);
         expected.as_bytes().ct_eq(code.as_bytes()).into()
     })
 }

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use domain::Sale;
-use domain::plan::SectionStatus;
 use jiff::ToSpan as _;
 use jiff::civil::{Date, DateTime, Time};
-use plan::slots::{TimedProduct, most_frequent};
-use proto::channel::v1::SeatMap;
+use onsale_domain::Sale;
+use onsale_domain::plan::SectionStatus;
+use onsale_plan::slots::{TimedProduct, most_frequent};
+use onsale_proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -34,7 +34,7 @@ pub struct UsualHours {
 
 /// Describes each timed product without numbered seats. This visits every section.
 pub fn usual_hours(sale: &Sale, map: &SeatMap) -> Vec<UsualHours> {
-    let products = plan::slots::products(map).into_iter();
+    let products = onsale_plan::slots::products(map).into_iter();
     products
         .filter(|it| map.sections[usize::from(it.first)].rows.is_empty())
         .filter_map(|it| describe(sale, map, it))

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use domain::inventory::SEAT_LEGS_MAX;
-use plan::revision::{capacity, seats};
-use proto::channel::v1::{Row, Seat, Section};
-use units::message;
+use onsale_domain::inventory::SEAT_LEGS_MAX;
+use onsale_plan::revision::{capacity, seats};
+use onsale_proto::channel::v1::{Row, Seat, Section};
+use onsale_units::message;
 
 use super::{Draft, VehicleEdit, are_names};
 use crate::problem::Problem;
@@ -46,7 +46,7 @@ pub(super) fn apply(
         if vehicle.id.is_some() && model.as_ref().is_none_or(|it| it.retired) {
             return Err(Problem::bad_request(message!("revision.outdated")));
         }
-        if !(1..=domain::venue::SEATS_MAX).contains(&vehicle.capacity) {
+        if !(1..=onsale_domain::venue::SEATS_MAX).contains(&vehicle.capacity) {
             return Err(Problem::bad_request(message!("revision.capacity")));
         }
         if model

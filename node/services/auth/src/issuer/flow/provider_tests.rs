@@ -1,6 +1,6 @@
 //! Signs in at mocks of the default behaviour of Keycloak and AD FS.
 
-use mocks::http::{Request, respond};
+use onsale_mocks::http::{Request, respond};
 use ring::signature::{Ed25519KeyPair, KeyPair as _};
 use serde_json::json;
 
@@ -63,7 +63,7 @@ fn sign(seed: u8, claims: &str) -> String {
 }
 
 fn sign_in(provider: Provider, role_claim: &str) -> anyhow::Result<(Claims, IssuerConfig)> {
-    let listener = mocks::listen();
+    let listener = onsale_mocks::listen();
     let url = format!("http://{}", listener.local_addr()?);
     let config = IssuerConfig {
         issuer: url.clone(),
@@ -94,7 +94,7 @@ fn sign_in(provider: Provider, role_claim: &str) -> anyhow::Result<(Claims, Issu
         discovery[name] = format!("{url}/{name}").into();
     }
     let discovery = merged(discovery, &provider.discovery);
-    let _server = mocks::Server::start(listener, move |stream| {
+    let _server = onsale_mocks::Server::start(listener, move |stream| {
         loop {
             match Request::read(stream)?.path() {
                 "/token_endpoint" => respond(stream, 200, tokens.to_string()),

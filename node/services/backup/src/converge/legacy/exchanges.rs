@@ -9,13 +9,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::Sale;
-use domain::after_sale::{Rebooking, Reversal};
-use domain::command::{RebookStep, Service};
-use domain::ids::{OrderId, SaleId};
-use domain::protocol::Work;
 use onsale_api::ledger;
 use onsale_api::text::id_text;
+use onsale_domain::Sale;
+use onsale_domain::after_sale::{Rebooking, Reversal};
+use onsale_domain::command::{RebookStep, Service};
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::protocol::Work;
 
 use crate::converge::events::Events;
 

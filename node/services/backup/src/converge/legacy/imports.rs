@@ -8,11 +8,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use domain::Sale;
-use domain::command::Service;
-use domain::ids::{OrderId, SaleId};
-use domain::import::{Item, NO_HOME, Step};
 use onsale_api::text::id_text;
+use onsale_domain::Sale;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::import::{Item, NO_HOME, Step};
 
 use crate::converge::events::Events;
 

@@ -12,17 +12,17 @@
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
-use actors::codec::snapshot;
-use cluster::types::GroupId;
-use domain::command::Service;
-use domain::ids::{OrderId, PartnerId, SaleId};
-use domain::outcome::SeatRun;
-use domain::rejection::Rejection;
-use domain::season::round::Round;
-use domain::season::{PURCHASE_ROUND, Refusal, Season, SeasonStatus, Stage, Terms};
-use domain::{Feature, Money, Sale};
+use onsale_actors::codec::snapshot;
 use onsale_api::text::id_text;
-use proto::log::v1::GroupSnapshot;
+use onsale_cluster::types::GroupId;
+use onsale_domain::command::Service;
+use onsale_domain::ids::{OrderId, PartnerId, SaleId};
+use onsale_domain::outcome::SeatRun;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::season::round::Round;
+use onsale_domain::season::{PURCHASE_ROUND, Refusal, Season, SeasonStatus, Stage, Terms};
+use onsale_domain::{Feature, Money, Sale};
+use onsale_proto::log::v1::GroupSnapshot;
 
 use crate::carry_over::apply;
 use crate::converge::events::store;

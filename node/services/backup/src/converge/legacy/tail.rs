@@ -1,13 +1,13 @@
 //! Reads the steps of exchanges and imports from the ends of the logs, because an event's state drops them once its own
 //! part is done.
 
-use actors::codec::command::Scratch;
-use actors::codec::record::{self, Records};
-use cluster::types::ROOT_GROUP;
-use domain::command::{Command, CommandKind, Service};
-use domain::ids::SaleId;
+use onsale_actors::codec::command::Scratch;
+use onsale_actors::codec::record::{self, Records};
+use onsale_cluster::types::ROOT_GROUP;
+use onsale_domain::command::{Command, CommandKind, Service};
+use onsale_domain::ids::SaleId;
+use onsale_proto::log::v1 as log;
 use prost::Message as _;
-use proto::log::v1 as log;
 
 use crate::Backup;
 use crate::layout::Damage;

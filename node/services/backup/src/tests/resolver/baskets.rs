@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use domain::basket::{Basket, BasketPart};
-use domain::command::{Command, PaymentReference, Service};
-use domain::ids::{HoldId, OrderId, PartnerId, SaleId};
-use domain::policy::{BankAccount, BankTransferPolicy, Policy};
-use domain::price::{List, ShortString};
-use domain::{ChargeName, Money, Payment, PriceList};
+use onsale_domain::basket::{Basket, BasketPart};
+use onsale_domain::command::{Command, PaymentReference, Service};
+use onsale_domain::ids::{HoldId, OrderId, PartnerId, SaleId};
+use onsale_domain::policy::{BankAccount, BankTransferPolicy, Policy};
+use onsale_domain::price::{List, ShortString};
+use onsale_domain::{ChargeName, Money, Payment, PriceList};
 
 use super::{
     NOW_MS, Sales, deliver_all, discrepancies, hold, open_sales, pack, paid, reinstate,

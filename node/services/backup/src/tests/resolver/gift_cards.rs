@@ -1,14 +1,14 @@
 //! Tests gift cards across actors and restores. Event 1 sells a card worth 50, and tickets of events 2 and 3 cost 30.
 
-use domain::after_sale::{Deal, voucher_key};
-use domain::command::{MakeDeal, Payer, PaymentReference};
-use domain::gift_cards::{FindCards, Issue};
-use domain::ids::BuyerId;
-use domain::ledger::Account;
-use domain::organiser::Query as _;
-use domain::price::{List, ShortString};
-use domain::rejection::Rejection;
-use domain::{ChargeName, Dispute, DisputeStage, Money, PriceList};
+use onsale_domain::after_sale::{Deal, voucher_key};
+use onsale_domain::command::{MakeDeal, Payer, PaymentReference};
+use onsale_domain::gift_cards::{FindCards, Issue};
+use onsale_domain::ids::BuyerId;
+use onsale_domain::ledger::Account;
+use onsale_domain::organiser::Query as _;
+use onsale_domain::price::{List, ShortString};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::{ChargeName, Dispute, DisputeStage, Money, PriceList};
 
 use super::*;
 
@@ -394,7 +394,7 @@ fn voucher_whose_conversion_is_undone_pays_only_its_rest() {
         card: 7,
         ..Theatre::new()
     };
-    let transfer = domain::command::Transfer::VoucherSold {
+    let transfer = onsale_domain::command::Transfer::VoucherSold {
         key: 7,
         provider: None,
     };

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
-use domain::ids::SaleId;
+use onsale_domain::ids::SaleId;
 
 use super::{Reason, Suggestion};
 

@@ -1,6 +1,6 @@
 //! The `onsale_office_*` gauges: after-sale ticket states, ledger imbalance and notification lag.
 
-use domain::sale::AfterSaleCounts;
+use onsale_domain::sale::AfterSaleCounts;
 use prometheus::{IntGauge, Registry, register_int_gauge_with_registry};
 
 use super::{gauge, gauges, set_all};

@@ -1,7 +1,7 @@
 //! Gauges for the seats, holds, orders and payments of the sales that this node leads, by event size.
 
-use actors::sale::SaleStats;
-use actors::size::Size;
+use onsale_actors::sale::SaleStats;
+use onsale_actors::size::Size;
 use prometheus::{IntGauge, IntGaugeVec, Registry};
 
 use super::{gauge, gauges, set_all};

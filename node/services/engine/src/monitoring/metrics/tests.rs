@@ -1,7 +1,7 @@
 //! Tests how the statistics of sales are summed and exported.
 
-use actors::sale::RoomView;
-use domain::sale::Counts;
+use onsale_actors::sale::RoomView;
+use onsale_domain::sale::Counts;
 
 use super::*;
 use crate::example::open_room;

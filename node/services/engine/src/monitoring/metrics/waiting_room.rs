@@ -1,8 +1,8 @@
 //! Metrics for the visitors and admission rates of the waiting rooms that this node leads, by event size.
 
-use actors::sale::RoomView;
-use actors::size::Size;
-use domain::waiting_room::{RoomPhase, VisitorCounts};
+use onsale_actors::sale::RoomView;
+use onsale_actors::size::Size;
+use onsale_domain::waiting_room::{RoomPhase, VisitorCounts};
 use prometheus::{
     Gauge, GaugeVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
 };

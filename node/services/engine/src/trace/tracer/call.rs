@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use actors::trace::Context;
+use onsale_actors::trace::Context;
 use tokio::time::Instant;
 
 use super::Tracer;

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use onsale_api::privacy::Person;
 use onsale_auth::breaker::BreakerState;
-use post::{DeliveryError, Notification};
+use onsale_post::{DeliveryError, Notification};
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep_until};
 

@@ -1,7 +1,7 @@
 //! Tests the queue against scripted destinations, in virtual time.
 
-use domain::after_sale::CAUSE_MAX;
-use domain::stored::Stored as _;
+use onsale_domain::after_sale::CAUSE_MAX;
+use onsale_domain::stored::Stored as _;
 
 use super::*;
 

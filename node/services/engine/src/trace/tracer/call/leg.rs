@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use actors::trace::{CallTrace, Stage};
+use onsale_actors::trace::{CallTrace, Stage};
 use tokio::time::Instant;
 
 use super::CallSpan;
