@@ -29,11 +29,7 @@ pub(crate) async fn set(
     if port.partners()?.router.log_level() < level {
         return Err(status::upgrade_unfinished(level));
     }
-    let given = message.answers.into_iter().map(|it| NewAnswer {
-        question_id: it.question_id,
-        place: u16::try_from(it.place).unwrap_or(u16::MAX),
-        value: it.value,
-    });
+    let given = message.answers.into_iter().map(NewAnswer::from);
     let (given, mut answers) = (Vec::from_iter(given), Vec::new());
     for (place, person) in check(port, &call, event_id, &given).await? {
         answers.push((
@@ -49,27 +45,16 @@ pub(crate) async fn set(
     Ok(Sales::new(port.clone()).execute(request).await?.log_index)
 }
 
-/// Returns a checkout's holders, followed by its answers. Checks those answers that have no label yet.
+/// Returns a checkout's holders, followed by its checked answers.
 pub(crate) async fn check_checkout(
     port: &Port,
     call: &Call,
     event_id: u64,
     checkout: &Checkout,
 ) -> Result<Vec<(u16, Person)>, Status> {
-    let (mut checked, mut given) = (Vec::new(), Vec::new());
-    for (place, person) in &checkout.holders {
-        match answers::decode(&person.note, *place).pop() {
-            Some(it) if it.value.trim().is_empty() => {}
-            Some(it) if it.label.is_empty() => given.push(NewAnswer {
-                question_id: it.question_id,
-                place: it.place,
-                value: it.value,
-            }),
-            _ => checked.push((*place, person.clone())),
-        }
-    }
-    if !given.is_empty() {
-        checked.extend(Box::pin(check(port, call, event_id, &given)).await?);
+    let mut checked = checkout.holders.clone();
+    if !checkout.answers.is_empty() {
+        checked.extend(Box::pin(check(port, call, event_id, &checkout.answers)).await?);
     }
     Ok(checked)
 }
@@ -80,12 +65,12 @@ async fn check(
     event_id: u64,
     given: &[NewAnswer],
 ) -> Result<Vec<(u16, Person)>, Status> {
-    let notes = answers::apply(&questions(port, call, event_id).await?, &[], given);
-    let notes = notes.map_err(|reason| status::bad_field("answers", &reason))?;
+    let places = answers::apply(&questions(port, call, event_id).await?, &[], given);
+    let places = places.map_err(|reason| status::bad_field("answers", &reason))?;
     Ok(Vec::from_iter(
-        notes
+        places
             .into_iter()
-            .map(|(place, note)| (place, Person::from_answers(note))),
+            .map(|(place, all)| (place, Person::from_answers(all))),
     ))
 }
 

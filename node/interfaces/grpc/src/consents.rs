@@ -117,7 +117,12 @@ pub(crate) async fn confirm(
     let consent = match records.active().next() {
         Some(record) => active(&call, &master, organiser, record),
         None => pb::Consent {
-            wording: opt_in.person.opt_in().unwrap_or_default().1.to_owned(),
+            wording: opt_in
+                .person
+                .opt_in
+                .as_ref()
+                .map(|it| it.wording.clone())
+                .unwrap_or_default(),
             ..describe(&call, organiser, opt_in.source.event, state)
         },
     };

@@ -271,9 +271,9 @@ impl EncryptedDetails {
 
 pub(crate) fn contact(person: Person) -> pb::Contact {
     pb::Contact {
-        opt_in: person.opt_in().map(|(organiser, wording)| pb::OptIn {
-            organiser: organiser.into(),
-            wording: wording.into(),
+        opt_in: person.opt_in.map(|it| pb::OptIn {
+            organiser: it.organiser,
+            wording: it.wording,
         }),
         name: person.name,
         language: person.language,

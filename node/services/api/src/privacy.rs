@@ -5,7 +5,7 @@ pub mod normalize;
 mod person;
 pub mod receipt;
 
-pub use self::person::Person;
+pub use self::person::{OptIn, Person};
 use onsale_domain::ids::PartnerId;
 
 /// A searchable field. Encrypted data is found through *tags*, which are keyed hashes of these fields.

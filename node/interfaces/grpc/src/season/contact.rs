@@ -27,6 +27,7 @@ impl Seasons {
             key: checkout.key.clone(),
             contact: checkout.contact.clone(),
             holders: crate::answers::check_checkout(&self.port, call, first, checkout).await?,
+            answers: Vec::new(),
             ..*checkout
         };
         let store = |event_id: u64| async move {

@@ -168,10 +168,10 @@ pub(super) async fn command(
         .query(event_id, |sale, _| sale.options().questions.clone())
         .await?;
     let old = current(admin, event_id, order, false).await?;
-    let notes = answers::apply(&questions, &old, changes).map_err(Problem::bad_request)?;
+    let places = answers::apply(&questions, &old, changes).map_err(Problem::bad_request)?;
     let mut answers = Vec::new();
-    for (place, note) in notes {
-        let person = Person::from_answers(note);
+    for (place, all) in places {
+        let person = Person::from_answers(all);
         answers.push((
             place,
             admin.encrypt_person(event_id, partner, &person).await?,

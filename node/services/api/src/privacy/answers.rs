@@ -1,18 +1,14 @@
-//! Validates answers to an event's questions, and encodes them for an envelope.
-//!
-//! The released `Person` cannot take a new field, so the answers for one order or ticket are the `note` of an otherwise
-//! empty person. A control character, which no typed note can contain, separates the fields and begins the text.
+//! Answers to an event's questions, and their validation.
 
 use std::collections::BTreeMap;
 
 use onsale_domain::answers::WHOLE_ORDER;
 use onsale_domain::questions::{Question, QuestionKind, TEXT_CHARS_MAX};
 use onsale_domain::vault::CHECKOUT_HOLDERS_MAX;
+use onsale_proto::channel::v1 as pb;
 use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-const SEPARATOR: char = '\u{1f}';
 
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -23,6 +19,16 @@ pub struct NewAnswer {
     pub place: u16,
     /// A line of text, one of the choices, a date like `1990-12-31`, or `yes` or `no`. An empty value is no answer.
     pub value: String,
+}
+
+impl From<pb::QuestionAnswer> for NewAnswer {
+    fn from(answer: pb::QuestionAnswer) -> NewAnswer {
+        NewAnswer {
+            question_id: answer.question_id,
+            place: u16::try_from(answer.place).unwrap_or(u16::MAX),
+            value: answer.value,
+        }
+    }
 }
 
 /// An answer, with the label and kind that its question had at the time.
@@ -36,45 +42,51 @@ pub struct QuestionAnswer {
     pub value: String,
 }
 
-pub fn is_encoded(note: &str) -> bool {
-    note.starts_with(SEPARATOR)
+/// A [`QuestionAnswer`] in an envelope, whose position in the vault gives the place.
+#[derive(Clone, PartialEq, Eq)]
+pub struct StoredAnswer {
+    pub question_id: String,
+    pub label: String,
+    pub kind: String,
+    pub value: String,
 }
 
-pub fn encode<'a>(answers: impl IntoIterator<Item = &'a QuestionAnswer>) -> String {
-    let mut note = String::from(SEPARATOR);
-    for it in answers {
-        for field in [&it.question_id, &it.label, &it.kind, &it.value] {
-            note.extend(field.chars().filter(|letter| *letter != SEPARATOR));
-            note.push(SEPARATOR);
+impl StoredAnswer {
+    pub fn at(self, place: u16) -> QuestionAnswer {
+        QuestionAnswer {
+            question_id: self.question_id,
+            place,
+            label: self.label,
+            kind: self.kind,
+            value: self.value,
         }
     }
-    note
 }
 
-/// Returns nothing for an ordinary note.
-pub fn decode(note: &str, place: u16) -> Vec<QuestionAnswer> {
-    let mut fields = note
-        .strip_prefix(SEPARATOR)
-        .unwrap_or_default()
-        .split(SEPARATOR);
-    let next = || {
-        Some(QuestionAnswer {
-            question_id: fields.next()?.into(),
-            place,
-            label: fields.next()?.into(),
-            kind: fields.next()?.into(),
-            value: fields.next()?.into(),
-        })
-    };
-    std::iter::from_fn(next).collect()
+impl From<QuestionAnswer> for StoredAnswer {
+    fn from(answer: QuestionAnswer) -> StoredAnswer {
+        let QuestionAnswer {
+            question_id,
+            place: _,
+            label,
+            kind,
+            value,
+        } = answer;
+        StoredAnswer {
+            question_id,
+            label,
+            kind,
+            value,
+        }
+    }
 }
 
-/// Applies changes to the `current` answers, and returns the encoded answers of each place that they name.
+/// Applies changes to the `current` answers, and returns all answers of each place that they name.
 pub fn apply(
     questions: &[Question],
     current: &[QuestionAnswer],
     changes: &[NewAnswer],
-) -> Result<Vec<(u16, String)>, String> {
+) -> Result<Vec<(u16, Vec<StoredAnswer>)>, String> {
     let mut places = BTreeMap::new();
     for change in changes {
         let old = current.iter().filter(|it| it.place == change.place);
@@ -89,15 +101,15 @@ pub fn apply(
             return Err(message!("terms.many", CHECKOUT_HOLDERS_MAX));
         }
     }
-    let notes = places.into_iter().map(|(place, mut answers)| {
+    let sorted = places.into_iter().map(|(place, mut answers)| {
         answers.sort_by_key(|it| {
             questions
                 .iter()
                 .position(|asked| asked.id == it.question_id)
         });
-        (place, encode(&answers))
+        (place, answers.into_iter().map(StoredAnswer::from).collect())
     });
-    Ok(notes.collect())
+    Ok(sorted.collect())
 }
 
 impl NewAnswer {
@@ -191,10 +203,10 @@ mod tests {
             ("Old", answer("text", "x")),
             ("New", answer("yes_no", "no")),
         ] {
-            current = decode(
-                &apply(&questions(label), &current, &[change]).unwrap()[0].1,
-                0,
-            );
+            let (place, answers) = apply(&questions(label), &current, &[change])
+                .unwrap()
+                .remove(0);
+            current = answers.into_iter().map(|it| it.at(place)).collect();
         }
         let texts = current
             .iter()

@@ -1,11 +1,13 @@
 //! Personal data in plain text. It exists only in a node's memory, and is stored in an encrypted record called an
 //! *envelope*.
 
+mod note;
+
 use onsale_domain::Feature;
 use onsale_domain::stored::Stored;
 use onsale_units::text::person::Terms;
 
-use super::answers;
+use super::answers::StoredAnswer;
 
 /// A person's contact details. Does not implement `Debug`, so that they cannot end up in a log.
 #[derive(Clone, Default, PartialEq, Eq)]
@@ -25,20 +27,30 @@ pub struct Person {
     /// The shop's page that notifications link to.
     pub order_url: String,
     pub vat_number: String,
-    /// The reason that staff gave for a refund. It has an envelope of its own. A contact keeps its opt-in here.
+    /// The reason that staff gave for a refund. It has an envelope of its own.
     pub note: String,
+    pub opt_in: Option<OptIn>,
+    /// The answers for one order or ticket, which have an envelope of their own. An empty list clears earlier answers.
+    pub answers: Option<Vec<StoredAnswer>>,
+}
+
+/// A box for an organiser's marketing that a buyer has ticked.
+#[derive(Clone, PartialEq, Eq)]
+pub struct OptIn {
+    pub organiser: String,
+    /// The text beside the box.
+    pub wording: String,
 }
 
 const STARS: &str = "***";
-/// Precedes each part of an opt-in in `note`, because the released `Person` cannot grow. No typed text contains it.
-const OPT_IN: char = '\u{1e}';
+
 /// The number of fields that exist at log level 2. A log level is a version of the replicated log's format.
 const LEVEL_2_FIELDS: usize = 8;
 const URL_BYTES_MAX: usize = 1_000;
 const VAT_BYTES_MAX: usize = 40;
 
 impl Person {
-    /// Returns each field's name and value, in their stored order.
+    /// Returns each text's name and value, in their stored order.
     fn fields(&self) -> [(&'static str, &String); 11] {
         let Person {
             subject,
@@ -52,6 +64,8 @@ impl Person {
             order_url,
             vat_number,
             note,
+            opt_in: _,
+            answers: _,
         } = self;
         [
             ("subject", subject),
@@ -68,29 +82,21 @@ impl Person {
         ]
     }
 
-    /// Wraps encoded answers for an envelope.
-    pub fn from_answers(note: String) -> Person {
+    /// Wraps answers for an envelope.
+    pub fn from_answers(answers: Vec<StoredAnswer>) -> Person {
         Person {
-            note,
+            answers: Some(answers),
             ..Person::default()
         }
-    }
-
-    /// Returns the `note` of a buyer who has ticked the box for an organiser's marketing.
-    pub fn opt_in_note(organiser: &str, wording: &str) -> String {
-        format!("{OPT_IN}{organiser}{OPT_IN}{wording}")
-    }
-
-    /// Returns the organiser and the wording of a ticked box.
-    pub fn opt_in(&self) -> Option<(&str, &str)> {
-        self.note.strip_prefix(OPT_IN)?.rsplit_once(OPT_IN)
     }
 
     /// Returns the lowest log level at which all nodes can read these fields.
     pub fn level(&self) -> u32 {
         let has_only_old_fields = self.fields()[LEVEL_2_FIELDS..]
             .iter()
-            .all(|(_, text)| text.is_empty());
+            .all(|(_, text)| text.is_empty())
+            && self.opt_in.is_none()
+            && self.answers.is_none();
         let feature = if has_only_old_fields {
             Feature::PersonalData
         } else {
@@ -125,22 +131,20 @@ impl Person {
 
     /// Returns the names and values of the fields that are not empty.
     pub fn non_empty_fields<C: FromIterator<(String, String)>>(&self) -> C {
-        if answers::is_encoded(&self.note) {
-            let all = answers::decode(&self.note, 0).into_iter();
-            let field = |it: answers::QuestionAnswer| {
-                let name = format!("answer_{}", it.question_id);
-                (name, format!("{}: {}", it.label, it.value))
-            };
-            return all.map(field).collect();
-        }
-        self.fields()
+        let texts = self
+            .fields()
             .into_iter()
-            .filter(|(_, text)| !text.is_empty())
-            .map(|(name, text)| match (name, self.opt_in()) {
-                ("note", Some((_, wording))) => ("opt_in".to_owned(), wording.to_owned()),
-                _ => (name.to_owned(), text.clone()),
-            })
-            .collect()
+            .filter(|(_, text)| !text.is_empty());
+        let texts = texts.map(|(name, text)| (name.to_owned(), text.clone()));
+        let opt_in = self
+            .opt_in
+            .iter()
+            .map(|it| ("opt_in".to_owned(), it.wording.clone()));
+        let answers = self.answers.iter().flatten().map(|it| {
+            let name = format!("answer_{}", it.question_id);
+            (name, format!("{}: {}", it.label, it.value))
+        });
+        texts.chain(opt_in).chain(answers).collect()
     }
 
     /// Returns the words by which the order search finds the person.
@@ -150,11 +154,6 @@ impl Person {
 
     /// Masks the data, keeping the first letter of the name and email address, and the phone number's last two digits.
     pub fn masked(&self) -> Person {
-        if answers::is_encoded(&self.note) {
-            let mut all = answers::decode(&self.note, 0);
-            all.iter_mut().for_each(|it| it.value = STARS.into());
-            return Person::from_answers(answers::encode(&all));
-        }
         // Keeps `first` leading and `last` trailing characters, unless that would hide nothing.
         let mask = |text: &str, first: usize, last: usize| {
             let letters: Vec<char> = text.chars().collect();
@@ -167,6 +166,10 @@ impl Person {
                 None => STARS.into(),
             }
         };
+        let mask_answer = |answer: &StoredAnswer| StoredAnswer {
+            value: STARS.into(),
+            ..answer.clone()
+        };
         Person {
             subject: mask(&self.subject, 0, 0),
             name: mask(&self.name, 1, 0),
@@ -178,10 +181,15 @@ impl Person {
             document: mask(&self.document, 0, 0),
             order_url: mask(&self.order_url, 0, 0),
             vat_number: mask(&self.vat_number, 0, 0),
-            note: self.opt_in().map_or_else(
-                || mask(&self.note, 0, 0),
-                |_| Person::opt_in_note("", STARS),
-            ),
+            note: mask(&self.note, 0, 0),
+            opt_in: self.opt_in.as_ref().map(|_| OptIn {
+                organiser: String::new(),
+                wording: STARS.into(),
+            }),
+            answers: self
+                .answers
+                .as_ref()
+                .map(|all| all.iter().map(mask_answer).collect()),
         }
     }
 
@@ -220,7 +228,10 @@ impl Person {
         } else {
             LEVEL_2_FIELDS
         };
-        for (_, text) in self.fields().iter().take(count) {
+        let (last, mut texts) = (note::encode(self), self.fields().map(|(_, text)| text));
+        let [.., stored_note] = &mut texts;
+        *stored_note = &last;
+        for text in texts.into_iter().take(count) {
             text.put(&mut bytes);
         }
         bytes
@@ -246,7 +257,7 @@ impl Person {
             document: next()?,
             order_url: next().unwrap_or_default(),
             vat_number: next().unwrap_or_default(),
-            note: next().unwrap_or_default(),
+            ..note::decode(next().unwrap_or_default())
         })
     }
 }

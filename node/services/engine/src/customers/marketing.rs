@@ -57,7 +57,7 @@ pub struct OptIn {
 
 impl Record {
     pub fn wording(&self) -> &str {
-        self.person.opt_in().unwrap_or_default().1
+        self.person.opt_in.as_ref().map_or("", |it| &it.wording)
     }
 
     /// Returns its fields for an export of personal data.
@@ -183,8 +183,9 @@ impl Customers {
             it.key == key
                 && it
                     .person
-                    .opt_in()
-                    .is_some_and(|(named, _)| named == organiser)
+                    .opt_in
+                    .as_ref()
+                    .is_some_and(|ticked| ticked.organiser == organiser)
         });
         // An exchange adds a later order, but the box was ticked for the first.
         let first = found.into_iter().min_by_key(|it| it.contact.at_ms);
@@ -202,7 +203,7 @@ impl Customers {
                 name: found.person.name,
                 mail: found.person.mail,
                 language: found.person.language,
-                note: found.person.note,
+                opt_in: found.person.opt_in,
                 ..Person::default()
             },
         }))

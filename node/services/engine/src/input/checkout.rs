@@ -1,7 +1,7 @@
 //! Validates the contact and ticket holders sent with a payment. They reach the sale in a separate command.
 
 use onsale_api::privacy::Person;
-use onsale_api::privacy::answers::{self, QuestionAnswer};
+use onsale_api::privacy::answers::NewAnswer;
 use onsale_domain::after_sale::Deal;
 use onsale_domain::check_in::normalize_name;
 use onsale_domain::command::{Command, Service};
@@ -21,7 +21,10 @@ pub struct Checkout {
     pub order: OrderId,
     pub hold: Option<HoldId>,
     pub contact: Option<Person>,
+    /// The ticket holders, followed by any answers that are already checked.
     pub holders: Vec<(u16, Person)>,
+    /// The answers that have yet to be checked against the event's questions.
+    pub answers: Vec<NewAnswer>,
     pub group: u64,
 }
 
@@ -53,27 +56,15 @@ impl Checkout {
             contact: contact
                 .map(|contact| violations.contact(&format!("{prefix}contact"), contact)),
             holders: violations.holders(&format!("{prefix}holders"), holders, tickets),
+            answers: answers
+                .into_iter()
+                .filter(|it| !it.value.trim().is_empty())
+                .map(NewAnswer::from)
+                .collect(),
             group: 0,
-        });
-        let checkout = checkout.map(|mut checkout| {
-            checkout.holders.extend(answers.into_iter().map(unchecked));
-            checkout
         });
         violations.finish(checkout)
     }
-}
-
-/// Encodes an answer for `Checkout::holders`. It has no label until it is checked against the event's questions.
-fn unchecked(answer: pb::QuestionAnswer) -> (u16, Person) {
-    let place = u16::try_from(answer.place).unwrap_or(u16::MAX);
-    let answer = QuestionAnswer {
-        question_id: answer.question_id,
-        place,
-        label: String::new(),
-        kind: String::new(),
-        value: answer.value,
-    };
-    (place, Person::from_answers(answers::encode([&answer])))
 }
 
 /// Returns a purchase's order, hold and maximum ticket count. A hold's size is unknown here, so its count is

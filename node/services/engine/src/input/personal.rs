@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use onsale_api::privacy::Person;
+use onsale_api::privacy::{OptIn, Person};
 use onsale_domain::check_in::normalize_name;
 use onsale_domain::command::Command;
 use onsale_domain::vault::Envelope;
@@ -114,7 +114,6 @@ impl Violations {
             let reason = "are accepted only with a payment. Send them with SetAnswers";
             self.add(&format!("{field}.answers"), reason);
         }
-        let mut note = String::new();
         if let Some(pb::OptIn { organiser, wording }) = opt_in {
             let is_line = |text: &str| {
                 text.len() <= WORDING_BYTES_MAX && !text.contains(onsale_units::text::is_forbidden)
@@ -125,7 +124,6 @@ impl Violations {
                 );
                 self.add(&format!("{field}.opt_in"), reason);
             }
-            note = Person::opt_in_note(organiser, wording);
         }
         let joined = |address: &str| address.lines().collect::<Vec<_>>().join(", ");
         let mut line = |name: &str, text: &str| self.text_line(&format!("{field}.{name}"), text);
@@ -140,7 +138,12 @@ impl Violations {
             document: String::new(),
             order_url: order_url.trim().into(),
             vat_number: line("vat_number", vat_number),
-            note,
+            note: String::new(),
+            opt_in: opt_in.as_ref().map(|it| OptIn {
+                organiser: it.organiser.clone(),
+                wording: it.wording.clone(),
+            }),
+            answers: None,
         }
     }
 

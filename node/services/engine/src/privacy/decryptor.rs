@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use onsale_api::privacy::Person;
-use onsale_api::privacy::answers::{self, QuestionAnswer};
+use onsale_api::privacy::answers::QuestionAnswer;
 use onsale_domain::rejection::Rejection;
 use onsale_domain::vault::Envelope;
 
@@ -54,7 +54,8 @@ impl Decryptor {
     pub fn answers(&self, all: &[(u16, Arc<Envelope>)]) -> Result<Vec<QuestionAnswer>, Rejection> {
         let mut decrypted = Vec::new();
         for (place, envelope) in all {
-            decrypted.extend(answers::decode(&self.decrypt(Some(envelope))?.note, *place));
+            let answers = self.decrypt(Some(envelope))?.answers.unwrap_or_default();
+            decrypted.extend(answers.into_iter().map(|it| it.at(*place)));
         }
         Ok(decrypted)
     }

@@ -281,7 +281,7 @@ impl MasterKeys {
     }
 
     fn tags(&self, event_id: u64, partner: PartnerId, person: &Person) -> Tags {
-        if onsale_api::privacy::answers::is_encoded(&person.note) {
+        if person.answers.is_some() {
             return Tags {
                 invoice_to: onsale_domain::answers::MARKER,
                 ..Tags::default()

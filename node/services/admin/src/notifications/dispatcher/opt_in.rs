@@ -17,10 +17,10 @@ pub fn section(
     draft: &Draft,
     notice: &Notice,
 ) -> Option<EmailSection> {
-    let ((organiser, wording), order) = (draft.to.opt_in()?, draft.confirmed_order()?);
+    let (opt_in, order) = (draft.to.opt_in.as_ref()?, draft.confirmed_order()?);
     let url = &draft.to.order_url;
     if url.is_empty()
-        || router.event(event)?.organiser != organiser
+        || router.event(event)?.organiser != opt_in.organiser
         || !Feature::Customers.is_active_at(router.log_level())
     {
         return None;
@@ -30,9 +30,9 @@ pub fn section(
         &master,
         event,
         order,
-        address_key(&master, organiser, &draft.to.mail)?,
+        address_key(&master, &opt_in.organiser, &draft.to.mail)?,
     );
     let tag = notice.details.languages.find(&notice.language).tag();
     let link = format!("{}/subscribe/{token}?lang={tag}", origin_of(url));
-    Some(notice.opt_in_section(wording, &link))
+    Some(notice.opt_in_section(&opt_in.wording, &link))
 }
