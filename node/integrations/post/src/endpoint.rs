@@ -45,9 +45,8 @@ impl Endpoint {
 
     /// Makes one blocking attempt. An error omits the response's body, which may come from an allowed private host.
     pub fn deliver(&self, message: &Notification) -> Result<(), DeliveryError> {
-        use DeliveryError::{Deferred, Later, Refused};
         self.0.deliver(message).map(drop).map_err(|mut error| {
-            let (Refused(why) | Deferred { why, .. } | Later { why, .. }) = &mut error;
+            let why = error.cause_mut().text_mut();
             if why.starts_with("HTTP ") {
                 *why = why.chars().take("HTTP 500".len()).collect();
             }

@@ -92,10 +92,10 @@ impl Reply {
 
     pub fn failure(&self, is_final: bool, reason: String) -> DeliveryError {
         if is_final {
-            return DeliveryError::Refused(reason);
+            return DeliveryError::Refused(reason.into());
         }
         DeliveryError::Later {
-            why: reason,
+            why: reason.into(),
             after: self.retry_after,
         }
     }

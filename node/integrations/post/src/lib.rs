@@ -36,7 +36,7 @@ pub use notice::{
     Attachment, Calendar, CalendarEntry, Details, Email, EventChange, IssueReason, Language,
     Languages, Notice, NoticeKind, NoticeTicket, Organiser, PriceLine, RefundMethod, TicketOutcome,
 };
-pub use notification::{Adapter, DeliveryError, Notification, Receipt};
+pub use notification::{Adapter, Cause, DeliveryError, Notification, Receipt};
 pub use sms::{SmsService, Template, TemplateKind, Variable};
 pub use smtp::{Failure as SmtpFailure, Step as SmtpStep};
 pub use smtp::{OAuthConfig, Security};

@@ -1,8 +1,9 @@
 //! A notification, the trait that delivers it, and the outcomes of an attempt.
 
+use std::fmt;
 use std::time::{Duration, Instant};
 
-use crate::{Notice, text};
+use crate::{Notice, SmtpFailure, text};
 
 /// The transport to one destination.
 pub trait Adapter: Send + Sync {
@@ -85,37 +86,77 @@ pub struct Receipt {
 pub enum DeliveryError {
     /// This message will never be accepted. Other messages can still be sent.
     #[error("refused: {0}")]
-    Refused(String),
+    Refused(Cause),
     /// This message may be accepted later. Others can still be sent. `after` is the delay that the receiver asked for.
     #[error("deferred: {why}")]
-    Deferred {
-        why: String,
-        after: Option<Duration>,
-    },
+    Deferred { why: Cause, after: Option<Duration> },
     /// The destination accepts no messages for now. `after` is the delay that it asked for.
     #[error("postponed: {why}")]
-    Later {
-        why: String,
-        after: Option<Duration>,
-    },
+    Later { why: Cause, after: Option<Duration> },
+}
+
+/// What made an attempt fail.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Cause {
+    Smtp(SmtpFailure),
+    Other(String),
+}
+
+impl Cause {
+    /// Returns the free text, which may quote the receiver, so that it can be redacted.
+    pub fn text_mut(&mut self) -> &mut String {
+        match self {
+            Cause::Smtp(failure) => &mut failure.text,
+            Cause::Other(text) => text,
+        }
+    }
+}
+
+impl<T: Into<String>> From<T> for Cause {
+    fn from(text: T) -> Cause {
+        Cause::Other(text.into())
+    }
+}
+
+impl fmt::Display for Cause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Cause::Smtp(failure) => f.write_str(&text::excerpt(&failure.to_string())),
+            Cause::Other(text) => f.write_str(text),
+        }
+    }
 }
 
 impl DeliveryError {
-    pub fn reason(&self) -> &str {
+    pub fn cause(&self) -> &Cause {
         let (Self::Refused(why) | Self::Deferred { why, .. } | Self::Later { why, .. }) = self;
         why
     }
 
-    pub(crate) fn retryable(reason: impl ToString) -> Self {
-        Self::Later {
-            why: text::excerpt(&reason.to_string()),
-            after: None,
+    pub fn cause_mut(&mut self) -> &mut Cause {
+        let (Self::Refused(why) | Self::Deferred { why, .. } | Self::Later { why, .. }) = self;
+        why
+    }
+
+    pub fn reason(&self) -> String {
+        self.cause().to_string()
+    }
+
+    pub fn smtp_failure(&self) -> Option<&SmtpFailure> {
+        match self.cause() {
+            Cause::Smtp(failure) => Some(failure),
+            Cause::Other(_) => None,
         }
     }
 
-    pub(crate) fn deferred(reason: &str) -> Self {
-        Self::Deferred {
-            why: text::excerpt(reason),
+    /// Returns whether an email was sent without an answer, so that it may well arrive.
+    pub fn is_unconfirmed(&self) -> bool {
+        self.smtp_failure().is_some_and(SmtpFailure::is_unconfirmed)
+    }
+
+    pub(crate) fn retryable(reason: impl ToString) -> Self {
+        Self::Later {
+            why: text::excerpt(&reason.to_string()).into(),
             after: None,
         }
     }
@@ -131,6 +172,6 @@ impl DeliveryError {
     }
 
     pub(crate) fn refused(reason: &str) -> Self {
-        Self::Refused(text::excerpt(reason))
+        Self::Refused(text::excerpt(reason).into())
     }
 }

@@ -13,7 +13,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use crate::guard::Guard;
-use crate::{Adapter, DeliveryError, DestinationConfig, EmailSection, Notification, Receipt};
+use crate::{
+    Adapter, Cause, DeliveryError, DestinationConfig, EmailSection, Notification, Receipt,
+};
 use blame::Blame;
 pub use connection::Security;
 use connection::{Connection, Connector, Limits};
@@ -76,10 +78,14 @@ impl Smtp {
         let (start, mut reductions) = (Instant::now(), 0);
         loop {
             let (slot, idle) = self.pool.take(deadline).ok_or_else(|| {
-                DeliveryError::retryable(Failure::new(
+                let busy = Failure::new(
                     Step::Connection,
                     "timed out because all connections are busy",
-                ))
+                );
+                DeliveryError::Later {
+                    why: Cause::Smtp(busy),
+                    after: None,
+                }
             })?;
             let (failure, takes_others) = match idle
                 .map_or_else(|| self.connector.connect(limits), Ok)

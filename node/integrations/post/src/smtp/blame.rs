@@ -8,7 +8,7 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::time::{Duration, Instant};
 
 use super::reply::Failure;
-use crate::{DeliveryError, text};
+use crate::{Cause, DeliveryError};
 
 /// This many refused recipients in a row pause the destination.
 const RECIPIENTS_IN_A_ROW: u32 = 3;
@@ -59,9 +59,9 @@ impl Blame {
         takes_others: bool,
         now: Instant,
     ) -> DeliveryError {
-        let reason = failure.to_string();
+        let why = Cause::Smtp(failure.clone());
         if failure.concerns_sender() {
-            return DeliveryError::retryable(reason);
+            return DeliveryError::Later { why, after: None };
         }
         if self.suspects.len() + self.general.len() + self.transient.len() >= ENTRIES_MAX {
             *self = Blame::default();
@@ -69,7 +69,7 @@ impl Blame {
         let key = self.hasher.hash_one(to);
         // A server that has not relayed anything yet may know only its own addresses.
         let is_own_fault = takes_others && self.accepted > 0;
-        let reply = self.hasher.hash_one((failure.code, failure.status()));
+        let reply = self.hasher.hash_one((failure.code, &failure.status));
         let is_in = |replies: &HashMap<u64, Instant>| {
             replies.get(&reply).is_some_and(|at| now - *at < DOUBT_TTL)
         };
@@ -88,17 +88,17 @@ impl Blame {
         }
         if !is_own_fault && self.in_a_row >= RECIPIENTS_IN_A_ROW {
             self.general.insert(reply, now);
-            return DeliveryError::retryable(reason);
+            return DeliveryError::Later { why, after: None };
         }
         if !failure.is_permanent() {
-            return DeliveryError::deferred(&reason);
+            return DeliveryError::Deferred { why, after: None };
         }
         if is_own_fault || suspect.strikes >= STRIKES_MAX && !is_general && !is_transient {
             self.suspects.remove(&key);
-            return DeliveryError::refused(&reason);
+            return DeliveryError::Refused(why);
         }
         DeliveryError::Deferred {
-            why: text::excerpt(&reason),
+            why,
             after: Some(DELAY_MAX.min((now - suspect.since) / 10)),
         }
     }
@@ -113,11 +113,7 @@ mod tests {
     /// `d`eferred, `p`ostponed, `r`efused, or a dot.
     fn outcomes(code: u16, takes_others: bool, recipients: &str) -> String {
         let (mut blame, now) = (Blame::default(), Instant::now());
-        let failure = Failure {
-            step: Step::Recipient,
-            code: Some(code),
-            text: "no".into(),
-        };
+        let failure = Failure::reply(Step::Recipient, code, "no");
         String::from_iter(recipients.chars().map(|letter| {
             let to = letter.to_lowercase().to_string();
             if letter.is_uppercase() {

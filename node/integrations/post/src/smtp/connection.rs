@@ -292,21 +292,18 @@ impl Connection {
         codes: &[u16],
         limits: Limits,
     ) -> Result<Reply, Failure> {
-        let cause = match self.wire.exchange(bytes.as_ref(), limits.for_step(step)) {
+        let failure = match self.wire.exchange(bytes.as_ref(), limits.for_step(step)) {
             Ok(reply) if codes.contains(&reply.code) => return Ok(reply),
             Ok(reply) if reply.code >= 400 => {
-                return Err(Failure {
-                    step,
-                    code: Some(reply.code),
-                    text: reply.text(),
-                });
+                return Err(Failure::reply(step, reply.code, &reply.text()));
             }
-            Ok(reply) => format!("unexpected reply {}", reply.code),
-            Err(error) => error.to_string(),
+            Ok(reply) => Failure::new(step, format!("unexpected reply {}", reply.code)),
+            Err(error) if error.kind() == std::io::ErrorKind::TimedOut => Failure::timeout(step),
+            Err(error) => Failure::new(step, error),
         };
         // Later replies could not be matched with their commands.
         self.wire.abort();
-        Err(Failure::new(step, cause))
+        Err(failure)
     }
 }
 

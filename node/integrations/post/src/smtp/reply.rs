@@ -3,8 +3,6 @@
 use std::fmt;
 use std::time::Duration;
 
-use crate::DeliveryError;
-
 /// Enhanced status codes (RFC 3463), without their class, about the recipient's address.
 const ADDRESS_STATUSES: &[&str] = &["1.1", "1.2", "1.3", "1.6", "1.10"];
 /// Codes about the sender's address, login or quota, or the whole server. The long ones are Exchange Online's.
@@ -12,10 +10,8 @@ const SENDER_STATUSES: &[&str] = &[
     "1.7", "1.8", "3.1", "3.2", "3.5", "4.5", "7.8", "7.9", "7.13", "1.90", "2.252", "7.57",
     "7.60", "7.232", "7.233", "7.705", "7.708",
 ];
-pub const TIMED_OUT: &str = "timed out";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Step {
     Connection,
     StartTls,
@@ -27,19 +23,20 @@ pub enum Step {
     Message,
 }
 
-/// In the order of the variants.
-const NAMES: [(Step, &str); 8] = [
-    (Step::Connection, "connection"),
-    (Step::StartTls, "STARTTLS"),
-    (Step::Token, "OAuth"),
-    (Step::Login, "login"),
-    (Step::Sender, "sender"),
-    (Step::Recipient, "recipient"),
-    (Step::Data, "DATA"),
-    (Step::Message, "message"),
-];
-
 impl Step {
+    fn name(self) -> &'static str {
+        match self {
+            Step::Connection => "connection",
+            Step::StartTls => "STARTTLS",
+            Step::Token => "OAuth",
+            Step::Login => "login",
+            Step::Sender => "sender",
+            Step::Recipient => "recipient",
+            Step::Data => "DATA",
+            Step::Message => "message",
+        }
+    }
+
     /// Returns the time limit of RFC 5321, section 4.5.3.2.
     pub(super) fn timeout(self) -> Duration {
         let minutes = match self {
@@ -52,37 +49,51 @@ impl Step {
     }
 }
 
-#[derive(Debug, PartialEq, Eq)]
-#[non_exhaustive]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
     pub step: Step,
     /// The code of a negative reply. Other failures have none.
     pub code: Option<u16>,
+    /// The reply's enhanced status without its class, so that `4.2.2` and `5.2.2` both become `2.2`. May be empty.
+    pub(super) status: String,
+    is_timeout: bool,
     pub text: String,
 }
 
 impl Failure {
-    pub(super) fn new(step: Step, text: impl ToString) -> Self {
+    /// Describes a failure without a reply.
+    pub fn new(step: Step, text: impl ToString) -> Self {
         Self {
             step,
             code: None,
-            text: text.to_string(),
+            status: String::new(),
+            is_timeout: false,
+            text: crate::text::excerpt(&text.to_string()),
         }
     }
 
-    /// Reads the failure back from an error, whose released type has room only for a text.
-    pub fn of(error: &DeliveryError) -> Option<Self> {
-        let (name, text) = error.reason().strip_prefix("SMTP ")?.split_once(": ")?;
-        let (step, _) = NAMES.into_iter().find(|(_, it)| *it == name)?;
-        let (first, rest) = text.split_once(' ').unwrap_or((text, ""));
-        let code = first.parse::<u16>().ok();
-        let text = if code.is_some() { rest } else { text }.into();
-        Some(Self { step, code, text })
+    /// Describes a negative reply.
+    pub fn reply(step: Step, code: u16, text: &str) -> Self {
+        let word = text.split_whitespace().next().unwrap_or_default();
+        let status = word.strip_prefix("4.").or(word.strip_prefix("5."));
+        Self {
+            code: Some(code),
+            status: status.unwrap_or_default().into(),
+            ..Self::new(step, text)
+        }
+    }
+
+    /// Describes a step that reached its time limit.
+    pub fn timeout(step: Step) -> Self {
+        Self {
+            is_timeout: true,
+            ..Self::new(step, "timed out")
+        }
     }
 
     /// Returns whether the message was sent without an answer, so that it may well arrive.
     pub fn is_unconfirmed(&self) -> bool {
-        self.step == Step::Message && self.code.is_none() && self.text == TIMED_OUT
+        self.step == Step::Message && self.is_timeout
     }
 
     pub fn is_temporary(&self) -> bool {
@@ -97,31 +108,17 @@ impl Failure {
     pub fn concerns_sender(&self) -> bool {
         self.step < Step::Recipient
             || matches!(self.code, None | Some(421 | 432 | 530..=539))
-            || SENDER_STATUSES.contains(&self.status())
+            || SENDER_STATUSES.contains(&self.status.as_str())
     }
 
     pub(super) fn blames_address(&self) -> bool {
-        self.step == Step::Recipient && ADDRESS_STATUSES.contains(&self.status())
-    }
-
-    /// Returns the enhanced status without its class, so that `4.2.2` and `5.2.2` both become `2.2`.
-    pub(super) fn status(&self) -> &str {
-        let word = self.text.split_whitespace().next().unwrap_or_default();
-        word.strip_prefix("4.")
-            .or(word.strip_prefix("5."))
-            .unwrap_or_default()
-    }
-}
-
-impl DeliveryError {
-    pub fn is_unconfirmed(&self) -> bool {
-        Failure::of(self).is_some_and(|it| it.is_unconfirmed())
+        self.step == Step::Recipient && ADDRESS_STATUSES.contains(&self.status.as_str())
     }
 }
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "SMTP {}: ", NAMES[self.step as usize].1)?;
+        write!(f, "SMTP {}: ", self.step.name())?;
         if let Some(code) = self.code {
             write!(f, "{code} ")?;
         }
@@ -132,22 +129,36 @@ impl fmt::Display for Failure {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{Cause, DeliveryError};
 
     #[test]
-    fn failure_is_read_back_from_its_error() {
-        for (step, _) in NAMES {
-            for code in [None, Some(554)] {
-                let failure = Failure {
-                    step,
-                    code,
-                    text: "5.2.2 mailbox: full".into(),
-                };
-                assert_eq!(
-                    Failure::of(&DeliveryError::retryable(&failure)),
-                    Some(failure)
-                );
-            }
-        }
-        assert_eq!(Failure::of(&DeliveryError::retryable("HTTP 500: no")), None);
+    fn failure_shows_its_step_and_code() {
+        let failure = Failure::reply(Step::Data, 554, "5.2.2 mailbox: full");
+        assert_eq!(failure.to_string(), "SMTP DATA: 554 5.2.2 mailbox: full");
+        assert_eq!(
+            Failure::timeout(Step::Message).to_string(),
+            "SMTP message: timed out"
+        );
+    }
+
+    #[test]
+    fn redaction_does_not_change_what_a_failure_means() {
+        let redacted = |failure| {
+            let mut error = DeliveryError::Refused(Cause::Smtp(failure));
+            *error.cause_mut().text_mut() = "***".into();
+            error
+        };
+        assert!(redacted(Failure::timeout(Step::Message)).is_unconfirmed());
+        let quota = redacted(Failure::reply(Step::Recipient, 550, "5.4.5 quota"));
+        assert!(
+            quota
+                .smtp_failure()
+                .is_some_and(|it| it.is_permanent() && it.concerns_sender())
+        );
+    }
+
+    #[test]
+    fn text_that_looks_like_a_failure_is_only_text() {
+        assert!(!DeliveryError::Refused("SMTP message: timed out".into()).is_unconfirmed());
     }
 }

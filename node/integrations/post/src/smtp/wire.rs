@@ -8,8 +8,6 @@ use std::time::{Duration, Instant};
 
 use rustls::ClientConnection;
 
-use super::reply::TIMED_OUT;
-
 const REPLY_BYTES_MAX: usize = 100_000;
 /// The socket's own timeout. It changes only this close to a deadline, which saves a system call at each step.
 const WAIT_MAX: Duration = Duration::from_secs(1);
@@ -154,7 +152,7 @@ impl Socket {
         loop {
             let timeout = WAIT_MAX.min(self.deadline.saturating_duration_since(Instant::now()));
             if timeout.is_zero() {
-                return Err(io::Error::new(ErrorKind::TimedOut, TIMED_OUT));
+                return Err(io::Error::new(ErrorKind::TimedOut, "timed out"));
             }
             if std::mem::replace(&mut self.timeout, timeout) != timeout {
                 self.tcp.set_read_timeout(Some(timeout))?;

@@ -86,14 +86,13 @@ impl Admin {
 
 impl From<DeliveryError> for MailFault {
     fn from(error: DeliveryError) -> MailFault {
-        let failure = SmtpFailure::of(&error);
-        let remedy = match (&failure, &error) {
+        let remedy = match (error.smtp_failure(), &error) {
             (Some(failure), _) => remedy(failure),
             (None, DeliveryError::Later { .. }) => message!("smtp.remedy.destination"),
             (None, _) => message!("smtp.remedy.later"),
         };
         MailFault {
-            cause: error.reason().into(),
+            cause: error.reason(),
             remedy: remedy.into(),
             is_unproven: error.is_unconfirmed(),
         }
@@ -144,21 +143,40 @@ fn remedy(failure: &SmtpFailure) -> &'static str {
 
 #[cfg(test)]
 mod tests {
+    use onsale_post::Cause;
+
     use super::*;
 
     #[test]
     fn each_failure_has_its_remedy() {
-        for (reason, advice) in [
-            ("connection: timed out", "name, port and encryption"),
-            ("STARTTLS: invalid peer certificate", "not trusted"),
-            ("OAuth: HTTP 401 invalid_client", "client ID"),
-            ("sender: 530 5.7.57 not authenticated", "refused the login"),
-            ("recipient: 554 5.7.1 denied", "other domains"),
-            ("message: 432 4.3.2 too many", "busy"),
-            ("message: 554 5.2.2 mailbox full", "sender's mailbox"),
-            ("message: timed out", "inbox"),
+        use SmtpStep::{Connection, Message, Recipient, Sender, StartTls, Token};
+        let reply = SmtpFailure::reply;
+        for (failure, advice) in [
+            (
+                SmtpFailure::timeout(Connection),
+                "name, port and encryption",
+            ),
+            (
+                SmtpFailure::new(StartTls, "invalid peer certificate"),
+                "not trusted",
+            ),
+            (
+                SmtpFailure::new(Token, "HTTP 401 invalid_client"),
+                "client ID",
+            ),
+            (
+                reply(Sender, 530, "5.7.57 not authenticated"),
+                "refused the login",
+            ),
+            (reply(Recipient, 554, "5.7.1 denied"), "other domains"),
+            (reply(Message, 432, "4.3.2 too many"), "busy"),
+            (
+                reply(Message, 554, "5.2.2 mailbox full"),
+                "sender's mailbox",
+            ),
+            (SmtpFailure::timeout(Message), "inbox"),
         ] {
-            let fault = MailFault::from(DeliveryError::Refused(format!("SMTP {reason}")));
+            let fault = MailFault::from(DeliveryError::Refused(Cause::Smtp(failure)));
             assert!(fault.remedy.contains(advice), "{fault:?}");
             assert_eq!(fault.is_unproven, advice == "inbox");
         }

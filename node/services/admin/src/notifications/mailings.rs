@@ -133,7 +133,7 @@ impl Admin {
             let cause = match &result {
                 Ok(Ok(())) => None,
                 Ok(Err(error)) => Some(error.reason()),
-                Err(_) => Some("the mail server did not answer in time"),
+                Err(_) => Some("the mail server did not answer in time".into()),
             };
             if let Some(cause) = cause {
                 return Err(Problem::new(

@@ -224,12 +224,12 @@ impl Sender {
             let message = self.message(entry)?;
             match self.endpoint()?.deliver(&message) {
                 Ok(()) => self.progress.delivered_at_ms = self.node.now_ms(),
-                Err(DeliveryError::Refused(error)) => self.record_failure(entry, error),
+                Err(DeliveryError::Refused(error)) => self.record_failure(entry, error.to_string()),
                 Err(
                     DeliveryError::Deferred { why, after } | DeliveryError::Later { why, after },
                 ) => {
                     return Err(Interruption {
-                        error: why,
+                        error: why.to_string(),
                         retry_after: after.unwrap_or_default(),
                     });
                 }

@@ -347,7 +347,7 @@ impl Requests {
     ) -> Result<Option<String>> {
         let turn = Turn::take(&self.node, self.caller.partner).ok_or(BUSY)?;
         let probe = move || match turn.open(&url, &secrets) {
-            Ok(endpoint) => Some(endpoint.deliver(&message?).err()?.reason().to_owned()),
+            Ok(endpoint) => Some(endpoint.deliver(&message?).err()?.reason()),
             Err(error) => Some(error),
         };
         on_own_thread(probe).await.ok_or(BUSY)

@@ -15,7 +15,7 @@ use onsale_engine::customers::Customers;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::{ClusterRouter, Router as _};
 use onsale_post::{
-    Adapter, DeliveryError, DestinationConfig, EmailSection, Notification, PayloadKind, SmtpFailure,
+    Adapter, Cause, DeliveryError, DestinationConfig, EmailSection, Notification, PayloadKind,
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep_until};
@@ -131,9 +131,8 @@ impl Destination {
             Err(mut error) => {
                 self.metrics
                     .count_attempt(self.config.carries, Some(&error));
-                let cause = cause_of(&mut error);
-                self.record_error(event_id, cause.clone());
-                *cause = storable(cause, is_webhook(&self.config));
+                self.record_error(event_id, error.reason());
+                make_storable(error.cause_mut(), is_webhook(&self.config));
                 (Outcome::Undelivered(error), None, None)
             }
         }
@@ -212,7 +211,7 @@ impl Destination {
             .collect(&basket, &draft.to.mail, !is_webhook(&self.config));
         // Another event's outage delays only this message.
         sections.await.map_err(|error| DeliveryError::Deferred {
-            why: format!("{error:#}"),
+            why: format!("{error:#}").into(),
             after: None,
         })
     }
@@ -255,7 +254,7 @@ impl Destination {
             return Ok((Outcome::Cancelled, None, None));
         }
         let receipt = result.map_err(|mut error| {
-            let cause = cause_of(&mut error);
+            let cause = error.cause_mut().text_mut();
             *cause = without_addresses(&draft.to.redact(cause));
             error
         })?;
@@ -292,18 +291,20 @@ impl Destination {
             let _connection = connection;
             adapter.deliver(&message).map(drop)
         });
-        let mut result = sending.map_err(unavailable)?.await.map_err(unavailable)?;
+        let result = sending.map_err(unavailable)?.await.map_err(unavailable)?;
         // Anybody can ask for such a message, so refused recipients must not open the breaker.
-        let failure = result.as_ref().err().and_then(SmtpFailure::of);
+        let failure = result.as_ref().err().and_then(DeliveryError::smtp_failure);
         if failure.is_none_or(|it| it.concerns_sender()) {
             permit.record_outcome(!matches!(result, Err(DeliveryError::Later { .. })));
         }
         self.metrics
             .count_attempt(self.config.carries, result.as_ref().err());
-        if let Err(error) = &mut result {
+        if let Err(error) = &result {
             // Such a message may contain a sign-in link, which the response could quote. It has no event, hence ID 0.
-            let cause = without_addresses(&to.redact(cause_of(error)));
-            self.record_error(0, storable(&cause, is_webhook(&self.config)));
+            let mut cause = error.cause().clone();
+            let text = cause.text_mut();
+            *text = without_addresses(&to.redact(text));
+            self.record_error(0, storable(&cause.to_string(), is_webhook(&self.config)));
         }
         result
     }
@@ -365,16 +366,9 @@ impl Destination {
 
 fn unavailable(reason: impl ToString) -> DeliveryError {
     DeliveryError::Later {
-        why: reason.to_string(),
+        why: reason.to_string().into(),
         after: None,
     }
-}
-
-fn cause_of(error: &mut DeliveryError) -> &mut String {
-    let (DeliveryError::Refused(reason)
-    | DeliveryError::Deferred { why: reason, .. }
-    | DeliveryError::Later { why: reason, .. }) = error;
-    reason
 }
 
 /// Masks addresses that a server quotes in a different form from the one that the buyer typed.
@@ -400,9 +394,35 @@ pub fn storable(cause: &str, is_webhook: bool) -> String {
     cause
 }
 
+/// Shortens a cause until its whole sentence is `storable`.
+fn make_storable(cause: &mut Cause, is_webhook: bool) {
+    let text = cause.text_mut();
+    *text = storable(text, is_webhook);
+    // An SMTP failure also shows its step and code.
+    while cause.to_string().len() > CAUSE_MAX {
+        cause.text_mut().pop();
+    }
+}
+
 #[cfg(test)]
 mod tests {
+    use onsale_post::{SmtpFailure, SmtpStep};
+
     use super::*;
+
+    #[test]
+    fn long_smtp_reply_is_cut_to_fit_with_its_step_and_code() {
+        let mut cause = Cause::Smtp(SmtpFailure::reply(
+            SmtpStep::Recipient,
+            550,
+            &"x".repeat(300),
+        ));
+        make_storable(&mut cause, false);
+        assert_eq!(
+            cause.to_string(),
+            format!("{:x<CAUSE_MAX$}", "SMTP recipient: 550 ")
+        );
+    }
 
     #[test]
     fn stored_causes_are_short_and_anonymous() {

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use onsale_domain::after_sale::{OutboxCursor, RETRYING_MAX, UndeliveredMessage};
 use onsale_domain::command::Attempts;
 use onsale_domain::ids::OrderId;
-use onsale_post::{DeliveryError, SmtpFailure};
+use onsale_post::DeliveryError;
 
 /// The most new messages in the queue, and the most listed ones in a progress record. Both together fit into 64 KiB.
 pub const BATCH_MAX: usize = 128;
@@ -267,23 +267,23 @@ impl Queue {
             Outcome::Undelivered(DeliveryError::Refused(reason))
                 if reorders_freely || !job.is_probe =>
             {
-                item.defer(reason, now_ms);
+                item.defer(reason.to_string(), now_ms);
                 item.end(State::Failed);
             }
             Outcome::Undelivered(DeliveryError::Deferred { why: reason, after })
                 if reorders_freely =>
             {
                 let delay_ms = after.unwrap_or_default().as_millis() as u64;
-                item.defer(reason, now_ms + delay_ms);
+                item.defer(reason.to_string(), now_ms + delay_ms);
                 if item.message.attempts >= ATTEMPTS_MAX {
                     item.end(State::Failed);
                 }
             }
             // Without retry lists, no other email can show whose fault a refusal is, and waiting would block them all.
             Outcome::Undelivered(error @ DeliveryError::Deferred { .. })
-                if SmtpFailure::of(&error).is_some_and(|it| it.is_permanent()) =>
+                if error.smtp_failure().is_some_and(|it| it.is_permanent()) =>
             {
-                item.defer(error.reason().into(), now_ms);
+                item.defer(error.reason(), now_ms);
                 item.end(State::Failed);
             }
             Outcome::Undelivered(error) => return self.finish_ambiguous(job, error, now_ms),
@@ -304,12 +304,11 @@ impl Queue {
 
     /// Handles a failure that may be the message's or the destination's.
     fn finish_ambiguous(&mut self, job: Job, error: DeliveryError, now_ms: u64) -> Option<bool> {
-        let (reason, after, blames_message) = match error {
-            DeliveryError::Refused(reason) => (reason, None, true),
-            DeliveryError::Deferred { why: reason, after } => (reason, after, true),
-            DeliveryError::Later { why: reason, after } => {
-                (reason.clone(), after, reason.starts_with("HTTP 500"))
-            }
+        let reason = error.reason();
+        let (after, blames_message) = match error {
+            DeliveryError::Refused(_) => (None, true),
+            DeliveryError::Deferred { after, .. } => (after, true),
+            DeliveryError::Later { after, .. } => (after, reason.starts_with("HTTP 500")),
         };
         let retry_at_ms = after.map_or(0, |after| now_ms + after.as_millis() as u64);
         self.quiet_until_ms = self.quiet_until_ms.max(retry_at_ms);

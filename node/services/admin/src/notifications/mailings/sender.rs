@@ -221,8 +221,8 @@ impl Sender {
             }
             let found = people.remove(&key);
             if matches!(found, Some(None)) {
-                let why = "a buyer's contact cannot be decrypted. Check this node's master key"
-                    .to_owned();
+                let why =
+                    "a buyer's contact cannot be decrypted. Check this node's master key".into();
                 window.settle(key, Err(DeliveryError::Deferred { why, after: None }));
             } else if let Some((turn, to)) = turn.zip(found.flatten()) {
                 let sending = turn.send(composer.message(&to), to.person, niceness);
@@ -298,15 +298,17 @@ impl Window {
             Ok(()) => self.progress.sent += 1,
             // A slow server has the whole email, and each retry would deliver it again.
             Err(error) if error.is_unconfirmed() => self.progress.sent += 1,
-            Err(DeliveryError::Refused(cause)) => self.progress.failures.push((key, cause)),
+            Err(DeliveryError::Refused(cause)) => {
+                self.progress.failures.push((key, cause.to_string()))
+            }
             Err(DeliveryError::Deferred { why, .. }) if attempts >= ATTEMPTS_MAX => {
-                self.progress.failures.push((key, why))
+                self.progress.failures.push((key, why.to_string()))
             }
             Err(error) => {
                 if let DeliveryError::Later { after, .. } = &error {
                     self.outage = Some(after.unwrap_or_default());
                 }
-                self.progress.problem = error.reason().to_owned();
+                self.progress.problem = error.reason();
                 let due_ms = self.now_ms + RETRY_MS_MAX.min(1_000 << attempts.min(10));
                 self.progress
                     .retries

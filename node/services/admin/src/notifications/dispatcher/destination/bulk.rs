@@ -14,7 +14,7 @@ use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep_until};
 
 use super::{
-    Destination, STOPPING, cause_of, is_webhook, storable, threads, unavailable, without_addresses,
+    Destination, STOPPING, is_webhook, make_storable, threads, unavailable, without_addresses,
 };
 use crate::locks::lock;
 
@@ -139,11 +139,9 @@ impl Turn {
         let result = sending.map_err(unavailable)?.await.map_err(unavailable)?;
         destination.metrics.count("mailing", result.as_ref().err());
         result.map_err(|mut error| {
-            let cause = cause_of(&mut error);
-            *cause = storable(
-                &without_addresses(&to.redact(cause)),
-                is_webhook(&destination.config),
-            );
+            let text = error.cause_mut().text_mut();
+            *text = without_addresses(&to.redact(text));
+            make_storable(error.cause_mut(), is_webhook(&destination.config));
             error
         })
     }

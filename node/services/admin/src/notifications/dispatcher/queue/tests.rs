@@ -2,6 +2,7 @@
 
 use onsale_domain::after_sale::CAUSE_MAX;
 use onsale_domain::stored::Stored as _;
+use onsale_post::{Cause, SmtpFailure, SmtpStep};
 
 use super::*;
 
@@ -103,7 +104,7 @@ impl Simulation {
 
 fn deferred() -> DeliveryError {
     DeliveryError::Deferred {
-        why: "x".repeat(CAUSE_MAX),
+        why: "x".repeat(CAUSE_MAX).into(),
         after: None,
     }
 }
@@ -243,7 +244,7 @@ fn long_outage_leaves_a_deferred_message_its_attempts() {
 #[test]
 fn undecided_refusal_does_not_block_a_strict_order() {
     let refusal = || DeliveryError::Deferred {
-        why: "SMTP recipient: 550 no".into(),
+        why: Cause::Smtp(SmtpFailure::reply(SmtpStep::Recipient, 550, "no")),
         after: None,
     };
     let mut sim = Simulation::new(Reordering::Never, 1, [1, 2]);
