@@ -2,7 +2,8 @@
 
 use anyhow::Context as _;
 use clap::Subcommand;
-use onsale_api::ledger::{DebtKind, format_amount};
+use onsale_api::debt_kind::DebtKind;
+use onsale_api::ledger::format_amount;
 use onsale_api::requests::{self, DebtQuery};
 use onsale_api::responses::Applied;
 use onsale_api::text::id_text;

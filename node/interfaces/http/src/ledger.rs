@@ -26,7 +26,7 @@ pub fn routes(routes: &mut RouteTable) {
         .query::<Page>().response::<responses::PostingList>()
         .summary("Lists ledger postings, up to 1,000 at a time.");
     routes.get("/v1/events/{event_id}/books/settlement", needs(ReadMoney), settlement)
-        .query::<Period>().response::<responses::settlement::Settlement>()
+        .query::<Period>().response::<responses::Settlement>()
         .summary("Returns every account for a period, with the amount owed to each party.");
     routes.get("/v1/events/{event_id}/books/movements", needs(ReadMoney), movements)
         .query::<Collected>().file_response("application/x-ndjson")
@@ -38,10 +38,10 @@ pub fn routes(routes: &mut RouteTable) {
         .body::<Period>().response::<Applied>()
         .summary("Closes a settlement period.");
     routes.post("/v1/events/{event_id}/ledger/holders", needs(KeepBooks), set_holder)
-        .body::<SetAccountHolder>().response::<responses::settlement::HolderChange>()
+        .body::<SetAccountHolder>().response::<responses::HolderChange>()
         .summary("States whether the platform or the organiser holds a payment account or an IBAN.");
     routes.get("/v1/events/{event_id}/debts", needs(ReadMoney), debts)
-        .query::<DebtQuery>().response::<responses::settlement::DebtList>()
+        .query::<DebtQuery>().response::<responses::DebtList>()
         .summary("Lists unpaid refunds, vouchers and resale profits, up to 1,000 at a time.");
     routes.post("/v1/events/{event_id}/debts/{debt_id}/paid", needs(KeepBooks), debt_paid)
         .body::<DebtPaid>().response::<Applied>()

@@ -8,7 +8,6 @@ use onsale_api::requests::{self, SelectMessages, Through};
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
 use onsale_domain::command::Resolution;
-use serde_json::Value;
 
 use crate::call::{Call, Response};
 use crate::policy::needs;
@@ -36,9 +35,9 @@ async fn report(call: Call) -> Response {
     let hides_orders = !role.may(ReadOrders) || role.is_clerk();
     call.reply(move |admin| async move {
         let mut report = admin.delivery_report(event_id).await?;
-        if hides_orders && let Some(messages) = report["undelivered"].as_array_mut() {
-            for message in messages {
-                message["order_id"] = Value::Null;
+        if hides_orders {
+            for message in &mut report.undelivered {
+                message.order_id = None;
             }
         }
         Ok(report)

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use onsale_api::prices::price_message;
+use onsale_api::responses::{self, CaseReceipt, CaseReversal, CaseTicket, NamedAmount};
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
 use onsale_domain::after_sale::{Case, Creditor, ReversalReason};
@@ -18,7 +19,7 @@ use onsale_engine::seat_names::{place_name, ticket_seat_name};
 use onsale_proto::channel::v1::SeatMap;
 use onsale_tickets::kit::Listed;
 use onsale_tickets::{EventKey, TicketId};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 pub struct WholeOrder {
     pub order: Order,
@@ -131,25 +132,25 @@ impl WholeOrder {
         &self,
         map: &SeatMap,
         decryptor: &Decryptor,
-    ) -> Result<Value, Rejection> {
+    ) -> Result<Vec<CaseReversal>, Rejection> {
         let reversals = self.case.money.iter().flat_map(|money| &money.reversals);
         let rows = reversals.zip(&self.notes).map(|(reversal, note)| {
             let note = decryptor.decrypt(note.as_ref())?.note;
             let seats = reversal.seats.iter();
             let places = seats.map(|&(section, seat)| place_name(map, SeatRef { section, seat }));
-            Ok::<_, Rejection>(json!({
-                "at": timestamp::format(reversal.at_ms as i64),
-                "reason": reason_name(reversal.reason),
-                "note": note,
-                "places": places.collect::<Value>(),
-                "amount": reversal.amount(),
-            }))
+            Ok::<_, Rejection>(CaseReversal {
+                at: timestamp::format(reversal.at_ms as i64),
+                reason: reason_name(reversal.reason).into(),
+                note,
+                places: places.collect(),
+                amount: reversal.amount(),
+            })
         });
         rows.collect()
     }
 
-    /// Returns the order as JSON, without the buyer's addresses. With a key, it includes the buyer's barcodes.
-    pub fn json(&self, event_id: u64, map: &SeatMap, key: Option<&EventKey>) -> Value {
+    /// Returns the order without its reversals and the buyer's addresses. With a key, it includes the barcodes.
+    pub fn details(&self, event_id: u64, map: &SeatMap, key: Option<&EventKey>) -> responses::Case {
         let WholeOrder { order, case, .. } = self;
         let priced = self.priced.as_ref();
         let price = priced.map(|priced| price_message(priced, order.channel));
@@ -157,51 +158,58 @@ impl WholeOrder {
         let tickets = self.tickets.iter().enumerate().map(|(index, item)| {
             // `by` is the price list by which the order was priced.
             let kind = priced.and_then(|it| it.by.list.types.get(usize::from(item.ticket.kind?)));
-            let mut ticket = json!({
-                "number": TicketId::short(item.ticket.number),
-                "typed_number": item.typed_number(event_id),
-                "ticket_type": item.listed.kind,
-                "place": ticket_seat_name(map, item.ticket.place, item.ticket.last_section),
-                "price": price.tickets.get(index).map(|ticket| ticket.price),
-                "tax_ppm": kind.map(|kind| kind.tax_ppm),
-                "holder": item.listed.holder,
-                "is_blocked": item.listed.is_blocked,
-                "entries": item.listed.scans.iter().filter(|scan| !scan.exit).count(),
-            });
-            if let Some(key) = key.filter(|_| item.is_printable()) {
-                ticket["code"] = item.code(key).into();
+            CaseTicket {
+                number: TicketId::short(item.ticket.number),
+                typed_number: item.typed_number(event_id),
+                ticket_type: item.listed.kind.clone(),
+                place: ticket_seat_name(map, item.ticket.place, item.ticket.last_section),
+                price: price.tickets.get(index).map(|ticket| ticket.price),
+                tax_ppm: kind.map(|kind| kind.tax_ppm),
+                holder: item.listed.holder.clone(),
+                is_blocked: item.listed.is_blocked,
+                entries: item.listed.scans.iter().filter(|scan| !scan.exit).count() as u32,
+                code: key
+                    .filter(|_| item.is_printable())
+                    .map(|key| item.code(key)),
             }
-            ticket
         });
         let (fees, receipts) = (price.fees.iter(), case.receipts.iter());
-        let fees = fees.map(|fee| json!({ "name": fee.name, "amount": fee.amount }));
-        let receipts = receipts.map(|(name, text)| json!({ "destination": name, "text": text }));
-        json!({
-            "order_id": id_text(order.id.0),
-            "partner_id": order.partner.0,
-            "state": match order.state {
+        let fees = fees.map(|fee| NamedAmount {
+            name: fee.name.clone(),
+            amount: fee.amount,
+        });
+        let receipts = receipts.map(|(name, text)| CaseReceipt {
+            destination: name.clone(),
+            text: text.clone(),
+        });
+        responses::Case {
+            order_id: id_text(order.id.0),
+            partner_id: order.partner.0,
+            state: match order.state {
                 OrderState::Cancelled => "cancelled",
                 // `gone` lists the tickets that were removed from the order.
                 OrderState::Paid if case.gone.is_empty() => "paid",
                 OrderState::Paid => "partly returned",
-            },
-            "payment_reference": String::from_utf8_lossy(order.payment.as_bytes()),
-            "currency": price.currency,
-            "total": price.total,
-            "tax": price.tax,
-            "fees": fees.collect::<Value>(),
-            "returned": case.returned,
-            "refund_due": self.refund_due,
-            "refunded": self.refunded,
-            "refund_owed": self.refund_owed,
-            "kept": self.kept,
-            "refundable": self.refundable,
-            "resale_premium": self.premium,
-            "resale_profit": case.profit,
-            "is_disputed": self.is_disputed,
-            "tickets": tickets.collect::<Value>(),
-            "receipts": receipts.collect::<Value>(),
-        })
+            }
+            .into(),
+            payment_reference: String::from_utf8_lossy(order.payment.as_bytes()).into_owned(),
+            currency: price.currency.clone(),
+            total: price.total,
+            tax: price.tax,
+            fees: fees.collect(),
+            returned: case.returned,
+            refund_due: self.refund_due,
+            refunded: self.refunded,
+            refund_owed: self.refund_owed,
+            kept: self.kept,
+            refundable: self.refundable,
+            resale_premium: self.premium,
+            resale_profit: case.profit,
+            is_disputed: self.is_disputed,
+            tickets: tickets.collect(),
+            receipts: receipts.collect(),
+            reversals: None,
+        }
     }
 }
 

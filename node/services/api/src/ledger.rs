@@ -1,4 +1,4 @@
-//! Formats a ledger's balances, postings and settlements as JSON. Amounts are in minor units.
+//! Formats a ledger's balances, postings and settlements for responses. Amounts are in minor units.
 //!
 //! A *posting* is one balanced double-entry record, and a *leg* is its amount on one account. Partner 0 is the
 //! organiser's own counter, so its account is cash that the organiser already holds.
@@ -6,68 +6,18 @@
 mod settlement;
 pub mod statement;
 
-use std::collections::BTreeMap;
-use std::ops::Range;
-
-use onsale_domain::after_sale::Creditor;
-use onsale_domain::ids::OrderId;
 use onsale_domain::ledger::{Account, Cause, Ledger, Leg};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
 use crate::text::id_text;
-use crate::timestamp;
+use crate::{responses, timestamp};
 
-pub use self::settlement::Parties;
+pub use self::settlement::{Parties, SettledAccounts};
 
 /// The name of the built-in partner `HOUSE_BOX_OFFICE`. A partner with that ID but another name predates it, and is an
 /// ordinary partner.
 pub const HOUSE_BOX_OFFICE_NAME: &str = "Box office";
-
-/// Why a buyer is owed money: a refund that the seller must pay, a voucher of a cancelled event, or a resale profit.
-#[derive(
-    Clone,
-    Copy,
-    Debug,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Serialize,
-    Deserialize,
-    JsonSchema,
-    clap::ValueEnum,
-)]
-#[serde(rename_all = "snake_case")]
-#[value(rename_all = "snake_case")]
-pub enum DebtKind {
-    #[value(help = "A refund that the seller must pay")]
-    Refund,
-    #[value(help = "The balance of a voucher for a cancelled event")]
-    Voucher,
-    #[value(help = "What a resold ticket brought above its face value")]
-    ResaleProfit,
-}
-
-impl DebtKind {
-    /// Returns the kind and the ID of a creditor's debt.
-    pub fn of(creditor: Creditor) -> (DebtKind, u128) {
-        match creditor {
-            Creditor::Buyer { order } => (DebtKind::Refund, order.0),
-            Creditor::Voucher { key } => (DebtKind::Voucher, key),
-            Creditor::Reseller { order } => (DebtKind::ResaleProfit, order.0),
-        }
-    }
-
-    pub fn creditor(self, id: u128) -> Creditor {
-        match self {
-            DebtKind::Refund => Creditor::Buyer { order: OrderId(id) },
-            DebtKind::Voucher => Creditor::Voucher { key: id },
-            DebtKind::ResaleProfit => Creditor::Reseller { order: OrderId(id) },
-        }
-    }
-}
 
 /// Names the holder of an account for all of an event's payments.
 #[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
@@ -143,42 +93,27 @@ pub fn cause_name(cause: Cause) -> &'static str {
     }
 }
 
-pub fn legs(ledger: &Ledger, legs: impl Iterator<Item = Leg>) -> Value {
+pub fn legs(ledger: &Ledger, legs: impl Iterator<Item = Leg>) -> Vec<responses::Leg> {
     let row = |leg: Leg| {
         let account = account_name(ledger, leg.account);
         let currency = currency_name(leg.currency);
-        json!({ "account": account, "currency": currency, "amount": leg.amount })
+        responses::Leg {
+            account,
+            currency,
+            amount: leg.amount,
+        }
     };
     legs.map(row).collect()
 }
 
 /// Formats the posting with this zero-based number. The output counts from 1.
-pub fn posting(ledger: &Ledger, number: u32) -> Option<Value> {
+pub fn posting(ledger: &Ledger, number: u32) -> Option<responses::Posting> {
     let posting = ledger.posting(number)?;
-    Some(json!({
-        "number": number + 1,
-        "at": timestamp::format(posting.at_ms as i64),
-        "cause": cause_name(posting.cause),
-        "order_id": (posting.order.0 != 0).then(|| id_text(posting.order.0)),
-        "legs": legs(ledger, posting.legs.iter().copied()),
-    }))
-}
-
-/// Returns what the organiser, each partner and the tax office are owed for a period. A negative amount is owed by them.
-pub fn settlement(ledger: &Ledger, period_ms: Range<u64>) -> Value {
-    full_settlement(ledger, period_ms, &BTreeMap::new())["parties"].take()
-}
-
-/// Returns the `accounts`, `parties` and `payouts` of a `responses::Settlement`, if the platform holds every provider's
-/// account. `partners` has the partners' names.
-pub fn full_settlement(
-    ledger: &Ledger,
-    period_ms: Range<u64>,
-    partners: &BTreeMap<u32, String>,
-) -> Value {
-    let parties = Parties {
-        partners: partners.clone(),
-        ..Parties::default()
-    };
-    parties.settle(ledger, period_ms)
+    Some(responses::Posting {
+        number: number + 1,
+        at: timestamp::format(posting.at_ms as i64),
+        cause: cause_name(posting.cause).into(),
+        order_id: (posting.order.0 != 0).then(|| id_text(posting.order.0)),
+        legs: legs(ledger, posting.legs.iter().copied()),
+    })
 }

@@ -1,10 +1,11 @@
-//! The JSON responses of the HTTP API. `onsale ctl` deserialises the same structs, so their field names always agree.
+//! The JSON responses of the HTTP API. One struct serialises a response and describes it in the OpenAPI document.
 
 mod after_sale;
 mod box_office;
 mod catalogue;
 mod check_in;
 mod clock;
+mod debts;
 mod emails;
 mod events;
 mod feature_flags;
@@ -22,7 +23,7 @@ mod promo_codes;
 mod reinstate;
 mod search;
 mod seats;
-pub mod settlement;
+mod settlement;
 mod shedding;
 mod standby;
 mod tickets;
@@ -36,6 +37,7 @@ pub use self::box_office::*;
 pub use self::catalogue::*;
 pub use self::check_in::*;
 pub use self::clock::{ClockState, ClockStatus};
+pub use self::debts::*;
 pub use self::emails::{EmailList, EmailSummary, MessageState, OrderMessage, TestMessageSent};
 pub use self::events::{Applied, ChangedEvent, EventEntry, EventList, EventSummary, SeatCounts};
 pub use self::feature_flags::*;
@@ -58,6 +60,7 @@ pub use self::seats::{
     Blocked, Category, Changes, Kept, Layout, Place, PlanShape, Row, Seat, Seats, SeatsChange,
     Section, SectionSeats,
 };
+pub use self::settlement::*;
 pub use self::shedding::*;
 pub use self::standby::{FatalZone, Standby, StandbyGroup, TakenOver};
 pub use self::tickets::{ScannerKey, TicketCheck};

@@ -6,6 +6,7 @@ use onsale_api::attendance::{AreaAttendance, CheckedOut, UndoScan};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::requests::gate_name;
+use onsale_api::responses::GateReport;
 use onsale_domain::after_sale::TicketIndexKey;
 use onsale_domain::check_in::{CHECK_OUT_MAX, Scan};
 use onsale_domain::command::Service;
@@ -13,7 +14,6 @@ use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::rejection::Rejection;
 use onsale_domain::{Sale, TicketNumber};
 use onsale_tickets::TicketId;
-use serde_json::{Value, json};
 
 use crate::Admin;
 use crate::box_office::pairing;
@@ -26,9 +26,11 @@ fn tickets_inside(sale: &Sale, from: TicketNumber) -> (Vec<TicketNumber>, Option
 }
 
 /// Returns the check-in report with the people inside each area.
-pub async fn report(admin: &Admin, event_id: u64) -> Answer<Value> {
-    let mut report = admin.gate_report(event_id).await?;
-    let replica = admin.replica(event_id)?;
+pub async fn report(admin: &Admin, event_id: u64) -> Answer<GateReport> {
+    let replica = admin.fresh_replica(event_id).await?;
+    let conflicts = admin.all_conflicts(&replica).await?;
+    let totals = |sale: &Sale, _| (sale.tickets_sold(), sale.after_sale_header().tally.entered);
+    let (tickets, entered) = admin.read(&replica, totals).await?;
     let mut counts = BTreeMap::<Option<u16>, u32>::new();
     let mut next = Some(TicketNumber::default());
     while let Some(from) = next {
@@ -54,10 +56,14 @@ pub async fn report(admin: &Admin, event_id: u64) -> Answer<Value> {
         name: section.and_then(name).unwrap_or_default(),
         inside,
     }));
-    report["inside"] = json!(counts.values().sum::<u32>());
-    report["areas"] = json!(areas);
-    report["doors"] = json!(doors);
-    Ok(report)
+    Ok(GateReport {
+        tickets,
+        entered,
+        inside: counts.values().sum(),
+        areas,
+        doors: Vec::from_iter(doors),
+        conflicts,
+    })
 }
 
 /// Records an exit for everybody inside. After an interruption, another call checks out the rest.

@@ -10,6 +10,7 @@ use onsale_api::operation::{Answer, Refusal};
 use onsale_api::privacy::Field;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{Redeem, Upload};
+use onsale_api::responses::{Conflict, Uploaded};
 use onsale_api::timestamp;
 use onsale_domain::after_sale::{EventStatus, TicketIndexKey};
 use onsale_domain::check_in::{Reason, Scan};
@@ -22,7 +23,6 @@ use onsale_engine::seat_names::ticket_seat_name;
 use onsale_proto::channel::v1::SeatMap;
 use onsale_tickets::kit::{Kit, Listed, OfflineBundle, Passage, Passed, Way, season_code_hash};
 use onsale_tickets::{Claim, CodeKeys, EventKey, NAME_MATCHES_MAX, TicketId, Verdict};
-use serde_json::{Value, json};
 
 use crate::Admin;
 use crate::box_office::real_names::HolderRecord;
@@ -253,7 +253,7 @@ impl Admin {
     }
 
     /// Records the scans that a gate made offline, and returns the conflicts on those tickets.
-    pub async fn upload_scans(&self, event_id: u64, upload: Upload) -> Answer<Value> {
+    pub async fn upload_scans(&self, event_id: u64, upload: Upload) -> Answer<Uploaded> {
         // Correct the scans' times by the gate's clock skew, truncated to whole seconds to ignore network latency. If
         // the gate's clock appears 5,300 ms behind, each scan moves 5,000 ms later.
         let shift_ms = upload.clock_ms.map_or(0, |clock_ms| {
@@ -284,14 +284,18 @@ impl Admin {
         let conflicts = self
             .read(&replica, |sale, _| conflicts(sale, numbers.into_iter()))
             .await?;
-        Ok(json!({ "recorded": recorded, "unknown": total - recorded, "conflicts": conflicts }))
+        Ok(Uploaded {
+            recorded: recorded as u32,
+            unknown: (total - recorded) as u32,
+            conflicts,
+        })
     }
 
-    pub async fn gate_report(&self, event_id: u64) -> Answer<Value> {
-        let replica = self.fresh_replica(event_id).await?;
+    /// Lists the conflicts on all tickets.
+    pub(super) async fn all_conflicts(&self, replica: &SaleHandle) -> Answer<Vec<Conflict>> {
         let (mut all, mut next) = (Vec::new(), Some(TicketNumber::default()));
         while let Some(from) = next {
-            let page = self.read(&replica, move |sale, _| {
+            let page = self.read(replica, move |sale, _| {
                 let mut numbers = sale.tickets_indexed_under(TicketIndexKey::Offline, from);
                 let page = numbers.by_ref().take(PAGE_SIZE as usize);
                 (conflicts(sale, page), numbers.next())
@@ -300,9 +304,7 @@ impl Admin {
             all.extend(found);
             next = after;
         }
-        let counts = |sale: &Sale, _| (sale.tickets_sold(), sale.after_sale_header().tally.entered);
-        let (tickets, entered) = self.read(&replica, counts).await?;
-        Ok(json!({ "tickets": tickets, "entered": entered, "conflicts": all }))
+        Ok(all)
     }
 
     /// Returns the keys and rules of an offline bundle, without its tickets.
@@ -459,19 +461,19 @@ fn check_claim(
     Verdict::decide(claim, &found, was_issued, &sale.policy().entry, passage)
 }
 
-fn conflicts(sale: &Sale, numbers: impl Iterator<Item = TicketNumber>) -> Vec<Value> {
+fn conflicts(sale: &Sale, numbers: impl Iterator<Item = TicketNumber>) -> Vec<Conflict> {
     let at = |scan: &Scan| timestamp::format(scan.at_ms as i64);
     let rows = numbers.flat_map(|number| {
-        sale.conflicts(number).into_iter().map(move |conflict| {
-            json!({
-                "ticket": TicketId::short(number),
-                "reason": conflict.reason.name(),
-                "gate": conflict.scan.gate,
-                "at": at(&conflict.scan),
-                "earlier_gate": conflict.earlier.as_ref().map(|scan| &scan.gate),
-                "earlier_at": conflict.earlier.as_ref().map(at),
+        sale.conflicts(number)
+            .into_iter()
+            .map(move |conflict| Conflict {
+                ticket: TicketId::short(number),
+                reason: conflict.reason.name().into(),
+                gate: conflict.scan.gate.clone(),
+                at: at(&conflict.scan),
+                earlier_gate: conflict.earlier.as_ref().map(|scan| scan.gate.clone()),
+                earlier_at: conflict.earlier.as_ref().map(at),
             })
-        })
     });
     rows.collect()
 }

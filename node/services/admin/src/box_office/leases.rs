@@ -3,13 +3,13 @@
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::Problem;
 use onsale_api::requests::TakeLease;
+use onsale_api::responses::{Lease, LeaseList, Leased};
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
 use onsale_domain::Sale;
 use onsale_domain::after_sale::{Creditor, EventStatus, LeaseStage};
 use onsale_domain::command::Service;
 use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
-use serde_json::{Value, json};
 
 use crate::{Admin, retry_with_same_key};
 
@@ -20,7 +20,7 @@ impl Admin {
         event_id: u64,
         key: IdempotencyKey,
         request: TakeLease,
-    ) -> Answer<Value> {
+    ) -> Answer<Leased> {
         let venue = self.venue(&self.leading_replica(event_id)?, key).await?;
         let partner = self.map().partners.get(&request.partner_id).cloned();
         let partner =
@@ -45,18 +45,20 @@ impl Admin {
             (until_ms, sale.sale_ends_ms(order, until_ms))
         });
         let (until_ms, sale_ends_ms) = ends.await.map_err(retry_with_same_key(key))?;
-        let mut details = stored.json(event_id, &venue.map, Some(&venue.key));
-        Ok(json!({
-            "event_id": event_id,
-            "event": self.performance(event_id)?.label(),
-            "lease_id": details["order_id"].take(),
-            "made_at_ms": self.now_ms(),
-            "until_ms": until_ms,
-            "sale_ends_ms": sale_ends_ms,
-            "currency": details["currency"].take(),
-            "tax_is_added": stored.priced.is_some_and(|priced| !priced.by.list.taxes.included),
-            "tickets": details["tickets"].take(),
-        }))
+        let details = stored.details(event_id, &venue.map, Some(&venue.key));
+        Ok(Leased {
+            event_id,
+            event: self.performance(event_id)?.label(),
+            lease_id: details.order_id,
+            made_at_ms: self.now_ms(),
+            until_ms,
+            sale_ends_ms,
+            currency: details.currency,
+            tax_is_added: stored
+                .priced
+                .is_some_and(|priced| !priced.by.list.taxes.included),
+            tickets: details.tickets,
+        })
     }
 
     /// Records a lease's offline sales or ends it, and returns its new state.
@@ -66,47 +68,59 @@ impl Admin {
         key: IdempotencyKey,
         order: OrderId,
         change: Service,
-    ) -> Answer<Value> {
+    ) -> Answer<LeaseList> {
         self.leading_replica(event_id)?;
         self.run_service(event_id, key, change).await?;
-        let list = move |sale: &Sale, now_ms| json!({ "leases": [row(sale, order, now_ms)] });
+        let list = move |sale: &Sale, now_ms| LeaseList {
+            leases: vec![row(sale, order, now_ms)],
+        };
         self.query(event_id, list).await
     }
 
     /// Lists the event's leases. A box office sees only those of its partner.
-    pub async fn leases(&self, caller: &Operator, event_id: u64) -> Answer<Value> {
+    pub async fn leases(&self, caller: &Operator, event_id: u64) -> Answer<LeaseList> {
         let own = self.order_scope(caller).map(|scope| scope.partner);
         let report = self.query(event_id, move |sale, now_ms| {
             let order_ids = sale.after_sale_header().leases.iter();
             let rows = order_ids
                 .filter(|id| own.is_none() || own == sale.order(**id).map(|order| order.partner))
                 .filter_map(|order| row(sale, *order, now_ms));
-            json!({ "leases": rows.collect::<Value>() })
+            LeaseList {
+                leases: rows.map(Some).collect(),
+            }
         });
         report.await
     }
 }
 
 /// Describes a lease, which the sale stores as an order for all of its seats.
-fn row(sale: &Sale, order: OrderId, now_ms: u64) -> Option<Value> {
+fn row(sale: &Sale, order: OrderId, now_ms: u64) -> Option<Lease> {
     let lease = sale.lease(order).ok()?;
-    Some(json!({
-        "lease_id": id_text(order.0),
-        "partner_id": sale.order(order)?.partner.0,
-        "state": match lease.stage {
+    Some(Lease {
+        lease_id: id_text(order.0),
+        partner_id: sale.order(order)?.partner.0,
+        state: match lease.stage {
             LeaseStage::Open if now_ms < lease.until_ms => "selling",
             LeaseStage::Open => "overdue",
             LeaseStage::Reported => "reported",
             LeaseStage::Forced => "ended without report",
-        },
-        "until": timestamp::format(lease.until_ms as i64),
-        "is_event_cancelled": sale.after_sale_header().fate == EventStatus::Cancelled,
-        "currency": sale.price_list().map(|(_, prices)| prices.list.currency.clone()),
-        "refund_owed": sale.debt(Creditor::Buyer { order }),
-        "leased": sale.issued_ticket_count(order),
-        "reported_sold": lease.sold.len(),
-        "unreported": sale.unreported(order).len(),
+        }
+        .into(),
+        until: timestamp::format(lease.until_ms as i64),
+        is_event_cancelled: sale.after_sale_header().fate == EventStatus::Cancelled,
+        currency: sale
+            .price_list()
+            .map(|(_, prices)| prices.list.currency.clone()),
+        refund_owed: sale.debt(Creditor::Buyer { order }),
+        leased: sale.issued_ticket_count(order),
+        reported_sold: lease.sold.len() as u32,
+        unreported: sale.unreported(order).len() as u32,
+
         // Tickets are numbered from 1 in responses.
-        "lost": lease.lost.iter().map(|place| place + 1).collect::<Value>(),
-    }))
+        lost: lease
+            .lost
+            .iter()
+            .map(|place| u32::from(*place) + 1)
+            .collect(),
+    })
 }

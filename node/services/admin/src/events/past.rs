@@ -9,6 +9,7 @@ use onsale_api::accounting::LocalPeriod;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::Period;
+use onsale_api::responses::Settlement;
 use onsale_api::time_zone::Zone;
 use onsale_api::timestamp;
 use onsale_cluster::map::SaleEntry;
@@ -16,7 +17,6 @@ use onsale_domain::till::counter_of;
 use onsale_domain::{Feature, Sale};
 use onsale_proto::log::v1::PastPeriod;
 use onsale_proto::log::v1::map_change::Change;
-use serde_json::Value;
 
 use crate::Admin;
 
@@ -148,7 +148,7 @@ impl Admin {
         caller: &Operator,
         event_id: u64,
         period: Period,
-    ) -> Answer<Value> {
+    ) -> Answer<Settlement> {
         let entry = self.event_entry(event_id)?;
         let until_ms = period.bounds()?.1.unwrap_or(u64::MAX);
         let left_ms = if caller.can_access(&entry.organiser) {
@@ -169,13 +169,10 @@ impl Admin {
         }
         let until = Some(timestamp::format(left_ms as i64));
         let mut visible = self.settlement(event_id, Period { from, until }).await?;
-        let payouts = whole["payouts"].as_array().into_iter().flatten();
-        let own = payouts.filter(|it| {
-            it["organiser"]
-                .as_str()
-                .is_some_and(|name| caller.can_access(name))
-        });
-        visible["payouts"] = own.cloned().collect::<Value>();
+        visible.payouts = whole.payouts;
+        visible
+            .payouts
+            .retain(|it| caller.can_access(&it.organiser));
         Ok(visible)
     }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use onsale_actors::SaleHandle;
-use onsale_api::ledger::DebtKind;
+use onsale_api::debt_kind::DebtKind;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::{price_list, responses, timestamp};
@@ -17,7 +17,6 @@ use onsale_domain::policy::Policy;
 use onsale_domain::price::List;
 use onsale_prices::policy::PolicyContext;
 use onsale_proto::channel::v1::SeatMap;
-use serde_json::{Value, json};
 
 use crate::Admin;
 use crate::events::prices::reject_redacted;
@@ -26,7 +25,11 @@ use crate::notifications::dispatcher::{STORED_SERVER, serves};
 
 impl Admin {
     /// Returns the policy's file, without its referral codes unless the caller may read them.
-    pub async fn read_policy(&self, caller: &Operator, event_id: u64) -> Answer<Value> {
+    pub async fn read_policy(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+    ) -> Answer<responses::PolicyFile> {
         let mut source = self
             .query(event_id, |sale, _| sale.policy().source.clone())
             .await?;
@@ -35,7 +38,7 @@ impl Admin {
                 .parse(event_id, move || onsale_prices::redact(&source))
                 .await?;
         }
-        Ok(json!({ "source": source }))
+        Ok(responses::PolicyFile { source })
     }
 
     pub async fn set_policy(
@@ -203,7 +206,7 @@ impl Admin {
         event_id: u64,
         key: IdempotencyKey,
         name: &str,
-    ) -> Answer<Value> {
+    ) -> Answer<responses::Returns> {
         self.leading_replica(event_id)?;
         let expected = self.event_entry(event_id)?.name;
         if !onsale_units::text::same_in_order(&expected, name) {
@@ -216,7 +219,7 @@ impl Admin {
     }
 
     /// Reports the returned tickets and the progress of a cancellation.
-    pub async fn returns(&self, event_id: u64) -> Answer<Value> {
+    pub async fn returns(&self, event_id: u64) -> Answer<responses::Returns> {
         let report = self.query(event_id, |sale, _| {
             let (status, answer_until) = match sale.after_sale_header().fate {
                 EventStatus::AsPlanned => ("as planned", None),
@@ -226,19 +229,19 @@ impl Admin {
                 EventStatus::Cancelled => ("cancelled", None),
             };
             let (tally, debts) = (sale.after_sale_header().tally, DebtTotals::read(sale));
-            json!({
-                "fate": status,
-                "answer_until": answer_until,
-                "orders": sale.orders_placed(),
-                "orders_to_go": sale.orders_to_sweep(),
-                "refunds_under_way": sale.payment_counts().owing + sale.refunds_due_elsewhere(),
-                "unpaid_refunds": debts.count(DebtKind::Refund),
-                "unpaid_vouchers": debts.count(DebtKind::Voucher),
-                "unpaid_resale_profits": debts.count(DebtKind::ResaleProfit),
-                "returned_tickets": tally.returned,
-                "exchanged": tally.exchanged,
-                "resold": tally.resold,
-            })
+            responses::Returns {
+                fate: status.into(),
+                answer_until,
+                orders: sale.orders_placed(),
+                orders_to_go: sale.orders_to_sweep(),
+                refunds_under_way: sale.payment_counts().owing + sale.refunds_due_elsewhere(),
+                unpaid_refunds: debts.count(DebtKind::Refund),
+                unpaid_vouchers: debts.count(DebtKind::Voucher),
+                unpaid_resale_profits: debts.count(DebtKind::ResaleProfit),
+                returned_tickets: tally.returned,
+                exchanged: tally.exchanged,
+                resold: tally.resold,
+            }
         });
         report.await
     }

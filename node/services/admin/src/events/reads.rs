@@ -25,7 +25,6 @@ use onsale_engine::routing::Router as _;
 use onsale_engine::timeline::{EventIndex, View};
 use onsale_proto::channel::v1::SeatMap;
 use prost::Message as _;
-use serde_json::{Value, json};
 
 use crate::Admin;
 use crate::refusals::{creation_unfinished, internal};
@@ -303,7 +302,7 @@ impl Admin {
     }
 
     /// Returns this replica's view of a sale, for debugging.
-    pub async fn debug_replica(&self, event_id: u64) -> Answer<Value> {
+    pub async fn debug_replica(&self, event_id: u64) -> Answer<responses::Belief> {
         let handle = self.replica(event_id)?;
         let summary = handle.summary().await;
         let summary = summary.map_err(|failure| self.read_failed(failure))?;
@@ -329,29 +328,29 @@ fn purpose_view(purpose: Purpose, map: &SeatMap) -> responses::Kept {
     }
 }
 
-fn debug_view(node_id: u64, event_id: u64, summary: &Summary) -> Value {
+fn debug_view(node_id: u64, event_id: u64, summary: &Summary) -> responses::Belief {
     let counts = &summary.counts;
-    json!({
-        "node_id": node_id,
-        "event_id": event_id,
-        "phase": phase_name(summary.phase),
-        "leads_in_term": summary.leads,
-        "revision": summary.revision.0,
-        "applied_index": summary.applied_index,
-        "digest": format!("{:016x}", summary.digest),
-        "log_time": time_text(summary.now_ms),
-        "next_deadline": summary.next_deadline_ms.map(time_text),
-        "waiting_commands": summary.waiting_commands,
-        "proposals_in_flight": summary.in_flight,
-        "free": counts.free,
-        "held": counts.held,
-        "sold": counts.sold,
-        "blocked": counts.blocked,
-        "holds": counts.holds,
-        "orders": counts.orders,
-        "remembered_keys": counts.remembered,
-        "frozen": summary.frozen.as_ref().map(freeze_reason),
-    })
+    responses::Belief {
+        node_id,
+        event_id,
+        phase: phase_name(summary.phase).into(),
+        leads_in_term: summary.leads,
+        revision: summary.revision.0,
+        applied_index: summary.applied_index,
+        digest: format!("{:016x}", summary.digest),
+        log_time: time_text(summary.now_ms),
+        next_deadline: summary.next_deadline_ms.map(time_text),
+        waiting_commands: summary.waiting_commands as u64,
+        proposals_in_flight: summary.in_flight as u64,
+        free: counts.free,
+        held: counts.held,
+        sold: counts.sold,
+        blocked: counts.blocked,
+        holds: counts.holds as u64,
+        orders: counts.orders as u64,
+        remembered_keys: counts.remembered as u64,
+        frozen: summary.frozen.as_ref().map(freeze_reason),
+    }
 }
 
 pub(crate) fn freeze_reason(state: &FreezeState) -> String {

@@ -9,7 +9,7 @@ use onsale_api::operation::{Answer, EventChange, Operator};
 use onsale_api::performance::{self, Details};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::Postpone;
-use onsale_api::responses::ChangedEvent;
+use onsale_api::responses::{ChangedEvent, Returns};
 use onsale_api::time_zone::Zone;
 use onsale_cluster::map::SaleEntry;
 use onsale_domain::after_sale::EventStatus;
@@ -21,7 +21,6 @@ use onsale_domain::{Feature, Sale};
 use onsale_prices::policy::missed_rules;
 use onsale_proto::log::v1::{Rescheduling, SaleDetails};
 use onsale_units::text::same_in_order;
-use serde_json::Value;
 
 use crate::Admin;
 use crate::commands::step;
@@ -249,7 +248,7 @@ impl Admin {
         event_id: u64,
         key: IdempotencyKey,
         request: Postpone,
-    ) -> Answer<Value> {
+    ) -> Answer<Returns> {
         let change = EventChange {
             starts_at: Some(request.starts_at),
             refund_until: Some(("answer_until", request.answer_until)),

@@ -19,7 +19,6 @@ use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId};
 use onsale_domain::price::ShortString;
 use onsale_domain::rejection::Rejection;
 use onsale_units::message;
-use serde_json::{Value, json};
 
 pub(crate) use self::debts::DebtTotals;
 use self::movements::Collector;
@@ -45,26 +44,32 @@ impl Admin {
         .await
     }
 
-    pub async fn balances(&self, event_id: u64) -> Answer<Value> {
+    pub async fn balances(&self, event_id: u64) -> Answer<responses::Balances> {
         let (ledger, closed_ms) = self.read_ledger(event_id).await?;
-        let closed: Value = closed_ms
+        let closed = closed_ms
             .iter()
             .map(|end_ms| timestamp::format(*end_ms as i64))
             .collect();
         let balances = ledger::legs(&ledger, ledger.balances());
-        Ok(json!({ "imbalance": ledger.imbalance(), "closed": closed, "balances": balances }))
+        Ok(responses::Balances {
+            imbalance: ledger.imbalance(),
+            closed,
+            balances,
+        })
     }
 
-    pub async fn postings(&self, event_id: u64, after: u32) -> Answer<Value> {
+    pub async fn postings(&self, event_id: u64, after: u32) -> Answer<responses::PostingList> {
         let (ledger, _) = self.read_ledger(event_id).await?;
         let rows = (after..u32::MAX)
             .take(ROWS_MAX)
             .map_while(|number| ledger::posting(&ledger, number));
-        Ok(json!({ "postings": rows.collect::<Value>() }))
+        Ok(responses::PostingList {
+            postings: rows.collect(),
+        })
     }
 
     /// Returns the settlement of a period. By default, it starts at the end of the previous closed period.
-    pub async fn settlement(&self, event_id: u64, period: Period) -> Answer<Value> {
+    pub async fn settlement(&self, event_id: u64, period: Period) -> Answer<responses::Settlement> {
         let (from_ms, until_ms) = period.bounds()?;
         let unknown_holders = self.record_holders(event_id).await?;
         let (ledger, closed_ms) = self.read_ledger(event_id).await?;
@@ -102,15 +107,15 @@ impl Admin {
         let sums = onsale_engine::account::partner_sums(&replica, period_ms.clone()).await;
         let partners = sums
             .map_err(|failure| self.read_failed(failure))?
-            .json(&parties.partners);
-        let mut settlement = blocking(move || parties.settle(&ledger, period_ms)).await?;
+            .amounts(&parties.partners);
+        let settled = blocking(move || parties.settle(&ledger, period_ms)).await?;
         // Only the current debts are known, so they are left out of a period with an end, whose report must not change.
         let debts = match until_ms {
-            Some(_) => json!([]),
+            Some(_) => Vec::new(),
             None => {
                 let owner = event.organiser.clone();
                 self.query(event_id, move |sale, _| {
-                    DebtTotals::read(sale).json(sale, &owner)
+                    DebtTotals::read(sale).rows(sale, &owner)
                 })
                 .await?
             }
@@ -118,20 +123,22 @@ impl Admin {
         let past = event.details.past.iter().find(|it| end_ms <= it.until_ms);
         let zone = self.zone(event_id);
         let show = |at_ms: Option<u64>| at_ms.map(|at_ms| timestamp::format(at_ms as i64));
-        Ok(json!({
-            "event_id": event_id,
-            "organiser": event.organiser_at(end_ms - 1),
-            "time_zone": past.map_or(zone.name(), |it| it.zone.as_str()),
-            "from": show(from_ms),
-            "until": show(until_ms),
-            "is_closed": closed_ms.last().is_some_and(|closed| end_ms <= *closed),
-            "accounts": settlement["accounts"].take(),
-            "parties": settlement["parties"].take(),
-            "partners": partners,
-            "payouts": settlement["payouts"].take(),
-            "debts": debts,
-            "unknown_holders": self.has_feature(onsale_domain::Feature::AccountHolders).then_some(unknown_holders),
-        }))
+        Ok(responses::Settlement {
+            event_id,
+            organiser: event.organiser_at(end_ms - 1).into(),
+            time_zone: Some(past.map_or(zone.name(), |it| it.zone.as_str()).into()),
+            from: show(from_ms),
+            until: show(until_ms),
+            is_closed: closed_ms.last().is_some_and(|closed| end_ms <= *closed),
+            accounts: settled.accounts,
+            parties: settled.parties,
+            partners,
+            payouts: settled.payouts,
+            debts,
+            unknown_holders: self
+                .has_feature(onsale_domain::Feature::AccountHolders)
+                .then_some(unknown_holders),
+        })
     }
 
     /// Closes a settlement period. An `until_ms` of 0 means now.

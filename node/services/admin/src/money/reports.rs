@@ -234,29 +234,31 @@ impl Admin {
     /// Returns the accounts of a period's settlement as table rows.
     async fn settlement_rows(&self, event_id: u64, until: Option<String>) -> Answer<Vec<Row>> {
         let period = Period { from: None, until };
-        let mut settlement = self.settlement(event_id, period).await?;
-        let mut accounts = settlement["accounts"].take();
-        // A former organiser has accounts with the same names as the current one's.
-        for row in accounts.as_array_mut().into_iter().flatten() {
-            if let Some((name, organiser)) = row["name"].as_str().zip(row["organiser"].as_str())
-                && settlement["organiser"] != organiser
-                && (row["account"] == "organiser" || row["account"] == "partner:0")
-            {
-                row["name"] = format!("{name} ({organiser})").into();
-            }
-        }
-        let rows = accounts.as_array().into_iter().flatten().map(|party| {
-            let currency =
-                onsale_prices::Currency::from_code(party["currency"].as_str().unwrap_or_default());
+        let settlement = self.settlement(event_id, period).await?;
+        let rows = settlement.accounts.into_iter().map(|party| {
+            // A former organiser has accounts with the same names as the current one's.
+            let name = match party.organiser {
+                Some(organiser)
+                    if organiser != settlement.organiser
+                        && ["organiser", "partner:0"].contains(&party.account.as_str()) =>
+                {
+                    format!("{} ({organiser})", party.name)
+                }
+                _ => party.name,
+            };
+            let currency = onsale_prices::Currency::from_code(&party.currency);
             let decimals = currency.map_or(0, |currency| currency.exponent as u8);
-            // Each column is named after a field of the account's JSON. Every integer there is money in minor units.
-            let cells = SETTLEMENT
-                .iter()
-                .map(|column| match party[&*column.name].as_i64() {
-                    Some(minor) => Cell::Money(minor, decimals),
-                    None => Cell::text(party[&*column.name].as_str().unwrap_or_default()),
-                });
-            cells.collect()
+            let money = |minor| Cell::Money(minor, decimals);
+            vec![
+                Cell::text(&party.account),
+                money(party.before),
+                money(party.sold),
+                money(party.returned),
+                money(party.transferred),
+                money(party.owed),
+                Cell::text(&party.currency),
+                Cell::text(&name),
+            ]
         });
         Ok(rows.collect())
     }

@@ -282,7 +282,7 @@ impl Draft {
         let mut data = match &self.subject {
             Subject::Posting(posting) => posting.clone(),
             Subject::Order(stored) => {
-                stored.with_reference(stored.json(context.event_id, &context.map, None))
+                stored.with_reference(json!(stored.details(context.event_id, &context.map, None)))
             }
             Subject::Paper(stored) => paper(stored, context, contact),
             Subject::Invoice(invoice) => invoice.data(contact, &invoice_facts(context)),
@@ -434,16 +434,16 @@ pub(super) fn format_for(destination: &DestinationConfig) -> Format {
 /// Returns a ledger posting. A partner gets only the legs of its own account.
 fn posting(sale: &Sale, number: u32, only_partner: Option<PartnerId>) -> Option<Value> {
     let mut posting = ledger::posting(sale.ledger(), number)?;
-    let legs = posting["legs"].as_array_mut()?;
-    legs.retain(|leg| {
-        only_partner.is_none_or(|partner| leg["account"] == format!("partner:{}", partner.0))
-    });
-    (!legs.is_empty()).then_some(posting)
+    if let Some(partner) = only_partner {
+        let account = format!("partner:{}", partner.0);
+        posting.legs.retain(|leg| leg.account == account);
+    }
+    (!posting.legs.is_empty()).then(|| json!(posting))
 }
 
 fn paper(stored: &WholeOrder, context: &RenderContext, contact: &Person) -> Value {
-    let mut data =
-        stored.with_reference(stored.json(context.event_id, &context.map, context.key.as_ref()));
+    let details = stored.details(context.event_id, &context.map, context.key.as_ref());
+    let mut data = stored.with_reference(json!(details));
     data["event"] = event_json(&context.performance, &contact.language);
     (data["name"], data["to"]) = (contact.name.clone().into(), contact.paper_to.clone().into());
     for (index, item) in stored.tickets.iter().enumerate() {

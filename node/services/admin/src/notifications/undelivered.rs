@@ -7,7 +7,7 @@ use std::time::Duration;
 use onsale_api::operation::Answer;
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::responses::Applied;
+use onsale_api::responses::{self, Applied};
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
 use onsale_cluster::level::FIRST;
@@ -18,7 +18,6 @@ use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::rejection::Rejection;
 use onsale_domain::vault::Envelope;
 use onsale_post::PayloadKind;
-use serde_json::{Value, json};
 
 use super::dispatcher::NO_SERVER;
 use crate::Admin;
@@ -94,7 +93,7 @@ impl Admin {
     }
 
     /// Reports each destination's progress, and lists the undelivered messages.
-    pub async fn delivery_report(&self, event_id: u64) -> Answer<Value> {
+    pub async fn delivery_report(&self, event_id: u64) -> Answer<responses::PostReport> {
         let new_default = self.new_default_email(event_id).await?;
         let read = self.query(event_id, |sale, _| {
             // The outbox is the event's list of messages to send. Each destination has its own position in that list.
@@ -110,38 +109,42 @@ impl Admin {
         for (position, failed, oldest) in positions {
             let name = new_default.as_ref().unwrap_or(&position.destination);
             let has_error = oldest.is_some() || !failed.is_empty();
-            destinations.push(json!({
-                "destination": name,
-                "is_default": is_default,
-                "through": position.next,
+            destinations.push(responses::Destination {
+                destination: name.clone(),
+                is_default,
+                through: position.next,
+
                 // With 10 entries, `next` at 7 and 2 earlier messages to retry, 3 + 2 are waiting.
-                "waiting": entries.saturating_sub(position.next) as usize + position.retrying.len(),
-                "waiting_since": oldest.map(|entry| timestamp::format(entry.at_ms as i64)),
-                "failed": position.failed_count(),
-                "set_aside": Vec::from_iter(failed.iter().map(|message| message.sequence)),
-                "last_trouble": has_error.then(|| self.dispatcher().last_error(name, event_id)),
-            }));
+                waiting: entries.saturating_sub(position.next) + position.retrying.len() as u32,
+                waiting_since: oldest.map(|entry| timestamp::format(entry.at_ms as i64)),
+                failed: position.failed_count(),
+                set_aside: Vec::from_iter(failed.iter().map(|message| message.sequence)),
+                last_trouble: has_error.then(|| self.dispatcher().last_error(name, event_id)),
+            });
             let kind = self.dispatcher().kind(name);
             let has_address = matches!(kind, Some(PayloadKind::Mail | PayloadKind::Sms));
             let row = |message: &UndeliveredMessage, is_retried: bool| {
                 let due_ms = Some(message.due_ms).filter(|due_ms| is_retried && *due_ms > 0);
-                json!({
-                    "destination": name,
-                    "sequence": message.sequence,
-                    "order_id": message.order.map(|order| id_text(order.0)),
-                    "state": if is_retried { "retrying" } else { "failed" },
-                    "attempts": message.attempts.max(1),
-                    "next_attempt": due_ms.map(|due_ms| timestamp::format(due_ms as i64)),
-                    "cause": message.cause.as_str(),
-                    "has_address": has_address,
-                })
+                responses::UndeliveredMessage {
+                    destination: name.clone(),
+                    sequence: message.sequence,
+                    order_id: message.order.map(|order| id_text(order.0)),
+                    state: if is_retried { "retrying" } else { "failed" }.into(),
+                    attempts: message.attempts.max(1),
+                    next_attempt: due_ms.map(|due_ms| timestamp::format(due_ms as i64)),
+                    cause: message.cause.as_str().into(),
+                    has_address,
+                }
             };
             messages.extend(failed.iter().map(|message| row(message, false)));
             // Messages without a cause are in flight, or wait for an earlier message of their order.
             let retried = position.retrying.iter().filter(|it| !it.cause.is_empty());
             messages.extend(retried.map(|message| row(message, true)));
         }
-        Ok(json!({ "destinations": destinations, "undelivered": messages }))
+        Ok(responses::PostReport {
+            destinations,
+            undelivered: messages,
+        })
     }
 
     /// Sends everything after a sequence number again.

@@ -14,9 +14,9 @@ use onsale_domain::ledger::holders::{
 };
 use onsale_domain::ledger::{Account, Cause, Ledger};
 use onsale_domain::till::{HOUSE_BOX_OFFICE, counter_of};
-use serde_json::{Value, json};
 
 use super::{HOUSE_BOX_OFFICE_NAME, account_name, currency_name};
+use crate::responses::{Party, Payout};
 
 /// Everybody who can hold an event's money.
 #[derive(Default)]
@@ -39,9 +39,15 @@ struct PeriodSums {
     transferred: i64,
 }
 
+/// The parts of a [`Settlement`](crate::responses::Settlement) that follow from the ledger.
+pub struct SettledAccounts {
+    pub accounts: Vec<Party>,
+    pub parties: Vec<Party>,
+    pub payouts: Vec<Payout>,
+}
+
 impl Parties {
-    /// Returns the `accounts`, `parties` and `payouts` of a `responses::Settlement`.
-    pub fn settle(&self, ledger: &Ledger, period_ms: Range<u64>) -> Value {
+    pub fn settle(&self, ledger: &Ledger, period_ms: Range<u64>) -> SettledAccounts {
         // The organiser also holds the cash of its clerks, so both are settled as one account.
         let has_clerks = self
             .partners
@@ -100,17 +106,17 @@ impl Parties {
             if let Some(holder) = organiser.filter(|_| account.provider().is_some()) {
                 name += &format!(" ({holder})");
             }
-            let row = json!({
-                "account": account_name(ledger, account),
-                "name": name,
-                "organiser": organiser,
-                "currency": currency_name(currency),
-                "before": sums.before,
-                "sold": sums.sold,
-                "returned": sums.returned,
-                "transferred": sums.transferred,
-                "owed": owed,
-            });
+            let row = Party {
+                account: account_name(ledger, account),
+                name,
+                organiser: organiser.map(str::to_owned),
+                currency: currency_name(currency),
+                before: sums.before,
+                sold: sums.sold,
+                returned: sums.returned,
+                transferred: sums.transferred,
+                owed,
+            };
             if is_party(account) {
                 parties.push(row.clone());
             }
@@ -118,18 +124,20 @@ impl Parties {
         }
         let payouts = payouts
             .into_iter()
-            .map(|((currency, organiser), [owed, cash, held])| {
-                json!({
-                    "organiser": organiser,
-                    "currency": currency_name(currency),
-                    "owed": owed,
-                    "decimals": onsale_units::currency::exponent(&currency_name(currency)).unwrap_or(0),
-                    "counter_cash": cash,
-                    "in_own_accounts": held,
-                    "net": owed.wrapping_sub(cash).wrapping_sub(held),
-                })
+            .map(|((currency, organiser), [owed, cash, held])| Payout {
+                organiser: organiser.into(),
+                currency: currency_name(currency),
+                owed,
+                decimals: onsale_units::currency::exponent(&currency_name(currency)).unwrap_or(0),
+                counter_cash: cash,
+                in_own_accounts: held,
+                net: owed.wrapping_sub(cash).wrapping_sub(held),
             });
-        json!({ "accounts": accounts, "parties": parties, "payouts": payouts.collect::<Value>() })
+        SettledAccounts {
+            accounts,
+            parties,
+            payouts: payouts.collect(),
+        }
     }
 
     /// Returns the organiser that holds each of the ledger's providers, or `None` for the platform.

@@ -11,9 +11,9 @@ use onsale_domain::policy::Seller;
 use onsale_domain::sale::partner_money::PartnerItem;
 use onsale_domain::till::counter_of;
 use onsale_proto::channel::v1::{StatementAmounts, StatementLine};
-use serde_json::{Value, json};
 
 use super::{HOUSE_BOX_OFFICE_NAME, currency_name};
+use crate::responses::PartnerAmounts;
 
 /// Adds up an event in steps, so that a large one does not delay its sales.
 #[derive(Default)]
@@ -103,26 +103,24 @@ impl PartnerSums {
     }
 
     /// Returns the `partners` of a `responses::Settlement`. The organiser's own counter is not among them.
-    pub fn json(&self, names: &BTreeMap<u32, String>) -> Value {
+    pub fn amounts(&self, names: &BTreeMap<u32, String>) -> Vec<PartnerAmounts> {
         let rows = self.lines().filter_map(|(partner, line)| {
             let (name, sums) = (names.get(&partner.0)?, line.amounts?);
             let is_own_counter = counter_of(partner).0 == 0 && name == HOUSE_BOX_OFFICE_NAME;
-            (!is_own_counter).then(|| {
-                json!({
-                    "partner_id": partner.0,
-                    "account": format!("partner:{}", partner.0),
-                    "name": name,
-                    "currency": sums.currency,
-                    "decimals": onsale_units::currency::exponent(&sums.currency).unwrap_or(0),
-                    "gross": sums.gross,
-                    "refunds": sums.refunds,
-                    "commission": sums.commission,
-                    "net": sums.net,
-                    "collected_by_others": sums.collected_by_others,
-                    "opening": sums.opening,
-                    "settled": sums.settled,
-                    "owed": sums.owed,
-                })
+            (!is_own_counter).then(|| PartnerAmounts {
+                partner_id: partner.0,
+                account: format!("partner:{}", partner.0),
+                name: name.clone(),
+                decimals: onsale_units::currency::exponent(&sums.currency).unwrap_or(0),
+                currency: sums.currency,
+                gross: sums.gross,
+                refunds: sums.refunds,
+                commission: sums.commission,
+                net: sums.net,
+                collected_by_others: sums.collected_by_others,
+                opening: sums.opening,
+                settled: sums.settled,
+                owed: sums.owed,
             })
         });
         rows.collect()

@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{parse_unix_ms, validate_text};
-use crate::ledger::DebtKind;
+use crate::debt_kind::DebtKind;
 use crate::problem::Problem;
 
 /// A shorter code could be guessed.

@@ -1,15 +1,13 @@
-//! Schemas of the responses about orders, refunds, notifications and replica diagnostics.
+//! Responses about orders, refunds, notifications and replica diagnostics.
 //!
-//! The use cases build these responses as untyped JSON, so the structs exist only for the OpenAPI document, which fixes
-//! their names. `node/tests/admin/matrix.rs` checks each response against its schema.
-//!
-//! In those names, a *case* is an order with its after-sale history, and *post* means notifications. A *lease* is an
+//! The OpenAPI document fixes their names. A *case* is an order with its after-sale history, and *post* means notifications. A *lease* is an
 //! order of seats that a box office sells offline.
 
 use schemars::JsonSchema;
+use serde::Serialize;
 
 /// Diagnostic information about one replica of a sale.
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct Belief {
     pub node_id: u64,
     pub event_id: u64,
@@ -33,14 +31,14 @@ pub struct Belief {
     pub frozen: Option<String>,
 }
 
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct PolicyFile {
     /// The policy as TOML. Empty if no policy is set.
     pub source: String,
 }
 
 /// An event's refund totals, and the progress of its postponement or cancellation.
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct Returns {
     /// The event's status: `as planned`, `postponed` or `cancelled`.
     pub fate: String,
@@ -61,7 +59,7 @@ pub struct Returns {
 }
 
 /// An order with its remaining tickets.
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct Case {
     pub order_id: String,
     pub partner_id: u32,
@@ -90,11 +88,11 @@ pub struct Case {
     pub tickets: Vec<CaseTicket>,
     pub receipts: Vec<CaseReceipt>,
     /// Each time that tickets or money left the order since log level 3, oldest first. Absent in a lease.
-    #[schemars(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub reversals: Option<Vec<CaseReversal>>,
 }
 
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct CaseReversal {
     pub at: String,
     /// requested, imposed, goodwill, voided, chargeback or unsold, as in webhooks.
@@ -107,13 +105,13 @@ pub struct CaseReversal {
     pub amount: i64,
 }
 
-#[derive(serde::Serialize, JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct NamedAmount {
     pub name: String,
     pub amount: i64,
 }
 
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct CaseTicket {
     pub number: String,
     /// The number to print and to type, such as 1042-3-KQFMB. Other events refuse it.
@@ -126,24 +124,24 @@ pub struct CaseTicket {
     pub is_blocked: bool,
     pub entries: u32,
     /// The ticket code. Present only in a lease.
-    #[schemars(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub code: Option<String>,
 }
 
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct CaseReceipt {
     pub destination: String,
     pub text: String,
 }
 
 /// The delivery status of an event's notifications.
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct PostReport {
     pub destinations: Vec<Destination>,
     pub undelivered: Vec<UndeliveredMessage>,
 }
 
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct UndeliveredMessage {
     pub destination: String,
     pub sequence: u32,
@@ -159,7 +157,7 @@ pub struct UndeliveredMessage {
     pub has_address: bool,
 }
 
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct Destination {
     pub destination: String,
     /// The sequence number up to which messages are handled.
@@ -177,13 +175,13 @@ pub struct Destination {
 }
 
 /// Suspicious orders for staff to review.
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct UnusualList {
     pub waiting: u32,
     pub orders: Vec<UnusualOrder>,
 }
 
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct UnusualOrder {
     pub number: u32,
     pub order_id: String,

@@ -1,15 +1,16 @@
-//! Schemas of the check-in report and of the response to an upload of scans. They exist only for the OpenAPI document.
+//! The check-in report, and the response to an upload of scans.
 
 use schemars::JsonSchema;
+use serde::Serialize;
 
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct Uploaded {
     pub recorded: u32,
     pub unknown: u32,
     pub conflicts: Vec<Conflict>,
 }
 
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct GateReport {
     pub tickets: u32,
     /// The tickets that have entered at least once, including those that were refunded since.
@@ -24,7 +25,7 @@ pub struct GateReport {
 }
 
 /// A scan that an offline gate accepted but should have refused.
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct Conflict {
     pub ticket: String,
     pub reason: String,

@@ -1,10 +1,11 @@
-//! Schemas for leases, which are seats that a box office can sell offline. They exist only for the OpenAPI document.
+//! Leases, which are seats that a box office can sell offline.
 
 use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::after_sale::CaseTicket;
 
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct Leased {
     pub event_id: u64,
     /// The event's name and its start in the venue's time.
@@ -19,12 +20,12 @@ pub struct Leased {
     pub tickets: Vec<CaseTicket>,
 }
 
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct LeaseList {
     pub leases: Vec<Option<Lease>>,
 }
 
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct Lease {
     pub lease_id: String,
     pub partner_id: u32,

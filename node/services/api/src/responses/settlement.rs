@@ -1,8 +1,11 @@
-//! The ledger's responses for the OpenAPI document, with the fields that the released types cannot take.
+//! An event's settlement, which says who owes whom for a period. Amounts are in minor units.
 
 use schemars::JsonSchema;
+use serde::Serialize;
 
-#[derive(JsonSchema)]
+use super::DebtTotal;
+
+#[derive(Serialize, JsonSchema)]
 pub struct Settlement {
     pub event_id: u64,
     pub organiser: String,
@@ -25,7 +28,7 @@ pub struct Settlement {
     pub unknown_holders: Option<Vec<String>>,
 }
 
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct PartnerAmounts {
     pub partner_id: u32,
     pub account: String,
@@ -49,11 +52,15 @@ pub struct PartnerAmounts {
 }
 
 /// What the platform must pay an organiser, which keeps the money that it holds.
-#[derive(JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub struct Payout {
     pub organiser: String,
-    #[serde(flatten)]
-    pub amounts: super::Payout,
+    pub currency: String,
+    pub owed: i64,
+    /// Counter takings, less refunds, that have not been settled.
+    pub counter_cash: i64,
+    /// `owed` less `counter_cash` and `in_own_accounts`. A negative amount is due from the organiser.
+    pub net: i64,
     /// The currency's number of decimals.
     pub decimals: u32,
     /// What buyers have paid into the organiser's own accounts, less refunds and what the platform has taken from them.
@@ -61,48 +68,18 @@ pub struct Payout {
 }
 
 /// The amount owed to one party. A negative amount is due from that party.
-#[derive(JsonSchema)]
+#[derive(Clone, Serialize, JsonSchema)]
 pub struct Party {
     /// The organiser that owns or holds the account, if any.
     pub organiser: Option<String>,
-    #[serde(flatten)]
-    pub account: super::Party,
-}
-
-#[derive(JsonSchema)]
-pub struct DebtTotal {
-    /// For refunds by bank transfer, the organiser that holds the money and must pay. Empty for the platform.
-    pub organiser: Option<String>,
-    #[serde(flatten)]
-    pub total: super::DebtTotal,
-}
-
-#[derive(JsonSchema)]
-pub struct DebtList {
-    #[serde(flatten)]
-    pub debts: super::DebtList,
-    /// The first 1,000 bank transfers that must be paid back by hand. `count` and `total` do not include them.
-    pub transfer_refunds: Vec<TransferRefund>,
-    /// The sum of all of them.
-    pub transfer_refunds_total: i64,
-}
-
-#[derive(JsonSchema)]
-pub struct TransferRefund {
-    /// The event that has the payment, which lists the refund too. Record it there.
-    pub event_id: u64,
-    /// The order in that event.
-    pub order_id: String,
-    pub amount: i64,
+    pub account: String,
+    /// A description in English, or the partner's name.
+    pub name: String,
     pub currency: String,
-    /// The payment's reference, if this event has the payment.
-    pub reference: String,
-    /// The holder and IBAN of the account that must pay, if this event has the payment.
-    pub pay_from: Option<String>,
-}
-
-#[derive(JsonSchema)]
-pub struct HolderChange {
-    /// False if the event does not use the account, so that nothing has changed.
-    pub is_used: bool,
+    // The balance before the period. It and the next three columns add up to `owed`.
+    pub before: i64,
+    pub sold: i64,
+    pub returned: i64,
+    pub transferred: i64,
+    pub owed: i64,
 }

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use onsale_api::ledger::DebtKind;
+use onsale_api::debt_kind::DebtKind;
 use onsale_api::operation::Answer;
 use onsale_api::requests::{self, DebtQuery};
+use onsale_api::responses::{self, DebtList, DebtTotal, TransferRefund};
 use onsale_api::text::id_text;
 use onsale_domain::after_sale::Debt;
 use onsale_domain::ids::PartnerId;
 use onsale_domain::{Money, Payment, Sale};
-use serde_json::{Value, json};
 
 use super::holders::iban_holder;
 use crate::Admin;
@@ -50,9 +50,13 @@ impl DebtTotals {
     }
 
     /// Returns the totals, then the bank transfers that each holder must pay back. `owner` is the event's organiser.
-    pub(super) fn json(&self, sale: &Sale, owner: &str) -> Value {
-        let rows = self.kinds.iter().map(|(kind, (count, amount))| {
-            json!({ "kind": kind, "currency": self.currency, "count": count, "amount": amount })
+    pub(super) fn rows(&self, sale: &Sale, owner: &str) -> Vec<DebtTotal> {
+        let rows = self.kinds.iter().map(|(kind, (count, amount))| DebtTotal {
+            kind: *kind,
+            currency: self.currency.clone(),
+            count: *count,
+            amount: *amount,
+            organiser: None,
         });
         let mut transfers = BTreeMap::<_, (u64, i64)>::new();
         for (payment, money) in owed_transfers(sale) {
@@ -65,21 +69,19 @@ impl DebtTotals {
         }
         let transfers = transfers
             .into_iter()
-            .map(|((organiser, currency), (count, amount))| {
-                json!({
-                    "kind": DebtKind::Refund,
-                    "organiser": organiser,
-                    "currency": currency,
-                    "count": count,
-                    "amount": amount,
-                })
+            .map(|((organiser, currency), (count, amount))| DebtTotal {
+                kind: DebtKind::Refund,
+                organiser: Some(organiser.into()),
+                currency,
+                count,
+                amount,
             });
         rows.chain(transfers).collect()
     }
 }
 
 impl Admin {
-    pub async fn debts(&self, event_id: u64, query: DebtQuery) -> Answer<Value> {
+    pub async fn debts(&self, event_id: u64, query: DebtQuery) -> Answer<DebtList> {
         let id = query.debt_id.as_deref();
         let id = id.map(|id| requests::id("debt_id", id)).transpose()?;
         let partner = query.partner_id.map(|id| self.partner_id(id)).transpose()?;
@@ -88,11 +90,11 @@ impl Admin {
                 && (partner.is_none() || partner == payer(sale, debt))
         };
         let list = self.query(event_id, move |sale, _| {
-            let (mut rows, mut count, mut total) = (Vec::new(), 0, 0_i64);
+            let (mut rows, mut count, mut total) = (Vec::new(), 0_u64, 0_i64);
             for debt in sale.debts().filter(|debt| is_wanted(sale, debt)) {
                 (count, total) = (count + 1, total.saturating_add(debt.amount));
                 // `count` and `total` cover all matching debts. Only `rows` is limited to the requested page.
-                if count > query.offset && rows.len() < ROWS_MAX {
+                if count > u64::from(query.offset) && rows.len() < ROWS_MAX {
                     rows.push(row(sale, debt));
                 }
             }
@@ -110,19 +112,19 @@ impl Admin {
             } else {
                 Vec::new()
             };
-            let amounts = transfers.iter().filter(|row| row["currency"] == currency);
-            let amounts = amounts.filter_map(|row| row["amount"].as_i64());
+            let amounts = transfers.iter().filter(|row| row.currency == currency);
+            let amounts = amounts.map(|row| row.amount);
             let transfers_total = amounts.fold(0, i64::saturating_add);
             transfers.truncate(ROWS_MAX);
-            json!({
-                "currency": currency,
-                "count": count,
-                "total": total,
-                "unassigned": unassigned,
-                "debts": rows,
-                "transfer_refunds": transfers,
-                "transfer_refunds_total": transfers_total,
-            })
+            DebtList {
+                currency,
+                count,
+                total,
+                unassigned,
+                debts: rows,
+                transfer_refunds: transfers,
+                transfer_refunds_total: transfers_total,
+            }
         });
         list.await
     }
@@ -159,26 +161,24 @@ fn owed_transfers(sale: &Sale) -> impl Iterator<Item = (&Payment, Money)> {
 }
 
 /// Lists the refunds by bank transfer, including those for which another event has the payment.
-fn transfer_rows(sale: &Sale, event_id: u64, order: Option<u128>) -> Vec<Value> {
-    let row = |event_id: u64, order: u128, money: Money, reference: &str| {
-        json!({
-            "event_id": event_id,
-            "order_id": id_text(order),
-            "amount": money.amount,
-            "currency": money.currency(),
-            "reference": reference,
-        })
+fn transfer_rows(sale: &Sale, event_id: u64, order: Option<u128>) -> Vec<TransferRefund> {
+    let row = |event_id: u64, order: u128, money: Money, reference: &str| TransferRefund {
+        event_id,
+        order_id: id_text(order),
+        amount: money.amount,
+        currency: money.currency().into(),
+        reference: reference.into(),
+        pay_from: None,
     };
     let is_wanted = |id: u128| order.is_none_or(|order| order == id);
     let (mut rows, currency) = (Vec::new(), crate::money::currency(sale).0);
     for (payment, money) in owed_transfers(sale).filter(|(it, _)| is_wanted(it.order.0)) {
         let reference = payment.transfer().map_or("", |it| &it.reference);
-        let mut row = row(event_id, payment.order.0, money, reference);
-        if let Some(transfer) = payment.transfer() {
-            row["pay_from"] =
-                format!("{}, {}", transfer.account.holder, transfer.account.iban).into();
-        }
-        rows.push(row);
+        let account = payment.transfer().map(|it| &it.account);
+        rows.push(TransferRefund {
+            pay_from: account.map(|it| format!("{}, {}", it.holder, it.iban)),
+            ..row(event_id, payment.order.0, money, reference)
+        });
     }
     for share in sale
         .borrowed_transfers()
@@ -195,7 +195,7 @@ fn transfer_rows(sale: &Sale, event_id: u64, order: Option<u128>) -> Vec<Value> 
     rows
 }
 
-fn row(sale: &Sale, debt: Debt) -> Value {
+fn row(sale: &Sale, debt: Debt) -> responses::Debt {
     let payer = payer(sale, &debt);
     let (kind, id) = DebtKind::of(debt.creditor);
     // Show the order's payment reference if there is one, except for a voucher, which keeps its own reference.
@@ -205,12 +205,12 @@ fn row(sale: &Sale, debt: Debt) -> Value {
         .map_or(debt.reference, |order| {
             String::from_utf8_lossy(order.payment.as_bytes()).into_owned()
         });
-    json!({
-        "kind": kind,
-        "debt_id": id_text(id),
-        "amount": debt.amount,
-        "partner_id": payer.map(|partner| partner.0),
-        "order_id": debt.order.map(|order| id_text(order.0)),
-        "reference": reference,
-    })
+    responses::Debt {
+        kind,
+        debt_id: id_text(id),
+        amount: debt.amount,
+        partner_id: payer.map(|partner| partner.0),
+        order_id: debt.order.map(|order| id_text(order.0)),
+        reference,
+    }
 }

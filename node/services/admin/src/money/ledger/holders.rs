@@ -7,12 +7,12 @@ use std::sync::Arc;
 use onsale_api::ledger::{AccountHolder, SetAccountHolder};
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
+use onsale_api::responses::HolderChange;
 use onsale_domain::command::{Service, Transfer};
 use onsale_domain::ids::{IdempotencyKey, SaleId};
 use onsale_domain::ledger::holders::{Holders, Holding, payout_account};
 use onsale_domain::price::ShortString;
 use onsale_domain::{Feature, Payment, Sale};
-use serde_json::{Value, json};
 
 use crate::Admin;
 
@@ -130,7 +130,7 @@ impl Admin {
         event_id: u64,
         key: IdempotencyKey,
         request: SetAccountHolder,
-    ) -> Answer<Value> {
+    ) -> Answer<HolderChange> {
         self.require_feature(Feature::AccountHolders)?;
         let mut used = self.query(event_id, Accounts::read).await?;
         let offered = self.providers().of_event(SaleId(event_id));
@@ -151,13 +151,13 @@ impl Admin {
                 ..Holding::default()
             },
             None if used.ibans.contains(&iban) => bank_account(iban, &organiser),
-            None => return Ok(json!({ "is_used": false })),
+            None => return Ok(HolderChange { is_used: false }),
         };
         holding.is_override = true;
         let holdings = vec![holding];
         self.run_service(event_id, key, Service::RecordHolders { holdings })
             .await?;
-        Ok(json!({ "is_used": true }))
+        Ok(HolderChange { is_used: true })
     }
 
     /// Makes a payout go to the named organiser. The account `organiser` is the current one's, so a former organiser is
