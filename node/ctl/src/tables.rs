@@ -297,6 +297,7 @@ pub fn upgrade(upgrade: &Upgrade) -> String {
         highest_log_level,
         finished,
         nodes,
+        ..
     } = upgrade;
     let mut table = new_table(&["node", "supported log level", "blocked by"]);
     for node in nodes {

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::Context as _;
-use onsale_api::responses::{AffectedEvent, UpgradeReport};
+use onsale_api::responses::{self, AffectedEvent, MigrationReport};
 use serde_json::json;
 
 use crate::args::Upgrade;
@@ -11,7 +10,7 @@ use crate::client::Client;
 use crate::{Output, tables};
 
 pub fn run(client: &Client, verb: Option<Upgrade>) -> anyhow::Result<Output> {
-    let report: UpgradeReport = match verb {
+    let report: responses::Upgrade = match &verb {
         None => client.get("/v1/upgrade")?,
         Some(Upgrade::Finish { dry_run: false }) => {
             client.post("/v1/upgrade/finish", &json!({}))?
@@ -20,8 +19,9 @@ pub fn run(client: &Client, verb: Option<Upgrade>) -> anyhow::Result<Output> {
             "cannot preview the upgrade, which needs onsale 0.4.0 or later on the node at --url",
         )?,
     };
-    let mut text = tables::upgrade(&report.upgrade) + &changes(&report.events);
-    if matches!(verb, Some(Upgrade::Finish { dry_run: true })) {
+    let mut text = tables::upgrade(&report) + &changes(&report.events);
+    text.extend(report.migration.as_ref().map(migration));
+    if matches!(verb, Some(Upgrade::Finish { dry_run: true, .. })) {
         text += "\n\nThis was a preview, and nothing was changed.";
         if report.events.is_empty() {
             text += " Finishing the upgrade affects no event.";

@@ -1,9 +1,8 @@
 //! Handlers for the catalogue, an event's listing, and the issues that need the staff's attention.
 
 use onsale_api::listing::Listing;
-use onsale_api::platform_problems::AttentionWithProblems;
 use onsale_api::requests::{self, CatalogueQuery};
-use onsale_api::responses::CataloguePage;
+use onsale_api::responses::{Attention, CataloguePage};
 use onsale_auth::role::Right::*;
 
 use crate::call::{Call, Response};
@@ -22,7 +21,7 @@ pub fn routes(routes: &mut RouteTable) {
         .body::<Listing>().response::<Listing>()
         .summary("Replaces an event's texts, media links and time zone.");
     routes.get("/v1/attention", needs(ReadEvents).organiser_scoped(), attention)
-        .response::<AttentionWithProblems>()
+        .response::<Attention>()
         .summary("Lists the issues that need attention and that the caller's role may see.");
 }
 
@@ -54,7 +53,7 @@ async fn attention(call: Call) -> Response {
         } else {
             Vec::new()
         };
-        Ok(AttentionWithProblems { events, problems })
+        Ok(Attention { problems, ..events })
     })
     .await
 }

@@ -6,7 +6,7 @@ use onsale_api::customers::{
 use onsale_api::operation::Operator;
 use onsale_api::problem::Problem;
 use onsale_api::requests;
-use onsale_api::responses::{Applied, ErasedPerson, PersonalEntries};
+use onsale_api::responses::{Applied, Erased, PersonalEntries};
 use onsale_auth::role::Right::*;
 
 use crate::call::{Call, Response};
@@ -35,7 +35,7 @@ pub fn routes(routes: &mut RouteTable) {
         .response::<PersonalEntries>()
         .summary("Exports a customer's personal data, unmasked.");
     routes.post("/v1/customers/{customer_id}/erase", manage, erase)
-        .response::<ErasedPerson>()
+        .response::<Erased>()
         .summary("Erases a customer's personal data. Orders and tickets remain valid.");
 }
 

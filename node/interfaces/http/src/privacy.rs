@@ -1,7 +1,7 @@
 //! Handlers for an event's privacy settings, and for finding, exporting and erasing a person's data.
 
 use onsale_api::requests::{ChangePrivacy, ErasureQuery, SubjectQuery};
-use onsale_api::responses::{ErasedPerson, Erasure, PersonalEntries, Privacy};
+use onsale_api::responses::{Erased, Erasure, PersonalEntries, Privacy};
 use onsale_auth::role::Right::*;
 
 use crate::call::{Call, Response};
@@ -24,7 +24,7 @@ pub fn routes(routes: &mut RouteTable) {
         .body::<SubjectQuery>().response::<PersonalEntries>()
         .summary("Exports a person's data from all events, unmasked.");
     routes.post("/v1/subjects/erase", needs(ManagePersonal).organiser_scoped(), erase)
-        .body::<SubjectQuery>().response::<ErasedPerson>()
+        .body::<SubjectQuery>().response::<Erased>()
         .summary("Erases a person's data in all events. Orders and tickets remain valid. Safe to \
              retry.");
     routes.get("/v1/erasures", needs(ReadEvents).organiser_scoped(), erasure)

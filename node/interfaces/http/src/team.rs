@@ -9,8 +9,6 @@ use onsale_api::team::{
 };
 use onsale_api::team_security::{DerivedAccess, DerivedAccessQuery};
 use onsale_auth::role::Right::*;
-use schemars::JsonSchema;
-use serde::Deserialize;
 
 use crate::call::{Body, Call, Response, task_failed};
 use crate::login::{SESSION_TTL, no_store};
@@ -40,7 +38,7 @@ pub fn routes(routes: &mut RouteTable) {
     routes.post("/v1/team/{key_id}/take-over-keys", needs(ManageKeys).organiser_scoped(), take_over_keys)
         .summary("Makes a member's keys and paired phones depend on the caller's access instead.");
     routes.public(Method::POST, "/v1/password", |route| route.to(set_password))
-        .body::<PasswordForm>().response::<Session>()
+        .body::<SetPassword>().response::<Session>()
         .summary("Sets a password, ends the user's sessions and signs in. Requires the header X-Onsale-Console.");
     routes.public(Method::POST, "/v1/password-link", |route| route.to(read_link))
         .body::<PasswordLink>().response::<TeamMember>()
@@ -86,34 +84,12 @@ async fn take_over_keys(call: Call) -> Response {
         .await
 }
 
-/// A new password, with either a link's token or the username and the current password.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename = "SetPassword")] // That released type cannot gain a field.
-struct PasswordForm {
-    token: Option<String>,
-    name: Option<String>,
-    password: Option<String>,
-    new_password: String,
-    /// For a user with a second factor: a code from the authenticator app, or a recovery code.
-    code: Option<String>,
-}
-
 async fn set_password(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let expected = "`new_password`, and either `token` or `name` with `password`";
-    let form: PasswordForm = secret_body(&request, &body, expected)?;
-    let body = SetPassword {
-        token: form.token,
-        name: form.name,
-        password: form.password,
-        new_password: form.new_password,
-    };
-    let code = form.code;
+    let body: SetPassword = secret_body(&request, &body, expected)?;
+
     let admin = app.admin.clone();
-    let work = app.spawn(async move {
-        admin
-            .set_password_with_code(body, code.as_deref(), SESSION_TTL)
-            .await
-    });
+    let work = app.spawn(async move { admin.set_password(body, SESSION_TTL).await });
     let (token, _) = work.await.map_err(task_failed)??;
     session_response(&request, &app.admin, &token)
 }

@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use onsale_api::responses::UpgradeReport;
+use onsale_api::problem::Problem;
+use onsale_api::responses::Upgrade;
 use onsale_auth::role::Right::*;
 
 use crate::call::{Call, Response};
@@ -17,30 +18,53 @@ const PEER_TIMEOUT: Duration = Duration::from_secs(9);
 #[rustfmt::skip] // A table.
 pub fn routes(routes: &mut RouteTable) {
     routes.get("/v1/upgrade", needs(ReadNodes), show)
-        .response::<UpgradeReport>()
+        .response::<Upgrade>()
         .summary("Returns the progress of the cluster upgrade.");
     // This is not a parameter of the POST, because an older node would ignore it and finish the upgrade.
     routes.get("/v1/upgrade/preview", needs(ReadNodes), preview)
-        .response::<UpgradeReport>()
+        .response::<Upgrade>()
         .summary("Lists the events whose behaviour would change if the upgrade were finished. It changes nothing.");
     routes.post("/v1/upgrade/finish", needs(ManageNodes), finish)
-        .response::<UpgradeReport>()
+        .query::<FinishQuery>()
+        .response::<Upgrade>()
         .summary("Finishes an upgrade by raising the cluster's log level. Nodes cannot be downgraded \
              afterwards.");
 }
 
 pub async fn show(call: Call) -> Response {
-    call.reply(|admin| async move { Ok(admin.read_upgrade().await) })
-        .await
+    let (app, credentials) = (Arc::clone(&call.app), call.credentials());
+    let is_forwarded = call.is_forwarded();
+    call.reply(|admin| async move {
+        let upgrade = admin.read_upgrade().await;
+        let mut migration = admin.migration_report();
+        // Each node has examined only the events that it has replicas of.
+        if let Some(report) = &mut migration
+            && !is_forwarded
+        {
+            for other in ask_peers(&app, &upgrade, "/v1/upgrade", &credentials).await {
+                if let Some(other) = other.migration {
+                    report.complete_with(other);
+                }
+            }
+        }
+        Ok(Upgrade {
+            migration,
+            ..upgrade
+        })
+    })
+    .await
 }
 
 /// Finishes the upgrade. This is idempotent.
 pub async fn finish(call: Call) -> Response {
     let preview = examine(&call);
     call.reply(|admin| async move {
-        let events = preview.await.events;
-        let upgrade = admin.raise_level().await?;
-        Ok(UpgradeReport { upgrade, events })
+        let report = preview.await;
+        let upgrade = admin.raise_level(&lost).await?;
+        Ok(Upgrade {
+            events: report.events,
+            ..upgrade
+        })
     })
     .await
 }
@@ -58,26 +82,32 @@ async fn preview(call: Call) -> Response {
 }
 
 /// Examines this node's events, and asks the other nodes about the rest.
-fn examine(call: &Call) -> impl Future<Output = UpgradeReport> + use<> {
+fn examine(call: &Call) -> impl Future<Output = Upgrade> + use<> {
     let (app, credentials) = (Arc::clone(&call.app), call.credentials());
     async move {
         let mut report = app.admin.preview_upgrade().await;
         if report.events.iter().any(|event| !event.examined) {
-            let addresses = app.admin.upgraded_peers(&report.upgrade);
-            let requests = addresses.iter().map(|address| {
-                let path = "/v1/upgrade/preview";
-                app.forward.get_json::<UpgradeReport>(
-                    address,
-                    path,
-                    credentials.clone(),
-                    PEER_TIMEOUT,
-                )
-            });
-            for other in join_all(requests).await.into_iter().flatten() {
+            let path = "/v1/upgrade/preview";
+            for other in ask_peers(&app, &report, path, &credentials).await {
                 report.complete_with(other);
             }
         }
         report.events.retain(|event| !event.changes.is_empty());
         report
     }
+}
+
+/// Returns the reports of the other nodes that respond.
+async fn ask_peers(
+    app: &AppState,
+    upgrade: &Upgrade,
+    path: &str,
+    credentials: &(String, String),
+) -> Vec<Upgrade> {
+    let addresses = app.admin.upgraded_peers(upgrade);
+    let requests = addresses.iter().map(|address| {
+        app.forward
+            .get_json::<Upgrade>(address, path, credentials.clone(), PEER_TIMEOUT)
+    });
+    join_all(requests).await.into_iter().flatten().collect()
 }

@@ -1,8 +1,7 @@
 //! An organiser's mail server as JSON, and its validation.
 
-pub mod account;
-
 use onsale_proto::log::v1 as pb;
+use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -10,6 +9,7 @@ use crate::problem::Problem;
 use crate::requests::validate_text;
 
 const PASSWORD_BYTES_MAX: usize = 1024;
+const SECRET_BYTES_MAX: usize = 4_096;
 
 /// An SMTP server.
 #[derive(Serialize, Deserialize, JsonSchema)]
@@ -26,6 +26,25 @@ pub struct MailServer {
     pub password: String,
     /// `address` or `Name <address>`. The name defaults to the organiser's.
     pub sender: String,
+    /// Logs in as `username` with XOAUTH2, instead of a password.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub oauth: Option<MailOAuth>,
+}
+
+/// An OAuth 2.0 client. Its two secrets are never returned. Omit both to keep the stored ones, which needs every
+/// setting but the sender to be unchanged.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MailOAuth {
+    pub token_url: String,
+    pub client_id: String,
+    #[serde(default)]
+    pub scope: String,
+    #[serde(default, skip_serializing)]
+    pub client_secret: String,
+    /// Without one, the client credentials grant is used.
+    #[serde(default, skip_serializing)]
+    pub refresh_token: String,
 }
 
 /// `none` needs an operator, or a host in `notifications.allow_private`.
@@ -43,6 +62,8 @@ pub struct MailSettings {
     pub server: Option<MailServer>,
     /// Whether any server sends the organiser's emails: its own, the shared one, or one in the node's configuration.
     pub is_sending: bool,
+    /// Buyers cannot sign in, because their links must not pass through this server and there is no shared one.
+    pub is_sign_in_off: bool,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -57,8 +78,35 @@ pub struct TestMailServer {
 }
 
 impl MailServer {
-    /// Validates the fields, and converts all but the password to the form that the cluster map stores.
-    pub fn to_stored(&self, organiser: String) -> Result<pb::PutMailServer, Problem> {
+    /// Validates the fields. Returns what the cluster map stores, and the secret to encrypt, which may be empty.
+    pub fn to_stored(&self, organiser: String) -> Result<(pb::PutMailServer, String), Problem> {
+        let mut put = self.settings(organiser)?;
+        let Some(oauth) = &self.oauth else {
+            return Ok((put, self.password.clone()));
+        };
+        if put.username.is_empty() || !self.password.is_empty() {
+            return Err(Problem::bad_request(message!("smtp.oauth.login")));
+        }
+        let text = |field: &str, value: &str, is_required| {
+            validate_text(field, value.trim(), is_required).map(|()| value.trim().to_owned())
+        };
+        put.oauth = Some(pb::MailOauth {
+            token_url: text("oauth.token_url", &oauth.token_url, true)?,
+            client_id: text("oauth.client_id", &oauth.client_id, true)?,
+            scope: text("oauth.scope", &oauth.scope, false)?,
+        });
+        let secrets = [oauth.client_secret.trim(), oauth.refresh_token.trim()];
+        if secrets
+            .iter()
+            .any(|it| it.len() > SECRET_BYTES_MAX || it.contains(char::is_control))
+        {
+            return Err(Problem::bad_request(message!("smtp.oauth.long")));
+        }
+        Ok((put, secrets.join("\n").trim_end().into()))
+    }
+
+    /// Validates and converts the fields other than `oauth`.
+    fn settings(&self, organiser: String) -> Result<pb::PutMailServer, Problem> {
         let host = self.host.trim().trim_matches(['[', ']']);
         let (username, sender) = (self.username.trim(), self.sender.trim());
         validate_text("host", host, true)?;
@@ -73,9 +121,7 @@ impl MailServer {
             ));
         }
         if username.is_empty() && !self.password.is_empty() {
-            return Err(Problem::bad_request(onsale_units::message!(
-                "smtp.username"
-            )));
+            return Err(Problem::bad_request(message!("smtp.username")));
         }
         let security = match self.security {
             MailSecurity::Starttls => pb::MailSecurity::Starttls,
@@ -96,6 +142,13 @@ impl MailServer {
 
 impl From<&pb::PutMailServer> for MailServer {
     fn from(stored: &pb::PutMailServer) -> MailServer {
+        let oauth = stored.oauth.clone().map(|it| MailOAuth {
+            token_url: it.token_url,
+            client_id: it.client_id,
+            scope: it.scope,
+            client_secret: String::new(),
+            refresh_token: String::new(),
+        });
         MailServer {
             host: stored.host.clone(),
             port: stored.port as u16,
@@ -109,6 +162,7 @@ impl From<&pb::PutMailServer> for MailServer {
             username: stored.username.clone(),
             password: String::new(),
             sender: stored.sender.clone(),
+            oauth,
         }
     }
 }

@@ -3,8 +3,6 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::responses::Attention;
-
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PlatformProblemQuery {
@@ -48,13 +46,4 @@ pub struct ProblemEmails {
     pub recipients: Vec<String>,
     /// The cause of the state `failing`.
     pub error: Option<String>,
-}
-
-#[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Attention")]
-pub struct AttentionWithProblems {
-    #[serde(flatten)]
-    pub events: Attention,
-    /// The list of `GET /v1/problems`. Empty unless the caller may read that route.
-    pub problems: Vec<PlatformProblem>,
 }

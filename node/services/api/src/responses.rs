@@ -64,7 +64,7 @@ pub use self::settlement::*;
 pub use self::shedding::*;
 pub use self::standby::{FatalZone, Standby, StandbyGroup, TakenOver};
 pub use self::tickets::{ScannerKey, TicketCheck};
-pub use self::upgrade::{AffectedEvent, BehaviourChange, UpgradeReport};
+pub use self::upgrade::{AffectedEvent, BehaviourChange, MigrationReport};
 pub use self::upgrade::{Upgrade, UpgradedNode};
 pub use self::waiting_room::{PassKeyList, PassKeyView, Queue, QueueLaneView};
 

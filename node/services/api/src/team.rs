@@ -111,6 +111,8 @@ pub struct SetPassword {
     pub name: Option<String>,
     pub password: Option<String>,
     pub new_password: String,
+    /// For a user with a second factor: a code from the authenticator app, or a recovery code.
+    pub code: Option<String>,
 }
 
 /// Reads the roles of a member of this organiser's team.

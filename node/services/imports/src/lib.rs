@@ -34,7 +34,6 @@ pub use self::lists::{mapped_seat_list, refuse_voucher_keys, screen_codes};
 pub use self::lists::{promo_codes, refuse_vouchers_of, seat_list};
 pub use self::report::ImportReport;
 pub use self::request::{ImportKind, ImportQuery, SeatListQuery};
-pub use self::request::{ImportOptions, MappingOption};
 
 use onsale_api::problem::Problem;
 

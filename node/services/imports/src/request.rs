@@ -59,23 +59,12 @@ pub struct ImportQuery {
     pub rule: Option<String>,
     /// For promo codes: the ID of the ticket type that they unlock, instead of a rule.
     pub ticket_type: Option<String>,
-}
-
-/// The options that `ImportQuery` has gained since its release.
-#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct ImportOptions {
     /// The fields of columns and the meanings of values, as JSON. An import saves it for files with the same headings.
+    #[serde(default)]
     pub mapping: Option<String>,
     /// For vouchers: make them gift cards, which pay for any event of the organiser.
+    #[serde(default)]
     pub gift_cards: bool,
-}
-
-/// The option that `SeatListQuery` has gained since its release.
-#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
-pub struct MappingOption {
-    /// The fields of columns, as JSON.
-    pub mapping: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
@@ -89,4 +78,6 @@ pub struct SeatListQuery {
     pub header_row: Option<u32>,
     /// Columns by number or letter, such as `row:2,seat:C`. Column 0 leaves a field out. Other fields are detected.
     pub columns: Option<String>,
+    /// The fields of columns, as JSON.
+    pub mapping: Option<String>,
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use onsale_api::customers::CorrectedCustomer;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::Problem;
-use onsale_api::responses::{Applied, ErasedPerson, PersonalEntries};
+use onsale_api::responses::{Applied, Erased, PersonalEntries};
 use onsale_api::text::id_text;
 use onsale_domain::command::Service;
 use onsale_domain::ids::IdempotencyKey;
@@ -144,7 +144,7 @@ impl Admin {
             .await
     }
 
-    pub async fn erase_customer(&self, caller: &Operator, id: u128) -> Answer<ErasedPerson> {
+    pub async fn erase_customer(&self, caller: &Operator, id: u128) -> Answer<Erased> {
         self.erase_findings(&self.customer_entries(caller, id).await?)
             .await
     }

@@ -19,8 +19,7 @@ use onsale_domain::{Feature, Sale};
 use onsale_engine::privacy_search::verified_master_keys;
 use onsale_engine::season::{OtherEvents, SaleAccess};
 use onsale_imports::{
-    Changes, Event, File, ImportKind, ImportOptions, ImportQuery, ImportReport, Performance,
-    SeatListQuery, Seller,
+    Changes, Event, File, ImportKind, ImportQuery, ImportReport, Performance, SeatListQuery, Seller,
 };
 use onsale_sheets::mapping::Mappings;
 use onsale_units::message::Collector;
@@ -43,18 +42,8 @@ impl Admin {
         query: SeatListQuery,
         bytes: Bytes,
     ) -> Answer<ImportReport> {
-        self.read_mapped_seat_list(caller, query, None, bytes).await
-    }
-
-    pub async fn read_mapped_seat_list(
-        &self,
-        caller: &Operator,
-        query: SeatListQuery,
-        mapping: Option<String>,
-        bytes: Bytes,
-    ) -> Answer<ImportReport> {
         let organiser = caller.organiser.as_deref().unwrap_or_default();
-        let mappings = self.mappings(organiser, mapping.as_deref()).await?;
+        let mappings = self.mappings(organiser, query.mapping.as_deref()).await?;
         let read = move || onsale_imports::mapped_seat_list(&bytes, query, &mappings);
         Ok(self.parse_for(organiser, read).await??)
     }
@@ -68,37 +57,14 @@ impl Admin {
         query: ImportQuery,
         bytes: Bytes,
     ) -> Answer<ImportReport> {
-        self.import_mapped_file(
-            caller,
-            event_id,
-            key,
-            query,
-            ImportOptions::default(),
-            bytes,
-        )
-        .await
-    }
-
-    pub async fn import_mapped_file(
-        &self,
-        caller: &Operator,
-        event_id: u64,
-        key: Option<IdempotencyKey>,
-        query: ImportQuery,
-        options: ImportOptions,
-        bytes: Bytes,
-    ) -> Answer<ImportReport> {
         self.require_feature(Feature::Imports)?;
         // Check this before parsing, because a client waits for a long import by repeating its request.
         let no_import = self.query(event_id, |sale, _| sale.check_no_import());
         no_import.await?.map_err(Problem::rejected)?;
         let (performances, zone) = (self.related_performances(event_id)?, self.zone(event_id));
-        let (kind, now_ms) = (query.kind, self.now_ms());
+        let (kind, as_gift_cards, now_ms) = (query.kind, query.gift_cards, self.now_ms());
         let organiser = self.event_entry(event_id)?.organiser;
-        let mappings = Arc::new(
-            self.mappings(&organiser, options.mapping.as_deref())
-                .await?,
-        );
+        let mappings = Arc::new(self.mappings(&organiser, query.mapping.as_deref()).await?);
         let shared = Arc::clone(&mappings);
         let read = move || {
             File::read_mapped(
@@ -122,7 +88,7 @@ impl Admin {
         }
         if kind == ImportKind::Vouchers {
             file = self
-                .find_issued_vouchers(event_id, file, options.gift_cards)
+                .find_issued_vouchers(event_id, file, as_gift_cards)
                 .await?;
         }
         // Buyers' details are stored encrypted. Check that every event in the file accepts this node's master key.

@@ -1,6 +1,5 @@
 //! Reads, tests and stores an organiser's mail server.
 
-use onsale_api::mail_server::account::{MailAccount, MailStatus, TestMailAccount};
 use onsale_api::mail_server::{MailServer, MailSettings, TestMailServer};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
@@ -18,7 +17,13 @@ impl Admin {
         owner: Option<String>,
         caller: &Operator,
     ) -> Answer<MailSettings> {
-        self.read_mail_account(owner, caller).map(Into::into)
+        let (organiser, map) = (organiser(owner, caller)?.unwrap_or_default(), self.map());
+        let server = map.mail_servers.get(&organiser);
+        Ok(MailSettings {
+            server: server.map(MailServer::from),
+            is_sending: self.sends_email(&organiser),
+            is_sign_in_off: self.buyer_sign_in(&organiser).is_err(),
+        })
     }
 
     pub async fn put_mail_server(
@@ -27,54 +32,14 @@ impl Admin {
         server: MailServer,
         caller: &Operator,
     ) -> Answer<MailSettings> {
-        Ok(self
-            .put_mail_account(owner, server.into(), caller)
-            .await?
-            .into())
-    }
-
-    pub async fn test_mail_server(
-        &self,
-        owner: Option<String>,
-        test: TestMailServer,
-        caller: &Operator,
-    ) -> Answer<()> {
-        let test = TestMailAccount {
-            server: test.server.into(),
-            to: test.to,
-            language: test.language,
-        };
-        self.test_mail_account(owner, test, caller).await
-    }
-
-    pub fn read_mail_account(
-        &self,
-        owner: Option<String>,
-        caller: &Operator,
-    ) -> Answer<MailStatus> {
-        let (organiser, map) = (organiser(owner, caller)?.unwrap_or_default(), self.map());
-        let server = map.mail_servers.get(&organiser);
-        Ok(MailStatus {
-            server: server.map(MailAccount::from),
-            is_sending: self.sends_email(&organiser),
-            is_sign_in_off: self.buyer_sign_in(&organiser).is_err(),
-        })
-    }
-
-    pub async fn put_mail_account(
-        &self,
-        owner: Option<String>,
-        server: MailAccount,
-        caller: &Operator,
-    ) -> Answer<MailStatus> {
         let put = self.stored_mail_server(owner, server, caller).await?;
         self.dispatcher()
             .open_server(&put)
             .map_err(Problem::bad_request)?;
         self.change_for_organiser(&put.organiser, Change::PutMailServer(put.clone()))
             .await?;
-        Ok(MailStatus {
-            server: Some(MailAccount::from(&put)),
+        Ok(MailSettings {
+            server: Some(MailServer::from(&put)),
             is_sending: true,
             is_sign_in_off: self.dispatcher().blocks_sign_in(&put),
         })
@@ -92,10 +57,10 @@ impl Admin {
     }
 
     /// Sends one email with settings that need not be stored yet.
-    pub async fn test_mail_account(
+    pub async fn test_mail_server(
         &self,
         owner: Option<String>,
-        test: TestMailAccount,
+        test: TestMailServer,
         caller: &Operator,
     ) -> Answer<()> {
         let put = self.stored_mail_server(owner, test.server, caller).await?;
@@ -113,7 +78,7 @@ impl Admin {
     async fn stored_mail_server(
         &self,
         owner: Option<String>,
-        server: MailAccount,
+        server: MailServer,
         caller: &Operator,
     ) -> Result<PutMailServer, Problem> {
         let (mut put, secret) = server.to_stored(organiser(owner, caller)?.unwrap_or_default())?;

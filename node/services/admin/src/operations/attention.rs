@@ -71,6 +71,7 @@ impl Admin {
         issues.extend(paused.into_iter().map(|issue| (KINDS.len(), issue)));
         issues.sort_by_key(|(urgency, _)| *urgency);
         Attention {
+            problems: Vec::new(),
             matters_in_all: issues.len(),
             matters: Vec::from_iter(issues.into_iter().take(ISSUES_MAX).map(|(_, it)| it)),
             events_elsewhere,

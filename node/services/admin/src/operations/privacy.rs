@@ -150,20 +150,12 @@ impl Admin {
             .await
     }
 
-    pub async fn erase_subject(
-        &self,
-        caller: &Operator,
-        query: SubjectQuery,
-    ) -> Answer<responses::Erased> {
-        Ok(self.erase_person(caller, query).await?.erased)
-    }
-
-    /// Works like `erase_subject`, and also reports the invoices that are kept.
+    /// Erases a person's data, and reports the invoices that are kept.
     pub async fn erase_person(
         &self,
         caller: &Operator,
         query: SubjectQuery,
-    ) -> Answer<responses::ErasedPerson> {
+    ) -> Answer<responses::Erased> {
         let (mut findings, router) = (self.find_person(caller, &query).await?, &**self.router());
         // An event that is being moved has a copy that no erasure reaches, and `scrub_indexes` fails for it. Wait for
         // the move to finish, and search again.
@@ -221,10 +213,7 @@ impl Admin {
         Search::new(router, knows_organiser, partner, until)
     }
 
-    pub(crate) async fn erase_findings(
-        &self,
-        findings: &Findings,
-    ) -> Answer<responses::ErasedPerson> {
+    pub(crate) async fn erase_findings(&self, findings: &Findings) -> Answer<responses::Erased> {
         let router = &**self.router();
         let invoices_kept_until = findings.keep_invoices(router).await.map_err(problem)?;
         // Some events may already have erased their part, so any later failure has an unknown outcome.
@@ -249,12 +238,10 @@ impl Admin {
             .scrub_customers(router, &mut indexes)
             .await
             .map_err(|_| unknown())?;
-        let erased = responses::Erased {
+        Ok(responses::Erased {
             erased: findings.entries().len() as u32 + consents,
             erasure: self.scrub_report(&indexes),
-        };
-        Ok(responses::ErasedPerson {
-            erased,
+
             invoices_kept_until,
         })
     }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::responses::{AffectedEvent, Upgrade, UpgradeReport, UpgradedNode};
+use onsale_api::responses::{AffectedEvent, Upgrade, UpgradedNode};
 use onsale_cluster::map::{SaleEntry, SaleState};
 use onsale_cluster::{Levels, RaiseFailure};
 use onsale_engine::archive::ArchiveSummary;
@@ -29,7 +29,7 @@ impl Admin {
     }
 
     /// Returns every event by ID, with what finishing the upgrade would change. Only local replicas are examined.
-    pub async fn preview_upgrade(&self) -> UpgradeReport {
+    pub async fn preview_upgrade(&self) -> Upgrade {
         let upgrade = self.read_upgrade().await;
         let is_pending =
             |entry: &&SaleEntry| !upgrade.finished && entry.state != SaleState::Reserved;
@@ -41,7 +41,7 @@ impl Admin {
             futures::stream::iter(entries).map(|entry| self.examine(entry, level, deadline));
         let mut events: Vec<_> = events.buffer_unordered(EXAMINED_AT_ONCE).collect().await;
         events.sort_by_key(|event| event.event_id);
-        UpgradeReport { upgrade, events }
+        Upgrade { events, ..upgrade }
     }
 
     async fn examine(&self, entry: SaleEntry, level: u32, deadline: Instant) -> AffectedEvent {
@@ -104,5 +104,7 @@ fn view(levels: &Levels) -> Upgrade {
         highest_log_level: highest,
         finished: levels.reached == highest,
         nodes: nodes.collect(),
+        events: Vec::new(),
+        migration: None,
     }
 }

@@ -49,16 +49,7 @@ impl Admin {
         request: SetPassword,
         lifetime: Duration,
     ) -> Result<Token, Problem> {
-        self.set_password_with_code(request, None, lifetime).await
-    }
-
-    /// Like `set_password`, for a member who may have a second factor.
-    pub async fn set_password_with_code(
-        &self,
-        request: SetPassword,
-        code: Option<&str>,
-        lifetime: Duration,
-    ) -> Result<Token, Problem> {
+        let code = request.code.as_deref();
         self.require_feature(Feature::Team)?;
         if !password::LEN.contains(&request.new_password.chars().count()) {
             let (min, max) = password::LEN.into_inner();

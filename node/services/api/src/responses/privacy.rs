@@ -57,19 +57,12 @@ pub struct PersonalEntry {
 }
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Erased")]
-pub struct ErasedPerson {
-    #[serde(flatten)]
-    pub erased: Erased,
-    /// If the person has invoices, the last day on which the organiser keeps them, encrypted and outside search.
-    pub invoices_kept_until: Option<String>,
-}
-
-#[derive(Serialize, JsonSchema)]
 pub struct Erased {
     /// The number of entries that this request erased.
     pub erased: u32,
     pub erasure: Erasure,
+    /// If the person has invoices, the last day on which the organiser keeps them, encrypted and outside search.
+    pub invoices_kept_until: Option<String>,
 }
 
 #[derive(Serialize, JsonSchema)]

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Upgrade {
     /// The current format level of the cluster's logs and snapshots.
     pub log_level: u32,
@@ -12,6 +12,13 @@ pub struct Upgrade {
     /// Whether the upgrade is complete.
     pub finished: bool,
     pub nodes: Vec<UpgradedNode>,
+    /// The events whose behaviour changes when the upgrade is finished. Only a preview and the request that finishes
+    /// the upgrade list them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub events: Vec<AffectedEvent>,
+    /// Present in `GET /v1/upgrade` if this node is migrating the data of an earlier release, or has done so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub migration: Option<MigrationReport>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -25,22 +32,39 @@ pub struct UpgradedNode {
     pub missing: String,
 }
 
-// The schema keeps its released name, so that a regenerated client keeps its types.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "Upgrade")]
-pub struct UpgradeReport {
-    #[serde(flatten)]
-    pub upgrade: Upgrade,
-    /// The events whose behaviour changes when the upgrade is finished. Only a preview and the request that finishes
-    /// the upgrade list them.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+pub struct MigrationReport {
+    /// The log level of the data before the migration.
+    pub from_log_level: u32,
+    /// Whether this node has finished its part.
+    pub finished: bool,
+    /// The directory on this node with the data from before the migration. Absent once it is deleted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub copy: Option<String>,
+    /// The events whose behaviour the migration changes, as far as the nodes that respond have examined them.
     pub events: Vec<AffectedEvent>,
 }
 
-impl UpgradeReport {
+impl MigrationReport {
+    /// Adds the events that another node has examined. `self.events` must be sorted by ID.
+    pub fn complete_with(&mut self, other: MigrationReport) {
+        for event in other.events {
+            match self
+                .events
+                .binary_search_by_key(&event.event_id, |it| it.event_id)
+            {
+                Ok(index) if !self.events[index].examined => self.events[index] = event,
+                Ok(_) => {}
+                Err(index) => self.events.insert(index, event),
+            }
+        }
+    }
+}
+
+impl Upgrade {
     /// Fills in the events that this node could not examine from another node's report. `self.events` must be sorted by
     /// ID.
-    pub fn complete_with(&mut self, other: UpgradeReport) {
+    pub fn complete_with(&mut self, other: Upgrade) {
         for event in other.events {
             let events = &mut self.events;
             if let Ok(index) = events.binary_search_by_key(&event.event_id, |it| it.event_id)
