@@ -1,12 +1,16 @@
 //! Sentences that clients can translate: each has an ID, and an English template in `messages.ftl`.
 //!
-//! Released signatures pass errors and warnings as plain strings, which have no room for an ID. So `message!` returns
-//! the English, and records the ID and the arguments in the [`Collector`] of the current request, if there is one.
+//! Errors and warnings travel as plain strings. So `message!` returns the English, and records the ID and the arguments
+//! in the [`Collector`] of the current request, if there is one.
+
+mod catalogue;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::future::poll_fn;
-use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use self::catalogue::{Part, Style, TEMPLATES};
 
 /// Returns the English of a message: a `&'static str` if it has no arguments, and a `String` otherwise.
 ///
@@ -20,28 +24,6 @@ macro_rules! message {
         $crate::message::render($id, &[$(ToString::to_string(&$value)),+])
     };
 }
-
-struct Template {
-    text: &'static str,
-    /// What the comments say about arguments: a name, and "quoted." or "cut to N characters.".
-    notes: BTreeMap<&'static str, &'static str>,
-}
-
-/// The API's English has no selectors, so reading it needs no Fluent library.
-static TEMPLATES: LazyLock<BTreeMap<String, Template>> = LazyLock::new(|| {
-    let (mut templates, mut notes) = (BTreeMap::new(), BTreeMap::new());
-    for line in include_str!("messages.ftl").lines() {
-        if let Some(note) = line.strip_prefix("# $") {
-            notes.extend(note.split_once(" is "));
-        } else if let Some(entry) = line.strip_prefix("console-detail-")
-            && let Some((id, text)) = entry.split_once(" = ")
-        {
-            let notes = std::mem::take(&mut notes);
-            templates.insert(id.replace('-', "."), Template { text, notes });
-        }
-    }
-    templates
-});
 
 thread_local! {
     static CURRENT: RefCell<Option<Collector>> = const { RefCell::new(None) };
@@ -85,9 +67,14 @@ impl Collector {
     }
 }
 
+/// Returns the English of a message without arguments.
 pub fn template(id: &str) -> &str {
-    debug_assert!(TEMPLATES.contains_key(id), "messages.ftl lacks {id}");
-    TEMPLATES.get(id).map_or(id, |template| template.text)
+    let parts = TEMPLATES.get(id).map(Vec::as_slice);
+    if let Some(&[Part::Text(text)]) = parts {
+        return text;
+    }
+    debug_assert!(parts.is_some(), "messages.ftl lacks {id}");
+    id
 }
 
 /// Gives a sentence an ID, provided that the catalogue lists the ID.
@@ -106,20 +93,25 @@ pub fn reword(old: &str, new: String) -> String {
 }
 
 pub fn render(id: &str, values: &[String]) -> String {
-    let mut parts = template(id).split("{ $");
-    let mut text = parts.next().unwrap_or_default().to_owned();
-    let mut arguments = BTreeMap::new();
-    for (part, value) in parts.zip(values) {
-        let (name, rest) = part.split_once(" }").unwrap_or_default();
-        let note = TEMPLATES.get(id).and_then(|it| it.notes.get(name).copied());
-        let mut words = note.unwrap_or_default().split(' ');
-        let value = match words.find_map(|word| word.parse::<usize>().ok()) {
-            Some(chars_max) => format!("{value:.chars_max$}"),
-            None if note == Some("quoted.") => format!("{value:?}"),
-            None => value.clone(),
-        };
-        text.extend([value.as_str(), rest]);
-        arguments.insert(name.to_owned(), value);
+    debug_assert!(TEMPLATES.contains_key(id), "messages.ftl lacks {id}");
+    let Some(parts) = TEMPLATES.get(id) else {
+        return id.to_owned();
+    };
+    let (mut text, mut arguments, mut values) = (String::new(), BTreeMap::new(), values.iter());
+    for part in parts {
+        match *part {
+            Part::Text(words) => text.push_str(words),
+            Part::Argument(name, style) => {
+                let value = values.next().map_or("", String::as_str);
+                let value = match style {
+                    Style::Plain => value.to_owned(),
+                    Style::Quoted => format!("{value:?}"),
+                    Style::Cut { chars_max } => format!("{value:.chars_max$}"),
+                };
+                text.push_str(&value);
+                arguments.insert(name.to_owned(), value);
+            }
+        }
     }
     record(id, &text, arguments);
     text
