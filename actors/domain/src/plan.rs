@@ -12,7 +12,6 @@ use std::sync::Arc;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use crate::PriceList;
-use crate::after_sale::OutboxTopic;
 use crate::ids::{HoldId, OrderId, SeatRef};
 use crate::options::EventOptions;
 use crate::outcome::SeatRun;
@@ -70,12 +69,6 @@ impl Conflicts {
         self.sections.is_empty() && self.orders.is_empty() && self.holds.is_empty()
     }
 }
-
-/// Tells a buyer that a day of their pass is cancelled. The released `OutboxTopic` cannot grow, and no ticket has this
-/// place.
-pub const PASS_SHORTENED: OutboxTopic = OutboxTopic::HolderNamed {
-    place: u16::MAX - 1,
-};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SectionStatus {

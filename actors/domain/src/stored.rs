@@ -47,10 +47,16 @@ pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 /// behind a marker, and only if they are set, so that older values keep their bytes. In a struct, the brackets start
 /// with an ID that is unique to the type, and are followed by the *anchor*: a released field whose encoding cannot be
 /// mistaken for the marker.
+///
+/// An enum variant without a number shares the bytes of another. `write` gives the value that it is stored as, and
+/// `read` turns that value back.
 macro_rules! stored {
     ($type:ident: $(
         $number:literal $variant:ident $({ $( $field:ident )* $([ $( $tag:literal $extension:ident ),+ ])? })?
-    ),+ $(,)?) => {
+    ),+ $(,)?
+        $(; write $( $unnumbered:pat => $written:expr ),+ )?
+        $(; read $( $found:pat => $meant:expr ),+ )?
+    ) => {
         const _: () = { $( assert!($number < $crate::stored::extension::EXTENDED_VARIANT); )+ };
 
         impl $crate::stored::extension::Anchor for $type {}
@@ -63,6 +69,7 @@ macro_rules! stored {
                         out.push($number);
                         $($( $crate::stored::Stored::put($field, out); )*)?
                     } )+
+                    $($( $unnumbered => $crate::stored::Stored::put(&$written, out), )+)?
                 }
             }
 
@@ -71,14 +78,18 @@ macro_rules! stored {
                 let ([$crate::stored::extension::EXTENDED_VARIANT, number, ..] | [number, ..]) = **bytes else {
                     return None;
                 };
-                Some(match number {
+                let value = match number {
                     $( $number => {
                         $($( take_extensions!(bytes, [$crate::stored::extension::EXTENDED_VARIANT, $number], $( $tag $extension )+); )?)?
                         $crate::stored::extension::skip(bytes, &[$number])?;
                         $type::$variant $({ $( $field: $crate::stored::Stored::take(bytes)?, )* $($( $extension, )+)? })?
                     } )+
                     _ => return None,
-                })
+                };
+                match value {
+                    $($( $found => Some($meant), )+)?
+                    other => Some(other),
+                }
             }
         }
     };
@@ -255,4 +266,4 @@ impl<T: Stored> Stored for Arc<T> {
 }
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

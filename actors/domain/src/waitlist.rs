@@ -18,8 +18,6 @@ use crate::vault::VaultEntry;
 use crate::violation::InvariantReporter;
 
 pub const RESERVE_MS_MAX: u64 = 7 * 24 * 3_600_000;
-/// As the time of `OutboxTopic::AvailableAgain`, marks the message that confirms a place on the list.
-pub const JOINED: u64 = u64::MAX;
 pub(crate) const PARTIES_MAX: usize = 20_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

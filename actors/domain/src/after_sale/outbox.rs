@@ -95,6 +95,14 @@ pub enum OutboxTopic {
         place: u16,
         contact: u32,
     },
+    /// The recipient of a gift has declined it or given it back. The message goes to the buyer.
+    GiftCameBack {
+        place: u16,
+    },
+    /// The holder of a season ticket is invited to renew it. Only email carries this.
+    RenewalInvited,
+    /// A day of the buyer's pass is cancelled. Only email carries this.
+    PassShortened,
     /// A ticket got its holder's name after the buyer had been sent it. Only email carries this.
     HolderNamed {
         place: u16,
@@ -107,6 +115,8 @@ pub enum OutboxTopic {
     AvailableAgain {
         until_ms: u64,
     },
+    /// A visitor has a place on the waiting list.
+    WaitlistJoined,
     /// The order has no number yet, so the subject is `u32::MAX`. Its ID is in bytes to keep all entries small.
     SlowPayment {
         order: [u8; 16],
@@ -187,7 +197,18 @@ stored!(OutboxTopic: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 20 Cod
     7 EventCancelled, 8 Reminder, 9 Posting, 10 Reversed { number },
     12 Given { place generation }, 13 GiftMoved { place }, 14 GiftCancelled { place }, 15 Admitted { until_ms },
     16 AvailableAgain { until_ms }, 18 Invoiced { number }, 22 GiftPassedOn { place contact },
-    23 HolderNamed { place }, 30 SlowPayment { order stage });
+    23 HolderNamed { place }, 30 SlowPayment { order stage };
+    write
+        Self::RenewalInvited => Self::HolderNamed { place: 0xffff },
+        Self::PassShortened => Self::HolderNamed { place: 0xfffe },
+        Self::GiftCameBack { place } => Self::GiftPassedOn { place: *place, contact: u32::MAX },
+        Self::WaitlistJoined => Self::AvailableAgain { until_ms: u64::MAX };
+    read
+        Self::HolderNamed { place: 0xffff } => Self::RenewalInvited,
+        Self::HolderNamed { place: 0xfffe } => Self::PassShortened,
+        Self::GiftPassedOn { place, contact: u32::MAX } => Self::GiftCameBack { place },
+        Self::AvailableAgain { until_ms: u64::MAX } => Self::WaitlistJoined
+);
 stored!(OutboxCursor: destination next previous set_aside; added 20: retrying failed failed_unlisted);
 stored!(CodeChange: 1 Replaced, 2 Given, 3 Offered { price }, 4 Withdrawn);
 stored!(SlowPaymentStage: 1 Started, 2 Reminder, 3 Underpaid, 4 Lapsed, 5 Failed, 6 Cancelled);
@@ -202,5 +223,29 @@ impl OutboxTopic {
             self,
             OutboxTopic::Addressed { invoice: true, .. } | OutboxTopic::Returned { .. }
         )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::stored::tests::assert_bytes;
+
+    #[test]
+    fn topics_without_a_number_keep_their_bytes() {
+        assert_bytes(OutboxTopic::RenewalInvited, &[23, 0xff, 0xff]);
+        assert_bytes(OutboxTopic::PassShortened, &[23, 0xfe, 0xff]);
+        assert_bytes(
+            OutboxTopic::HolderNamed { place: 0xfffd },
+            &[23, 0xfd, 0xff],
+        );
+        assert_bytes(
+            OutboxTopic::GiftCameBack { place: 2 },
+            &[22, 2, 0, 0xff, 0xff, 0xff, 0xff],
+        );
+        assert_bytes(
+            OutboxTopic::WaitlistJoined,
+            &[[16].as_slice(), &[0xff; 8]].concat(),
+        );
     }
 }

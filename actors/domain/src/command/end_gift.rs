@@ -38,8 +38,7 @@ impl Sale {
             self.vault.remove(number);
         }
         if !by_giver {
-            let contact = Gift::GIVER;
-            self.notify(order, OutboxTopic::GiftPassedOn { place, contact });
+            self.notify(order, OutboxTopic::GiftCameBack { place });
         }
         if gift.is_pending {
             self.mark_order_changed(order);

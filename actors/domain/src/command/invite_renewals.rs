@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use super::service::{SeatsResult, check_len, check_texts, no_seats};
+use crate::after_sale::OutboxTopic;
 use crate::ids::OrderId;
 use crate::sale::Sale;
 use crate::season::EVENTS_MAX;
-use crate::season::renewal::{BATCH_MAX, INVITED, Invitation};
+use crate::season::renewal::{BATCH_MAX, Invitation};
 
 impl Sale {
     pub(super) fn invite_renewals(
@@ -37,7 +38,7 @@ impl Sale {
                 && self.contact(order).is_some_and(|it| it.tags.mail != 0)
                 && Arc::make_mut(&mut self.extensions.renewals.invited).insert(order)
             {
-                self.notify(order, INVITED);
+                self.notify(order, OutboxTopic::RenewalInvited);
             }
         }
         no_seats()

@@ -8,7 +8,7 @@ use crate::ids::{BuyerId, HoldId};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 use crate::vault::{Envelope, Origin, Tag};
-use crate::waitlist::{JOINED, PARTIES_MAX, Party, Wanted};
+use crate::waitlist::{PARTIES_MAX, Party, Wanted};
 
 fn inbox(contact: &Envelope) -> Tag {
     match contact.tags.mailbox {
@@ -72,8 +72,10 @@ impl Sale {
             // Anybody can type an address, so an existing place stays, and its link is sent again. However, a stranger
             // must not lock the verified owner out with an alias that does not reach them.
             if !is_verified || place.reservation.is_some() {
-                let until_ms = place.reservation.map_or(JOINED, |hold| hold.deadline_ms);
-                self.notify_visitor(party.visitor, until_ms);
+                match place.reservation.map(|hold| hold.deadline_ms) {
+                    Some(until_ms) => self.notify_visitor(party.visitor, until_ms),
+                    None => self.notify_waitlisted(party.visitor),
+                }
                 return no_seats();
             }
             self.vault.remove_visitor(party.visitor);
@@ -88,7 +90,7 @@ impl Sale {
         waiting.retain(|it| it.visitor != visitor && self.vault.visitor(it.visitor).is_some());
         let position = waiting.partition_point(|it| it.visitor < visitor);
         waiting.insert(position, party);
-        self.notify_visitor(visitor, JOINED);
+        self.notify_waitlisted(visitor);
         no_seats()
     }
 }

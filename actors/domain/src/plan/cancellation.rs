@@ -136,7 +136,7 @@ impl Sale {
         }
         let filter = |section: u16| passes.contains(&section);
         for order in self.owners_in(&filter).0 {
-            self.notify(order, super::PASS_SHORTENED);
+            self.notify(order, OutboxTopic::PassShortened);
             self.notify_cancelled_gifts(order, &self.split_tickets(order, &filter).0);
         }
     }

@@ -15,11 +15,6 @@ pub struct Gift {
     pub is_pending: bool,
 }
 
-impl Gift {
-    /// As the contact of `OutboxTopic::GiftPassedOn`, tells the buyer that a gift has come back.
-    pub const GIVER: u32 = u32::MAX;
-}
-
 impl Sale {
     pub fn gift(&self, ticket: TicketNumber) -> Option<Gift> {
         let record = self.ticket_record(ticket)?;

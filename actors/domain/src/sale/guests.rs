@@ -16,12 +16,16 @@ use crate::vault::{Envelope, Origin, VaultEntry};
 impl OutboxTopic {
     /// Returns whether the message goes to `Sale::guest`. Only email and SMS carry these.
     pub fn is_for_guest(self) -> bool {
-        use OutboxTopic::{GiftCancelled, GiftMoved, GiftPassedOn, Given};
+        use OutboxTopic::{GiftCameBack, GiftCancelled, GiftMoved, GiftPassedOn, Given};
         self.is_for_visitor()
             || matches!(self, OutboxTopic::SlowPayment { .. })
             || matches!(
                 self,
-                Given { .. } | GiftMoved { .. } | GiftCancelled { .. } | GiftPassedOn { .. }
+                Given { .. }
+                    | GiftMoved { .. }
+                    | GiftCancelled { .. }
+                    | GiftPassedOn { .. }
+                    | GiftCameBack { .. }
             )
     }
 
@@ -29,7 +33,9 @@ impl OutboxTopic {
     pub fn is_for_visitor(self) -> bool {
         matches!(
             self,
-            OutboxTopic::Admitted { .. } | OutboxTopic::AvailableAgain { .. }
+            OutboxTopic::Admitted { .. }
+                | OutboxTopic::AvailableAgain { .. }
+                | OutboxTopic::WaitlistJoined
         )
     }
 }
@@ -44,6 +50,7 @@ impl Sale {
                 let contact = self.vault.visitor(entry.subject);
                 return contact.filter(|_| self.now_ms < until_ms);
             }
+            OutboxTopic::WaitlistJoined => return self.vault.visitor(entry.subject),
             // The generation rises when the ticket's code is reissued, which makes this message outdated.
             OutboxTopic::Given { place, generation } if ticket(place)?.generation == generation => {
                 if let Some(invitee) = self.invitee(TicketNumber { order, place }) {
@@ -53,10 +60,7 @@ impl Sale {
             }
             OutboxTopic::GiftMoved { place } if ticket(place).is_some() => place,
             OutboxTopic::GiftCancelled { place } => place,
-            OutboxTopic::GiftPassedOn {
-                contact: super::Gift::GIVER,
-                ..
-            } => {
+            OutboxTopic::GiftCameBack { .. } => {
                 return self.vault.get(self.case(self.nth_order(order)?)?.contact?);
             }
             OutboxTopic::GiftPassedOn { contact, .. } => return self.vault.get(contact),
@@ -73,7 +77,10 @@ impl Sale {
         contact: &Arc<Envelope>,
     ) -> Result<(), Rejection> {
         use OutboxTopic::{GiftCancelled, GiftMoved, Given};
-        if matches!(entry.what, OutboxTopic::GiftPassedOn { .. }) {
+        if matches!(
+            entry.what,
+            OutboxTopic::GiftPassedOn { .. } | OutboxTopic::GiftCameBack { .. }
+        ) {
             return Err(Rejection::TicketGivenAway);
         }
         self.vault.check_new(contact)?;
@@ -145,5 +152,24 @@ impl Sale {
         };
         self.after_sale
             .notify(self.level, self.now_ms, number, topic);
+    }
+
+    /// Confirms a place on the waiting list.
+    pub(crate) fn notify_waitlisted(&mut self, number: u32) {
+        match self.vault.visitor(number).map(|contact| contact.origin) {
+            Some(Origin::Visitor {
+                is_waitlisted: true,
+                ..
+            }) => {
+                self.after_sale.notify(
+                    self.level,
+                    self.now_ms,
+                    number,
+                    OutboxTopic::WaitlistJoined,
+                );
+            }
+            // A visitor of the waiting room has taken over the number.
+            _ => self.notify_visitor(number, u64::MAX),
+        }
     }
 }

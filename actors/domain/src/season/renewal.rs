@@ -19,8 +19,6 @@ use crate::stored::Stored as _;
 
 /// The purpose for which the kept seats are blocked.
 pub const PURPOSE: &str = "Season ticket renewals";
-/// The topic of an invitation. The released `OutboxTopic` cannot grow, and no ticket has this place.
-pub const INVITED: OutboxTopic = OutboxTopic::HolderNamed { place: u16::MAX };
 /// The most orders in one command or query.
 pub const BATCH_MAX: usize = 500;
 
@@ -143,7 +141,7 @@ impl Sale {
         if self.extensions.renewals.invited.contains(&order) {
             self.revoke_renewal_codes(&[order]);
             if self.renewal_invitation(order, self.now_ms).is_some() {
-                self.notify(order, INVITED);
+                self.notify(order, OutboxTopic::RenewalInvited);
             }
         }
     }

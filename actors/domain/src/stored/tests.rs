@@ -6,6 +6,13 @@
 
 use super::*;
 
+/// Checks that a value is written as these bytes, and is read back from them.
+#[track_caller]
+pub(crate) fn assert_bytes<T: Stored + PartialEq + core::fmt::Debug>(value: T, bytes: &[u8]) {
+    assert_eq!(value.to_bytes(), bytes);
+    assert_eq!(T::from_bytes(bytes), Some(value));
+}
+
 #[derive(Debug, PartialEq)]
 struct Row {
     name: String,

@@ -248,7 +248,7 @@ fn kept_pass_is_notified_once_of_each_cancelled_day() {
         let outbox = event.sale.export().office.unwrap().news;
         let sent = outbox
             .iter()
-            .filter(|it| it.what == onsale_domain::plan::PASS_SHORTENED);
+            .filter(|it| it.what == onsale_domain::after_sale::OutboxTopic::PassShortened);
         assert_eq!(Vec::from_iter(sent.map(|it| it.subject)), vec![1; notices]);
         assert_eq!(
             event.sale.cancelled_days(event.section("Weekend")).count(),

@@ -313,9 +313,6 @@ fn add_outbox_steps(steps: &mut Vec<Step>, entries: &[(u32, OutboxEntry)]) {
                 };
                 (kind, Some(place))
             }
-            onsale_domain::season::renewal::INVITED | onsale_domain::plan::PASS_SHORTENED => {
-                continue;
-            }
             OutboxTopic::HolderNamed { place } => (Kind::Named, Some(place)),
             OutboxTopic::EventMoved => (Kind::EventMoved, None),
             OutboxTopic::EventCancelled => (Kind::EventCancelled, None),

@@ -99,7 +99,12 @@ impl Draft {
                 })?)
             }
             (PayloadKind::Accounting | PayloadKind::Paper, _)
-            | (PayloadKind::Orders | PayloadKind::Sms, OutboxTopic::HolderNamed { .. })
+            | (
+                PayloadKind::Orders | PayloadKind::Sms,
+                OutboxTopic::HolderNamed { .. }
+                | OutboxTopic::RenewalInvited
+                | OutboxTopic::PassShortened,
+            )
             | (PayloadKind::Orders, OutboxTopic::Addressed { .. } | OutboxTopic::Invoiced { .. }) =>
             {
                 return None;
@@ -348,7 +353,11 @@ impl Draft {
             (_, OutboxTopic::SlowPayment { .. }) => "payment.updated",
             (_, OutboxTopic::Given { .. }) => "ticket.given",
             (_, OutboxTopic::GiftPassedOn { .. }) => "ticket.passed_on",
+            (_, OutboxTopic::GiftCameBack { .. }) => "ticket.given_back",
             (_, OutboxTopic::HolderNamed { .. }) => "ticket.named",
+            (_, OutboxTopic::RenewalInvited) => "season.renewal_offered",
+            (_, OutboxTopic::PassShortened) => "ticket.day_cancelled",
+            (_, OutboxTopic::WaitlistJoined) => "visitor.waitlisted",
             (_, OutboxTopic::EventMoved | OutboxTopic::GiftMoved { .. }) => "event.moved",
             (_, OutboxTopic::EventCancelled | OutboxTopic::GiftCancelled { .. }) => {
                 "event.cancelled"
@@ -368,7 +377,6 @@ fn is_sent_by_first_event(sale: &Sale, order: OrderId, entry: OutboxEntry) -> bo
     });
     is_later_part
         && match entry.what {
-            onsale_domain::season::renewal::INVITED | onsale_domain::plan::PASS_SHORTENED => false,
             OutboxTopic::HolderNamed { .. } => true,
             OutboxTopic::Addressed { .. } => {
                 let placed_at_ms = sale.order(order).map(|it| it.placed_at_ms);
@@ -396,16 +404,13 @@ fn link_target(sale: &Sale, entry: OutboxEntry, order: Option<OrderId>) -> LinkT
     let (order, gift) = match entry.what {
         OutboxTopic::SlowPayment { order, .. } => (Some(OrderId(u128::from_be_bytes(order))), None),
         // The link to a place on the waiting list names its ID.
-        OutboxTopic::AvailableAgain { .. } => {
+        OutboxTopic::AvailableAgain { .. } | OutboxTopic::WaitlistJoined => {
             let place = sale
                 .waitlist_places()
                 .find(|it| it.party.visitor == entry.subject);
             (place.map(|it| OrderId(it.party.id.0)), None)
         }
-        OutboxTopic::GiftPassedOn {
-            contact: onsale_domain::sale::Gift::GIVER,
-            ..
-        } => (order, None),
+        OutboxTopic::GiftCameBack { .. } => (order, None),
         OutboxTopic::Given { place, .. }
         | OutboxTopic::GiftMoved { place }
         | OutboxTopic::GiftCancelled { place }

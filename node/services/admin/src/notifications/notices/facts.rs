@@ -195,7 +195,7 @@ impl Occasion {
         )
     }
 
-    /// Returns the type of a message that shares its outbox topic with another one. Only email carries these.
+    /// Returns the type of a message that only email carries.
     pub fn email_only_kind(&self) -> Option<&'static str> {
         match self {
             Occasion::GiftOffered(..) => Some("ticket.gift_offered"),
@@ -280,7 +280,7 @@ impl Facts {
                 let payment = SlowPayment::new(sale, order, stage, entry.at_ms, held_until_ms);
                 (Occasion::SlowPayment(Box::new(payment)), None)
             }
-            onsale_domain::season::renewal::INVITED => {
+            OutboxTopic::RenewalInvited => {
                 let invitation = sale.renewal_invitation(order()?.id, sale.now_ms())?;
                 let email_changes = sale.email_changes(order()?.id);
                 let code = invitation.period.code_after(order()?.id, email_changes);
@@ -288,17 +288,16 @@ impl Facts {
             }
             // A cancellation makes all the remaining topics obsolete.
             _ if status == EventStatus::Cancelled => return None,
-            onsale_domain::plan::PASS_SHORTENED => (
+            OutboxTopic::PassShortened => (
                 shortened_passes(sale, sale.tickets(order()?.id).ok()?)?,
                 None,
             ),
             OutboxTopic::HolderNamed { place } => {
                 (Occasion::Issued(IssueReason::Named), Some(place))
             }
-            OutboxTopic::GiftPassedOn {
-                place,
-                contact: onsale_domain::sale::Gift::GIVER,
-            } => (Occasion::GiftCameBack(ticket(place)), Some(place)),
+            OutboxTopic::GiftCameBack { place } => {
+                (Occasion::GiftCameBack(ticket(place)), Some(place))
+            }
             OutboxTopic::Given { place, .. } if sale.invitee(ticket(place)).is_some() => {
                 let giver = sale.contact(order()?.id).cloned();
                 let occasion = Occasion::GiftOffered(ticket(place), giver, String::new());
@@ -316,9 +315,7 @@ impl Facts {
                 (Occasion::Reminder { opens_at_ms }, None)
             }
             OutboxTopic::Admitted { until_ms } => (Occasion::YourTurn { until_ms }, None),
-            OutboxTopic::AvailableAgain {
-                until_ms: onsale_domain::waitlist::JOINED,
-            } => (Occasion::WaitlistJoined, None),
+            OutboxTopic::WaitlistJoined => (Occasion::WaitlistJoined, None),
             OutboxTopic::AvailableAgain { until_ms } if reservation.is_some() => {
                 (Occasion::WaitlistReserved { until_ms }, None)
             }
