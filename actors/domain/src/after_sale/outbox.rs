@@ -15,34 +15,72 @@ pub struct OutboxEntry {
     pub subject: u32,
     pub what: OutboxTopic,
     /// One bit for each channel, such as email, that has delivered its message. Recorded from log level 3 on.
-    /// In an exported state, the highest bit is reserved.
     pub delivered: u8,
+    /// Whether it was created with `Feature::StableMessageIds`.
+    pub has_stable_id: bool,
 }
 
 impl OutboxEntry {
-    /// The bit of `delivered` that marks entries created with `Feature::StableMessageIds`, because a released struct
-    /// cannot gain a field.
-    const STABLE_ID: u8 = 0x80;
+    /// The bits of `delivered` that can stand for a channel.
+    pub(crate) const CHANNELS: u8 = 0x7f;
 
     #[inline]
     pub(crate) fn new(level: u32, at_ms: u64, subject: u32, what: OutboxTopic) -> OutboxEntry {
-        let is_stable = Feature::StableMessageIds.is_active_at(level);
-        let delivered = if is_stable { Self::STABLE_ID } else { 0 };
+        OutboxEntry {
+            at_ms,
+            subject,
+            what,
+            delivered: 0,
+            has_stable_id: Feature::StableMessageIds.is_active_at(level),
+        }
+    }
+}
+
+/// The stored form of an `OutboxEntry`.
+struct StoredEntry {
+    at_ms: u64,
+    subject: u32,
+    what: OutboxTopic,
+    /// `delivered`, with `has_stable_id` as the highest bit.
+    flags: u8,
+}
+
+impl From<OutboxEntry> for StoredEntry {
+    fn from(entry: OutboxEntry) -> StoredEntry {
+        let OutboxEntry {
+            at_ms,
+            subject,
+            what,
+            delivered,
+            has_stable_id,
+        } = entry;
+        let flags = delivered | u8::from(has_stable_id) << 7;
+        StoredEntry {
+            at_ms,
+            subject,
+            what,
+            flags,
+        }
+    }
+}
+
+impl From<StoredEntry> for OutboxEntry {
+    fn from(
+        StoredEntry {
+            at_ms,
+            subject,
+            what,
+            flags,
+        }: StoredEntry,
+    ) -> OutboxEntry {
+        let (delivered, has_stable_id) = (flags & OutboxEntry::CHANNELS, flags >> 7 == 1);
         OutboxEntry {
             at_ms,
             subject,
             what,
             delivered,
+            has_stable_id,
         }
-    }
-
-    pub(crate) fn has_stable_id(&self) -> bool {
-        self.delivered & Self::STABLE_ID != 0
-    }
-
-    pub(crate) fn without_id_flag(mut self) -> OutboxEntry {
-        self.delivered &= !Self::STABLE_ID;
-        self
     }
 }
 
@@ -191,7 +229,10 @@ pub enum Anomaly {
 
 // `stored!` defines a type's binary encoding, with later fields behind the marker `added N`. An entry begins with a
 // timestamp, which is far too small to be mistaken for that marker.
-stored!(OutboxEntry: at_ms subject what; added 61: delivered);
+stored!(StoredEntry: at_ms subject what; added 61: flags);
+stored_as! {
+    OutboxEntry: |entry| StoredEntry::from(*entry), Some(<StoredEntry as Into<OutboxEntry>>::into(entry));
+}
 stored!(OutboxTopic: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 20 CodeChanged { place cause },
     4 Returned { amount credit }, 5 PaymentChanged, 6 EventMoved,
     7 EventCancelled, 8 Reminder, 9 Posting, 10 Reversed { number },
@@ -247,5 +288,22 @@ mod tests {
             OutboxTopic::WaitlistJoined,
             &[[16].as_slice(), &[0xff; 8]].concat(),
         );
+    }
+
+    #[test]
+    fn stable_id_is_stored_with_the_channels() {
+        let entry = |delivered, has_stable_id| OutboxEntry {
+            at_ms: 5,
+            subject: 6,
+            what: OutboxTopic::Placed,
+            delivered,
+            has_stable_id,
+        };
+        let plain = [5, 0, 0, 0, 0, 0, 0, 0, 6, 0, 0, 0, 1];
+        let marked = |flags: u8| [crate::stored::marker(61).as_slice(), &plain, &[flags]].concat();
+        assert_bytes(entry(0, false), &plain);
+        assert_bytes(entry(0, true), &marked(0x80));
+        assert_bytes(entry(0x11, false), &marked(0x11));
+        assert_bytes(entry(0x11, true), &marked(0x91));
     }
 }

@@ -105,7 +105,7 @@ impl AfterSale {
                 .collect(),
             last_legacy_invoice_ms: (state.news.iter())
                 .filter(|it| matches!(it.what, super::OutboxTopic::Invoiced { .. }))
-                .filter_map(|it| (!it.has_stable_id()).then_some(it.at_ms))
+                .filter_map(|it| (!it.has_stable_id).then_some(it.at_ms))
                 .max(),
             to_invoice: Default::default(),
             header: state.desk,

@@ -5,7 +5,7 @@
 //! outbox.
 
 use super::service::{SeatsResult, check_len, no_seats};
-use crate::after_sale::{CAUSE_MAX, UndeliveredMessage};
+use crate::after_sale::{CAUSE_MAX, OutboxEntry, UndeliveredMessage};
 use crate::sale::Sale;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -60,7 +60,7 @@ impl Sale {
         }
         for index in attempts.delivered.iter().filter_map(|it| it.checked_sub(1)) {
             if let Some(entry) = self.after_sale.outbox.get_mut(index as usize) {
-                entry.delivered |= attempts.channel;
+                entry.delivered |= attempts.channel & OutboxEntry::CHANNELS;
             }
         }
         no_seats()

@@ -81,14 +81,7 @@ impl Sale {
     }
 
     pub fn outbox_entry(&self, number: u32) -> Option<OutboxEntry> {
-        let entry = self.after_sale.outbox.get(number as usize)?;
-        Some(entry.without_id_flag())
-    }
-
-    /// Returns whether an outbox entry was made with `Feature::StableMessageIds`.
-    pub fn has_stable_message_id(&self, number: u32) -> bool {
-        let entry = self.after_sale.outbox.get(number as usize);
-        entry.is_some_and(OutboxEntry::has_stable_id)
+        self.after_sale.outbox.get(number as usize).copied()
     }
 
     /// Returns the index and content of each outbox entry about the order with this number. The iterator searches a
@@ -96,7 +89,7 @@ impl Sale {
     pub fn outbox_of(&self, order: u32) -> impl Iterator<Item = (u32, OutboxEntry)> + Send + use<> {
         let outbox = self.after_sale.outbox.clone();
         (0..self.outbox_len()).filter_map(move |index| {
-            let entry = outbox.get(index as usize)?.without_id_flag();
+            let entry = *outbox.get(index as usize)?;
             // In the excluded topics, `subject` numbers a posting, a reminder or a visitor rather than an order.
             let is_own = entry.subject == order
                 && !matches!(entry.what, OutboxTopic::Posting | OutboxTopic::Reminder)

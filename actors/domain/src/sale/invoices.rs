@@ -226,7 +226,7 @@ impl Sale {
             let entry = OutboxEntry::new(self.level, self.now_ms, record.sold.index(), topic);
             // Append even without a destination, so that one added later can be rewound to this entry.
             self.after_sale.outbox.push(entry);
-            if !entry.has_stable_id() {
+            if !entry.has_stable_id {
                 self.after_sale.last_legacy_invoice_ms = Some(entry.at_ms);
             }
         }

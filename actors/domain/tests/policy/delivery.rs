@@ -183,7 +183,7 @@ fn resent_confirmation_is_a_new_message_with_its_own_delivery() {
         .map(|(index, entry)| (index, entry.delivered));
     // Of the first order's two messages, only the resent one (index 2, sequence 3) is marked as delivered.
     assert_eq!(Vec::from_iter(entries), [(0, 0), (2, 1)]);
-    assert!((0..3).all(|index| shop.sale.has_stable_message_id(index)));
+    assert!((0..3).all(|index| shop.sale.outbox_entry(index).unwrap().has_stable_id));
 
     shop.run(Command::CancelOrder { order });
     assert!(shop.apply(ResendOrder { order }).is_err());

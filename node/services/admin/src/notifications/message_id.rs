@@ -28,6 +28,7 @@ mod tests {
                 subject: 0,
                 what: topic,
                 delivered,
+                has_stable_id: true,
             };
             fingerprint(entry, Some(OrderId(order)))
         };

@@ -127,7 +127,7 @@ impl Draft {
             (PayloadKind::Orders, _) => Subject::Order(read_order()?),
             (PayloadKind::Mail | PayloadKind::Sms, _) => {
                 // From log level 4 on, only a corrected address has this topic, and its confirmation has the new codes.
-                if topic == OutboxTopic::Reissued && sale.has_stable_message_id(number) {
+                if topic == OutboxTopic::Reissued && entry.has_stable_id {
                     return None;
                 }
                 // Skip the notice of a cancellation without a refund if the event was cancelled, which has its own
@@ -166,7 +166,7 @@ impl Draft {
         Some(Draft {
             basket: purchase.and_then(|order| sale.coordinated_basket(order).cloned()),
             sequence: number + 1,
-            has_stable_id: sale.has_stable_message_id(number),
+            has_stable_id: entry.has_stable_id,
             entry,
             order,
             subject,
@@ -191,6 +191,7 @@ impl Draft {
                 invoice: false,
             },
             delivered: 0,
+            has_stable_id: false,
         };
         let (partner, contact) = recipient(sale, entry, Some(order))?;
         let facts = Box::new(Facts::read(sale, entry, None)?);

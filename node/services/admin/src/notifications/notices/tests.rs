@@ -528,6 +528,7 @@ fn closed_sale_sends_no_reminder() {
         subject: 0,
         what: OutboxTopic::Reminder,
         delivered: 0,
+        has_stable_id: false,
     };
     assert!(Facts::read(&sale, reminder, None).is_some());
     let close = Request {
