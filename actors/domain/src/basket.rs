@@ -96,10 +96,10 @@ impl Basket {
         part.copied().ok_or(Rejection::UnknownHold)
     }
 
-    /// Returns the deal of its payment. `Deal` is released, so a basket uses the variant of a season ticket.
+    /// Returns the deal of its payment.
     pub(crate) fn deal(&self) -> Deal {
         let parts = self.parts.iter().map(|part| (part.event, part.total));
-        Deal::Season {
+        Deal::AcrossEvents {
             parts: parts.collect(),
         }
     }
@@ -162,7 +162,7 @@ impl Sale {
 
     /// A record counts only while something refers to it, so nothing that ends a basket has to remove it.
     fn is_current_record(&self, Record { basket, own, .. }: &Record) -> bool {
-        let is_its_payment = |it: &Payment| it.hold == own.hold && it.is_for_season();
+        let is_its_payment = |it: &Payment| it.hold == own.hold && it.spans_events();
         self.has_basket_order(basket, *own)
             || self.payment(basket.order).is_some_and(is_its_payment)
             || self.awaited_basket(own.hold) == Some(basket.order)

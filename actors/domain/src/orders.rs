@@ -417,7 +417,7 @@ impl Orders {
                         || self.owed_for(payment.hold) == Some(payment.money))
             }
             // A season ticket's payment precedes its order. `check_seasons` covers it.
-            _ if payment.is_for_season() => true,
+            _ if payment.spans_events() => true,
             // A charge with a history (`later`), such as retained, credited or lost money, can outlive its order.
             _ if payment.paying_charge().is_some_and(|it| it.later.is_some()) => true,
             _ => (self.get(payment.order)).is_some_and(|record| record.state == OrderState::Paid),

@@ -55,7 +55,7 @@ macro_rules! stored {
         $number:literal $variant:ident $({ $( $field:ident )* $([ $( $tag:literal $extension:ident ),+ ])? })?
     ),+ $(,)?
         $(; write $( $unnumbered:pat => $written:expr ),+ )?
-        $(; read $( $found:pat => $meant:expr ),+ )?
+        $(; read $( $found:pat $( if $guard:expr )? => $meant:expr ),+ )?
     ) => {
         const _: () = { $( assert!($number < $crate::stored::extension::EXTENDED_VARIANT); )+ };
 
@@ -87,7 +87,7 @@ macro_rules! stored {
                     _ => return None,
                 };
                 match value {
-                    $($( $found => Some($meant), )+)?
+                    $($( $found $( if $guard )? => Some($meant), )+)?
                     other => Some(other),
                 }
             }

@@ -69,7 +69,7 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
                 .tickets(id)
                 .map_or(PaymentState::Over, |_| PaymentState::Paid),
             Stage::Paid if sale.basket(id).is_some() => basket_state(sale, id),
-            Stage::Paid if payment.is_for_season() => season_state(sale.season(id)),
+            Stage::Paid if payment.spans_events() => season_state(sale.season(id)),
             Stage::Paid if is_cancelled() => PaymentState::Over,
             Stage::Paid => PaymentState::Paid,
             // The payment can no longer yield tickets, but the provider may still collect money.

@@ -33,7 +33,7 @@ impl Sale {
             .ok_or(Rejection::SeasonPriceDiffers)?;
         self.orders.check_payment_capacity()?;
         let parts = parts.to_vec();
-        let deal = Some(Box::new(Deal::Season { parts }));
+        let deal = Some(Box::new(Deal::AcrossEvents { parts }));
         // Reject a bank transfer, which would lock all the events for days.
         self.check_slow_payment((order, held.hold()), provider, deal.as_deref())?;
 

@@ -87,13 +87,16 @@ impl Sale {
                         Err(_) => Err(ChargeDisposition::Owed),
                     }
                 }
-                Some(Deal::Season { .. }) if self.basket(order).is_some() => {
+                Some(Deal::AcrossEvents { .. } | Deal::DateExchange)
+                    if self.basket(order).is_some() =>
+                {
                     let checked = self.check_paid_basket(order);
                     let wrap = |(basket, held)| Purchase::Basket(basket, held);
                     checked.map(wrap).ok_or(ChargeDisposition::Owed)
                 }
                 Some(_) if self.awaits_difference(order) => Ok(Purchase::Difference),
-                Some(Deal::Season { parts }) => {
+                Some(Deal::DateExchange) => Err(ChargeDisposition::Owed),
+                Some(Deal::AcrossEvents { parts }) => {
                     let checked = self.check_paid_season(payment, parts, &name.reference);
                     let wrap = |(held, season)| Purchase::Season(held, Box::new(season));
                     checked.map(wrap).ok_or(ChargeDisposition::Owed)

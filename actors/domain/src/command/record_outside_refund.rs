@@ -160,7 +160,7 @@ impl Sale {
     /// Charges the organiser for refunding money, such as a cancellation fee, that older rules retained without
     /// recording it on an order.
     fn refund_unrecorded(&mut self, order: OrderId, advance: i64) {
-        let payment = self.payment(order).filter(|it| !it.is_for_season());
+        let payment = self.payment(order).filter(|it| !it.spans_events());
         let amount = advance.min(payment.map_or(0, Payment::refundable));
         let now_ms = self.now_ms;
         if amount > 0 {

@@ -61,7 +61,7 @@ impl Sale {
         {
             return Err(Rejection::GroupOpen);
         }
-        let deal = Deal::date_exchange();
+        let deal = Deal::DateExchange;
         if due > 0 {
             self.orders.owed_for(hold).ok_or(Rejection::NoPrices)?;
             self.orders.check_payment_capacity()?;

@@ -94,17 +94,10 @@ impl Exchange {
     }
 }
 
-impl Deal {
-    /// The deal of a difference. `Deal` is released, and only a season ticket's charge may precede its order.
-    pub(crate) fn date_exchange() -> Deal {
-        Deal::Season { parts: Vec::new() }
-    }
-}
-
 impl Payment {
     /// Returns whether it pays the difference of an exchange between dates.
     pub fn is_for_exchange(&self) -> bool {
-        self.deal.as_deref() == Some(&Deal::date_exchange())
+        self.deal.as_deref() == Some(&Deal::DateExchange)
     }
 }
 

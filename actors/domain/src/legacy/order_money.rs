@@ -78,7 +78,7 @@ impl Sale {
         let case = self.case(order)?;
         if let Some(payment) = self.payment(order) {
             // The heirs are the orders that this one was exchanged for.
-            let is_sole = case.heirs.is_empty() && !payment.is_for_season();
+            let is_sole = case.heirs.is_empty() && !payment.spans_events();
             return (is_sole && payment.refundable() == amount)
                 .then_some(FundSource::Payment { order });
         }

@@ -24,15 +24,20 @@ pub enum Deal {
         ticket: crate::TicketNumber,
         price: i64,
     },
-    /// Pays for a season ticket, of which the hold is the first part. Only `PaySeason` creates this.
-    Season {
+    /// Pays for a season ticket or a basket, of which the hold is the first part. `Sale::basket` tells them apart.
+    AcrossEvents {
         /// Each event with the price of its part, starting with this one.
         parts: Vec<(SaleId, i64)>,
     },
+    /// Pays the difference of an exchange between dates, whose new tickets the hold has.
+    DateExchange,
 }
 
 stored!(Deal: 1 Exchange { old places }, 2 Voucher { key }, 3 Resale { ticket price }, 4 Move { old places seats },
-    5 Season { parts });
+    5 AcrossEvents { parts };
+    write Self::DateExchange => Self::AcrossEvents { parts: Vec::new() };
+    read Self::AcrossEvents { parts } if parts.is_empty() => Self::DateExchange
+);
 
 impl Deal {
     /// The time in which a deal without a hold has to be paid.
@@ -41,7 +46,28 @@ impl Deal {
     pub fn has_hold(&self) -> bool {
         matches!(
             self,
-            Deal::Exchange { .. } | Deal::Voucher { .. } | Deal::Season { .. }
+            Deal::Exchange { .. }
+                | Deal::Voucher { .. }
+                | Deal::AcrossEvents { .. }
+                | Deal::DateExchange
         )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::stored::tests::assert_bytes;
+
+    #[test]
+    fn deals_that_span_events_keep_their_bytes() {
+        assert_bytes(Deal::DateExchange, &[5, 0, 0, 0, 0]);
+        let parts = vec![(SaleId(7), 9)];
+        assert_bytes(
+            Deal::AcrossEvents { parts },
+            &[
+                5, 1, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0, 9, 0, 0, 0, 0, 0, 0, 0,
+            ],
+        );
     }
 }

@@ -151,9 +151,13 @@ impl Payment {
         unheld.map(|_| self.asked_at_ms.saturating_add(Deal::PAYING_MS))
     }
 
-    /// Returns whether it pays for a season ticket.
-    pub fn is_for_season(&self) -> bool {
-        matches!(self.deal.as_deref(), Some(Deal::Season { .. }))
+    /// Returns whether it pays for a season ticket, a basket or an exchange between dates. Such a charge may precede
+    /// its order.
+    pub fn spans_events(&self) -> bool {
+        matches!(
+            self.deal.as_deref(),
+            Some(Deal::AcrossEvents { .. } | Deal::DateExchange)
+        )
     }
 
     pub(crate) fn is_awaited_at(&self, now_ms: u64) -> bool {
@@ -380,7 +384,7 @@ impl Payments {
             let is_practice = ends_transfers && payment.provider.is(Payment::BANK_TRANSFER);
             let is_simulated = (is_practice || payment.provider.is(Payment::TEST_PROVIDER))
                 && payment.charges.iter().all(|it| it.elsewhere.is_none());
-            if !is_simulated || payment.is_for_season() {
+            if !is_simulated || payment.spans_events() {
                 payment.lapsed = None;
                 if payment.stage == Stage::Awaiting {
                     payment.stage = Stage::Over;

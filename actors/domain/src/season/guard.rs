@@ -92,7 +92,10 @@ impl Sale {
             Deal::Exchange { old, .. } | Deal::Move { old, .. } => {
                 self.check_standalone(*old, partner)
             }
-            Deal::Voucher { .. } | Deal::Resale { .. } | Deal::Season { .. } => Ok(()),
+            Deal::Voucher { .. }
+            | Deal::Resale { .. }
+            | Deal::AcrossEvents { .. }
+            | Deal::DateExchange => Ok(()),
         }
     }
 

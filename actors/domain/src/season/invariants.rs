@@ -33,7 +33,7 @@ impl Sale {
             with_step.extend(season.has_step().then_some(order));
             awaiting_coordinator.extend(season.awaits_coordinator().then_some(order));
         }
-        for payment in self.all_payments().filter(|it| it.is_for_season()) {
+        for payment in self.all_payments().filter(|it| it.spans_events()) {
             // `kept` lists each event's unrefunded share of the payment, and is set only in the first event.
             let has_shares = self
                 .season(payment.order)

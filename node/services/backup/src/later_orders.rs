@@ -210,7 +210,7 @@ pub fn awaited_seasons(
         // make the resolver reverse it.
         let open = state.payments.iter().filter(|it| it.is_open);
         for payment in open.filter(|it| sale.order(it.order).is_none()) {
-            if let Some(Deal::Season { parts }) = payment.deal.as_deref() {
+            if let Some(Deal::AcrossEvents { parts }) = payment.deal.as_deref() {
                 // The first part belongs to this event, which takes the payment.
                 for (event, _) in parts.iter().skip(1) {
                     awaited.entry(event.0).or_default().insert(payment.order.0);

@@ -97,10 +97,11 @@ impl Sale {
                 let (mode, house_seats) = (SaleAction::Purchase, SeatRuns::default());
                 return self.check_move(old, seats, owner, mode, &house_seats, at_ms);
             }
-            Deal::Season { parts } => {
+            Deal::AcrossEvents { parts } => {
                 let first_event_id = parts.first().map_or(0, |(event, _)| event.0);
                 return Err(Rejection::PartOfSeason { first_event_id });
             }
+            Deal::DateExchange => return Err(Rejection::PartOfSeason { first_event_id: 0 }),
             Deal::Voucher { .. } if gift_card.is_some() => {
                 let credit = gift_card.map_or(0, |(_, reserved)| reserved.min(total));
                 (credit, Redemption::GiftCard { credit })

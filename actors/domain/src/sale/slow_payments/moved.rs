@@ -85,7 +85,7 @@ impl Sale {
     fn full_wait_ms(&self, payment: &Payment) -> u64 {
         let wait_ms = match (payment.transfer(), &self.policy().bank_transfer) {
             // Another event of the basket may have shortened it.
-            _ if payment.is_for_season() => 0,
+            _ if payment.spans_events() => 0,
             (Some(_), terms) => terms.as_ref().map_or(0, |it| it.keep_ms()),
             (None, _) => self.policy().slow_payment_ms,
         };

@@ -50,7 +50,7 @@ impl SlowPayment {
             };
         };
         let (mut due, transfer) = (payment.money, payment.transfer());
-        let refunded = if stage != SlowPaymentStage::Failed || !payment.is_for_season() {
+        let refunded = if stage != SlowPaymentStage::Failed || !payment.spans_events() {
             due.amount -= transfer.map_or(0, |_| payment.received());
             None
         } else if payment.is_for_exchange() {
