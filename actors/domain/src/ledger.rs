@@ -62,8 +62,8 @@ pub enum Account {
     FeeIncome,
     ProviderCost,
     PromotionCost,
-    /// Season-ticket money that one event has collected for others. It sums to zero across all their events.
-    Seasons,
+    /// Money that one event has collected for others. It sums to zero across all their events.
+    Clearing,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -105,7 +105,7 @@ pub struct Posting {
 
 stored!(Account: 1 Provider { provider }, 2 Bank, 3 Disputed { provider }, 4 Organiser, 5 Partner { partner },
     6 Tax { rate_ppm }, 7 Vouchers, 8 RefundsDue { provider }, 9 Unmatched { provider }, 10 ResaleProfit, 11 FeeIncome,
-    12 ProviderCost, 13 PromotionCost, 14 Seasons);
+    12 ProviderCost, 13 PromotionCost, 14 Clearing);
 stored!(Leg: account currency amount);
 stored_as! {
     Arc<[Leg]>: |legs| legs.to_vec(), Some(<Vec<Leg>>::into(legs));
@@ -166,7 +166,7 @@ impl Leg {
             Account::FeeIncome => (10, 0),
             Account::ProviderCost => (11, 0),
             Account::PromotionCost => (12, 0),
-            Account::Seasons => (13, 0),
+            Account::Clearing => (13, 0),
         };
         let [a, b, c] = self.currency;
         u64::from(u32::from_be_bytes([a, b, c, kind])) << 32 | u64::from(number)

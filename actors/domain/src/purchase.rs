@@ -5,8 +5,8 @@
 //! provider travel the other way. A share can be lent again, so each message concerns only two neighbours. Amounts only
 //! fall and statuses only advance, so all messages can be restated.
 //!
-//! The money passes through `Account::Seasons`, which sums to zero across events while nothing is under way. A purchase
-//! that stays in one event has no record here.
+//! The money passes through `Account::Clearing`, which sums to zero across events while nothing is under way. A
+//! purchase that stays in one event has no record here.
 
 mod loan;
 mod recovery;
@@ -31,7 +31,7 @@ pub const SUBJECT: &str = "shared payment";
 /// An order with its event.
 pub type Link = (SaleId, OrderId);
 
-/// Identifies a loan and its share. The released `FundSource::Season` carries it in place of an order ID.
+/// Identifies a loan and its share.
 pub type ShareId = OrderId;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -254,7 +254,7 @@ fn check_clearing(actors: &Actors, intents: &[Intent], found: &[&Discrepancy]) -
         let legs = posting
             .legs
             .iter()
-            .filter(|it| it.account == Account::Seasons);
+            .filter(|it| it.account == Account::Clearing);
         legs.map(|leg| ("shares", posting.order, leg.amount))
     });
     let entries = actors.values().flat_map(Sale::all_till_entries);

@@ -11,6 +11,7 @@ use crate::ids::OrderId;
 use crate::ledger::{Account, PostedShares};
 use crate::outcome::SeatRun;
 use crate::price::sum;
+use crate::purchase::ShareId;
 use crate::till::TillEntry;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -73,9 +74,10 @@ pub enum FundSource {
     Voucher {
         key: u128,
     },
-    /// Collected by a payment provider for this season ticket, in its first event.
-    Season {
-        order: OrderId,
+    /// This event's share of money that pays for several events. `Sale::borrowed` finds the share of a basket or an
+    /// exchange. Any other is that of a season ticket, and has the ID of its order.
+    Share {
+        id: ShareId,
     },
 }
 
@@ -102,7 +104,7 @@ pub enum LeaseStage {
 stored!(Case: gone funds heirs returned profit at_partner chosen_at_ms referral contact receipts lease gathering;
     added 1: money lineage invoices exchanges email_changes imported till taken_elsewhere rebooked);
 stored!(Fund: source amount);
-stored!(FundSource: 1 Partner, 2 Payment { order }, 3 Voucher { key }, 4 Season { order });
+stored!(FundSource: 1 Partner, 2 Payment { order }, 3 Voucher { key }, 4 Share { id });
 stored!(Lease: until_ms stage sold lost);
 stored!(LeaseStage: 1 Open, 2 Reported, 3 Forced);
 
@@ -155,5 +157,19 @@ impl Case {
 impl Fund {
     pub fn total(funds: &[Fund]) -> i64 {
         sum(funds.iter().map(|fund| fund.amount))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::stored::tests::assert_bytes;
+
+    #[test]
+    fn share_of_a_payment_keeps_its_bytes() {
+        assert_bytes(
+            FundSource::Share { id: OrderId(7) },
+            &[[4, 7].as_slice(), &[0; 15]].concat(),
+        );
     }
 }

@@ -341,6 +341,6 @@ impl Sale {
 fn funding_orders(funds: &[Fund]) -> impl Iterator<Item = OrderId> {
     funds.iter().filter_map(|fund| match fund.source {
         FundSource::Payment { order } => Some(order),
-        FundSource::Partner | FundSource::Voucher { .. } | FundSource::Season { .. } => None,
+        FundSource::Partner | FundSource::Voucher { .. } | FundSource::Share { .. } => None,
     })
 }

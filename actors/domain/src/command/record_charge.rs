@@ -157,7 +157,7 @@ impl Sale {
                 SeatRuns::default()
             }
             Ok(Purchase::Season(held, season)) => {
-                self.draft(Account::Seasons, money.amount.saturating_neg());
+                self.draft(Account::Clearing, money.amount.saturating_neg());
                 self.post(Cause::Sale, order);
                 self.pin_hold(held, order, *season, changes)
             }

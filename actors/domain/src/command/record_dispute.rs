@@ -106,7 +106,7 @@ impl Sale {
             }
         });
         // Report the change for each affected order, and cancel its tickets if the dispute is lost.
-        let season = FundSource::Season { order };
+        let season = FundSource::Share { id: order };
         if pays && self.funds(order).iter().any(|fund| fund.source == season) {
             self.mark_order_changed(order);
             self.notify(order, OutboxTopic::PaymentChanged);

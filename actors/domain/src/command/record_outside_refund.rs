@@ -226,7 +226,7 @@ impl Sale {
         // Skip the part that a pending `RefundShare` will offset, for tickets that were already returned.
         let pending = season.clone().lower_share(share.event, share.left);
         let amount = advance.saturating_sub(pending);
-        self.refund_from(order, FundSource::Season { order }, amount);
+        self.refund_from(order, FundSource::Share { id: order }, amount);
     }
 
     fn end_refunded_season(

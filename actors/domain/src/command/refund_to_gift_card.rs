@@ -28,7 +28,7 @@ impl Sale {
         if money.is_empty()
             || money
                 .iter()
-                .any(|it| matches!(it.source, FundSource::Season { .. }))
+                .any(|it| matches!(it.source, FundSource::Share { .. }))
         {
             return Err(Rejection::NotForGiftCards);
         }

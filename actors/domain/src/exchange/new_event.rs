@@ -402,7 +402,7 @@ impl Sale {
         let (_, uncredited) = self.apply_removal(removal, credit, changes);
         for fund in uncredited {
             self.drop_borrowed(fund);
-            if let FundSource::Season { order: id } = fund.source {
+            if let FundSource::Share { id } = fund.source {
                 self.purchases_mut().shares.remove(&id);
             }
         }

@@ -99,7 +99,7 @@ impl Sale {
                 remove(sale)
             };
             sale.lend(own, new, &funds, fee);
-            sale.draft(Account::Seasons, Fund::total(&funds).saturating_neg());
+            sale.draft(Account::Clearing, Fund::total(&funds).saturating_neg());
             sale.post(Cause::Exchange, cmd.order);
             Ok(seats)
         };

@@ -120,7 +120,7 @@ impl Sale {
         self.put_loan(order, *loan);
         let partner = self.orders.get(order).map_or(PartnerId(0), |it| it.partner);
         self.repay_order(order, partner, fund);
-        self.draft(Account::Seasons, amount);
+        self.draft(Account::Clearing, amount);
         self.post(Cause::Return, order);
         self.mark_order_changed(order);
     }
@@ -202,7 +202,7 @@ impl Sale {
             amount = amount.saturating_add(parked);
         }
         if amount > 0 {
-            self.draft(Account::Seasons, amount);
+            self.draft(Account::Clearing, amount);
         }
         amount
     }

@@ -59,7 +59,7 @@ impl Sale {
         if let Some(share) = self.purchases_mut().shares.get_mut(&id)
             && core::mem::replace(&mut share.refund_due, due) != due
         {
-            self.announce_refunds_due(FundSource::Season { order: id });
+            self.announce_refunds_due(FundSource::Share { id });
         }
     }
 }

@@ -23,7 +23,7 @@ impl Sale {
     /// Posts a drafted charge that has no order yet.
     pub(crate) fn park_payment(&mut self, order: OrderId, amount: i64) {
         self.purchase_mut(order).parked = Some(amount);
-        self.draft(Account::Seasons, amount.saturating_neg());
+        self.draft(Account::Clearing, amount.saturating_neg());
         self.post(Cause::Sale, order);
     }
 
@@ -31,7 +31,7 @@ impl Sale {
     pub(crate) fn unpark(&mut self, order: OrderId, lent: i64) -> Option<Fund> {
         let amount = self.parked(order)?.saturating_sub(lent).max(0);
         self.purchase_mut(order).parked = None;
-        self.draft(Account::Seasons, amount);
+        self.draft(Account::Clearing, amount);
         let source = FundSource::Payment { order };
         Some(Fund { source, amount })
     }
@@ -150,7 +150,7 @@ impl Sale {
     /// Applies the disputes and refunds that reached a new order's money before the order existed.
     pub(crate) fn catch_up_with_sources(&mut self, order: OrderId, changes: &mut Vec<Change>) {
         for fund in self.funds(order) {
-            if let FundSource::Season { order: id } = fund.source
+            if let FundSource::Share { id } = fund.source
                 && let Some(claim) = self.purchases_mut().early_claims.remove(&id)
             {
                 self.receive_claim(id, claim, changes);

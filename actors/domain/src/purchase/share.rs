@@ -17,7 +17,7 @@ impl Sale {
     /// Returns the share behind a fund, if its money is in another event. A season ticket keeps its own record.
     pub fn borrowed(&self, source: FundSource) -> Option<&Share> {
         match source {
-            FundSource::Season { order } => self.extensions.purchases.shares.get(&order),
+            FundSource::Share { id } => self.extensions.purchases.shares.get(&id),
             _ => None,
         }
     }
@@ -32,7 +32,7 @@ impl Sale {
             {
                 SourceKind::BankTransfer
             }
-            FundSource::Payment { .. } | FundSource::Season { .. } => self
+            FundSource::Payment { .. } | FundSource::Share { .. } => self
                 .borrowed(source)
                 .map_or(SourceKind::Provider, |it| it.kind),
         }
@@ -45,7 +45,7 @@ impl Sale {
     /// Returns whether the payer of a basket has refunded this part's share, which ends its tickets.
     pub(crate) fn is_recalled(&self, own: Link, payer: Link) -> bool {
         let order = share_id(payer, own, 0);
-        self.has_share_status(FundSource::Season { order }, SourceStatus::Refunded)
+        self.has_share_status(FundSource::Share { id: order }, SourceStatus::Refunded)
     }
 
     /// Ends the tickets that an order's first `count` shares pay for, also after exchanges. The lender cannot if it has
@@ -105,10 +105,10 @@ impl Sale {
                     status: SourceStatus::Undisputed,
                 };
                 self.purchases_mut().shares.insert(id, share);
-                FundSource::Season { order: id }
+                FundSource::Share { id }
             };
             funds.push(Fund { source, amount });
-            self.draft(Account::Seasons, amount);
+            self.draft(Account::Clearing, amount);
         }
         let purchase = self.purchase_mut(order);
         (purchase.id, purchase.parent) = (Some(lender), Some(lender));
@@ -119,8 +119,8 @@ impl Sale {
 
     /// Lowers a share and drafts that, without telling the lender.
     pub(crate) fn drop_borrowed(&mut self, Fund { source, amount }: Fund) {
-        self.draft(Account::Seasons, amount.saturating_neg());
-        if let FundSource::Season { order: id } = source
+        self.draft(Account::Clearing, amount.saturating_neg());
+        if let FundSource::Share { id } = source
             && let Some(share) = self.purchases_mut().shares.get_mut(&id)
         {
             share.left = share.left.saturating_sub(amount);
@@ -152,7 +152,7 @@ impl Sale {
     }
 
     pub(crate) fn receive_claim(&mut self, id: ShareId, claim: Claim, changes: &mut Vec<Change>) {
-        let source = FundSource::Season { order: id };
+        let source = FundSource::Share { id };
         let purchases = self.purchases_mut();
         let Some(share) = purchases.shares.get_mut(&id) else {
             purchases.early_claims.insert(id, claim);

@@ -255,11 +255,11 @@ impl Sale {
         match source {
             FundSource::Partner => self.draft(Account::Partner { partner }, amount.wrapping_neg()),
             FundSource::Voucher { key } => self.credit_voucher(key, amount),
-            FundSource::Season { order: id } if self.borrowed(source).is_some() => {
+            FundSource::Share { id } if self.borrowed(source).is_some() => {
                 self.drop_borrowed(Fund { source, amount });
                 self.send_share_balance(id);
             }
-            FundSource::Season { order } => self.return_share(order, amount),
+            FundSource::Share { id: order } => self.return_share(order, amount),
             FundSource::Payment { order } => {
                 let (is_over, now_ms) = (!self.is_paid(order), self.now_ms);
                 self.update_payment_and_draft(order, |orders| {

@@ -164,7 +164,7 @@ impl Sale {
         self.funds(order).iter().any(|fund| {
             // A lost dispute or a refund cancels a season ticket only after its current two-phase commit has finished.
             // Until then, the ticket counts as disputed.
-            let is_season = matches!(fund.source, FundSource::Season { .. });
+            let is_season = matches!(fund.source, FundSource::Share { .. });
             self.has_open_dispute(fund.source)
                 || is_season
                     && (self.has_lost_dispute(fund.source)
@@ -175,7 +175,7 @@ impl Sale {
     pub(crate) fn has_open_dispute(&self, source: FundSource) -> bool {
         match (self.charge_of(source), source) {
             (Some(charge), _) => charge.is_disputed(),
-            (None, FundSource::Season { order }) => {
+            (None, FundSource::Share { id: order }) => {
                 self.season(order).is_some_and(|it| it.is_disputed())
                     || self.has_share_status(source, crate::purchase::SourceStatus::Disputed)
             }

@@ -1,6 +1,6 @@
 //! Accounts for a season ticket that is paid through a provider.
 //!
-//! There is a single payment, held by the first event. That event credits all of it to `Account::Seasons`, and each
+//! There is a single payment, held by the first event. That event credits all of it to `Account::Clearing`, and each
 //! event debits its own share from that account when it sells its part. Returned tickets lower their event's share. That
 //! event reports what is left, and the first event makes the refund.
 //!
@@ -100,21 +100,21 @@ impl Sale {
     /// Posts the sale of this event's part.
     pub(super) fn post_share(&mut self, order: OrderId, share: Share) {
         let fund = Fund {
-            source: FundSource::Season { order },
+            source: FundSource::Share { id: order },
             amount: share.left,
         };
         self.change_case(order, |case| {
             case.funds = Vec::from_iter((fund.amount > 0).then_some(fund));
             case.at_partner.clear();
         });
-        self.draft(Account::Seasons, fund.amount);
+        self.draft(Account::Clearing, fund.amount);
         self.draft_earnings(order);
         self.post(Cause::Sale, order);
     }
 
     /// Returns part of this event's share to the first event. The caller must post the ledger draft.
     pub(crate) fn return_share(&mut self, order: OrderId, amount: i64) {
-        self.draft(Account::Seasons, amount.saturating_neg());
+        self.draft(Account::Clearing, amount.saturating_neg());
         self.change_share(order, |share| {
             share.left = share.left.saturating_sub(amount);
         });
@@ -157,7 +157,7 @@ impl Sale {
                 payments.schedule_refund(order, amount, is_over, now_ms);
             }
         });
-        self.draft(Account::Seasons, amount);
+        self.draft(Account::Clearing, amount);
         self.post(Cause::Return, order);
     }
 
@@ -167,7 +167,7 @@ impl Sale {
             return 0;
         };
         let amount = season.take_shares();
-        self.draft(Account::Seasons, amount);
+        self.draft(Account::Clearing, amount);
         self.put_season(order, season);
         amount
     }

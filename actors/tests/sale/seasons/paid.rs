@@ -123,7 +123,7 @@ impl Simulation {
         assert!(!self.sales.iter().any(Sale::has_payments_due));
         let total = |filter| -> i64 { self.sales.iter().map(|sale| balance(sale, filter)).sum() };
         let worth = |sale: &Sale| sale.quote_take_back(ORDER, &[]).unwrap_or(0);
-        assert_eq!(total(|it| it == Account::Seasons), 0);
+        assert_eq!(total(|it| it == Account::Clearing), 0);
         assert_eq!(
             total(|it| matches!(it, Account::Provider { .. })),
             self.sales.iter().map(worth).sum::<i64>()

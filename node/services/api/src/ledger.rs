@@ -64,7 +64,7 @@ pub fn account_name(ledger: &Ledger, account: Account) -> String {
         Account::Bank => "bank".into(),
         Account::Organiser => "organiser".into(),
         Account::Vouchers => "vouchers".into(),
-        Account::Seasons => "seasons".into(),
+        Account::Clearing => "seasons".into(),
         Account::ResaleProfit => "resale_profit".into(),
         Account::FeeIncome => "fee_income".into(),
         Account::ProviderCost => "provider_cost".into(),

@@ -285,7 +285,7 @@ fn account_and_cause_names_never_change() {
         (RefundsDue { provider }, "refunds_due:stripe"), (Unmatched { provider }, "unmatched:stripe"),
         (Partner { partner: PartnerId(3) }, "partner:3"), (Tax { rate_ppm: 81_000 }, "tax:8.1"),
         (Tax { rate_ppm: 190_000 }, "tax:19"), (Bank, "bank"), (Organiser, "organiser"), (Vouchers, "vouchers"),
-        (Seasons, "seasons"), (ResaleProfit, "resale_profit"), (FeeIncome, "fee_income"),
+        (Clearing, "seasons"), (ResaleProfit, "resale_profit"), (FeeIncome, "fee_income"),
         (ProviderCost, "provider_cost"), (PromotionCost, "promotion_cost"),
     ];
     #[rustfmt::skip] // A table.

@@ -49,7 +49,7 @@ impl Sale {
         // A season ticket is paid in the season's first event, and each other event gets a share of that money. A share
         // is refunded, never credited: if it funded a new order, the first event could refund it a second time.
         let is_season_share = |fund: &Fund| {
-            matches!(fund.source, FundSource::Season { .. }) && self.borrowed(fund.source).is_none()
+            matches!(fund.source, FundSource::Share { .. }) && self.borrowed(fund.source).is_none()
         };
         let credit = if funds.iter().any(is_season_share) {
             0

@@ -200,7 +200,7 @@ impl Sale {
     pub(crate) fn charge_of(&self, source: FundSource) -> Option<&Charge> {
         match source {
             _ if self.borrowed(source).is_some() => None,
-            FundSource::Payment { order } | FundSource::Season { order } => {
+            FundSource::Payment { order } | FundSource::Share { id: order } => {
                 self.payment(order).and_then(Payment::paying_charge)
             }
             FundSource::Partner | FundSource::Voucher { .. } => None,
@@ -364,13 +364,13 @@ impl Sale {
                 &mut record.to_voucher
             }
             _ if self.source_kind(source) == SourceKind::Voucher => &mut record.to_voucher,
-            FundSource::Season { .. }
+            FundSource::Share { .. }
                 if record.reason == ReversalReason::Dispute && self.borrowed(source).is_none() =>
             {
                 &mut record.disputed
             }
             _ if self.has_lost_dispute(source) => &mut record.disputed,
-            FundSource::Payment { .. } | FundSource::Season { .. } => {
+            FundSource::Payment { .. } | FundSource::Share { .. } => {
                 // The refund waits for the dispute to end, except for what was already refunded outside Onsale.
                 if self.has_open_dispute(source) {
                     let paid = self.charge_of(source).map_or(0, Charge::advance);

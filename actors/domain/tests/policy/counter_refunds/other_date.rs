@@ -145,7 +145,7 @@ impl Dates {
     /// Returns the cash taken, and the credit that one event has booked without the other.
     fn money(&self) -> [i64; 2] {
         let balances = self.shops.iter().flat_map(|it| it.sale.ledger().balances());
-        let clearing = balances.filter(|it| it.account == Account::Seasons);
+        let clearing = balances.filter(|it| it.account == Account::Clearing);
         [
             self.shops.iter().map(|it| takings(it, Method::Cash)).sum(),
             clearing.map(|it| it.amount).sum(),

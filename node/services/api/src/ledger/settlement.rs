@@ -187,7 +187,7 @@ fn account_title(ledger: &Ledger, account: Account, partners: &BTreeMap<u32, Str
         Account::Bank => "Platform bank account".into(),
         Account::Organiser => "Organiser".into(),
         Account::Vouchers => "Unspent vouchers".into(),
-        Account::Seasons => "Clearing between events".into(),
+        Account::Clearing => "Clearing between events".into(),
         Account::ResaleProfit => "Resale sellers".into(),
         Account::FeeIncome => "Platform fee income".into(),
         Account::ProviderCost => "Provider fees".into(),
