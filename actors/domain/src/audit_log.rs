@@ -73,7 +73,7 @@ impl Stored for AuditLog {
         let postings: Vec<Posting> = self.books.postings().cloned().collect();
         records.put(out);
         self.trial.put(out);
-        self.books.providers().to_vec().put(out);
+        self.books.custodians().to_vec().put(out);
         postings.put(out);
     }
 

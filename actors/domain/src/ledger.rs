@@ -5,6 +5,7 @@
 //!
 //! A *leg* is one account's amount in a posting.
 
+mod custodian;
 pub mod fee_query;
 pub mod holders;
 mod net_price;
@@ -12,6 +13,7 @@ mod posted;
 mod refund_payers;
 mod shares;
 
+pub use custodian::{Custodian, HolderId};
 pub use posted::PostedShares;
 pub(crate) use shares::{CachedShares, Parties, Shares};
 
@@ -28,12 +30,12 @@ use crate::price::{ShortString, sum};
 /// An ISO 4217 code.
 pub type Currency = [u8; 3];
 
-/// A `provider` is an index into `Ledger::providers`.
+/// A `custodian` or a `provider` is an index into `Ledger::custodians`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Account {
-    /// Money that a provider has collected and not yet paid out.
-    Provider {
-        provider: u32,
+    /// Money that is with a custodian, such as what a provider has collected and not yet paid out.
+    Held {
+        custodian: u32,
     },
     Bank,
     /// Money that is withheld until a dispute is decided.
@@ -103,7 +105,7 @@ pub struct Posting {
     pub legs: Arc<[Leg]>,
 }
 
-stored!(Account: 1 Provider { provider }, 2 Bank, 3 Disputed { provider }, 4 Organiser, 5 Partner { partner },
+stored!(Account: 1 Held { custodian }, 2 Bank, 3 Disputed { provider }, 4 Organiser, 5 Partner { partner },
     6 Tax { rate_ppm }, 7 Vouchers, 8 RefundsDue { provider }, 9 Unmatched { provider }, 10 ResaleProfit, 11 FeeIncome,
     12 ProviderCost, 13 PromotionCost, 14 Clearing);
 stored!(Leg: account currency amount);
@@ -116,12 +118,12 @@ stored!(Posting: at_ms cause order legs);
 /// A clone shares the postings, so reports can be computed outside the sale actor.
 #[derive(Clone, Debug, Default)]
 pub struct Ledger {
-    providers: Vec<ShortString>,
+    custodians: Vec<Custodian>,
     postings: ChunkedVec<Posting>,
     /// Each account's `Leg::rank` and balance, sorted by rank. Derived from the postings.
     balances: Vec<(u64, Leg)>,
-    /// The sum of a hash of each provider and each posting with its number. It is derived, so a restored ledger has the
-    /// same one. Backups record digests, so the hashes must not change.
+    /// The sum of a hash of each custodian and each posting with its number. It is derived, so a restored ledger has
+    /// the same one. Backups record digests, so the hashes must not change.
     digest: u64,
     /// The legs of the posting under construction. Empty between commands.
     drafted: Vec<Leg>,
@@ -136,9 +138,12 @@ fn totals(legs: &[Leg]) -> impl Iterator<Item = i64> {
 }
 
 impl Account {
-    pub fn provider(self) -> Option<u32> {
+    /// Returns the number of the custodian to which the account belongs.
+    pub fn custodian(self) -> Option<u32> {
         match self {
-            Account::Provider { provider }
+            Account::Held {
+                custodian: provider,
+            }
             | Account::Disputed { provider }
             | Account::RefundsDue { provider }
             | Account::Unmatched { provider } => Some(provider),
@@ -153,7 +158,7 @@ impl Leg {
     #[inline]
     fn rank(&self) -> u64 {
         let (kind, number) = match self.account {
-            Account::Provider { provider } => (0, provider),
+            Account::Held { custodian } => (0, custodian),
             Account::Bank => (1, 0),
             Account::Disputed { provider } => (2, provider),
             Account::Organiser => (3, 0),
@@ -187,10 +192,10 @@ impl Posting {
 }
 
 impl Ledger {
-    pub(crate) fn new(providers: Vec<ShortString>, postings: Vec<Posting>) -> Ledger {
+    pub(crate) fn new(custodians: Vec<Custodian>, postings: Vec<Posting>) -> Ledger {
         let mut ledger = Ledger::default();
-        for name in providers {
-            ledger.add_provider(name);
+        for custodian in custodians {
+            ledger.add_custodian(custodian);
         }
         for posting in postings {
             ledger.append(posting);
@@ -203,8 +208,19 @@ impl Ledger {
         self.digest
     }
 
-    pub fn providers(&self) -> &[ShortString] {
-        &self.providers
+    /// Returns the custodians, in the order of their numbers.
+    pub fn custodians(&self) -> &[Custodian] {
+        &self.custodians
+    }
+
+    /// Returns the custodian to which an account belongs.
+    pub fn custodian(&self, account: Account) -> Option<Custodian> {
+        self.custodians.get(account.custodian()? as usize).copied()
+    }
+
+    /// Returns the names of the payment providers that the ledger has accounts for.
+    pub fn providers(&self) -> Vec<ShortString> {
+        Vec::from_iter(self.custodians.iter().filter_map(|it| it.provider()))
     }
 
     /// Returns the postings, oldest first.
@@ -250,18 +266,30 @@ impl Ledger {
 
     /// Returns a provider's number, assigning one on first use.
     pub(crate) fn provider(&mut self, name: ShortString) -> u32 {
-        let found = self.providers.iter().position(|it| *it == name);
-        let number = found.unwrap_or(self.providers.len());
+        let found = self
+            .custodians
+            .iter()
+            .position(|it| matches!(it, Custodian::Provider(it) if *it == name));
+        found.map_or_else(|| self.number_of(Custodian::named(name)), |it| it as u32)
+    }
+
+    /// Returns a custodian's number, assigning one on first use.
+    pub(crate) fn number_of(&mut self, custodian: Custodian) -> u32 {
+        let found = self.custodians.iter().position(|it| *it == custodian);
+        let number = found.unwrap_or(self.custodians.len());
         if found.is_none() {
-            self.add_provider(name);
+            self.add_custodian(custodian);
         }
         number as u32
     }
 
-    fn add_provider(&mut self, name: ShortString) {
-        let hash = xxh3_64_with_seed(name.as_str().as_bytes(), self.providers.len() as u64);
+    fn add_custodian(&mut self, custodian: Custodian) {
+        let hash = xxh3_64_with_seed(
+            custodian.name().as_str().as_bytes(),
+            self.custodians.len() as u64,
+        );
         self.digest = self.digest.wrapping_add(hash);
-        self.providers.push(name);
+        self.custodians.push(custodian);
     }
 
     pub(crate) fn draft(&mut self, account: Account, currency: Currency, amount: i64) {
@@ -289,7 +317,9 @@ impl Ledger {
                 let amount = debit.wrapping_sub(credit).wrapping_mul(sign);
                 self.draft(account, charge.money.currency, amount);
             };
-            let at_provider = Account::Provider { provider };
+            let at_provider = Account::Held {
+                custodian: provider,
+            };
             leg(at_provider, charge.money.amount, charge.refunded());
             leg(Account::RefundsDue { provider }, 0, charge.owed());
             if charge.lot == ChargeDisposition::Unmatched && !charge.is_lost() {
@@ -437,7 +467,7 @@ mod tests {
     }
 
     #[test]
-    fn digest_keeps_its_released_value() {
+    fn digest_keeps_its_value() {
         let accounts =
             (1..=14_u8).map(|kind| Account::take(&mut (kind, 7_u32).to_bytes().as_slice()));
         let legs: Arc<[Leg]> = accounts
@@ -457,7 +487,7 @@ mod tests {
             legs: Arc::clone(&legs),
         });
         let ledger = Ledger::new(
-            Vec::from_iter(ShortString::new("stripe")),
+            Vec::from_iter(ShortString::new("stripe").map(Custodian::Provider)),
             postings.collect(),
         );
         assert_eq!((legs.len(), ledger.postings_len()), (14, 10));

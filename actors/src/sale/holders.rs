@@ -5,6 +5,7 @@
 
 use onsale_cluster::types::Term;
 use onsale_domain::command::Service;
+use onsale_domain::ledger::Custodian;
 
 use super::owner::Owner;
 use crate::payment_worker::unrecorded_holdings;
@@ -28,7 +29,8 @@ impl Owner {
         let mut holdings = unrecorded_holdings(self.id, sale, &**providers);
         // A stored account has the time of its change. A first record without a fee can wait for a payment.
         holdings.retain(|it| {
-            it.from_ms == 0 && (it.fee.is_some() || holders.holder(it.provider).is_some())
+            it.from_ms == 0
+                && (it.fee.is_some() || holders.holder(Custodian::Provider(it.provider)).is_some())
         });
         self.holders_compared = comparison;
         if !holdings.is_empty() {

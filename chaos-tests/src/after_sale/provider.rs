@@ -297,9 +297,9 @@ impl Simulation {
         let net = |charge: &Charge| charge.remaining() - charge.dispute.map_or(0, |it| it.fee);
         let total: i64 = self.provider.charges.values().map(net).sum();
         // The ledger does not list a balance of zero.
-        let expected = (total != 0).then_some((Account::Provider { provider: 0 }, total));
+        let expected = (total != 0).then_some((Account::Held { custodian: 0 }, total));
         let balances = self.sale.ledger().balances();
-        let booked = balances.filter(|leg| leg.account.provider().is_some());
+        let booked = balances.filter(|leg| leg.account.custodian().is_some());
         self.expect_eq(
             "the provider's balance",
             booked.map(|leg| (leg.account, leg.amount)).collect(),

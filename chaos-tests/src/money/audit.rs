@@ -164,8 +164,8 @@ impl Simulation {
         let (ledger, mut sums) = (self.sale.ledger(), Balances::default());
         for leg in ledger.balances() {
             let account = match leg.account {
-                Account::Provider { provider } => {
-                    let name = ledger.providers()[provider as usize];
+                Account::Held { custodian } => {
+                    let name = ledger.custodians()[custodian as usize].name();
                     let provider = PROVIDERS.into_iter().find(|it| name.is(it));
                     provider.unwrap_or("bank")
                 }

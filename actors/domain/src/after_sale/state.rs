@@ -9,9 +9,8 @@ use super::{
 use crate::chunked_vec::ChunkedVec;
 use crate::id_table::{IdTable, Slab};
 use crate::ids::OrderId;
-use crate::ledger::{Ledger, Posting};
+use crate::ledger::{Custodian, Ledger, Posting};
 use crate::orders::Forfeit;
-use crate::price::ShortString;
 use crate::schedule::Timetable;
 
 /// The stored form of `AfterSale`, which documents the fields. Some have older names here: `desk` is the header,
@@ -20,7 +19,7 @@ use crate::schedule::Timetable;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AfterSaleState {
     pub desk: AfterSaleHeader,
-    pub providers: Vec<ShortString>,
+    pub custodians: Vec<Custodian>,
     pub postings: Vec<Posting>,
     pub cases: Vec<(u128, Case)>,
     pub stubs: Vec<(u128, TicketRecord)>,
@@ -37,7 +36,7 @@ pub struct AfterSaleState {
     pub gatherings: Vec<(u64, OrderId)>,
 }
 
-stored!(AfterSaleState: desk providers postings cases stubs vouchers transfers reminders watched unusual news forfeits
+stored!(AfterSaleState: desk custodians postings cases stubs vouchers transfers reminders watched unusual news forfeits
     groups gatherings; added 4: voucher_labels);
 
 /// A cheap point-in-time copy, from which the state is exported.
@@ -109,7 +108,7 @@ impl AfterSale {
                 .max(),
             to_invoice: Default::default(),
             header: state.desk,
-            ledger: Ledger::new(state.providers, state.postings),
+            ledger: Ledger::new(state.custodians, state.postings),
             cases,
             ticket_records: TicketRecords::new(table(seed, state.stubs)),
             vouchers: table(seed, state.vouchers),
@@ -136,7 +135,7 @@ impl AfterSaleImage {
     pub(crate) fn state(&self) -> AfterSaleState {
         AfterSaleState {
             desk: self.header.clone(),
-            providers: self.ledger.providers().to_vec(),
+            custodians: self.ledger.custodians().to_vec(),
             postings: self.ledger.postings().cloned().collect(),
             cases: rows(&self.cases),
             stubs: rows(&self.ticket_records),

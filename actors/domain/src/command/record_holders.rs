@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::service::{SeatsResult, check_len, check_texts, no_seats};
 use crate::ids::OrderId;
-use crate::ledger::Cause;
 use crate::ledger::holders::Holding;
+use crate::ledger::{Cause, Custodian};
 use crate::orders::Payments;
 use crate::price::ShortString;
 use crate::sale::Sale;
@@ -60,10 +60,10 @@ impl Sale {
         no_seats()
     }
 
-    /// Returns the ledger's accounts whose holder and fee are not recorded. Releases before 0.4 recorded none.
+    /// Returns the ledger's providers whose holder and fee are not recorded. Releases before 0.4 recorded none.
     pub fn accounts_without_holder(&self) -> Vec<ShortString> {
         let holders = &self.extensions.holders;
-        let mut names = self.ledger().providers().to_vec();
+        let mut names = self.ledger().providers();
         names.retain(|it| holders.find(*it, "", false, u64::MAX).is_none());
         names
     }
@@ -77,7 +77,8 @@ impl Sale {
     /// Returns when an operator last recorded a fee or a payout of an account.
     fn last_transfer_ms(&self, holding: &Holding) -> Option<u64> {
         let ledger = self.ledger();
-        let is_own = |account| ledger.provider_name(account) == Some(holding.provider);
+        let is_own =
+            |account| ledger.custodian(account) == Some(Custodian::Provider(holding.provider));
         let mut transfers = ledger.postings().filter(|it| it.order == OrderId(0));
         let last = transfers.rfind(|it| it.legs.iter().any(|leg| is_own(leg.account)));
         last.map(|it| it.at_ms)

@@ -5,8 +5,7 @@ use super::service::{SeatsResult, check_len, no_seats};
 use crate::after_sale::{EventStatus, ROWS_MAX, TEXT_MAX, hash_key};
 use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
-use crate::ledger::holders::agent_account;
-use crate::ledger::{Account, Cause};
+use crate::ledger::{Account, Cause, Custodian, HolderId};
 use crate::price::{AMOUNT_MAX, ShortString};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -45,11 +44,22 @@ pub enum Transfer {
     AgentPaidIn {
         partner: PartnerId,
     },
+    /// An organiser that the event has left has paid the platform. A negative amount was paid to it.
+    FormerOrganiserPaidIn {
+        organiser: HolderId,
+    },
 }
 
 stored!(Transfer: 1 ProviderFee { provider }, 2 ProviderPayout { provider }, 3 OrganiserPaid, 4 PartnerPaid { partner },
     5 CommissionBack { partner }, 6 TaxPaid { rate_ppm }, 7 ResaleProfitPaid, 8 VoucherSold { key provider },
-    9 TaxPassedOn { rate_ppm }, 10 AgentPaidIn { partner });
+    9 TaxPassedOn { rate_ppm }, 10 AgentPaidIn { partner };
+    write Self::FormerOrganiserPaidIn { organiser } =>
+        Self::ProviderPayout { provider: Custodian::FormerOrganiser(*organiser).name() };
+    read Self::ProviderPayout { provider } => match Custodian::named(provider) {
+        Custodian::FormerOrganiser(organiser) => Self::FormerOrganiserPaidIn { organiser },
+        _ => Self::ProviderPayout { provider },
+    }
+);
 
 impl Sale {
     pub(super) fn record_transfer(
@@ -102,21 +112,27 @@ impl Sale {
         }
         let after_sale = &mut *self.after_sale;
         after_sale.transfers.insert(id, hash);
-        let mut provider_account = |name| Account::Provider {
-            provider: after_sale.ledger.provider(name),
+        let mut held_by = |custodian| Account::Held {
+            custodian: after_sale.ledger.number_of(custodian),
         };
         let (debit, credit) = match transfer {
             Transfer::ProviderFee { provider } => {
-                (Account::ProviderCost, provider_account(provider))
+                (Account::ProviderCost, held_by(Custodian::named(provider)))
             }
-            Transfer::ProviderPayout { provider } => (Account::Bank, provider_account(provider)),
+            Transfer::ProviderPayout { provider } => {
+                (Account::Bank, held_by(Custodian::named(provider)))
+            }
+            Transfer::FormerOrganiserPaidIn { organiser } => (
+                Account::Bank,
+                held_by(Custodian::FormerOrganiser(organiser)),
+            ),
             Transfer::OrganiserPaid => (Account::Organiser, Account::Bank),
             Transfer::PartnerPaid { partner } => (Account::Partner { partner }, Account::Bank),
             Transfer::CommissionBack { partner } => {
                 (Account::Partner { partner }, Account::Organiser)
             }
             Transfer::AgentPaidIn { partner } => (
-                provider_account(agent_account(partner)),
+                held_by(Custodian::AgentPayments(partner)),
                 Account::Partner { partner },
             ),
             Transfer::TaxPaid { rate_ppm } => (Account::Tax { rate_ppm }, Account::Bank),
@@ -127,7 +143,9 @@ impl Sale {
                     .vouchers
                     .update(key, |left| *left = left.wrapping_add(amount));
                 (
-                    provider.map_or(Account::Bank, provider_account),
+                    provider
+                        .map(Custodian::named)
+                        .map_or(Account::Bank, held_by),
                     Account::Vouchers,
                 )
             }

@@ -68,10 +68,10 @@ impl Sale {
         let imports = self.after_sale_header().imports.clone();
         let default_email = self.after_sale_header().default_email.clone();
         let room_options = self.after_sale_header().room_options.clone();
-        // Keep the ledger's numbering of payment providers. Otherwise the loop below would number them in the order in
+        // Keep the ledger's numbering of custodians. Otherwise the loop below would number them in the order in
         // which it happens to visit the payments.
         let state = AfterSaleState {
-            providers: self.ledger().providers().to_vec(),
+            custodians: self.ledger().custodians().to_vec(),
             ..AfterSaleState::default()
         };
         *self.after_sale = AfterSale::new(self.hash_seed, state);

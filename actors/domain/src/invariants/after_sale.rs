@@ -64,7 +64,9 @@ impl Sale {
             ledger.draft(leg.account, leg.currency, leg.amount.saturating_neg());
         }
         ledger.post(0, Cause::Transfer, OrderId(0));
-        let leftover = ledger.balances().find(|it| it.account.provider().is_some());
+        let leftover = ledger
+            .balances()
+            .find(|it| it.account.custodian().is_some());
         leftover.map(|leg| format!("{leg:?}"))
     }
 

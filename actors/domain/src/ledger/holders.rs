@@ -5,23 +5,10 @@
 //!
 //! A ledger account keeps its first holder for good. The money of any other holder moves to an account of its own.
 
-use xxhash_rust::xxh3::xxh3_64;
-
-use super::{Account, Cause, Currency, Ledger, Leg, Posting};
-use crate::ids::PartnerId;
+use super::{Account, Cause, Currency, Custodian, HolderId, Ledger, Leg, Posting};
 use crate::orders::{Charge, Payment};
 use crate::price::{ShortString, prorate, sum};
 use crate::sale::Sale;
-
-// The released `Account` cannot grow, so these are numbered like providers. No provider's name has an underscore.
-/// What an organiser has received in its own bank account, or spent on its own providers' fees.
-pub const OWN_FUNDS: &str = "organiser_funds";
-/// What the platform has paid an organiser after the event moved to another.
-pub const FORMER_ORGANISER: &str = "former_organiser";
-/// The unspent value of gift cards, which the organiser has been credited with in advance.
-pub const GIFT_CARD_COVER: &str = "gift_card_cover";
-/// What an agent has paid its organiser.
-pub const AGENT_PAYMENTS: &str = "agent_payments";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Holders {
@@ -59,22 +46,6 @@ stored!(Holders: records closed_ms);
 stored!(Holding: provider iban organiser fee from_ms is_override);
 stored!(PlatformFee: basis_points fixed step);
 
-/// Returns the name of the account that has one holder's part of another.
-pub fn sub_account(name: &str, organiser: &str) -> ShortString {
-    let hash = xxh3_64(organiser.as_bytes()) as u32;
-    ShortString::new(&format!("{name:.38}#{hash:08x}")).unwrap_or_default()
-}
-
-/// Returns the name of the account for payments between the platform and an event's former organiser.
-pub fn payout_account(organiser: &str) -> ShortString {
-    sub_account(FORMER_ORGANISER, organiser)
-}
-
-/// Returns the name of the account for an agent's payments, which its organiser holds.
-pub fn agent_account(PartnerId(id): PartnerId) -> ShortString {
-    ShortString::new(&format!("{AGENT_PAYMENTS}_{id}")).unwrap_or_default()
-}
-
 impl PlatformFee {
     fn of(self, amount: i64) -> i64 {
         let share = amount
@@ -94,15 +65,18 @@ impl PlatformFee {
 }
 
 impl Holders {
-    /// Returns the organiser that holds a ledger account, an empty name for the platform, or `None` if it is unknown.
-    pub fn holder(&self, account: ShortString) -> Option<&str> {
-        let first = self.records.iter().find(|it| it.provider == account);
-        let is_part = |it: &&Holding| {
-            [it.provider.as_str(), OWN_FUNDS, FORMER_ORGANISER]
-                .iter()
-                .any(|name| sub_account(name, &it.organiser) == account)
-        };
-        let found = first.or_else(|| self.records.iter().find(is_part));
+    /// Returns the organiser that holds a custodian's money, an empty name for the platform, or `None` if unknown.
+    pub fn holder(&self, custodian: Custodian) -> Option<&str> {
+        let found = self.records.iter().find(|it| match custodian {
+            Custodian::Provider(name) => it.provider == name,
+            Custodian::ProviderPart { .. } => {
+                Custodian::part_of(it.provider, &it.organiser) == custodian
+            }
+            Custodian::OwnFunds(holder) | Custodian::FormerOrganiser(holder) => {
+                HolderId::of(&it.organiser) == holder
+            }
+            Custodian::GiftCardCover | Custodian::AgentPayments(_) => false,
+        });
         found.map(|it| it.organiser.as_str())
     }
 
@@ -157,18 +131,11 @@ impl Holders {
 }
 
 impl Ledger {
-    /// Returns the name of the provider to which an account belongs.
-    pub fn provider_name(&self, account: Account) -> Option<ShortString> {
-        self.providers.get(account.provider()? as usize).copied()
-    }
-
     /// Returns whether a posting moves costs or payouts to or from an organiser's own funds.
     pub(crate) fn moves_own_funds(&self, posting: &Posting) -> bool {
-        let mut names = posting
-            .legs
-            .iter()
-            .filter_map(|leg| self.provider_name(leg.account));
-        posting.cause == Cause::Transfer && names.any(|name| name.as_str().starts_with(OWN_FUNDS))
+        let is_own =
+            |leg: &Leg| matches!(self.custodian(leg.account), Some(Custodian::OwnFunds(_)));
+        posting.cause == Cause::Transfer && posting.legs.iter().any(is_own)
     }
 
     /// Drafts the derived legs of a payment, multiplied by `sign`.
@@ -190,11 +157,11 @@ impl Ledger {
             let outer = core::mem::take(&mut self.drafted);
             self.draft_charges(payment, core::slice::from_ref(charge), 1);
             let legs = core::mem::replace(&mut self.drafted, outer);
-            let provider = self.derive_legs(holders, holding, &legs, sign);
+            let custodian = self.derive_legs(holders, holding, &legs, sign);
             if let Some(fee) = holders.find(name, iban, false, at_ms).and_then(|it| it.fee) {
                 let (currency, fee) = (charge.money.currency, fee.kept(charge).wrapping_mul(sign));
                 self.derive(Account::Organiser, Account::FeeIncome, currency, fee);
-                self.derive(Account::Bank, Account::Provider { provider }, currency, fee);
+                self.derive(Account::Bank, Account::Held { custodian }, currency, fee);
             }
         }
     }
@@ -202,9 +169,9 @@ impl Ledger {
     /// Drafts the derived legs of a provider's fee, payout or voucher that an operator has recorded, if these are one.
     fn derive_transfer(&mut self, holders: &Holders, legs: &[Leg], at_ms: u64) {
         if let [first, second] = legs
-            && let Some(name) = self
-                .provider_name(first.account)
-                .xor(self.provider_name(second.account))
+            && let Some(Custodian::Provider(name)) = self
+                .custodian(first.account)
+                .xor(self.custodian(second.account))
             && let Some(holding) = holders.holding(name, "", at_ms)
         {
             self.derive_legs(holders, holding, legs, 1);
@@ -214,21 +181,17 @@ impl Ledger {
     /// Drafts the reversal of a transfer's legs if they follow from the holders, and otherwise derives those that do.
     pub(crate) fn derive_again(&mut self, holders: &Holders, posting: &Posting) {
         let is_derived = posting.legs.iter().any(|leg| {
-            let name = self.provider_name(leg.account).unwrap_or_default();
             leg.account == Account::FeeIncome
-                || name
-                    .as_str()
-                    .split_once('#')
-                    .is_some_and(|it| it.0 != FORMER_ORGANISER)
+                || matches!(
+                    self.custodian(leg.account),
+                    Some(Custodian::ProviderPart { .. } | Custodian::OwnFunds(_))
+                )
         });
         if !is_derived {
             return self.derive_transfer(holders, &posting.legs, posting.at_ms);
         }
         for leg in posting.legs.iter() {
-            if self
-                .provider_name(leg.account)
-                .is_none_or(|it| !it.is(GIFT_CARD_COVER))
-            {
+            if self.custodian(leg.account) != Some(Custodian::GiftCardCover) {
                 self.derive(Account::Organiser, leg.account, leg.currency, leg.amount);
             }
         }
@@ -240,7 +203,7 @@ impl Ledger {
         self.derive_transfer(holders, &legs, now_ms);
     }
 
-    /// Moves legs to their holder's accounts. Returns the holder's number as a provider.
+    /// Moves legs to their holder's accounts. Returns the number of the holder's custodian.
     fn derive_legs(
         &mut self,
         holders: &Holders,
@@ -249,22 +212,22 @@ impl Ledger {
         sign: i64,
     ) -> u32 {
         let (name, organiser) = (holding.provider, holding.organiser.as_str());
-        let provider = if holders.holder(name) == Some(organiser) {
+        let provider = if holders.holder(Custodian::Provider(name)) == Some(organiser) {
             self.provider(name)
         } else {
-            self.provider(sub_account(name.as_str(), organiser))
+            self.number_of(Custodian::part_of(name, organiser))
         };
         for leg in legs {
             let own = match leg.account {
-                Account::Provider { .. } => Account::Provider { provider },
+                Account::Held { .. } => Account::Held {
+                    custodian: provider,
+                },
                 Account::Disputed { .. } => Account::Disputed { provider },
                 Account::RefundsDue { .. } => Account::RefundsDue { provider },
                 Account::Unmatched { .. } => Account::Unmatched { provider },
-                Account::Bank | Account::ProviderCost if !organiser.is_empty() => {
-                    Account::Provider {
-                        provider: self.provider(sub_account(OWN_FUNDS, organiser)),
-                    }
-                }
+                Account::Bank | Account::ProviderCost if !organiser.is_empty() => Account::Held {
+                    custodian: self.number_of(Custodian::OwnFunds(HolderId::of(organiser))),
+                },
                 other => other,
             };
             self.derive(
@@ -299,9 +262,9 @@ impl Sale {
         if amount != 0 {
             let currency = self.currency();
             let ledger = &mut self.after_sale.ledger;
-            let provider = ledger.provider(ShortString::new(GIFT_CARD_COVER).unwrap_or_default());
+            let custodian = ledger.number_of(Custodian::GiftCardCover);
             ledger.derive(
-                Account::Provider { provider },
+                Account::Held { custodian },
                 Account::Organiser,
                 currency,
                 amount,

@@ -70,7 +70,7 @@ impl Sale {
                 }
             });
         }
-        let is_payment = |it: &Leg| matches!(it.account, Account::Bank | Account::Provider { .. });
+        let is_payment = |it: &Leg| matches!(it.account, Account::Bank | Account::Held { .. });
         let item = match posting.cause {
             // One counter handled the money of another's order.
             Cause::Transfer if posting.order != OrderId(0) => PartnerItem::CollectedByOthers,

@@ -37,7 +37,7 @@ fn spent(shop: &Shop) -> i64 {
     let is_payment = |account| {
         matches!(
             account,
-            Account::Provider { .. } | Account::Partner { .. } | Account::RefundsDue { .. }
+            Account::Held { .. } | Account::Partner { .. } | Account::RefundsDue { .. }
         )
     };
     let balances = shop.sale.ledger().balances();

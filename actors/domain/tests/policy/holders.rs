@@ -44,7 +44,7 @@ fn record(shop: &mut Shop, holding: Holding) {
 
 fn held_by(shop: &Shop, organiser: &str) -> i64 {
     let (ledger, holders) = (shop.sale.ledger(), &shop.sale.extensions().holders);
-    let holder = |account| holders.holder(ledger.provider_name(account)?);
+    let holder = |account| holders.holder(ledger.custodian(account)?);
     ledger
         .balances()
         .filter(|leg| holder(leg.account) == Some(organiser))

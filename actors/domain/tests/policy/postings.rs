@@ -58,10 +58,10 @@ fn sell_one() -> (Shop, OrderId) {
 #[test]
 fn card_sale_and_provider_fee_are_posted() {
     let (mut shop, _) = sell_one();
-    shop.assert_posted(&format!("Provider 11000, {SHARES}"));
+    shop.assert_posted(&format!("Held 11000, {SHARES}"));
     let provider = charge().provider;
     shop.record(Transfer::ProviderFee { provider }, 200)
-        .assert_posted("Provider -200, ProviderCost 200");
+        .assert_posted("Held -200, ProviderCost 200");
 }
 
 #[test]
@@ -72,10 +72,10 @@ fn refund_that_fails_after_confirmation_is_due_again() {
     // Attempt 0 is confirmed and then fails. A stale confirmation of it posts nothing, so the third row repeats the
     // posting of the second. Then attempt 1 succeeds.
     for (number, is_done, legs) in [
-        (0, true, "RefundsDue 8560, Provider -8560"),
-        (0, false, "Provider 8560, RefundsDue -8560"),
-        (0, true, "Provider 8560, RefundsDue -8560"),
-        (1, true, "RefundsDue 8560, Provider -8560"),
+        (0, true, "RefundsDue 8560, Held -8560"),
+        (0, false, "Held 8560, RefundsDue -8560"),
+        (0, true, "Held 8560, RefundsDue -8560"),
+        (1, true, "RefundsDue 8560, Held -8560"),
     ] {
         shop.run(Command::RecordRefund {
             order,
@@ -124,7 +124,7 @@ fn upgrade_posts_the_difference() {
     assert!(shop.sale.tickets(old).is_ok() && shop.sale.tickets(new).is_err());
     shop.pay(new);
     assert!(shop.sale.tickets(old).is_err() && shop.sale.tickets(new).is_ok());
-    shop.assert_posted("Provider 5350, Organiser -4750, Partner -250, Tax -350");
+    shop.assert_posted("Held 5350, Organiser -4750, Partner -250, Tax -350");
     shop.run(Service::TakeBack {
         order: new,
         places: vec![],
@@ -150,7 +150,7 @@ fn unmatched_or_late_payment_is_refunded() {
         money: Money::new("EUR", 11_000),
         is_open: false,
     });
-    shop.assert_posted("Provider 11000, Unmatched -11000");
+    shop.assert_posted("Held 11000, Unmatched -11000");
     shop.run(Command::RefundCharge {
         order,
         reference: charge().reference,
@@ -161,7 +161,7 @@ fn unmatched_or_late_payment_is_refunded() {
     shop.now_ms += DAY_MS;
     shop.run(Command::CloseSale);
     shop.pay(late);
-    shop.assert_posted("Provider 11000, RefundsDue -11000");
+    shop.assert_posted("Held 11000, RefundsDue -11000");
 }
 
 #[test]
@@ -176,7 +176,7 @@ fn each_payout_is_posted_once() {
     let (mut shop, _) = sell_one();
     let provider = charge().provider;
     shop.record(Transfer::ProviderPayout { provider }, 10_800)
-        .assert_posted("Bank 10800, Provider -10800");
+        .assert_posted("Bank 10800, Held -10800");
     let payout = |amount| Service::RecordTransfer {
         reference: "May".into(),
         transfer: Transfer::OrganiserPaid,
@@ -204,13 +204,13 @@ fn dispute_reverses_the_sale_only_if_lost() {
         },
     };
     shop.run(dispute(DisputeStage::Open));
-    shop.assert_posted("Provider -13000, Disputed 11000, ProviderCost 2000");
+    shop.assert_posted("Held -13000, Disputed 11000, ProviderCost 2000");
     assert_eq!(shop.refund(order, &[]), Err(Rejection::OrderDisputed));
     let mut won = shop.clone();
     shop.run(dispute(DisputeStage::Lost));
     shop.assert_posted(&format!("Disputed -11000, {REVERSED}"));
     won.run(dispute(DisputeStage::Won));
-    won.assert_posted("Provider 11000, Disputed -11000");
+    won.assert_posted("Held 11000, Disputed -11000");
     assert_eq!((shop.sale.counts().sold, won.sale.counts().sold), (0, 1));
 }
 
@@ -218,10 +218,10 @@ fn dispute_reverses_the_sale_only_if_lost() {
 fn discount_is_charged_to_the_organiser_or_the_platform() {
     let mut shop = Shop::new(POLICY);
     shop.buy(1, "TEN");
-    shop.assert_posted("Provider 9930, Organiser -8550, Partner -450, Tax -678, FeeIncome -252");
+    shop.assert_posted("Held 9930, Organiser -8550, Partner -450, Tax -678, FeeIncome -252");
     shop.set_policy(&format!("{POLICY}platform_pays = \"coupon\""));
     shop.buy(1, "TEN");
-    shop.assert_posted(&format!("Provider 9930, PromotionCost 1070, {SHARES}"));
+    shop.assert_posted(&format!("Held 9930, PromotionCost 1070, {SHARES}"));
 }
 
 #[test]
@@ -229,12 +229,12 @@ fn voucher_is_sold_and_redeemed_once() {
     let mut shop = Shop::new(POLICY);
     let provider = Some(charge().provider);
     shop.record(Transfer::VoucherSold { key: 7, provider }, 5_000)
-        .assert_posted("Provider 5000, Vouchers -5000");
+        .assert_posted("Held 5000, Vouchers -5000");
     let [first, second] = [(); 2].map(|()| shop.deal(Deal::Voucher { key: 7 }, 0).unwrap());
     shop.pay(first);
-    shop.assert_posted(&format!("Provider 6000, Vouchers 5000, {SHARES}"));
+    shop.assert_posted(&format!("Held 6000, Vouchers 5000, {SHARES}"));
     shop.pay(second);
-    shop.assert_posted("Provider 6000, RefundsDue -6000");
+    shop.assert_posted("Held 6000, RefundsDue -6000");
 }
 
 #[test]
@@ -264,7 +264,7 @@ fn referrals_and_suppliers_earn_their_share_and_lose_it_with_a_return() {
         "referrals = { code = \"Air\", partner = 2, percent = 2 }\nsuppliers = { partner = 2, sections = \"a\", percent = 90 }",
     );
     let order = shop.buy(1, "");
-    shop.assert_posted("Provider 11000, Organiser -1000, Partner -9000, Tax -748, FeeIncome -252");
+    shop.assert_posted("Held 11000, Organiser -1000, Partner -9000, Tax -748, FeeIncome -252");
     for referral in ["AIR", "air"] {
         shop.run(Service::DescribeOrder {
             order,

@@ -29,7 +29,7 @@ fee = [{ name = 'a', amount = '5%' }, { name = 'b', amount = '1%', per = 'order'
     let mut shop = Shop::at_level(NEWEST_LEVEL, &format!("{BASE}{fees}"), "");
     let order = shop.buy(3, "");
     // The tax on 318.00 is 25.758, on 212.00 it is 17.172, and on 106.00 it is 8.586.
-    shop.assert_posted("Provider 34375, Organiser -30000, FeeIncome -1800, Tax -2575");
+    shop.assert_posted("Held 34375, Organiser -30000, FeeIncome -1800, Tax -2575");
     let refunds = [0, 1, 2].map(|place| shop.refund(order, &[place]).unwrap());
     assert_eq!(refunds, [11_460, 11_455, 11_460]);
 }
@@ -249,7 +249,7 @@ fn fee_off_the_step_is_returned_with_its_ticket() {
     ] {
         let mut shop = Shop::at_level(level, &prices, policy);
         let order = shop.buy(2, "");
-        shop.assert_posted("Provider 20300, Organiser -20000, FeeIncome -300");
+        shop.assert_posted("Held 20300, Organiser -20000, FeeIncome -300");
         let refunds = [0, 1].map(|ticket| shop.refund(order, &[ticket]).unwrap());
         assert_eq!(refunds, expected);
     }

@@ -59,7 +59,7 @@ fn report_follows_the_ledger_through_refunds_and_exchanges() {
     let mut shop = Shop::new(POLICY);
     shop.buy(1, "");
     let (order, other) = (buy(&mut shop, 1), buy(&mut shop, 1));
-    shop.assert_posted("Provider 11000, Organiser -9800, Partner -200, Tax -748, FeeIncome -252");
+    shop.assert_posted("Held 11000, Organiser -9800, Partner -200, Tax -748, FeeIncome -252");
     assert_eq!(report(&shop), (2, 2, 22_000, 400));
     let revenue = 22_000 - shop.refund(other, &[]).unwrap();
     assert_eq!(report(&shop), (1, 1, revenue, owed_to_referrer(&shop)));

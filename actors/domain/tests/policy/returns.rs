@@ -126,7 +126,7 @@ fn resale_pays_the_seller_and_refunds_a_second_buyer() {
     shop.now_ms += Deal::PAYING_MS;
     let quick = shop.deal(deal, 0).unwrap();
     shop.pay(quick);
-    shop.assert_posted("Provider 15000, RefundsDue -10700, ResaleProfit -4300");
+    shop.assert_posted("Held 15000, RefundsDue -10700, ResaleProfit -4300");
     shop.pay(slow);
     assert_eq!(
         (shop.owed(order), shop.owed(slow), shop.sale.counts().sold),

@@ -36,7 +36,7 @@ const TIERS: &str =
 /// Returns the nonzero balances of all accounts except those of providers, the bank and vouchers.
 fn shares(shop: &Shop) -> Vec<(Account, i64)> {
     let holds_money = |account: Account| {
-        account.provider().is_some() || [Account::Bank, Account::Vouchers].contains(&account)
+        account.custodian().is_some() || [Account::Bank, Account::Vouchers].contains(&account)
     };
     let balances = shop.sale.ledger().balances();
     let legs = balances.filter(|leg| !holds_money(leg.account));

@@ -66,7 +66,13 @@ fn ledger_that_differed_before_the_upgrade_changes_the_digest_after_it() {
         |state| state.postings[0].order.0 ^= 1 << 100,
         |state| state.postings.swap(0, 1),
         |state| state.postings.push(state.postings[1].clone()),
-        |state| state.providers.extend(ShortString::new("stripe")),
+        |state| {
+            state
+                .custodians
+                .push(onsale_domain::ledger::Custodian::Provider(
+                    ShortString::new("stripe").unwrap(),
+                ))
+        },
         |state| legs(state)[0].account = Account::Bank,
         |state| {
             legs(state)

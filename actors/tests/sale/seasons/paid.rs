@@ -125,7 +125,7 @@ impl Simulation {
         let worth = |sale: &Sale| sale.quote_take_back(ORDER, &[]).unwrap_or(0);
         assert_eq!(total(|it| it == Account::Clearing), 0);
         assert_eq!(
-            total(|it| matches!(it, Account::Provider { .. })),
+            total(|it| matches!(it, Account::Held { .. })),
             self.sales.iter().map(worth).sum::<i64>()
         );
         refunds.into_values().collect()

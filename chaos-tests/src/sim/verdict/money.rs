@@ -124,7 +124,7 @@ impl MoneyView {
             let (currency, amount) = (leg.currency, leg.amount);
             let currency = Money { currency, amount }.currency().to_owned();
             match leg.account {
-                Account::Provider { .. } => *excess.entry(currency).or_default() -= amount,
+                Account::Held { .. } => *excess.entry(currency).or_default() -= amount,
                 // Everything has settled by now, so these accounts must have no balance.
                 Account::RefundsDue { .. } | Account::Disputed { .. } => {
                     errors.push(format!("money is still in flight: {leg:?}"))

@@ -169,7 +169,7 @@ impl TicketsView {
             let (currency, amount) = (leg.currency, leg.amount);
             let is_cash = matches!(
                 leg.account,
-                Account::Provider { .. } | Account::Partner { .. } | Account::Unmatched { .. }
+                Account::Held { .. } | Account::Partner { .. } | Account::Unmatched { .. }
             );
             is_cash && Money { currency, amount }.currency() == "EUR"
         });

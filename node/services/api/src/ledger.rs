@@ -50,12 +50,13 @@ pub fn format_amount(amount: i64, currency: &str) -> String {
 
 /// Returns an account's name. Account, currency and cause names appear in signed audit records, so none may change.
 pub fn account_name(ledger: &Ledger, account: Account) -> String {
-    let provider = account
-        .provider()
-        .and_then(|at| ledger.providers().get(at as usize));
-    let provider = provider.map_or("", |name| name.as_str());
+    let provider = ledger
+        .custodian(account)
+        .map(|it| it.name())
+        .unwrap_or_default();
+    let provider = provider.as_str();
     match account {
-        Account::Provider { .. } => format!("provider:{provider}"),
+        Account::Held { .. } => format!("provider:{provider}"),
         Account::Disputed { .. } => format!("disputed:{provider}"),
         Account::RefundsDue { .. } => format!("refunds_due:{provider}"),
         Account::Unmatched { .. } => format!("unmatched:{provider}"),

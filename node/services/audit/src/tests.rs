@@ -82,7 +82,7 @@ impl History {
                 cause: Cause::Sale,
                 order: OrderId(5),
                 legs: Arc::new([
-                    leg(Account::Provider { provider: 0 }, 2500),
+                    leg(Account::Held { custodian: 0 }, 2500),
                     leg(Account::Organiser, -2500),
                 ]),
             });
@@ -281,7 +281,7 @@ fn account_and_cause_names_never_change() {
     let provider = 0;
     #[rustfmt::skip] // A table.
     let accounts = [
-        (Provider { provider }, "provider:stripe"), (Disputed { provider }, "disputed:stripe"),
+        (Held { custodian: provider }, "provider:stripe"), (Disputed { provider }, "disputed:stripe"),
         (RefundsDue { provider }, "refunds_due:stripe"), (Unmatched { provider }, "unmatched:stripe"),
         (Partner { partner: PartnerId(3) }, "partner:3"), (Tax { rate_ppm: 81_000 }, "tax:8.1"),
         (Tax { rate_ppm: 190_000 }, "tax:19"), (Bank, "bank"), (Organiser, "organiser"), (Vouchers, "vouchers"),

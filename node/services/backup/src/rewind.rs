@@ -199,7 +199,7 @@ fn compare_after_sale(base: &AfterSaleState, last: &AfterSaleState, undone: &mut
         // Counts recent orders for the fraud checks, which go on from the restore point.
         watched: _,
         // Reinstated.
-        providers: _,
+        custodians: _,
         postings: _,
         cases: _,
         stubs: _,

@@ -155,7 +155,7 @@ fn a_cancellation_refunds_all_that_was_paid_for_exchanged_and_resold_tickets() {
     walk(EXCHANGE_FEE, true, |mut shop, _| {
         cancel_event(&mut shop);
         let balances = shop.sale.ledger().balances();
-        let left = balances.filter(|leg| leg.account.provider().is_none());
+        let left = balances.filter(|leg| leg.account.custodian().is_none());
         assert_eq!((spent(&shop), Vec::from_iter(left)), (0, vec![]));
     });
 }

@@ -123,7 +123,7 @@ fn tickets_balance_owed(shop: &Shop, order: OrderId) -> (usize, i64, i64) {
     let tickets = shop.sale.tickets(order).map_or(0, |all| all.len());
     let owed = shop.owed(order);
     assert_eq!(balance(shop, Account::RefundsDue { provider: 0 }), -owed);
-    let at_provider = balance(shop, Account::Provider { provider: 0 });
+    let at_provider = balance(shop, Account::Held { custodian: 0 });
     (tickets, at_provider, owed)
 }
 

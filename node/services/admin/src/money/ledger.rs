@@ -391,7 +391,7 @@ impl Admin {
                 // configured one, as a statement is also compared with events that its provider does not serve.
                 let name = name.unwrap_or_default();
                 let used = self
-                    .query(event_id, |sale, _| sale.ledger().providers().to_vec())
+                    .query(event_id, |sale, _| sale.ledger().providers())
                     .await?;
                 let found = used.into_iter().find(|it| it.is(&name));
                 let found = found.or_else(|| Some(self.providers().get(&name)?.name));

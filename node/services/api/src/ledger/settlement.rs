@@ -8,11 +8,8 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use onsale_domain::ids::PartnerId;
-use onsale_domain::ledger::holders::{
-    AGENT_PAYMENTS, FORMER_ORGANISER, GIFT_CARD_COVER, Holders, OWN_FUNDS, agent_account,
-    payout_account,
-};
-use onsale_domain::ledger::{Account, Cause, Ledger};
+use onsale_domain::ledger::holders::Holders;
+use onsale_domain::ledger::{Account, Cause, Custodian, HolderId, Ledger};
 use onsale_domain::till::{HOUSE_BOX_OFFICE, counter_of};
 
 use super::{HOUSE_BOX_OFFICE_NAME, account_name, currency_name};
@@ -53,7 +50,7 @@ impl Parties {
             .partners
             .get(&HOUSE_BOX_OFFICE.0)
             .is_some_and(|name| name == HOUSE_BOX_OFFICE_NAME);
-        let holders = self.provider_holders(ledger, period_ms.end);
+        let holders = self.custodian_holders(ledger, period_ms.end);
         let mut owed: BTreeMap<_, PeriodSums> = BTreeMap::new();
         for posting in ledger.postings().take_while(|it| it.at_ms < period_ms.end) {
             let owner = self
@@ -72,7 +69,9 @@ impl Parties {
                     Account::Organiser => Some(owner),
                     Account::Partner { partner } if partner.0 == 0 => Some(owner),
                     Account::Partner { partner } => self.agents.get(&partner).map(String::as_str),
-                    _ => account.provider().and_then(|at| *holders.get(at as usize)?),
+                    _ => account
+                        .custodian()
+                        .and_then(|at| *holders.get(at as usize)?),
                 };
                 // Within a currency, parties sort first.
                 let key = (leg.currency, !is_party(account), account, organiser);
@@ -103,7 +102,7 @@ impl Parties {
                 }
             }
             let mut name = account_title(ledger, account, &self.partners);
-            if let Some(holder) = organiser.filter(|_| account.provider().is_some()) {
+            if let Some(holder) = organiser.filter(|_| account.custodian().is_some()) {
                 name += &format!(" ({holder})");
             }
             let row = Party {
@@ -140,19 +139,19 @@ impl Parties {
         }
     }
 
-    /// Returns the organiser that holds each of the ledger's providers, or `None` for the platform.
-    fn provider_holders(&self, ledger: &Ledger, end_ms: u64) -> Vec<Option<&str>> {
+    /// Returns the organiser that holds each of the ledger's custodians, or `None` for the platform.
+    fn custodian_holders(&self, ledger: &Ledger, end_ms: u64) -> Vec<Option<&str>> {
         let is_recorded = end_ms > self.holders.closed_ms;
-        let holders = ledger.providers().iter().map(|&account| {
+        let holders = ledger.custodians().iter().map(|&custodian| {
             let mut organisers = self.organisers.iter().map(|(_, name)| name.as_str());
-            let owner = organisers.find(|name| payout_account(name) == account);
-            let agent = self
-                .agents
-                .iter()
-                .find(|it| agent_account(*it.0) == account);
-            owner.or(agent.map(|it| it.1.as_str())).or(self
+            let owner = match custodian {
+                Custodian::FormerOrganiser(id) => organisers.find(|name| HolderId::of(name) == id),
+                Custodian::AgentPayments(agent) => self.agents.get(&agent).map(String::as_str),
+                _ => None,
+            };
+            owner.or(self
                 .holders
-                .holder(account)
+                .holder(custodian)
                 .filter(|name| is_recorded && !name.is_empty()))
         });
         holders.collect()
@@ -171,16 +170,22 @@ fn is_party(account: Account) -> bool {
 fn account_title(ledger: &Ledger, account: Account, partners: &BTreeMap<u32, String>) -> String {
     let name = account_name(ledger, account);
     let (_, suffix) = name.split_once(':').unwrap_or_default();
-    let suffix = suffix.split('#').next().unwrap_or_default();
+    let provider = match ledger.custodian(account) {
+        Some(Custodian::Provider(provider) | Custodian::ProviderPart { provider, .. }) => provider,
+        Some(Custodian::OwnFunds(_)) => return "Organiser's own funds".into(),
+        Some(Custodian::FormerOrganiser(_)) => return "Paid to a former organiser".into(),
+        Some(Custodian::GiftCardCover) => {
+            return "Gift card money credited to the organiser".into();
+        }
+        Some(Custodian::AgentPayments(_)) => return "Received from an agent".into(),
+        None => Default::default(),
+    };
+    let provider = provider.as_str();
     match account {
-        _ if suffix == FORMER_ORGANISER => "Paid to a former organiser".into(),
-        _ if suffix.starts_with(AGENT_PAYMENTS) => "Received from an agent".into(),
-        _ if suffix == OWN_FUNDS => "Organiser's own funds".into(),
-        _ if suffix == GIFT_CARD_COVER => "Gift card money credited to the organiser".into(),
-        Account::Provider { .. } => format!("Held by {suffix}"),
-        Account::Disputed { .. } => format!("Disputed at {suffix}"),
-        Account::RefundsDue { .. } => format!("Refunds pending at {suffix}"),
-        Account::Unmatched { .. } => format!("Unmatched payments at {suffix}"),
+        Account::Held { .. } => format!("Held by {provider}"),
+        Account::Disputed { .. } => format!("Disputed at {provider}"),
+        Account::RefundsDue { .. } => format!("Refunds pending at {provider}"),
+        Account::Unmatched { .. } => format!("Unmatched payments at {provider}"),
         Account::Partner { partner } if partner.0 == 0 => "Counter cash".into(),
         Account::Partner { partner } => partners.get(&partner.0).unwrap_or(&name).clone(),
         Account::Tax { .. } => format!("VAT {suffix}%"),

@@ -261,7 +261,7 @@ fn put_ledger(
     versions: &Versions<'_>,
     plan: &Plan,
 ) {
-    merged.providers.clone_from(&versions.providers);
+    merged.custodians.clone_from(&versions.custodians);
     let mut missing: Vec<_> = plan.records.values().flat_map(|it| &it.postings).collect();
     missing.sort_by_key(|(number, _)| *number);
     let mut legs = missing.iter().flat_map(|(_, posting)| posting.legs.iter());

@@ -7,10 +7,10 @@ use std::sync::Arc;
 use onsale_domain::after_sale::{Case, RebookDecision, TicketRecord};
 use onsale_domain::hold::Hold;
 use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
-use onsale_domain::ledger::{Account, Posting};
+use onsale_domain::ledger::{Account, Custodian, Posting};
 use onsale_domain::order::{Order, OrderState};
 use onsale_domain::outcome::{SeatRun, SeatRuns};
-use onsale_domain::price::{Price, ShortString};
+use onsale_domain::price::Price;
 use onsale_domain::season::{PINNED_MS, PURCHASE_ROUND, Season};
 use onsale_domain::state::{ActorState, SaleState};
 use onsale_domain::{Charge, ChargeDisposition, Payment, Stage};
@@ -59,17 +59,18 @@ pub struct Versions<'a> {
     pub base: Version<'a>,
     pub recorded: Version<'a>,
     pub current: Version<'a>,
-    /// The current ledger's providers, followed by those that only the recorded one has.
-    pub providers: Vec<ShortString>,
+    /// The current ledger's custodians, followed by those that only the recorded one has.
+    pub custodians: Vec<Custodian>,
 }
 
 impl<'a> Versions<'a> {
     pub fn new(base: &'a ActorState, recorded: &'a ActorState, current: &'a ActorState) -> Self {
-        let providers_of = |state: &'a ActorState| state.office.iter().flat_map(|it| &it.providers);
-        let mut providers: Vec<ShortString> = providers_of(current).copied().collect();
-        let provider_numbers =
-            providers_of(recorded).map(|name| index_or_push(&mut providers, name));
-        let provider_numbers: Vec<u32> = provider_numbers.collect();
+        let custodians_of =
+            |state: &'a ActorState| state.office.iter().flat_map(|it| &it.custodians);
+        let mut custodians: Vec<Custodian> = custodians_of(current).copied().collect();
+        let custodian_numbers =
+            custodians_of(recorded).map(|it| index_or_push(&mut custodians, it));
+        let custodian_numbers: Vec<u32> = custodian_numbers.collect();
         let lists = recorded.prices.lists.iter().zip(&current.prices.lists);
         let is_shared: Vec<bool> = lists
             .map(|(list, other)| list.is_copy_of(other) || other.is_copy_of(list))
@@ -82,7 +83,7 @@ impl<'a> Versions<'a> {
             empty: Record::default(),
         });
         // Mark the price lists (numbered from 1) and envelopes that the current state lacks, and renumber the
-        // providers.
+        // custodians.
         for record in recorded.records.values_mut() {
             for price in record.prices_mut() {
                 if is_shared.get((price.version as usize).wrapping_sub(1)) != Some(&true) {
@@ -94,14 +95,14 @@ impl<'a> Versions<'a> {
                 .filter(|it| **it as usize >= base_envelopes);
             added.for_each(|number| *number |= FOREIGN);
             for (_, posting) in &mut record.postings {
-                renumber_providers(posting, &provider_numbers);
+                renumber_custodians(posting, &custodian_numbers);
             }
         }
         Versions {
             base,
             recorded,
             current,
-            providers,
+            custodians,
         }
     }
 
@@ -124,10 +125,12 @@ pub fn fingerprint(secret: [u8; 32]) -> [u8; 32] {
     hash.chain_update(secret).finalize().into()
 }
 
-fn renumber_providers(posting: &mut Posting, numbers: &[u32]) {
+fn renumber_custodians(posting: &mut Posting, numbers: &[u32]) {
     let legs = Arc::make_mut(&mut posting.legs);
     for leg in legs.iter_mut() {
-        if let Account::Provider { provider }
+        if let Account::Held {
+            custodian: provider,
+        }
         | Account::Disputed { provider }
         | Account::RefundsDue { provider }
         | Account::Unmatched { provider } = &mut leg.account

@@ -10,7 +10,8 @@ use onsale_api::problem::Problem;
 use onsale_api::responses::HolderChange;
 use onsale_domain::command::{Service, Transfer};
 use onsale_domain::ids::{IdempotencyKey, SaleId};
-use onsale_domain::ledger::holders::{Holders, Holding, payout_account};
+use onsale_domain::ledger::holders::{Holders, Holding};
+use onsale_domain::ledger::{Custodian, HolderId};
 use onsale_domain::price::ShortString;
 use onsale_domain::{Feature, Payment, Sale};
 
@@ -31,10 +32,9 @@ impl Accounts {
         let payments = (0..sale.payment_slot_count()).filter_map(|index| sale.payment_at(index));
         let ibans =
             BTreeSet::from_iter(payments.filter_map(|it| Some(&it.transfer()?.account.iban)));
-        let mut providers = sale.ledger().providers().to_vec();
+        let mut providers = sale.ledger().providers();
         providers.extend(accounts_awaiting_first_money(sale));
-        // Only the ledger's own names have these characters.
-        providers.retain(|it| !it.as_str().contains(['_', '#']) && !it.is(Payment::TEST_PROVIDER));
+        providers.retain(|it| !it.is(Payment::TEST_PROVIDER));
         let terms = sale.policy().bank_transfer.as_ref();
         Accounts {
             holders: Arc::clone(&sale.extensions().holders),
@@ -49,9 +49,9 @@ impl Accounts {
 /// Returns the accounts that have open payments, but are not in the ledger yet.
 pub(super) fn accounts_awaiting_first_money(sale: &Sale) -> Vec<ShortString> {
     let payments = (0..sale.payment_slot_count()).filter_map(|index| sale.payment_at(index));
-    let mut names = Vec::new();
+    let (mut names, posted) = (Vec::new(), sale.ledger().providers());
     for name in payments.filter(|it| it.is_open).map(|it| it.provider) {
-        if !names.contains(&name) && !sale.ledger().providers().contains(&name) {
+        if !names.contains(&name) && !posted.contains(&name) {
             names.push(name);
         }
     }
@@ -94,7 +94,7 @@ impl Admin {
                 .holding(SaleId(event_id), name.as_str(), &used.currency)
             {
                 Some(holding) => holdings.push(holding),
-                None if used.holders.holder(name).is_none() => {
+                None if used.holders.holder(Custodian::Provider(name)).is_none() => {
                     unknown.push(name.as_str().to_owned())
                 }
                 None => {}
@@ -189,8 +189,8 @@ impl Admin {
             return Err(Problem::bad_request(reason).into());
         }
         if organiser != event.organiser {
-            let provider = payout_account(organiser);
-            (*transfer, *amount) = (Transfer::ProviderPayout { provider }, -*amount);
+            let organiser = HolderId::of(organiser);
+            (*transfer, *amount) = (Transfer::FormerOrganiserPaidIn { organiser }, -*amount);
         }
         Ok(())
     }

@@ -25,7 +25,7 @@ pub fn posting_times(ledger: &Ledger) -> PostingTimes {
     let mut times = PostingTimes::new();
     for posting in ledger.postings().filter(|it| it.cause != Cause::Transfer) {
         let legs = posting.legs.iter();
-        let at_provider = legs.filter(|leg| matches!(leg.account, Account::Provider { .. }));
+        let at_provider = legs.filter(|leg| matches!(leg.account, Account::Held { .. }));
         for leg in at_provider {
             let entries = times.entry(posting.order).or_default();
             entries.push((leg.amount, posting.at_ms));
