@@ -45,6 +45,7 @@ pub struct Vault {
     /// The envelope of each visitor who has a contact, by the visitor's number.
     visitors: BTreeMap<u32, u32>,
     waitlist: BTreeSet<u32>,
+    bookings: BTreeSet<(u128, u32)>,
     answers: BTreeSet<((OrderId, u16), u32)>,
     /// The number of envelopes that each master key opens.
     by_key: BTreeMap<u64, u32>,
@@ -127,6 +128,10 @@ pub enum Origin {
         channel: ChannelId,
         party: u8,
     },
+    /// The payer's name and the text of a bank booking. Only an organiser has these.
+    Booking {
+        id: u128,
+    },
 }
 
 /// The ways in which personal data is shown unmasked.
@@ -153,7 +158,10 @@ stored!(VaultHeader: terms erased expired erasures readings);
 stored!(VaultEntry: envelope partner by_staff origin replaces at_ms counted misses missed_ms);
 stored!(Origin: 1 Order { order }, 2 Ticket { order place }, 3 Reminder { row }, 4 Checkout { order hold place group },
     5 Recipient { order place }, 6 Visitor { number is_waitlisted }, 10 Entrant { number }, 11 Waitlist { channel party },
-    20 Note { order });
+    20 Note { order };
+    // `VaultState::find_bookings` turns it back.
+    write Self::Booking { id } => Self::Ticket { order: OrderId(*id), place: 0 }
+);
 stored!(DisclosureKind: 1 Export, 2 List, 3 Order, 4 Kit);
 
 impl Origin {
@@ -167,7 +175,8 @@ impl Origin {
             Origin::Reminder { .. }
             | Origin::Visitor { .. }
             | Origin::Entrant { .. }
-            | Origin::Waitlist { .. } => None,
+            | Origin::Waitlist { .. }
+            | Origin::Booking { .. } => None,
         }
     }
 
@@ -177,11 +186,24 @@ impl Origin {
             | Origin::Recipient { .. }
             | Origin::Note { .. }
             | Origin::Checkout { place: None, .. } => Purpose::Contact,
-            Origin::Ticket { .. } | Origin::Checkout { .. } | Origin::Entrant { .. } => {
-                Purpose::Admission
-            }
+            Origin::Ticket { .. }
+            | Origin::Checkout { .. }
+            | Origin::Entrant { .. }
+            | Origin::Booking { .. } => Purpose::Admission,
             Origin::Reminder { .. } | Origin::Visitor { .. } | Origin::Waitlist { .. } => {
                 Purpose::Reminder
+            }
+        }
+    }
+}
+
+impl VaultState {
+    /// Completes the decoding of an organiser's vault. A booking has the bytes of a ticket, and an organiser has no
+    /// tickets.
+    pub fn find_bookings(&mut self) {
+        for entry in self.kept.iter_mut().flatten() {
+            if let Origin::Ticket { order, place: 0 } = entry.origin {
+                entry.origin = Origin::Booking { id: order.0 };
             }
         }
     }
@@ -346,6 +368,11 @@ impl Vault {
         Some(self.answers.range((of, 0)..=(of, u32::MAX)).next_back()?.1)
     }
 
+    pub(crate) fn booking_text(&self, id: u128) -> Option<&Arc<Envelope>> {
+        let mut found = self.bookings.range((id, 0)..=(id, u32::MAX));
+        self.envelope(found.next().map(|(_, number)| *number))
+    }
+
     pub(crate) fn visitor(&self, visitor: u32) -> Option<&VaultEntry> {
         self.get(*self.visitors.get(&visitor)?)
     }
@@ -408,6 +435,7 @@ impl Vault {
                     number: visitor, ..
                 } => _ = self.visitors.insert(visitor, number),
                 Origin::Waitlist { .. } => _ = self.waitlist.insert(number),
+                Origin::Booking { id } => _ = self.bookings.insert((id, number)),
                 origin => self.by_order.extend(origin.order().map(|it| (it, number))),
             }
             for address in &entry.counted {
@@ -444,6 +472,7 @@ impl Vault {
             Origin::Checkout { order, .. } => _ = self.checkouts.remove(&(order, number)),
             Origin::Visitor { number, .. } => _ = self.visitors.remove(&number),
             Origin::Waitlist { .. } => _ = self.waitlist.remove(&number),
+            Origin::Booking { id } => _ = self.bookings.remove(&(id, number)),
             origin => _ = origin.order().map(|it| self.by_order.remove(&(it, number))),
         }
         for address in &entry.counted {

@@ -32,7 +32,8 @@ impl Sale {
             Origin::Reminder { .. }
             | Origin::Visitor { .. }
             | Origin::Entrant { .. }
-            | Origin::Waitlist { .. } => None,
+            | Origin::Waitlist { .. }
+            | Origin::Booking { .. } => None,
         };
         Some(owner.unwrap_or(number)).filter(|it| self.vault.get(*it).is_some())
     }

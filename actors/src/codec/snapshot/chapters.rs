@@ -186,10 +186,15 @@ pub fn decode_extensions(chapters: &[log::Chapter]) -> Result<Extensions, Snapsh
 
 /// Works like [`read`], but includes the state that log level 4 has added.
 pub fn decode(chapters: &[log::Chapter]) -> Result<ActorState, SnapshotDecodeError> {
-    Ok(ActorState {
-        sale: read(chapters)?,
-        extensions: decode_extensions(chapters)?,
-    })
+    let (mut sale, extensions) = (read(chapters)?, decode_extensions(chapters)?);
+    if let Some(vault) = sale
+        .vault
+        .as_mut()
+        .filter(|_| extensions.organiser.is_some())
+    {
+        vault.find_bookings();
+    }
+    Ok(ActorState { sale, extensions })
 }
 
 pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError> {

@@ -267,7 +267,10 @@ impl Evidence {
                 let lasting = before.get(number).filter(|item| {
                     matches!(
                         item.origin,
-                        Origin::Order { .. } | Origin::Ticket { .. } | Origin::Recipient { .. }
+                        Origin::Order { .. }
+                            | Origin::Ticket { .. }
+                            | Origin::Recipient { .. }
+                            | Origin::Booking { .. }
                     ) || item.answered().is_some()
                 });
                 self.expired

@@ -443,7 +443,8 @@ impl Entry {
             Origin::Reminder { .. }
             | Origin::Visitor { .. }
             | Origin::Entrant { .. }
-            | Origin::Waitlist { .. } => (None, None),
+            | Origin::Waitlist { .. }
+            | Origin::Booking { .. } => (None, None),
         }
     }
 }

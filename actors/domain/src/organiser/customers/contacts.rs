@@ -151,7 +151,8 @@ fn kind_of(origin: Origin) -> Option<ContactKind> {
         Origin::Ticket { .. }
         | Origin::Checkout { .. }
         | Origin::Note { .. }
-        | Origin::Entrant { .. } => return None,
+        | Origin::Entrant { .. }
+        | Origin::Booking { .. } => return None,
     })
 }
 

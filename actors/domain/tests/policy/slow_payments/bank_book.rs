@@ -5,6 +5,8 @@ use onsale_domain::command::Request;
 use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
 use onsale_domain::organiser::bank::{Booking, CHANGED, Share, Transfer};
 use onsale_domain::outcome::Outcome;
+use onsale_domain::stored::Stored as _;
+use onsale_domain::vault::{Origin, VaultState};
 
 use super::*;
 
@@ -98,6 +100,24 @@ fn text_of_a_booking_is_erased_after_60_days() {
     assert_eq!((early.len(), numbers.len()), (0, 1));
     apply(&mut organiser, Service::EraseEnvelopes { numbers });
     assert_eq!(organiser.vault().live_count(), 0);
+}
+
+#[test]
+fn text_of_a_booking_keeps_its_bytes() {
+    let mut organiser = Sale::named_organiser("Opera", 1).unwrap();
+    apply(&mut organiser, write(0, OrderId(1), 5));
+    let origin = organiser.vault().get(0).unwrap().origin;
+    let Origin::Booking { id } = origin else {
+        panic!("not a booking: {origin:?}");
+    };
+    assert_eq!(
+        origin.to_bytes(),
+        [[2].as_slice(), &id.to_le_bytes(), &[0, 0]].concat()
+    );
+    let vault = organiser.export().vault.unwrap();
+    let mut read = VaultState::from_bytes(&vault.to_bytes()).unwrap();
+    read.find_bookings();
+    assert_eq!(read, vault);
 }
 
 #[test]
