@@ -1,18 +1,15 @@
 //! Finds the answers to an event's questions, and carries them through exchanges.
 //!
 //! The answers for one *position* share an envelope. Position 0 is the whole order, and its tickets count from 1. The
-//! vault stores such an envelope as a note of the order, so it belongs to the buyer even after a gift. The released
-//! `Origin` and `Envelope` cannot grow, so a marker and the position take the place of the unused `invoice_to` tag.
+//! vault stores such an envelope as a note of the order, so it belongs to the buyer even after a gift.
 
 use std::sync::Arc;
 
 use crate::ids::OrderId;
 use crate::sale::Sale;
-use crate::vault::{Envelope, Origin, Tag, VaultEntry};
+use crate::vault::{Envelope, Origin, VaultEntry};
 
 pub const WHOLE_ORDER: u16 = 0;
-/// The `invoice_to` tag of an envelope with answers. Its low 16 bits are for the position.
-pub const MARKER: Tag = Tag::MAX << 16;
 /// Enough for the longest answers to all questions, with their labels.
 pub(crate) const SEALED_BYTES_MAX: usize = 24 << 10;
 
@@ -23,7 +20,7 @@ pub fn position_of(place: u16) -> u16 {
 
 impl Envelope {
     pub fn has_answers(&self) -> bool {
-        self.tags.invoice_to >= MARKER
+        self.tags.answers_at.is_some()
     }
 }
 
@@ -31,9 +28,7 @@ impl VaultEntry {
     /// Returns the order and the position, if the entry has the answers of a placed order.
     pub fn answered(&self) -> Option<(OrderId, u16)> {
         match self.origin {
-            Origin::Note { order } if self.envelope.has_answers() => {
-                Some((order, self.envelope.tags.invoice_to as u16))
-            }
+            Origin::Note { order } => Some((order, self.envelope.tags.answers_at?)),
             _ => None,
         }
     }
@@ -92,7 +87,7 @@ impl Sale {
             && self.vault.check_new(answers).is_ok()
         {
             let mut envelope = answers.clone();
-            envelope.tags.invoice_to = MARKER | Tag::from(position);
+            envelope.tags.answers_at = Some(position);
             let (origin, by_staff) = (Origin::Note { order }, false);
             self.store_envelope(
                 (partner, by_staff),

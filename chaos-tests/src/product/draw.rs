@@ -212,7 +212,7 @@ impl<'a> Draw<'a> {
     pub fn answers(&self) -> Vec<(u16, Arc<Envelope>)> {
         let mut envelope = Envelope::clone(&self.person());
         envelope.tags = Tags::default();
-        envelope.tags.invoice_to = onsale_domain::answers::MARKER;
+        envelope.tags.answers_at = Some(0);
         vec![(0, Arc::new(envelope.clone())), (1, Arc::new(envelope))]
     }
 

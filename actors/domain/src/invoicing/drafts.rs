@@ -93,8 +93,7 @@ impl Sale {
             orders.extend(issued.filter_map(|it| self.nth_order(it.subject)));
             let entries =
                 (cursor.vault..self.vault.total_stored()).filter_map(|it| self.vault.get(it));
-            let billed =
-                entries.filter(|it| it.envelope.tags.invoice_to != 0 && !it.envelope.has_answers());
+            let billed = entries.filter(|it| it.envelope.tags.invoice_to != 0);
             orders.extend(billed.filter_map(|it| it.origin.order()));
         }
         let unpaid = orders.iter().copied().filter(|order| {

@@ -1,6 +1,8 @@
 //! An envelope is one person's details from one request, encrypted, with keyed hashes for searching. A node creates it
 //! before the command enters the log, so the log never contains plain text.
 
+use crate::stored::Stored;
+
 /// A keyed hash of a normalised text; 0 stands for an empty text.
 pub type Tag = u128;
 
@@ -37,10 +39,58 @@ pub struct Tags {
     /// Search terms: the words of the name and email address, the end of the phone number, and the *folded* (normalised
     /// for spelling) full name.
     pub words: Vec<Tag>,
+    /// Set if the envelope has answers to the event's questions: their position, or 0 until the order is placed. It
+    /// shares its bytes with `invoice_to`, which such an envelope lacks.
+    pub answers_at: Option<u16>,
 }
 
 stored!(Envelope: master key sealed print tags);
-stored!(Tags: subject name mail mailbox phone paper_to invoice_to document words);
+
+/// In the place of `invoice_to`, these bits announce `answers_at`, which is in the remaining ones.
+const ANSWERS: Tag = Tag::MAX << 16;
+
+impl Stored for Tags {
+    fn put(&self, out: &mut Vec<u8>) {
+        let Tags {
+            subject,
+            name,
+            mail,
+            mailbox,
+            phone,
+            paper_to,
+            invoice_to,
+            document,
+            words,
+            answers_at,
+        } = self;
+        let shared = answers_at.map_or(*invoice_to, |position| ANSWERS | Tag::from(position));
+        for tag in [
+            subject, name, mail, mailbox, phone, paper_to, &shared, document,
+        ] {
+            tag.put(out);
+        }
+        words.put(out);
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Tags> {
+        let mut tags = Tags {
+            subject: Stored::take(bytes)?,
+            name: Stored::take(bytes)?,
+            mail: Stored::take(bytes)?,
+            mailbox: Stored::take(bytes)?,
+            phone: Stored::take(bytes)?,
+            paper_to: Stored::take(bytes)?,
+            invoice_to: Stored::take(bytes)?,
+            document: Stored::take(bytes)?,
+            words: Stored::take(bytes)?,
+            answers_at: None,
+        };
+        if tags.invoice_to >= ANSWERS {
+            tags.answers_at = Some(core::mem::take(&mut tags.invoice_to) as u16);
+        }
+        Some(tags)
+    }
+}
 
 impl Envelope {
     /// The length of a wrapped key with its nonce and authentication tag.
@@ -107,5 +157,31 @@ impl Tags {
         ];
         let all = whole.into_iter().chain(self.words.iter().copied());
         all.filter(|tag| *tag != 0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::stored::tests::assert_bytes;
+
+    #[test]
+    fn position_of_answers_keeps_its_bytes() {
+        let stored =
+            |shared: Tag| [[0; 6 * 16].as_slice(), &shared.to_le_bytes(), &[0; 16 + 4]].concat();
+        assert_bytes(
+            Tags {
+                answers_at: Some(3),
+                ..Tags::default()
+            },
+            &stored(Tag::MAX - 0xfffc),
+        );
+        assert_bytes(
+            Tags {
+                invoice_to: 3,
+                ..Tags::default()
+            },
+            &stored(3),
+        );
     }
 }

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use onsale_domain::after_sale::Deal;
-use onsale_domain::answers::MARKER;
 use onsale_domain::command::{Command, Service};
 use onsale_domain::ids::OrderId;
 use onsale_domain::rejection::Rejection;
@@ -17,7 +16,7 @@ const POLICY: &str = "transfer = 'free'\nreturns = { exchange = { before = 0 } }
 
 fn answer(position: u16, text: &str) -> (u16, Arc<Envelope>) {
     let mut sealed = envelope(text, |_, _| {});
-    Arc::make_mut(&mut sealed).tags.invoice_to = MARKER | u128::from(position);
+    Arc::make_mut(&mut sealed).tags.answers_at = Some(position);
     (position, sealed)
 }
 

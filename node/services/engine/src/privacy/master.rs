@@ -283,7 +283,7 @@ impl MasterKeys {
     fn tags(&self, event_id: u64, partner: PartnerId, person: &Person) -> Tags {
         if person.answers.is_some() {
             return Tags {
-                invoice_to: onsale_domain::answers::MARKER,
+                answers_at: Some(0),
                 ..Tags::default()
             };
         }
@@ -309,6 +309,7 @@ impl MasterKeys {
             },
             document: tag(Field::Document, &person.document),
             words: self.with_folded(event_id, person, words),
+            answers_at: None,
         }
     }
 
