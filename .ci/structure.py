@@ -3,7 +3,6 @@
 - No crate depends on one that it must not know, directly or through others.
 - In the layers of the server, sibling modules form no cycle, at any depth. A module may use what its parent defines.
 - No source file, there or elsewhere, compares a log level with a number: the table of features names the levels.
-- No node stores or loads a sale with the released functions that omit its newer state.
 
 It reads paths in source code that rustfmt has formatted. It does not see a method call that needs no import.
 """
@@ -38,7 +37,6 @@ INLINE_MODULE = re.compile(r"^(?:pub\S* )?mod (\w+) \{$(.*?)^\}", re.MULTILINE |
 ITEM = re.compile(r"^(?:\S+ )*?(?:fn|struct|enum|trait|type|const(?! fn)|static) (\w+)", re.MULTILINE)
 USE = re.compile(r"\buse ([^;]+);")
 BARE_LEVEL = re.compile(r"level(?:\(\)|\.get\(\))?\s*(?:[<>]=?|[=!]=)\s*[1-9]|must_have_reached\(\d")
-PARTIAL_STATE = re.compile(r"\b(?:Sale::restore|snapshot::write|chapters::write)\b")
 SOURCES = ["actors/src", "actors/domain/src", "cluster/src", "chaos-tests/src", "node/*/src", "node/*/*/src"]
 
 
@@ -125,18 +123,8 @@ def bare_levels(root: Path) -> Iterator[str]:
             yield f"{file.relative_to(root)} has `{found}`: use a `Feature` from actors/domain/src/features.rs"
 
 
-def partial_states(root: Path) -> Iterator[str]:
-    for file in sorted(file.relative_to(root) for source in SOURCES for file in root.glob(f"{source}/**/*.rs")):
-        # The codec defines those functions.
-        if {"tests", "chaos-tests", "codec"}.isdisjoint(file.with_suffix("").parts):
-            code = COMMENT_OR_LITERAL.sub("", TEST_MODULE.sub("", (root / file).read_text()))
-            for found in PARTIAL_STATE.findall(code):
-                yield f"{file} calls `{found}`, which loses the extensions: use the function for `ActorState`"
-
-
 def violations(root: Path) -> Iterator[str]:
     yield from bare_levels(root)
-    yield from partial_states(root)
     dependencies: dict[str, set[str]] = {}
     crates = ["node/*", "node/*/*", "proto/clients/*"]
     for file in sorted(file for directory in crates for file in root.glob(f"{directory}/Cargo.toml")):

@@ -234,12 +234,12 @@ impl Simulation {
             .collect();
         self.expect_eq("the list of valid tickets", sold, valid);
         self.check_revenue();
-        let state = self.replica.actor_state();
+        let state = self.replica.export();
         self.expect_eq("the replica's hash", state.hash(), self.sale.full_hash());
         self.failure.take().map_or(Ok(()), Err)?;
         let decoded =
-            chapters::decode(&chapters::encode(&state)).map_err(|error| error.to_string())?;
-        self.replica = Sale::from_state(decoded).map_err(|error| error.to_string())?;
+            chapters::read(&chapters::write(&state)).map_err(|error| error.to_string())?;
+        self.replica = Sale::restore(decoded).map_err(|error| error.to_string())?;
         Ok(())
     }
 }

@@ -403,11 +403,10 @@ impl Simulation {
 
     /// Simulates a restart by encoding the sale as a snapshot and restoring it. The state must not change.
     fn restart(&mut self) -> Result<(), Violation> {
-        let state = self.sale.actor_state();
+        let state = self.sale.export();
         let hash = state.hash();
-        let state =
-            chapters::decode(&chapters::encode(&state)).map_err(|error| error.to_string())?;
-        self.sale = Sale::from_state(state).map_err(|error| format!("not restored: {error}"))?;
+        let state = chapters::read(&chapters::write(&state)).map_err(|error| error.to_string())?;
+        self.sale = Sale::restore(state).map_err(|error| format!("not restored: {error}"))?;
         if self.sale.full_hash() == hash {
             Ok(())
         } else {

@@ -48,7 +48,7 @@ impl History {
     /// Merges the recording into a sale, and checks that a second merge changes nothing.
     fn merge(&self, current: &Sale, choices: &Choices) -> (Sale, Report) {
         let merge = |sale: &Sale| {
-            let merged = self.recording.merge(&sale.export(), choices);
+            let merged = self.recording.merge(&sale.export(), choices, sale.now_ms());
             merged.unwrap_or_else(|reason| panic!("seed {}: {reason:#}", self.seed))
         };
         let (sale, report) = merge(current);
@@ -227,7 +227,7 @@ fn recording_of_another_event_is_refused() {
     let (history, other) = (histories().next().unwrap(), branch(1, 0, 1, 0).unwrap());
     let refusal = history
         .recording
-        .merge(&other.export(), &Choices::default())
+        .merge(&other.export(), &Choices::default(), other.now_ms())
         .unwrap_err();
     assert!(refusal.to_string().contains("belongs to another event"));
 }
@@ -306,7 +306,7 @@ fn lost_ticket_secret_changes_codes_only_if_allowed() {
             ..Choices::default()
         };
         let (sale, report) = recording
-            .merge(&with_secret(&base, secret), &choices)
+            .merge(&with_secret(&base, secret), &choices, base.now_ms())
             .unwrap();
         assert_eq!(sale.ticket_secret(), secret);
         report

@@ -1,4 +1,4 @@
-//! The state that an actor has gained since release 0.3. The released `SaleState` cannot take new fields.
+//! An actor's tables that are stored together, as one chapter of its snapshot, which is omitted while all are empty.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -53,6 +53,7 @@ pub struct Extensions {
     pub kept_numbers: Arc<BTreeMap<TicketNumber, u16>>,
 }
 
+// The fields have no tags, so their order is part of the format. A new field needs the brackets of `stored!`.
 stored!(Extensions:
     protocol
     exchange_requests

@@ -23,7 +23,7 @@ use crate::rules::SaleRules;
 use crate::sale::Sale;
 use crate::season::Season;
 use crate::seating::SeatingImage;
-use crate::state::{ActorState, SaleState};
+use crate::state::SaleState;
 use crate::ticket::TicketCodes;
 use crate::vault::VaultImage;
 use crate::venue::Venue;
@@ -155,15 +155,7 @@ impl SaleImage {
         &self.extensions
     }
 
-    /// Exports the complete state.
-    pub fn actor_state(&self) -> ActorState {
-        ActorState {
-            sale: self.state(),
-            extensions: self.extensions().clone(),
-        }
-    }
-
-    /// Exports what [`Sale::export`] does. Equal sales have equal states, whether they were replayed or restored.
+    /// Exports the complete state. Equal sales have equal states, whether they were replayed or restored.
     pub fn state(&self) -> SaleState {
         SaleState {
             venue: Venue::clone(&self.venue),
@@ -184,7 +176,6 @@ impl SaleImage {
             room: self.room.clone(),
             purposes: self.seating.purposes().to_vec(),
             note: self.note.clone(),
-            // `trail`, `gate` and `office` are the released names of the audit log, ticket codes and after-sale state.
             trail: self.audit_log.iter().cloned().collect(),
             gate: self.ticket_codes.clone(),
             payments: self.payments(),
@@ -199,6 +190,7 @@ impl SaleImage {
                 .as_ref()
                 .map(PricesImage::state)
                 .unwrap_or_default(),
+            extensions: self.extensions().clone(),
         }
     }
 }

@@ -1,9 +1,10 @@
-//! The settings that a policy file has gained since release 0.3. The released `Policy` cannot take new fields.
+//! The settings of a policy file that have no versions. They apply to everybody at once, whereas an order keeps the
+//! `Policy` under which it was placed.
 
 use crate::questions::{self, Question};
 use crate::sale::Sale;
 
-/// The default is the behaviour of release 0.3. Unlike a policy, only the latest options are kept.
+/// The default is the behaviour of an event without a policy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EventOptions {
     pub questions: Vec<Question>,

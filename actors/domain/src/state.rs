@@ -2,18 +2,17 @@
 //!
 //! Caches, indexes and counters are omitted, and are rebuilt on restore. Other crates define the byte format.
 
-mod actor;
 mod export;
 mod hash;
 mod restore;
 
 pub use crate::idempotency::{RememberedRejection, RememberedSuccess, Watermark};
 pub use crate::seating::{EndedHold, Ending};
-pub use actor::ActorState;
 pub use restore::StateError;
 
 use crate::after_sale::AfterSaleState;
 use crate::audit_log::Record;
+use crate::extensions::Extensions;
 use crate::hold::Hold;
 use crate::ids::{OrderId, Revision};
 use crate::order::Order;
@@ -70,4 +69,5 @@ pub struct SaleState {
     pub seasons: Vec<(OrderId, Season)>,
     /// Encrypted personal data, or `None` if the vault was never used.
     pub vault: Option<VaultState>,
+    pub extensions: Extensions,
 }

@@ -20,8 +20,7 @@ use onsale_domain::order::{Order, OrderState};
 use onsale_domain::outcome::{Done, SeatRun, SeatRuns};
 use onsale_domain::rejection::{Packed, Rejection};
 use onsale_domain::state::{
-    ActorState, EndedHold, Ending, RememberedRejection, RememberedSuccess, SaleState, StateError,
-    Watermark,
+    EndedHold, Ending, RememberedRejection, RememberedSuccess, SaleState, StateError, Watermark,
 };
 use onsale_domain::{Feature, Sale, SectionPlanes};
 use onsale_proto::log::v1 as log;
@@ -59,13 +58,6 @@ pub fn write(state: &SaleState, level: Level) -> log::SaleSnapshot {
     snapshot
 }
 
-/// Works like [`write()`], but includes the state that log level 4 has added.
-pub fn encode(state: &ActorState, level: Level) -> log::SaleSnapshot {
-    let mut snapshot = write(&state.sale, level);
-    snapshot.chapters.extend(chapters::encode_extensions(state));
-    snapshot
-}
-
 /// Restores a sale from either format.
 pub fn read(
     contents: Option<&log::SaleContents>,
@@ -73,7 +65,7 @@ pub fn read(
 ) -> Result<Sale, SnapshotDecodeError> {
     match contents {
         Some(contents) => restore(contents),
-        None => Sale::from_state(chapters::decode(chapters)?).map_err(inconsistent),
+        None => Sale::restore(chapters::read(chapters)?).map_err(inconsistent),
     }
 }
 

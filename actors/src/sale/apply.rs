@@ -486,8 +486,7 @@ fn replay(
     journal: &[JournalEntry],
     faults: &Faults,
 ) -> Result<Sale, String> {
-    let mut sale =
-        Sale::from_state(checkpoint.actor_state()).map_err(|error| format!("{error:?}"))?;
+    let mut sale = Sale::restore(checkpoint.state()).map_err(|error| format!("{error:?}"))?;
     let mut scratch = Scratch::default();
     let mut changes = Vec::new();
     for JournalEntry { at_ms, records } in journal {

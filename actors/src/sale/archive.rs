@@ -22,7 +22,7 @@ use super::responder::fail_calls;
 use super::view::{Remarks, SaleStats, Summary};
 use crate::archive::{ArchivedBytes, CachedSummary};
 use crate::codec::answer::FailureReason;
-use crate::codec::snapshot::{encode, read};
+use crate::codec::snapshot::{read, write};
 use crate::sales::budget;
 
 /// An event that nobody has closed is over when this much time has passed since its start and the end of its entry.
@@ -151,7 +151,7 @@ impl ArchiveCandidate {
     pub fn store(self) -> Option<Arc<ArchivedSale>> {
         let snapshot = log::SaleSnapshot {
             layout: self.layout,
-            ..encode(&self.image.actor_state(), self.level)
+            ..write(&self.image.state(), self.level)
         };
         self.resident.store(&snapshot, &self.context)
     }

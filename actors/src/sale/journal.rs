@@ -43,7 +43,7 @@ impl StateImage {
         let StateImage::Live(image) = self else {
             return false;
         };
-        let state = image.actor_state();
+        let state = image.state();
         if state.extensions.organiser.is_some() || !state.extensions.protocol.is_idle() {
             return false;
         }

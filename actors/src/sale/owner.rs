@@ -539,7 +539,7 @@ impl State {
             StateImage::Archived(archived) => State::Archived(archived),
             StateImage::Live(image) => {
                 // The image comes from a sale that was just restored and validated.
-                match Sale::from_state(image.actor_state()) {
+                match Sale::restore(image.state()) {
                     Ok(sale) => State::live(sale, journal_bytes),
                     Err(error) => unreachable!("a checked state was refused: {error:?}"),
                 }

@@ -16,7 +16,7 @@ use prost::encoding::{DecodeContext, decode_key, skip_field};
 
 use super::budget::GROUP_ALLOWANCE;
 use crate::codec::snapshot::chapters::encode_prices;
-use crate::codec::snapshot::{SnapshotDecodeError, encode, read, to_proto};
+use crate::codec::snapshot::{SnapshotDecodeError, read, to_proto, write};
 use crate::sale::{
     ArchivedSale, Creation, FeedMarks, FreezeState, Frozen, JournalEntry, SaleContext, SalePart,
     StateImage,
@@ -132,7 +132,7 @@ pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::Sa
         Vec::new()
     };
     let (state, frozen) = match body {
-        StateImage::Live(image) => (image.actor_state(), None),
+        StateImage::Live(image) => (image.state(), None),
         StateImage::Archived(archived) => {
             return Ok(log::SaleSnapshot {
                 sale_id: sale.0,
@@ -164,7 +164,7 @@ pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::Sa
                 why: why.clone(),
                 journal,
             };
-            (checkpoint.actor_state(), Some(frozen))
+            (checkpoint.state(), Some(frozen))
         }
     };
     Ok(log::SaleSnapshot {
@@ -173,7 +173,7 @@ pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::Sa
         layout: creation.layout.clone(),
         frozen,
         feed_marks,
-        ..encode(&state, level)
+        ..write(&state, level)
     })
 }
 

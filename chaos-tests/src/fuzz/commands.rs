@@ -57,11 +57,11 @@ pub fn apply_to_both(sale: &mut Sale, replica: &mut Sale, at_ms: u64, request: &
 
 /// Asserts that exporting and restoring a sale does not change it.
 pub fn assert_restores(sale: &Sale) {
-    let state = sale.actor_state();
+    let state = sale.export();
     let hash = sale.full_hash();
-    let restored = Sale::from_state(state.clone()).expect("a sale's own state");
+    let restored = Sale::restore(state.clone()).expect("a sale's own state");
     assert_eq!(restored.full_hash(), hash);
-    assert_eq!(restored.actor_state(), state);
+    assert_eq!(restored.export(), state);
 }
 
 pub fn corpus() -> Vec<Vec<u8>> {

@@ -155,7 +155,7 @@ impl Simulation {
             // A restated basket may prolong a hold, so the revisions cannot be compared.
             let progress = |it: &Sale| {
                 let holds = Vec::from_iter(it.holds().map(|hold| hold.id));
-                let state = it.actor_state().sale;
+                let state = it.export();
                 (
                     state.planes,
                     holds,
@@ -276,13 +276,11 @@ impl Simulation {
 
     /// Replaces an actor with what its snapshot holds.
     fn restart(&mut self, actor: SaleId) -> Result<(), String> {
-        let state = self.actors[&actor].actor_state();
-        let decoded =
-            chapters::decode(&chapters::encode(&state)).map_err(|error| error.to_string());
-        let restored =
-            decoded.and_then(|it| Sale::from_state(it).map_err(|error| error.to_string()));
+        let state = self.actors[&actor].export();
+        let decoded = chapters::read(&chapters::write(&state)).map_err(|error| error.to_string());
+        let restored = decoded.and_then(|it| Sale::restore(it).map_err(|error| error.to_string()));
         let restored = restored.map_err(|error| format!("cannot restore {actor:?}: {error}"))?;
-        if restored.actor_state() != state {
+        if restored.export() != state {
             return Err(format!("the snapshot of {actor:?} differs from its state"));
         }
         self.actors.insert(actor, restored);

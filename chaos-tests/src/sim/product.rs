@@ -222,7 +222,7 @@ impl Shared {
 pub fn actors_of(replicas: &[Replica]) -> Actors {
     let first = fixture::actors().filter_map(|id| {
         let state = replicas.iter().find(|it| it.sale == id.0)?.state.clone()?;
-        Some((id, Sale::from_state(*state).ok()?))
+        Some((id, Sale::restore(*state).ok()?))
     });
     first.collect()
 }

@@ -12,7 +12,7 @@ use onsale_actors::sale::Summary;
 use onsale_cluster::types::NodeId;
 use onsale_domain::Sale;
 use onsale_domain::ids::SaleId;
-use onsale_domain::state::ActorState;
+use onsale_domain::state::SaleState;
 
 use super::computer::{NodeHandle, START_MS};
 use super::fault::Kind;
@@ -42,7 +42,7 @@ pub struct Replica {
     /// Set for the `THEATRE` event.
     pub tickets: Option<TicketsView>,
     /// Set for the actors of the product workload, which has its own oracle.
-    pub state: Option<Box<ActorState>>,
+    pub state: Option<Box<SaleState>>,
 }
 
 /// Reads the state of every sale on a node.
@@ -56,11 +56,11 @@ pub async fn inspect(handle: NodeHandle) -> Vec<Replica> {
         let mut broken = Vec::new();
         let (mut room, mut money, mut tickets) = (None, None, None);
         let is_theatre = sale == THEATRE;
-        let mut state = actor.read(Sale::actor_state).await.ok().map(Box::new);
+        let mut state = actor.read(Sale::export).await.ok().map(Box::new);
         let full_hash = state.as_ref().map(|it| it.hash());
         if let Some(state) = state.take_if(|_| !fixture::contains(sale)) {
             let (orders, payments) = (state.orders.clone(), state.payments.clone());
-            match Sale::from_state(*state) {
+            match Sale::restore(*state) {
                 Ok(sale) => {
                     let violations = onsale_domain::invariants::check(&sale);
                     broken.extend(violations.iter().map(|it| format!("{it:?}")));

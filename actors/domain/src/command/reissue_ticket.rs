@@ -12,7 +12,7 @@ use crate::ids::OrderId;
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::state::ActorState;
+use crate::state::SaleState;
 use crate::ticket::{Ticket, TicketNumber};
 
 impl Sale {
@@ -43,9 +43,9 @@ impl Sale {
     }
 
     /// Gives the tickets of reinstated orders the numbers that their holders know.
-    pub fn reinstate_kept_numbers(&mut self, recorded: &ActorState, orders: &BTreeSet<OrderId>) {
-        let keeps_all = !Feature::NewTicketNumbers.is_active_at(recorded.sale.level);
-        for (ticket, generation) in recorded.sale.gate.generations() {
+    pub fn reinstate_kept_numbers(&mut self, recorded: &SaleState, orders: &BTreeSet<OrderId>) {
+        let keeps_all = !Feature::NewTicketNumbers.is_active_at(recorded.level);
+        for (ticket, generation) in recorded.gate.generations() {
             if (keeps_all || recorded.extensions.kept_numbers.get(&ticket) == Some(&generation))
                 && self.number_generation(ticket) == generation
                 && self

@@ -10,7 +10,7 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Service {
-    /// Returns the command for a policy file. Without options it is `SetPolicy`, which every release can read.
+    /// Returns the command for a policy file. Without options it is `SetPolicy`.
     pub fn for_policy(policy: Arc<Policy>, options: EventOptions) -> Service {
         if options == EventOptions::default() {
             Service::SetPolicy { policy }

@@ -88,10 +88,10 @@ fn restart_a_month_later(sale: &mut Sale) {
         &mut Vec::new(),
     );
     assert!(crate::invariants::check(sale).is_empty());
-    let mut state = sale.actor_state();
+    let mut state = sale.export();
     let bytes = state.extensions.references.to_bytes();
     state.extensions.references = Option::from_bytes(&bytes).unwrap();
-    *sale = Sale::from_state(state).unwrap();
+    *sale = Sale::restore(state).unwrap();
 }
 
 #[test]

@@ -19,7 +19,7 @@ use crate::outcome::{Done, SeatRuns};
 use crate::rules::{ChannelRules, SaleRules};
 use crate::seating::{EndedHold, Ending, Purpose, SectionPlanes};
 use crate::state::{RememberedRejection, RememberedSuccess, SaleState, Watermark};
-use crate::stored::Stored as _;
+use crate::stored::{Stored as _, is_default};
 use crate::ticket::{Reissued, TicketCodes, TicketNumber};
 use crate::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 
@@ -51,6 +51,14 @@ impl WordHasher {
 impl SaleState {
     /// Hashes the complete state.
     pub fn hash(&self) -> u64 {
+        let base = self.hash_without_extensions();
+        if is_default(&self.extensions) {
+            return base;
+        }
+        xxh3_64_with_seed(&self.extensions.to_bytes(), base)
+    }
+
+    fn hash_without_extensions(&self) -> u64 {
         let mut base = self.legacy_hash();
         // `trail` is the audit log. Seeding with the previous hash chains the parts together.
         if !self.trail.is_empty() {
@@ -160,6 +168,7 @@ impl SaleState {
             office: _,
             seasons: _,
             vault: _,
+            extensions: _,
         } = self;
         let mut words = WordHasher {
             hasher: Xxh3::with_seed(*hash_seed),

@@ -9,7 +9,7 @@ use crate::order::{Order, OrderState};
 use crate::orders::OrderRecord;
 use crate::sale::Sale;
 use crate::seating::SoldSeats;
-use crate::state::{ActorState, SaleState};
+use crate::state::SaleState;
 use crate::vault::Vault;
 use crate::venue::VenueError;
 use crate::waiting_room::WaitingRoom;
@@ -91,14 +91,6 @@ impl core::error::Error for StateError {}
 impl Sale {
     /// Returns a sale that behaves exactly as the exported one would have.
     pub fn restore(state: SaleState) -> Result<Sale, StateError> {
-        Sale::from_state(ActorState {
-            sale: state,
-            extensions: Default::default(),
-        })
-    }
-
-    /// Works like [`Sale::restore`], but includes the state that log level 4 has added.
-    pub fn from_state(state: ActorState) -> Result<Sale, StateError> {
         let SaleState {
             venue,
             rules,
@@ -126,9 +118,10 @@ impl Sale {
             office: after_sale,
             seasons,
             vault,
-        } = state.sale;
+            extensions,
+        } = state;
         let mut sale = Sale::new(&venue, rules, hash_seed).map_err(StateError::Venue)?;
-        *sale.extensions = state.extensions;
+        *sale.extensions = extensions;
         sale.index_plan();
         sale.phase = phase;
         sale.now_ms = now_ms;

@@ -350,7 +350,7 @@ fn walk(seed: u64, steps: usize) {
             assert!(image.state() == state, "an image changed: {context}");
         }
         if rng.one_in(12) {
-            replica = Sale::from_state(replica.actor_state())
+            replica = Sale::restore(replica.export())
                 .unwrap_or_else(|error| panic!("{error:?} {context}"));
         }
         let mut replica_changes = Vec::new();

@@ -187,9 +187,9 @@ fn gift_keeps_its_add_on_but_allows_no_new_one() {
 fn reinstated_add_on_is_linked_again() {
     let (mut event, passes) = with_passes(1);
     let later = buy(&mut event, passes, 1).unwrap();
-    let mut state = event.sale.actor_state();
+    let mut state = event.sale.export();
     let links = state.extensions.add_ons.take().unwrap();
-    event.sale = Sale::from_state(state).unwrap();
+    event.sale = Sale::restore(state).unwrap();
     assert_ne!(invariants::check(&event.sale), []);
     event.sale.reinstate_add_ons(Some(&links));
     take_back(&mut event, passes, 0);

@@ -141,19 +141,19 @@ fn only_gifts_after_the_upgrade_change_the_number() {
         recipient: email("Bob"),
     });
     assert_eq!(shop.sale.number_generation(FIRST), 0);
-    let before = shop.sale.actor_state();
+    let before = shop.sale.export();
     shop.sale.raise_level(NEWEST_LEVEL);
-    let after = shop.sale.actor_state();
-    shop.sale = onsale_domain::Sale::from_state(after.clone()).unwrap();
+    let after = shop.sale.export();
+    shop.sale = onsale_domain::Sale::restore(after.clone()).unwrap();
     assert_eq!(
         (generation(&shop), shop.sale.number_generation(FIRST)),
         (1, 0)
     );
 
     for recorded in [&before, &after] {
-        let mut merged = onsale_domain::Sale::from_state(onsale_domain::state::ActorState {
-            sale: after.sale.clone(),
+        let mut merged = onsale_domain::Sale::restore(onsale_domain::state::SaleState {
             extensions: Default::default(),
+            ..after.clone()
         })
         .unwrap();
         assert_eq!(merged.number_generation(FIRST), 1);

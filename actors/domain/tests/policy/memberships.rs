@@ -137,7 +137,7 @@ fn restore_does_not_resume_an_ended_membership() {
     let shop = &mut Shop::at_level(NEWEST_LEVEL, PRICES, "");
     set_months(shop, 12);
     let order = join(shop, "ada");
-    let mut state = shop.sale.actor_state();
+    let mut state = shop.sale.export();
     let cards = vec![CardChange {
         order,
         place: 0,
@@ -149,7 +149,7 @@ fn restore_does_not_resume_an_ended_membership() {
     });
     Arc::make_mut(state.extensions.memberships.as_mut().unwrap())
         .keep_later(shop.sale.memberships().unwrap());
-    shop.sale = onsale_domain::Sale::from_state(state).unwrap();
+    shop.sale = onsale_domain::Sale::restore(state).unwrap();
     assert_eq!(card(shop, order).status, CardStatus::Ended);
 }
 

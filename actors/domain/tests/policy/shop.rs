@@ -147,7 +147,7 @@ impl Shop {
         };
         let outcome = self.sale.apply(self.now_ms, &request, &mut Vec::new());
         assert_eq!(invariants::check(&self.sale), []);
-        self.sale = Sale::from_state(self.sale.actor_state()).unwrap();
+        self.sale = Sale::restore(self.sale.export()).unwrap();
         match outcome {
             Outcome::Done(_) => Ok(()),
             Outcome::Rejected(reason) => Err(reason),

@@ -195,7 +195,7 @@ impl TestEvent {
                 assert_eq!(outcome, Outcome::Rejected(reason));
             }
             assert_eq!(invariants::check(&self.sale), []);
-            self.sale = Sale::from_state(self.sale.actor_state()).unwrap();
+            self.sale = Sale::restore(self.sale.export()).unwrap();
         }
         match outcome {
             Outcome::Done(done) => Ok(done.seats),

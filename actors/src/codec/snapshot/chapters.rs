@@ -10,8 +10,9 @@ use onsale_domain::extensions::Extensions;
 use onsale_domain::ids::{HoldId, OrderId, Revision};
 use onsale_domain::promo_codes::AddedCodes;
 use onsale_domain::rejection::Phase;
-use onsale_domain::state::{ActorState, SaleState};
+use onsale_domain::state::SaleState;
 use onsale_domain::stored::Stored;
+use onsale_domain::vault::VaultState;
 use onsale_domain::{FeedState, PricesState, Purpose, Reissued, TicketCodes, TicketNumber};
 use onsale_proto::log::v1 as log;
 use prost::Message;
@@ -83,6 +84,7 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
         office: after_sale,
         seasons,
         vault,
+        extensions,
     } = state;
     let sale = log::SaleChapter {
         venue: Some(venue::to_proto(venue)),
@@ -157,44 +159,10 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
         let vault = vault.to_bytes().into();
         chapters.push(chapter(VAULT, &log::VaultChapter { vault }));
     }
+    if *extensions != Extensions::default() {
+        chapters.push(chapter(EXTENSIONS, &extensions.to_bytes()));
+    }
     chapters
-}
-
-/// Works like [`write()`], but includes the state that log level 4 has added.
-pub fn encode(state: &ActorState) -> Vec<log::Chapter> {
-    let mut chapters = write(&state.sale);
-    chapters.extend(encode_extensions(state));
-    chapters
-}
-
-pub(super) fn encode_extensions(state: &ActorState) -> Option<log::Chapter> {
-    let is_used = state.extensions != Extensions::default();
-    is_used.then(|| chapter(EXTENSIONS, &state.extensions.to_bytes()))
-}
-
-/// Reads the extensions alone, which is much cheaper than reading a large sale.
-pub fn decode_extensions(chapters: &[log::Chapter]) -> Result<Extensions, SnapshotDecodeError> {
-    let mut stored = None;
-    for chapter in chapters.iter().filter(|it| it.kind == EXTENSIONS) {
-        fill::<Vec<u8>>(&mut stored, chapter)?;
-    }
-    match stored {
-        Some(bytes) => Stored::from_bytes(&bytes).ok_or(SnapshotDecodeError::Field("extensions")),
-        None => Ok(Extensions::default()),
-    }
-}
-
-/// Works like [`read`], but includes the state that log level 4 has added.
-pub fn decode(chapters: &[log::Chapter]) -> Result<ActorState, SnapshotDecodeError> {
-    let (mut sale, extensions) = (read(chapters)?, decode_extensions(chapters)?);
-    if let Some(vault) = sale
-        .vault
-        .as_mut()
-        .filter(|_| extensions.organiser.is_some())
-    {
-        vault.find_bookings();
-    }
-    Ok(ActorState { sale, extensions })
 }
 
 pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError> {
@@ -211,6 +179,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError>
     let mut after_sale = None;
     let mut seasons = None;
     let mut vault = None;
+    let mut extensions = None;
     for chapter in chapters {
         match (chapter.kind, chapter.version) {
             (SALE, VERSION) => fill::<log::SaleChapter>(&mut sale, chapter)?,
@@ -226,7 +195,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError>
             (AFTER_SALE, VERSION) => fill::<log::OfficeChapter>(&mut after_sale, chapter)?,
             (SEASONS, VERSION) => fill::<log::SeasonsChapter>(&mut seasons, chapter)?,
             (VAULT, VERSION) => fill::<log::VaultChapter>(&mut vault, chapter)?,
-            (EXTENSIONS, VERSION) => {}
+            (EXTENSIONS, VERSION) => fill::<Vec<u8>>(&mut extensions, chapter)?,
             // Skipping an unknown chapter would silently lose state that a later version wrote.
             (kind, version) => return Err(SnapshotDecodeError::Later { kind, version }),
         }
@@ -264,6 +233,16 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError>
     let log::PaymentsChapter { payments } = stored_payments.unwrap_or_default();
     let log::PurposesChapter { purposes } = purposes.unwrap_or_default();
     let purposes: Option<_> = purposes.iter().map(purpose_from_proto).collect();
+    let extensions = match extensions {
+        Some(bytes) => Extensions::from_bytes(&bytes).ok_or(invalid("extensions"))?,
+        None => Extensions::default(),
+    };
+    let mut vault = vault
+        .map(|stored| VaultState::from_bytes(&stored.vault).ok_or(invalid("vault")))
+        .transpose()?;
+    if let Some(vault) = vault.as_mut().filter(|_| extensions.organiser.is_some()) {
+        vault.find_bookings();
+    }
     Ok(SaleState {
         venue: stored_venue.ok_or(invalid("venue"))?,
         rules: stored_rules.ok_or(invalid("rules"))?,
@@ -294,9 +273,8 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError>
         office: after_sale
             .map(|stored| Stored::from_bytes(&stored.office).ok_or(invalid("office")))
             .transpose()?,
-        vault: vault
-            .map(|stored| Stored::from_bytes(&stored.vault).ok_or(invalid("vault")))
-            .transpose()?,
+        vault,
+        extensions,
         seasons: match seasons {
             Some(stored) => Stored::from_bytes(&stored.seasons).ok_or(invalid("seasons"))?,
             None => Vec::new(),

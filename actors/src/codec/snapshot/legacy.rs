@@ -47,6 +47,7 @@ pub fn to_proto(state: &SaleState) -> log::SaleContents {
         office: _,
         seasons: _,
         vault: _,
+        extensions: _,
     } = state;
     log::SaleContents {
         venue: Some(venue::to_proto(venue)),
@@ -128,6 +129,7 @@ pub fn restore(contents: &log::SaleContents) -> Result<Sale, SnapshotDecodeError
         vault: None,
         note: String::new(),
         trail: Vec::new(),
+        extensions: Default::default(),
     };
     let sale = Sale::restore(state).map_err(inconsistent)?;
     match sale.export().legacy_hash() {

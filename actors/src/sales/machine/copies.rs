@@ -305,13 +305,13 @@ impl GroupSales {
     pub(crate) async fn organiser_name(&self, id: SaleId) -> Option<String> {
         let state = match self.sale(id).await {
             Some(handle) => match handle.loaded_part().await.ok()?.body {
-                crate::sale::StateImage::Live(image) => image.actor_state(),
-                crate::sale::StateImage::Frozen(frozen) => frozen.checkpoint.actor_state(),
+                crate::sale::StateImage::Live(image) => image.state(),
+                crate::sale::StateImage::Frozen(frozen) => frozen.checkpoint.state(),
                 crate::sale::StateImage::Archived(_) => return None,
             },
             None => {
                 let registry = self.registry.lock().await;
-                read_head(&registry.copies.arrivals.get(&id)?.pieces())?.actor_state()
+                read_head(&registry.copies.arrivals.get(&id)?.pieces())?.export()
             }
         };
         Some(state.extensions.organiser?.name.clone())

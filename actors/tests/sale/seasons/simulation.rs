@@ -198,11 +198,11 @@ impl Simulation {
 
     /// Replaces an event's leader by a replica that has only its snapshot.
     pub fn fail_over(&mut self, event: usize) {
-        let state = self.sales[event].actor_state();
-        let read = chapters::decode(&chapters::encode(&state)).expect("is readable");
+        let state = self.sales[event].export();
+        let read = chapters::read(&chapters::write(&state)).expect("is readable");
         assert_eq!(read, state);
-        self.sales[event] = Sale::from_state(read).unwrap();
-        assert_eq!(self.sales[event].actor_state().hash(), state.hash());
+        self.sales[event] = Sale::restore(read).unwrap();
+        assert_eq!(self.sales[event].export().hash(), state.hash());
     }
 
     pub fn advance(&mut self, time_ms: u64) {

@@ -15,7 +15,7 @@ use onsale_actors::codec::snapshot;
 use onsale_api::gap::{Line, Recorded};
 use onsale_auth::pass;
 use onsale_auth::secret::random;
-use onsale_cluster::map::{Map, PassKey, RewindReport, SaleState};
+use onsale_cluster::map::{self, Map, PassKey, RewindReport};
 use onsale_cluster::types::{GroupId, ROOT_GROUP};
 use onsale_domain::after_sale::EventStatus;
 use onsale_domain::command::{Command, Request, Service};
@@ -23,7 +23,7 @@ use onsale_domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId, SaleId};
 use onsale_domain::order::OrderState;
 use onsale_domain::outcome::Outcome;
 use onsale_domain::rejection::Phase;
-use onsale_domain::state::ActorState;
+use onsale_domain::state::SaleState;
 use onsale_domain::vault::{ENVELOPES_PER_COMMAND_MAX, Origin};
 use onsale_domain::{Feature, Sale};
 use onsale_proto::log::v1 as log;
@@ -156,7 +156,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
                     ));
                 }
                 let lines = gap::between(event, Some(&sale), last, &cut.facts);
-                let last = last.actor_state();
+                let last = last.export();
                 rewind::compare_event(&mut state, &last, undone);
                 rewind::extensions::keep_closed_sections(&mut state, &last.extensions);
                 report.notes.extend(rewind::extensions::rewind(
@@ -252,10 +252,10 @@ fn newest_sales(
 /// Replaces the state in a sale's snapshot.
 fn store_state(
     stored: &mut log::SaleSnapshot,
-    state: &ActorState,
+    state: &SaleState,
     level: onsale_cluster::level::Level,
 ) {
-    let encoded = crate::scratch::share_unchanged(snapshot::encode(state, level), stored);
+    let encoded = crate::scratch::share_unchanged(snapshot::write(state, level), stored);
     let log::SaleSnapshot {
         contents,
         chapters,
@@ -330,8 +330,8 @@ impl CarriedOver {
     fn add_later(
         &mut self,
         event: u64,
-        state: &mut ActorState,
-        last: ActorState,
+        state: &mut SaleState,
+        last: SaleState,
         lines: Vec<Line>,
         in_flight: &BTreeSet<u128>,
         awaited: &BTreeMap<u64, BTreeSet<u128>>,
@@ -430,8 +430,8 @@ fn carry_forward(
     sale: &Sale,
     last: Option<&Sale>,
     paid_later: &BTreeSet<HoldId>,
-) -> anyhow::Result<ActorState> {
-    let mut state = sale.actor_state();
+) -> anyhow::Result<SaleState> {
+    let mut state = sale.export();
     // Extend the holds that were paid after the restore point. If they expired, their seats would be sold again, and
     // their payments would be refunded as too late.
     let until_ms = now_ms() + PAID_HOLD_MS;
@@ -466,7 +466,7 @@ fn carry_forward(
         }
     }
     // An invalid state should fail the restore, rather than the node's start.
-    let result = Sale::from_state(state.clone());
+    let result = Sale::restore(state.clone());
     result.map_err(|error| {
         anyhow!("cannot restore an event because its state would be invalid: {error}")
     })?;
@@ -499,7 +499,7 @@ fn reconcile(
     // An event that is in the map but in no group becomes unfinished (`Reserved`), and loses its group assignment.
     for (event, entry) in &mut cut.map.sales {
         if !homes.contains_key(event) {
-            entry.state = SaleState::Reserved;
+            entry.state = map::SaleState::Reserved;
             cut.map.stays.remove(event);
             notes.push(format!(
                 "event {event} was being created or deleted. Repeat that command"
@@ -528,9 +528,9 @@ fn reconcile(
     }
     for (event, entry) in &mut cut.map.sales {
         // Only an event whose creation was finished can have gone on sale.
-        if entry.state == SaleState::Reserved && opened.contains(event) {
-            entry.state = SaleState::Opened;
-        } else if entry.state == SaleState::Reserved && homes.contains_key(event) {
+        if entry.state == map::SaleState::Reserved && opened.contains(event) {
+            entry.state = map::SaleState::Opened;
+        } else if entry.state == map::SaleState::Reserved && homes.contains_key(event) {
             notes.push(format!(
                 "event {event} was being created. Repeat that request with the same idempotency key"
             ));

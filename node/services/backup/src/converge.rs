@@ -119,13 +119,13 @@ pub fn settle_restore_point(restore: &mut RestoreState) -> anyhow::Result<Vec<St
         if let Some(sale) = events.get_mut(SaleId(*event))?
             && sale.next_series_update().is_some()
         {
-            let mut state = sale.actor_state();
+            let mut state = sale.export();
             Arc::make_mut(&mut state.extensions.series).drop_edits();
             if state.extensions != *sale.extensions() {
                 notes.push(format!(
                     "event {event} loses a change to its series that was in progress"
                 ));
-                *sale = Sale::from_state(state)?;
+                *sale = Sale::restore(state)?;
             }
         }
     }

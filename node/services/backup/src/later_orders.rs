@@ -11,7 +11,7 @@ use onsale_actors::codec::snapshot;
 use onsale_cluster::types::GroupId;
 use onsale_domain::after_sale::{AfterSaleHeader, AfterSaleState, Deal};
 use onsale_domain::season::PURCHASE_ROUND;
-use onsale_domain::state::{ActorState, SaleState};
+use onsale_domain::state::SaleState;
 use onsale_domain::vault::VaultState;
 use onsale_domain::{Feature, Sale};
 use onsale_proto::log::v1 as log;
@@ -35,7 +35,7 @@ pub fn keep_log_level(restore: &mut RestoreState) -> anyhow::Result<()> {
         for stored in &mut group.sales {
             let mut sale = unpack(stored)?;
             sale.raise_level(level);
-            let encoded = snapshot::encode(&sale.actor_state(), level);
+            let encoded = snapshot::write(&sale.export(), level);
             (stored.contents, stored.chapters) = (encoded.contents, encoded.chapters);
             // `unpack` has applied a frozen sale's journal, which must not be applied twice.
             stored.frozen.iter_mut().for_each(|it| it.journal.clear());
@@ -57,7 +57,7 @@ pub fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<String>) -> 
             let event = stored.sale_id;
             let entry = restore.map.sales.get(&event);
             let group = entry.map_or(*group, |entry| entry.group);
-            let last = unpack(stored)?.actor_state();
+            let last = unpack(stored)?.export();
             let state = restore.groups.get_mut(&group);
             // An event without orders has nothing to reinstate, and is left out.
             let Some(state) = state.filter(|_| !last.orders.is_empty()) else {
@@ -71,7 +71,7 @@ pub fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<String>) -> 
             state.sales.push(log::SaleSnapshot {
                 sale_id: event,
                 layout: stored.layout.clone(),
-                ..snapshot::encode(&settings_of(last)?, level)
+                ..snapshot::write(&settings_of(last)?, level)
             });
             restore.adopted.insert(event);
             notes.push(format!(
@@ -95,18 +95,18 @@ pub fn keep_events_live(restore: &mut RestoreState, notes: &mut Vec<String>) -> 
             // Both the cluster map and the event itself must show test mode at the restore point, but not at the end.
             if modes == [Some(true), Some(false)]
                 && let Some(last) = later.find(|it| it.sale_id == event)
-                && let last = unpack(last)?.actor_state()
+                && let last = unpack(last)?.export()
                 && !last.rules.test_mode
                 && last.level <= level
-                && let base = unpack(stored)?.actor_state()
+                && let base = unpack(stored)?.export()
                 && base.rules.test_mode
             {
                 // The audit log (`trail`) stays as it was at the restore point.
                 let mut state = settings_of(last)?;
-                state.trail = base.sale.trail;
+                state.trail = base.trail;
                 // Without its records, a peer's recap would bring test orders back.
                 state.extensions.protocol = base.extensions.protocol;
-                let encoded = snapshot::encode(&state, level);
+                let encoded = snapshot::write(&state, level);
                 (stored.contents, stored.chapters) = (encoded.contents, encoded.chapters);
                 stored.frozen = None;
                 restore.adopted.insert(event);
@@ -120,8 +120,7 @@ pub fn keep_events_live(restore: &mut RestoreState, notes: &mut Vec<String>) -> 
 }
 
 /// Returns a state with the settings of `last`, but without its orders, holds and personal data.
-fn settings_of(last: ActorState) -> anyhow::Result<ActorState> {
-    let (extensions, last) = (rewind::extensions::settings_of(last.extensions), last.sale);
+fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
     let mut state = SaleState {
         phase: last.phase,
         now_ms: last.now_ms,
@@ -129,6 +128,7 @@ fn settings_of(last: ActorState) -> anyhow::Result<ActorState> {
         planes: last.planes,
         purposes: last.purposes,
         note: last.note,
+        extensions: rewind::extensions::settings_of(last.extensions),
         ..Sale::new(&last.venue, last.rules, last.hash_seed)?.export()
     };
     // Without orders and holds, only the blocked seats remain in the seat bitmaps (`planes`).
@@ -165,10 +165,7 @@ fn settings_of(last: ActorState) -> anyhow::Result<ActorState> {
         vault.ledger.terms.extend(terms);
         vault
     });
-    Ok(ActorState {
-        sale: state,
-        extensions,
-    })
+    Ok(state)
 }
 
 /// Returns the season tickets that are being bought at the restore point.
@@ -178,8 +175,7 @@ pub fn seasons_in_flight(
     let mut orders = BTreeSet::new();
     for stored in groups.values().flat_map(|state| &state.sales) {
         if snapshot::chapters::has_seasons(&stored.chapters) {
-            let seasons = snapshot::chapters::decode(&stored.chapters)?
-                .sale
+            let seasons = snapshot::chapters::read(&stored.chapters)?
                 .seasons
                 .into_iter();
             let open =
@@ -198,7 +194,7 @@ pub fn awaited_seasons(
     let mut awaited = BTreeMap::<u64, BTreeSet<u128>>::new();
     for stored in groups.values().flat_map(|state| &state.sales) {
         let sale = unpack(stored)?;
-        let state = sale.actor_state();
+        let state = sale.export();
         for (order, season) in &state.seasons {
             if season.round == PURCHASE_ROUND && !season.is_idle() {
                 for event in &season.others {
@@ -225,7 +221,7 @@ pub fn awaited_seasons(
 /// parts take their recorded state, and placeholders reserve the numbers of later orders. `placed_ms` has the time of
 /// every order in the backup.
 pub fn prepare_for_seasons(
-    state: &mut ActorState,
+    state: &mut SaleState,
     recording: &Recording,
     orders: &BTreeSet<u128>,
     placed_ms: &[u64],
@@ -243,15 +239,14 @@ pub fn prepare_for_seasons(
 /// season tickets `in_flight` are completed now, as recorded, and open payments without a charge are removed from
 /// `state` until the recording is reinstated.
 pub fn record(
-    state: &mut ActorState,
-    last: ActorState,
+    state: &mut SaleState,
+    last: SaleState,
     in_flight: &BTreeSet<u128>,
 ) -> Option<Recording> {
     if !Feature::Moves.is_active_at(state.level) || last.level > state.level {
         return None;
     }
-    let recording =
-        Recording::of_actor(state.clone(), last.clone()).filter(Recording::has_changes)?;
+    let recording = Recording::new(state.clone(), last.clone()).filter(Recording::has_changes)?;
     if last.seasons.iter().any(|(id, _)| in_flight.contains(&id.0)) {
         merge_only(state, &recording, in_flight);
     }
@@ -262,17 +257,17 @@ pub fn record(
             .retain(|it| !it.is_open || !it.charges.is_empty());
     }
     // `state` may have changed above, so record the difference again.
-    Recording::of_actor(state.clone(), last)
+    Recording::new(state.clone(), last)
 }
 
 /// Reinstates only these orders, immediately. One that cannot be merged on its own is left to the running cluster.
-fn merge_only(state: &mut ActorState, recording: &Recording, orders: &BTreeSet<u128>) {
+fn merge_only(state: &mut SaleState, recording: &Recording, orders: &BTreeSet<u128>) {
     let choices = Choices {
         skipped: &recording.ids() - orders,
         allows_new_codes: false,
     };
-    if let Ok((sale, _)) = recording.merge_actor(state, &choices, state.now_ms) {
-        *state = sale.actor_state();
+    if let Ok((sale, _)) = recording.merge(state, &choices, state.now_ms) {
+        *state = sale.export();
     }
 }
 

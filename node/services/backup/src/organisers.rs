@@ -41,13 +41,13 @@ pub fn add_later(restore: &mut RestoreState) -> anyhow::Result<()> {
             continue;
         };
         let last = unpack(stored)?;
-        let mut empty = Sale::named_organiser(name_of(&last)?, last.actor_state().hash_seed)?;
+        let mut empty = Sale::named_organiser(name_of(&last)?, last.export().hash_seed)?;
         empty.raise_level(level);
         let state = restore.groups.entry(*group).or_default();
         state.log_level = onsale_cluster::level::to_proto(level);
         state.sales.push(log::SaleSnapshot {
             sale_id: stored.sale_id,
-            ..snapshot::encode(&empty.actor_state(), level)
+            ..snapshot::write(&empty.export(), level)
         });
     }
     Ok(())

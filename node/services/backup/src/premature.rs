@@ -19,7 +19,7 @@ use onsale_domain::command::{Command, Service};
 use onsale_domain::outcome::SeatRun;
 use onsale_domain::rejection::Phase;
 use onsale_domain::season::PINNED_MS;
-use onsale_domain::state::{ActorState, SaleState};
+use onsale_domain::state::SaleState;
 use onsale_domain::vault::{ENVELOPES_PER_COMMAND_MAX, Origin, VaultEntry};
 use onsale_domain::{Sale, SectionPlanes, Stage};
 use onsale_proto::log::v1 as log;
@@ -132,8 +132,8 @@ pub async fn undo(
         {
             let level = onsale_cluster::level::from_proto(group.log_level.as_ref())?;
             for stored in group.sales.iter_mut().filter(|it| it.sale_id == *event) {
-                let state = evidence.correct(unpack(stored)?.actor_state(), now_ms);
-                let encoded = snapshot::encode(&state, level);
+                let state = evidence.correct(unpack(stored)?.export(), now_ms);
+                let encoded = snapshot::write(&state, level);
                 (stored.contents, stored.chapters) = (encoded.contents, encoded.chapters);
                 stored.frozen.iter_mut().for_each(|it| it.journal.clear());
             }
@@ -282,7 +282,7 @@ impl Evidence {
     }
 
     /// Restores the expired envelopes. If the state's clock is in the future, also sets it back and revives the holds.
-    fn correct(&self, mut state: ActorState, now_ms: u64) -> ActorState {
+    fn correct(&self, mut state: SaleState, now_ms: u64) -> SaleState {
         let expired = self.expired.iter().map(|(number, it)| (*number, it));
         let count = self.put_back(&mut state, expired);
         if let Some(vault) = &mut state.vault {
@@ -295,7 +295,7 @@ impl Evidence {
         let mut revived = state.clone();
         self.revive_holds(&mut revived);
         // A later change, such as a new inventory, may have left no room for the revived holds.
-        if Sale::from_state(revived.clone()).is_ok() {
+        if Sale::restore(revived.clone()).is_ok() {
             revived
         } else {
             state

@@ -24,10 +24,9 @@ use base64::engine::general_purpose::STANDARD;
 use onsale_actors::codec::snapshot::chapters;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{Reapply, id};
-use onsale_domain::extensions::Extensions;
 use onsale_domain::ids::{HoldId, OrderId};
 use onsale_domain::protocol::{Status, Transaction};
-use onsale_domain::state::{ActorState, SaleState};
+use onsale_domain::state::SaleState;
 use onsale_domain::{Sale, invariants};
 use onsale_proto::log::v1 as log;
 use prost::Message as _;
@@ -45,8 +44,8 @@ const RECORDING_BYTES_MAX: u64 = 1 << 30;
 
 /// An event at the restore point and at the end of the backup. A hash takes the place of its ticket secret.
 pub struct Recording {
-    base: ActorState,
-    recorded: ActorState,
+    base: SaleState,
+    recorded: SaleState,
 }
 
 /// The operator's choices.
@@ -81,11 +80,6 @@ impl Report {
 impl Recording {
     /// Returns `None` if `recorded` does not continue `base`.
     pub fn new(base: SaleState, recorded: SaleState) -> Option<Recording> {
-        Recording::of_actor(without_extensions(base), without_extensions(recorded))
-    }
-
-    /// Works like [`Recording::new`], with the state that events have gained since release 0.3.
-    pub fn of_actor(base: ActorState, recorded: ActorState) -> Option<Recording> {
         let (mut base, mut recorded) = (base, recorded);
         // A recording has the secret of gift card codes only if the event may have lost it.
         if let (Some(first), Some(last)) = (
@@ -118,19 +112,10 @@ impl Recording {
             != record::records_by_order(&self.recorded, &self.recorded)
     }
 
-    /// Returns the event with the recorded results in it. Merging again changes nothing.
-    pub fn merge(&self, current: &SaleState, choices: &Choices) -> anyhow::Result<(Sale, Report)> {
-        self.merge_actor(
-            &without_extensions(current.clone()),
-            choices,
-            current.now_ms,
-        )
-    }
-
-    /// Works like [`Recording::merge`], with the state that events have gained since release 0.3. The resolver is then due.
-    pub fn merge_actor(
+    /// Returns the event with the recorded results in it. Merging again changes nothing. The resolver is then due.
+    pub fn merge(
         &self,
-        current: &ActorState,
+        current: &SaleState,
         choices: &Choices,
         now_ms: u64,
     ) -> anyhow::Result<(Sale, Report)> {
@@ -153,7 +138,7 @@ impl Recording {
         }
         let adopts_plan = widened.is_some() && !plan.report.changes_nothing();
         let mut state = if plan.report.changes_nothing() {
-            current.sale.clone()
+            current.clone()
         } else {
             assemble::merged_state(&versions, &mut plan)
         };
@@ -164,7 +149,7 @@ impl Recording {
             plan.report.changed.insert(record::TRANSFERS);
         }
         // The payment of a basket or an exchange is valid only with a purchase record. `reinstate` fills it in below.
-        let mut extensions = current.extensions.clone();
+        let extensions = &mut state.extensions;
         if !plan.report.changes_nothing() {
             Arc::make_mut(&mut extensions.holders).reinstate(&self.recorded.extensions.holders);
         }
@@ -190,16 +175,13 @@ impl Recording {
             Arc::make_mut(extensions.gift_cards.get_or_insert_default())
                 .reinstate(base, recorded, &orders);
         }
-        let mut state = ActorState {
-            sale: state,
-            extensions,
-        };
+
         hall_move::adopt_numbering(&mut state, &self.recorded, &plan.report.changed);
         if adopts_plan {
             hall_move::adopt_announcement(&mut state, [&self.base, &self.recorded, current]);
             revision::adopt(&mut state, [&self.base, &self.recorded, current])?;
         }
-        let mut sale = Sale::from_state(state).context(
+        let mut sale = Sale::restore(state).context(
             "the recorded orders conflict with the event. If its inventory changed after \
              the restore point, set that policy again",
         )?;
@@ -220,7 +202,7 @@ impl Recording {
 
     /// Also refuses the new order of an exchange whose old order is skipped, because it would have no money. The old
     /// event reports that itself, unless it has refused its whole recording.
-    fn plan(&self, versions: &Versions<'_>, current: &ActorState, choices: &Choices) -> plan::Plan {
+    fn plan(&self, versions: &Versions<'_>, current: &SaleState, choices: &Choices) -> plan::Plan {
         let reversed = self.reversed_orders(current);
         let first = plan::make(versions, choices, &reversed);
         let orphans = BTreeMap::from_iter(first.records.keys().filter_map(|id| {
@@ -243,7 +225,7 @@ impl Recording {
     }
 
     /// Returns this event's orders in the transactions that the resolver has reversed since the recording was made.
-    fn reversed_orders(&self, current: &ActorState) -> BTreeSet<OrderId> {
+    fn reversed_orders(&self, current: &SaleState) -> BTreeSet<OrderId> {
         let is_reversed = |it: &Transaction| matches!(it.status, Status::Reversed { .. });
         let mut orders = BTreeSet::new();
         for (id, record) in current.extensions.protocol.transactions() {
@@ -259,13 +241,13 @@ impl Recording {
     }
 
     /// Refuses a result that violates an invariant which both sides satisfy.
-    fn check(&self, merged: &Sale, current: &ActorState) -> anyhow::Result<()> {
+    fn check(&self, merged: &Sale, current: &SaleState) -> anyhow::Result<()> {
         let mut violations = invariants::check(merged);
         // Both sides may have used up the same limited discount, and every buyer keeps their price.
         violations.retain(|it| it.invariant != "no discount gives away more than it may");
         for side in [&self.recorded, current] {
             if !violations.is_empty() {
-                let existing = invariants::check(&Sale::from_state(side.clone())?);
+                let existing = invariants::check(&Sale::restore(side.clone())?);
                 violations.retain(|it| existing.iter().all(|old| old.invariant != it.invariant));
             }
         }
@@ -289,7 +271,7 @@ impl Recording {
     /// Writes both states as a group's snapshot would, compressed and in Base64.
     pub fn encode(&self) -> std::io::Result<String> {
         let sales = [&self.base, &self.recorded].map(|state| log::SaleSnapshot {
-            chapters: chapters::encode(state),
+            chapters: chapters::write(state),
             ..Default::default()
         });
         let snapshot = log::GroupSnapshot {
@@ -314,8 +296,8 @@ impl Recording {
             bail!("it does not contain exactly two states");
         };
         let read = |stored: &log::SaleSnapshot| {
-            let state = chapters::decode(&stored.chapters)?;
-            Sale::from_state(state.clone())?;
+            let state = chapters::read(&stored.chapters)?;
+            Sale::restore(state.clone())?;
             anyhow::Ok(state)
         };
         let (base, recorded) = (read(base)?, read(recorded)?);
@@ -328,7 +310,7 @@ impl Recording {
 }
 
 /// Adds what a merge has brought back to the partners' feeds, because no command did.
-fn extend_feed(merged: &mut Sale, plan: &plan::Plan, current: &ActorState) {
+fn extend_feed(merged: &mut Sale, plan: &plan::Plan, current: &SaleState) {
     for (id, record) in &plan.records {
         merged.feed_reinstated(*id, record.tickets.keys().copied());
     }
@@ -337,11 +319,6 @@ fn extend_feed(merged: &mut Sale, plan: &plan::Plan, current: &ActorState) {
     if moves > before.map_or(0, |it| it.moves) {
         merged.feed_date_change(moves);
     }
-}
-
-fn without_extensions(sale: SaleState) -> ActorState {
-    let extensions = Extensions::default();
-    ActorState { sale, extensions }
 }
 
 /// Returns whether `later` is the same event and still has every order of `base` under its number.

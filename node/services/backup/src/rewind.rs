@@ -20,7 +20,7 @@ use onsale_domain::price::List;
 use onsale_domain::rejection::Phase;
 use onsale_domain::rules::SaleRules;
 use onsale_domain::season::PINNED_MS;
-use onsale_domain::state::{ActorState, SaleState};
+use onsale_domain::state::SaleState;
 use onsale_domain::vault::{Purpose, Terms, VaultHeader, VaultState};
 use onsale_domain::waiting_room::state::RoomState;
 use onsale_domain::{FeedState, PricesState, SectionPlanes, TicketCodes};
@@ -77,6 +77,8 @@ pub fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mut Undon
         room,
         note,
         trail: audit,
+        // `extensions::rewind` has their rules.
+        extensions: _,
     } = state;
     compare_price_lists(prices, &last.prices, undone);
     let empty = AfterSaleState::default();
@@ -424,7 +426,7 @@ fn opens_by_itself(state: &SaleState) -> bool {
 }
 
 /// Keeps an event from selling, now and by its schedule. Returns a line for the operator if that changes anything.
-pub fn stop_sales(event: u64, state: &mut ActorState, map: &mut Map) -> Option<String> {
+pub fn stop_sales(event: u64, state: &mut SaleState, map: &mut Map) -> Option<String> {
     if let Some(note) = state.note.strip_prefix(AWAITING) {
         state.note = note.to_owned();
     }

@@ -82,8 +82,7 @@ impl State {
         let outcome = sale.apply(self.now_ms, &request, &mut Vec::new());
         assert_eq!(onsale_domain::invariants::check(sale), []);
         // Simulate a failover after each command, to a leader that has only a snapshot.
-        *sale = Sale::from_state(chapters::decode(&chapters::encode(&sale.actor_state())).unwrap())
-            .unwrap();
+        *sale = Sale::restore(chapters::read(&chapters::write(&sale.export())).unwrap()).unwrap();
         match outcome {
             Outcome::Done(_) => Ok(()),
             Outcome::Rejected(rejection) => Err(rejection),

@@ -172,11 +172,11 @@ fn refund_that_is_repeated_after_a_restore_is_credited_once_in_all() {
     let (mut shop, mut books) = (Shop::new(POLICY), Books::new());
     let order = invoice_first(&mut shop, &mut books);
     receive(&mut shop, order, "line", euros(PRICE));
-    let restore_point = shop.sale.actor_state();
+    let restore_point = shop.sale.export();
     shop.run(Command::CancelOrder { order });
     assert_eq!(books.file(&mut shop), [-PRICE]);
 
-    shop.sale = Sale::from_state(restore_point).unwrap();
+    shop.sale = Sale::restore(restore_point).unwrap();
     (books.restores, books.cursor) = (1, Cursor::default());
     advance(&mut shop, 1);
     shop.run(Command::CancelOrder { order });
@@ -234,10 +234,7 @@ fn only_documents_from_before_the_upgrade_keep_their_ids_as_numbers() {
     shop.sale.raise_level(4);
     advance(&mut shop, 1);
     shop.run(Command::CancelOrder { order });
-    for sale in [
-        &shop.sale,
-        &Sale::from_state(shop.sale.actor_state()).unwrap(),
-    ] {
+    for sale in [&shop.sale, &Sale::restore(shop.sale.export()).unwrap()] {
         let drafts = sale.invoice_drafts(order, &[], false);
         assert_eq!(
             Vec::from_iter(drafts.iter().map(|it| it.is_legacy)),

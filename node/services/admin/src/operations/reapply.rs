@@ -29,7 +29,7 @@ impl Admin {
         let (is_dry_run, now_ms) = (request.dry_run, self.confirmed_ms());
         let dry_run = tokio::task::spawn_blocking(move || {
             let (recording, choices) = onsale_backup::reapply::read_request(&request)?;
-            let merged = recording.merge_actor(&image.actor_state(), &choices, now_ms);
+            let merged = recording.merge(&image.state(), &choices, now_ms);
             let (_, report) =
                 merged.map_err(|error| Problem::new(Reason::Conflict, format!("{error:#}")))?;
             Ok::<_, Problem>((recording, choices, report))
@@ -44,7 +44,7 @@ impl Admin {
         let (sender, report) = oneshot::channel();
         // The event may have changed since the first merge.
         let rewrite = move |image: &SaleImage| {
-            let merged = recording.merge_actor(&image.actor_state(), &choices, now_ms);
+            let merged = recording.merge(&image.state(), &choices, now_ms);
             let (sale, report) = merged.map_err(|error| format!("{error:#}"))?;
             // The request may have been cancelled.
             drop(sender.send(report));

@@ -200,7 +200,7 @@ impl Changed {
 }
 
 fn pack(sale: &Sale, level: Level, before: &SaleSnapshot) -> SaleSnapshot {
-    share_unchanged(snapshot::encode(&sale.actor_state(), level), before)
+    share_unchanged(snapshot::write(&sale.export(), level), before)
 }
 
 pub fn advance_clock(sale: &mut Sale, at_ms: u64) {

@@ -55,11 +55,11 @@ fn reserve_earlier_numbers(
         (next..last.orders_placed()).find(|it| last.nth_order(*it) == Some(order))
     });
     if let Some(number) = number.filter(|number| *number > next) {
-        let mut state = sale.actor_state();
+        let mut state = sale.export();
         state
             .orders
             .extend((next..number).map(|it| placeholder(it, sale.now_ms())));
-        *sale = Sale::from_state(state)?;
+        *sale = Sale::restore(state)?;
     }
     Ok(())
 }

@@ -5,18 +5,14 @@ use std::sync::Arc;
 
 use onsale_domain::after_sale::{AfterSaleState, EventStatus, OutboxTopic};
 use onsale_domain::ids::OrderId;
-use onsale_domain::state::ActorState;
+use onsale_domain::state::SaleState;
 use onsale_domain::vault::Origin;
 
 /// Gives each order that has taken its recorded places the numbering of tickets that goes with them.
-pub fn adopt_numbering(
-    merged: &mut ActorState,
-    recorded: &ActorState,
-    changed: &BTreeSet<OrderId>,
-) {
+pub fn adopt_numbering(merged: &mut SaleState, recorded: &SaleState, changed: &BTreeSet<OrderId>) {
     let places = BTreeMap::from_iter(recorded.orders.iter().map(|it| (it.id, &it.seats)));
     let own = Arc::make_mut(&mut merged.extensions.moved.orders);
-    for order in &merged.sale.orders {
+    for order in &merged.orders {
         if changed.contains(&order.id) && places.get(&order.id) == Some(&&order.seats) {
             match recorded.extensions.moved.orders.get(&order.id) {
                 Some(moved) => own.insert(order.id, moved.clone()),
@@ -27,13 +23,13 @@ pub fn adopt_numbering(
 }
 
 /// Takes over the venue and the refund offer of a recorded move, unless staff have rescheduled since the restore.
-pub fn adopt_announcement(merged: &mut ActorState, [base, recorded, current]: [&ActorState; 3]) {
+pub fn adopt_announcement(merged: &mut SaleState, [base, recorded, current]: [&SaleState; 3]) {
     let request = recorded.extensions.moved.last_request;
     if std::mem::replace(&mut merged.extensions.moved.last_request, request) == request {
         return;
     }
     // The move may have changed the position of an unpaid ticket, by which its holder is stored.
-    if let Some((own, later)) = merged.sale.vault.as_mut().zip(recorded.vault.as_ref()) {
+    if let Some((own, later)) = merged.vault.as_mut().zip(recorded.vault.as_ref()) {
         let shared = base.vault.as_ref().map_or(0, |it| it.kept.len());
         for pair in own.kept.iter_mut().zip(&later.kept).take(shared) {
             if let (Some(own), Some(later)) = pair
@@ -43,7 +39,7 @@ pub fn adopt_announcement(merged: &mut ActorState, [base, recorded, current]: [&
             }
         }
     }
-    let moves = |state: &ActorState| {
+    let moves = |state: &SaleState| {
         state
             .office
             .as_ref()
@@ -51,7 +47,6 @@ pub fn adopt_announcement(merged: &mut ActorState, [base, recorded, current]: [&
             .map_or(0, |it| it.moves)
     };
     let Some((own, later)) = merged
-        .sale
         .office
         .as_mut()
         .zip(recorded.office.as_ref())
@@ -72,7 +67,7 @@ pub fn adopt_announcement(merged: &mut ActorState, [base, recorded, current]: [&
     } = later.desk.fate
         && own.desk.fate != EventStatus::Cancelled
     {
-        let orders = orders.min(merged.sale.orders.len() as u32);
+        let orders = orders.min(merged.orders.len() as u32);
         own.desk.fate = EventStatus::Postponed {
             starts_at_ms,
             answer_until_ms,

@@ -12,7 +12,7 @@ use onsale_domain::order::{Order, OrderState};
 use onsale_domain::outcome::{SeatRun, SeatRuns};
 use onsale_domain::price::Price;
 use onsale_domain::season::{PINNED_MS, PURCHASE_ROUND, Season};
-use onsale_domain::state::{ActorState, SaleState};
+use onsale_domain::state::SaleState;
 use onsale_domain::{Charge, ChargeDisposition, Payment, Stage};
 use sha2::{Digest as _, Sha256};
 
@@ -64,9 +64,9 @@ pub struct Versions<'a> {
 }
 
 impl<'a> Versions<'a> {
-    pub fn new(base: &'a ActorState, recorded: &'a ActorState, current: &'a ActorState) -> Self {
+    pub fn new(base: &'a SaleState, recorded: &'a SaleState, current: &'a SaleState) -> Self {
         let custodians_of =
-            |state: &'a ActorState| state.office.iter().flat_map(|it| &it.custodians);
+            |state: &'a SaleState| state.office.iter().flat_map(|it| &it.custodians);
         let mut custodians: Vec<Custodian> = custodians_of(current).copied().collect();
         let custodian_numbers =
             custodians_of(recorded).map(|it| index_or_push(&mut custodians, it));
@@ -78,7 +78,7 @@ impl<'a> Versions<'a> {
         let base_envelopes = base.vault.as_ref().map_or(0, |vault| vault.kept.len());
 
         let [base, mut recorded, current] = [base, recorded, current].map(|state| Version {
-            state: &state.sale,
+            state,
             records: records_by_order(state, recorded),
             empty: Record::default(),
         });
@@ -160,7 +160,7 @@ pub fn holds(state: &SaleState) -> BTreeMap<HoldId, PricedHold> {
     state.holds.iter().map(priced).collect()
 }
 
-pub fn records_by_order(state: &ActorState, recorded: &ActorState) -> Records {
+pub fn records_by_order(state: &SaleState, recorded: &SaleState) -> Records {
     let (mut records, holds) = (Records::new(), holds(state));
     let orders = (0..).zip(&state.orders);
     for (number, order) in orders.filter(|(_, it)| !is_placeholder(it)) {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use anyhow::ensure;
 use onsale_domain::SectionPlanes::{General, Seated};
 use onsale_domain::plan::{PlanState, SectionStatus};
-use onsale_domain::state::{ActorState, SaleState};
+use onsale_domain::state::SaleState;
 
 use super::record::merge_value;
 use super::seats::{bits, cleared, rebuild_planes};
@@ -27,7 +27,7 @@ pub fn covers(base: &SaleState, later: &SaleState) -> bool {
 }
 
 /// Returns `current` with the recorded venue, or `None` if it has all recorded revisions already.
-pub fn widen(recorded: &ActorState, current: &ActorState) -> anyhow::Result<Option<ActorState>> {
+pub fn widen(recorded: &SaleState, current: &SaleState) -> anyhow::Result<Option<SaleState>> {
     let [lost, own] = [recorded, current].map(|it| &it.extensions.plan.revisions);
     if own.starts_with(lost) && covers(recorded, current) {
         return Ok(None);
@@ -63,7 +63,7 @@ pub fn widen(recorded: &ActorState, current: &ActorState) -> anyhow::Result<Opti
 
 /// Completes the merge into a widened state: retires seats, and sets the terms that were made for the recorded plan.
 /// Terms that staff have set since the restore stay.
-pub fn adopt(merged: &mut ActorState, sides: [&ActorState; 3]) -> anyhow::Result<()> {
+pub fn adopt(merged: &mut SaleState, sides: [&SaleState; 3]) -> anyhow::Result<()> {
     let [_, recorded, current] = sides;
     let mut plan = PlanState::clone(&recorded.extensions.plan);
     retire(merged, &plan)?;

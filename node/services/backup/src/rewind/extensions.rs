@@ -10,7 +10,7 @@ use onsale_domain::extensions::Extensions;
 use onsale_domain::ids::OrderId;
 use onsale_domain::organiser::Organiser;
 use onsale_domain::plan::{PlanState, SectionStatus};
-use onsale_domain::state::ActorState;
+use onsale_domain::state::SaleState;
 use onsale_proto::log::v1::ScheduleSale;
 use prost::Message as _;
 
@@ -96,7 +96,7 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
 }
 
 /// Closes the sections that were closed or cancelled after the restore point.
-pub fn keep_closed_sections(base: &mut ActorState, last: &Extensions) {
+pub fn keep_closed_sections(base: &mut SaleState, last: &Extensions) {
     for (section, status) in &last.plan.statuses {
         if *status != SectionStatus::Retired && usize::from(*section) < base.planes.len() {
             let statuses = &mut Arc::make_mut(&mut base.extensions.plan).statuses;
@@ -106,8 +106,8 @@ pub fn keep_closed_sections(base: &mut ActorState, last: &Extensions) {
 }
 
 /// Gives an organiser its later vault, which has the people of the invoices and consents that are kept.
-pub fn keep_later_vault(base: &mut ActorState, last: &Sale) {
-    let mut vault = last.actor_state().sale.vault;
+pub fn keep_later_vault(base: &mut SaleState, last: &Sale) {
+    let mut vault = last.export().vault;
     for entry in vault.iter_mut().flat_map(|it| &mut it.kept).flatten() {
         // Entries must stay in the order of log time, which goes back.
         entry.at_ms = entry.at_ms.min(base.now_ms);

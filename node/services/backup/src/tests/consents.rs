@@ -89,7 +89,7 @@ async fn later_withdrawals_are_kept_even_behind_a_hole() {
             group.log_level = onsale_cluster::level::to_proto(level);
             group.sales.push(log::SaleSnapshot {
                 sale_id,
-                ..onsale_actors::codec::snapshot::encode(&sale.actor_state(), level)
+                ..onsale_actors::codec::snapshot::write(&sale.export(), level)
             });
         }
         prepare(&mut state).unwrap();

@@ -196,7 +196,9 @@ async fn exchange_at_the_restore_point_ends_as_it_did_and_can_be_reinstated() {
             let [base, last, current] = [&base, &restored.later_groups, &restored.groups]
                 .map(|it| sale(&it[&group]).export());
             let recording = Recording::new(base, last).unwrap();
-            let (merged, report) = recording.merge(&current, &Choices::default()).unwrap();
+            let (merged, report) = recording
+                .merge(&current, &Choices::default(), current.now_ms)
+                .unwrap();
             let state = merged.order(OrderId(group.into())).unwrap().state;
             assert!(report.unfit.is_empty(), "{report:?}");
             assert_eq!(state == OrderState::Paid, group == 3);
@@ -227,7 +229,7 @@ async fn skipped_or_conflicting_half_of_an_exchange_blocks_the_other() {
             skipped: [skipped].into(),
             ..Choices::default()
         };
-        let (_, report) = recording.merge(current, &choices).unwrap();
+        let (_, report) = recording.merge(current, &choices, current.now_ms).unwrap();
         assert!(report.changes_nothing());
         assert_eq!(Vec::from_iter(report.unfit.keys().map(|id| id.0)), refused);
     }
@@ -271,7 +273,7 @@ async fn import_and_its_undo_are_reinstated() {
     let (restored, _) = restore_truncated(&import(), [0; 3], START_MS).await;
     let (mut sale, id, event) = (sale(&restored.groups[&1]), 5, SaleId(1));
     sale.raise_level(onsale_domain::Feature::HIGHEST_LEVEL);
-    let empty = sale.actor_state();
+    let empty = sale.export();
     let parts = vec![StagedPart {
         event,
         batches: 1,
@@ -307,17 +309,15 @@ async fn import_and_its_undo_are_reinstated() {
     ]
     .map(|service| {
         let _ = crate::carry_over::apply(&mut sale, PartnerId(0), service.into());
-        sale.actor_state()
+        sale.export()
     });
     for (base, last, is_undone) in [
         (&empty, &imported, false),
         (&empty, &undone, true),
         (&imported, &undone, true),
     ] {
-        let recording = Recording::of_actor(base.clone(), last.clone()).unwrap();
-        let (merged, _) = recording
-            .merge_actor(base, &Choices::default(), hour(9))
-            .unwrap();
+        let recording = Recording::new(base.clone(), last.clone()).unwrap();
+        let (merged, _) = recording.merge(base, &Choices::default(), hour(9)).unwrap();
         assert_eq!(merged.is_undone_order(OrderId(1)), is_undone);
         assert_eq!(merged.extensions().imports, last.extensions.imports);
     }

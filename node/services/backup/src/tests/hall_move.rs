@@ -68,7 +68,7 @@ fn reinstated_move_keeps_ticket_numbers_venue_and_refund_offer() {
             payment,
         },
     );
-    let base = sale.actor_state();
+    let base = sale.export();
 
     let mut moves = TicketMoves::default();
     moves.announcement.schedule.moves = 1;
@@ -82,10 +82,8 @@ fn reinstated_move_keeps_ticket_numbers_venue_and_refund_offer() {
     run(&mut sale, 4, Service::RevisePlan { revision }.into());
     assert_eq!(sale.moved_ticket_numbers(order), Some(&[1, 0][..]));
 
-    let recording = Recording::of_actor(base.clone(), sale.actor_state()).unwrap();
-    let (merged, _) = recording
-        .merge_actor(&base, &Choices::default(), 5)
-        .unwrap();
+    let recording = Recording::new(base.clone(), sale.export()).unwrap();
+    let (merged, _) = recording.merge(&base, &Choices::default(), 5).unwrap();
     assert_eq!(merged.tickets(order), sale.tickets(order));
     assert_eq!(
         merged.extensions().directory_entry,

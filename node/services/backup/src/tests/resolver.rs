@@ -99,7 +99,7 @@ fn pack(sales: &Sales) -> Groups {
     let groups = sales.iter().map(|(id, sale)| log::GroupSnapshot {
         sales: vec![log::SaleSnapshot {
             sale_id: id.0,
-            ..snapshot::encode(&sale.actor_state(), HIGHEST)
+            ..snapshot::write(&sale.export(), HIGHEST)
         }],
         log_level: onsale_cluster::level::to_proto(HIGHEST),
         ..Default::default()
@@ -243,15 +243,11 @@ fn takeover_completes_the_chain_and_is_resolved_once() {
 /// Merges the later orders of these events.
 fn reinstate(sales: &mut Sales, base: &Groups, last: &Groups, events: &[u32]) {
     for event in events {
-        let [base, last] =
-            [base, last].map(|it| unpack(&it[event].sales[0]).unwrap().actor_state());
-        let (recording, id) = (
-            Recording::of_actor(base, last).unwrap(),
-            SaleId((*event).into()),
-        );
+        let [base, last] = [base, last].map(|it| unpack(&it[event].sales[0]).unwrap().export());
+        let (recording, id) = (Recording::new(base, last).unwrap(), SaleId((*event).into()));
         let recording = Recording::decode(&recording.encode().unwrap()).unwrap();
         let (merged, report) = recording
-            .merge_actor(&sales[&id].actor_state(), &Choices::default(), NOW_MS)
+            .merge(&sales[&id].export(), &Choices::default(), NOW_MS)
             .unwrap();
         assert!(report.unfit.is_empty(), "{report:?}");
         sales.insert(id, merged);
@@ -296,14 +292,14 @@ fn interrupted_reinstatement_is_completed_after_a_delay() {
 #[test]
 fn new_order_is_not_reinstated_without_its_old_one() {
     let history = history();
-    let [base, last] = [&history[0], history.last().unwrap()]
-        .map(|it| unpack(&it[&3].sales[0]).unwrap().actor_state());
+    let [base, last] =
+        [&history[0], history.last().unwrap()].map(|it| unpack(&it[&3].sales[0]).unwrap().export());
     let choices = Choices {
         skipped: [2].into(),
         ..Choices::default()
     };
-    let recording = Recording::of_actor(base.clone(), last).unwrap();
-    let (merged, report) = recording.merge_actor(&base, &choices, NOW_MS).unwrap();
+    let recording = Recording::new(base.clone(), last).unwrap();
+    let (merged, report) = recording.merge(&base, &choices, NOW_MS).unwrap();
     assert!(report.unfit[&OrderId(3)].contains("of event 2"));
     assert_eq!(Vec::from_iter(report.changed), [OrderId(13)]);
     assert!(merged.order(OrderId(3)).is_none());
@@ -321,14 +317,14 @@ fn reverse_last_exchange(history: &[Groups]) -> Sale {
 #[test]
 fn lost_part_of_a_reversed_exchange_is_not_reinstated() {
     let history = history();
-    let [base, last] = [&history[0], history.last().unwrap()]
-        .map(|it| unpack(&it[&3].sales[0]).unwrap().actor_state());
+    let [base, last] =
+        [&history[0], history.last().unwrap()].map(|it| unpack(&it[&3].sales[0]).unwrap().export());
     // The seat is free again.
     let mut current = base.clone();
     current.extensions = reverse_last_exchange(&history).extensions().clone();
-    let recording = Recording::of_actor(base, last).unwrap();
+    let recording = Recording::new(base, last).unwrap();
     let (merged, report) = recording
-        .merge_actor(&current, &Choices::default(), NOW_MS)
+        .merge(&current, &Choices::default(), NOW_MS)
         .unwrap();
     assert!(report.unfit[&OrderId(3)].contains("was reversed"));
     assert!(merged.order(OrderId(3)).is_none());
@@ -337,7 +333,7 @@ fn lost_part_of_a_reversed_exchange_is_not_reinstated() {
 
 #[test]
 fn lost_part_of_a_reversed_exchange_names_the_difference_paid() {
-    let mut state = reverse_last_exchange(&history()).actor_state();
+    let mut state = reverse_last_exchange(&history()).export();
     let protocol = Arc::make_mut(&mut state.extensions.protocol);
     let (id, record) = protocol.transactions().next().unwrap();
     let (id, mut record) = (*id, record.clone());
@@ -346,7 +342,7 @@ fn lost_part_of_a_reversed_exchange_names_the_difference_paid() {
         (work.exchange.trade_in.total, work.exchange.trade_in.credit) = (6_000, 5_000);
     }
     protocol.closed.insert(id, record);
-    let sale = Sale::from_state(state).unwrap();
+    let sale = Sale::restore(state).unwrap();
     let detail =
         DiscrepancyView::new(SaleId(3), &sale, &sale.protocol().discrepancies[0], 0).detail;
     assert!(detail.contains("a difference of 10.00 EUR"), "{detail}");

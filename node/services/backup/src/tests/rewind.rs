@@ -49,7 +49,7 @@ impl Scenario {
             let stored = &mut groups.get_mut(&1).unwrap().sales[0];
             let mut sale = unpack(stored).unwrap();
             edit(&mut sale);
-            stored.chapters = onsale_actors::codec::snapshot::chapters::encode(&sale.actor_state());
+            stored.chapters = onsale_actors::codec::snapshot::chapters::write(&sale.export());
         }
     }
 
@@ -126,7 +126,9 @@ async fn unfinished_season_ticket_keeps_its_recorded_part_and_later_order_number
     assert_eq!(restored.seasons.len(), 1);
     assert_eq!(restored.seasons, last.seasons);
     let recording = crate::reapply::Recording::decode(&report.recordings[0].recording).unwrap();
-    let (merged, _) = recording.merge(&restored, &Default::default()).unwrap();
+    let (merged, _) = recording
+        .merge(&restored, &Default::default(), restored.now_ms)
+        .unwrap();
     assert_eq!(merged.export().orders, last.orders);
 }
 
@@ -175,7 +177,7 @@ async fn later_plan_is_undone_and_comes_back_with_its_orders() {
     assert_eq!(restored.section_status(0), SectionStatus::Closed);
 
     let recording = crate::reapply::Recording::decode(&report.recordings[0].recording).unwrap();
-    let merge = |sale: &Sale| recording.merge_actor(&sale.actor_state(), &Default::default(), 0);
+    let merge = |sale: &Sale| recording.merge(&sale.export(), &Default::default(), 0);
     let (merged, _) = merge(&restored).unwrap();
     let seats = merged.order(OrderId(9)).unwrap().seats;
     assert_eq!(seats.as_slice()[0].section, 1);
@@ -224,17 +226,17 @@ async fn reinstated_payments_have_their_platform_fee_once() {
     for is_recorded_again in [false, true] {
         let mut sale = unpack(&state.later_groups[&1].sales[0]).unwrap();
         pay(&mut sale, 70);
-        let base = sale.actor_state();
+        let base = sale.export();
         pay(&mut sale, 71);
         record(&mut sale);
-        let recording = crate::reapply::Recording::of_actor(base.clone(), sale.actor_state());
-        let mut restored = Sale::from_state(base).unwrap();
+        let recording = crate::reapply::Recording::new(base.clone(), sale.export());
+        let mut restored = Sale::restore(base).unwrap();
         if is_recorded_again {
             record(&mut restored);
         }
         let (merged, _) = recording
             .unwrap()
-            .merge_actor(&restored.actor_state(), &Default::default(), 0)
+            .merge(&restored.export(), &Default::default(), 0)
             .unwrap();
         let mut balances = merged.ledger().balances();
         let fees = balances.find(|leg| leg.account == onsale_domain::ledger::Account::FeeIncome);
@@ -262,15 +264,12 @@ async fn later_plan_comes_back_without_orders_unless_it_was_replaced() {
     let [mut restored, mut last] =
         [(); 2].map(|()| unpack(&state.later_groups[&1].sales[0]).unwrap());
     revise(&mut last, 1);
-    let recording = crate::later_orders::record(
-        &mut restored.actor_state(),
-        last.actor_state(),
-        &Default::default(),
-    )
-    .unwrap();
+    let recording =
+        crate::later_orders::record(&mut restored.export(), last.export(), &Default::default())
+            .unwrap();
     let merge = |sale: &Sale| {
         recording
-            .merge_actor(&sale.actor_state(), &Default::default(), 0)
+            .merge(&sale.export(), &Default::default(), 0)
             .unwrap()
     };
     let (merged, report) = merge(&restored);
@@ -364,11 +363,7 @@ async fn renewal_is_reinstated_while_its_seat_is_still_kept() {
     let restored = unpack(&case.0.groups[&1].sales[0]).unwrap();
     assert!(!restored.is_seat_available(seat));
     let recording = crate::reapply::Recording::decode(&report.recordings[0].recording).unwrap();
-    let merged = recording.merge_actor(
-        &restored.actor_state(),
-        &Default::default(),
-        restored.now_ms(),
-    );
+    let merged = recording.merge(&restored.export(), &Default::default(), restored.now_ms());
     assert_eq!(merged.unwrap().0.tickets(order).unwrap()[0].place, seat);
 }
 

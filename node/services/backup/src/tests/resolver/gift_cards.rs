@@ -152,7 +152,7 @@ impl Theatre {
 
     /// Restores one event to an earlier state.
     fn rewind(&mut self, event: u64, point: &Sale) {
-        let (mut state, last) = (point.actor_state(), &self.sales[&SaleId(event)]);
+        let (mut state, last) = (point.export(), &self.sales[&SaleId(event)]);
         let epoch = last.protocol().serial.epoch.max(NOW_MS) + 1;
         crate::rewind::extensions::rewind(
             &mut state.extensions,
@@ -160,7 +160,7 @@ impl Theatre {
             &mut Default::default(),
         );
         self.sales
-            .insert(SaleId(event), Sale::from_state(state).unwrap());
+            .insert(SaleId(event), Sale::restore(state).unwrap());
         resolve_sales(&mut self.sales, 0, epoch).unwrap();
     }
 

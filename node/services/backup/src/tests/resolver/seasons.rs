@@ -67,7 +67,7 @@ fn paid_purchase_is_reinstated_even_if_its_payment_is_still_open() {
                 let id = SaleId(recorded.event_id);
                 let (merged, report) = Recording::decode(&recorded.recording)
                     .unwrap()
-                    .merge_actor(&sales[&id].actor_state(), &Choices::default(), NOW_MS)
+                    .merge(&sales[&id].export(), &Choices::default(), NOW_MS)
                     .unwrap();
                 assert!(report.unfit.is_empty(), "{report:?}");
                 sales.insert(id, merged);
