@@ -113,13 +113,13 @@ pub fn branch(seed: u64, shared: usize, branch: u64, more: usize) -> Result<Sale
 
 impl Simulation {
     fn new(seed: u64) -> Result<Simulation, String> {
-        let mut sale = Sale::new(&samples::venue(), SaleRules::default(), seed)
-            .map_err(|error| error.to_string())?;
-        sale.raise_level(match seed % 5 {
+        let level = match seed % 5 {
             4 => Feature::Prices.level(),
             3 => Feature::Reversals.level(),
             _ => Feature::HIGHEST_LEVEL,
-        });
+        };
+        let sale = Sale::new(&samples::venue(), SaleRules::default(), seed, level)
+            .map_err(|error| error.to_string())?;
         let mut sim = Simulation {
             replica: sale.clone(),
             sale,

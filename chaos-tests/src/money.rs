@@ -77,7 +77,7 @@ const PARTNER_PAYMENT: &[u8] = b"own";
 /// Runs `steps` random actions, settles all payments, and audits the ledger.
 pub fn run(seed: u64, steps: usize) -> Result<Report, Violation> {
     let mut sim = Simulation {
-        sale: samples::sale(),
+        sale: samples::sale(Feature::HIGHEST_LEVEL),
         rng: Rng::seed_from_u64(seed),
         now_ms: START_MS,
         last_id: 0,
@@ -94,7 +94,6 @@ pub fn run(seed: u64, steps: usize) -> Result<Report, Violation> {
         ended_payments: BTreeSet::new(),
         report: Report::default(),
     };
-    sim.sale.raise_level(Feature::HIGHEST_LEVEL);
     sim.apply(Command::SetPrices(prices::list(2, 2)));
     sim.apply(Command::OpenSale);
     if !seed.is_multiple_of(4) {

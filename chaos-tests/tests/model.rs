@@ -121,7 +121,8 @@ impl SaleModel {
             hold_ttl_ms: u32::from(TTL),
             ..SaleRules::default()
         };
-        let mut sale = Sale::new(&venue, rules, 1).expect("a valid venue");
+        let mut sale = Sale::new(&venue, rules, 1, onsale_domain::Feature::HIGHEST_LEVEL)
+            .expect("a valid venue");
         apply(&mut sale, 0, 0, Action::Open);
         let mut answer = Answer::Rejected;
         for entry in entries {

@@ -58,7 +58,7 @@ impl Driver {
             test_mode: true,
             ..SaleRules::default()
         };
-        let sale = Sale::new(&venue(sections), rules, 7).unwrap();
+        let sale = Sale::new(&venue(sections), rules, 7, onsale_domain::sale::FIRST_LEVEL).unwrap();
         let mut driver = Driver {
             sale,
             changes: Vec::with_capacity(1 << 16),

@@ -75,14 +75,27 @@ fn main() {
     let small = venue(20);
     let venue_bytes = ALLOCATED.load(Ordering::Relaxed) - before;
     let sales: Vec<Sale> = (0..100)
-        .filter_map(|seed| Sale::new(&small, SaleRules::default(), seed).ok())
+        .filter_map(|seed| {
+            Sale::new(
+                &small,
+                SaleRules::default(),
+                seed,
+                onsale_domain::sale::FIRST_LEVEL,
+            )
+            .ok()
+        })
         .collect();
     let used = ALLOCATED.load(Ordering::Relaxed) - before - venue_bytes;
     println!("idle sale of 500 seats: {} bytes", used / sales.len());
     drop(sales);
 
     let before = ALLOCATED.load(Ordering::Relaxed);
-    let Ok(mut sale) = Sale::new(&venue(4_000), SaleRules::default(), 1) else {
+    let Ok(mut sale) = Sale::new(
+        &venue(4_000),
+        SaleRules::default(),
+        1,
+        onsale_domain::sale::FIRST_LEVEL,
+    ) else {
         return;
     };
     println!(

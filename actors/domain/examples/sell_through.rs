@@ -341,8 +341,7 @@ impl Client {
 
 /// Holds 60% of the seats at random, then prints how far apart the next 500 parties of eight sit.
 fn scattered(venue: &Venue, seed: u64, level: u32) {
-    let mut sale = Sale::new(venue, SaleRules::default(), seed).expect("the arena is valid");
-    sale.raise_level(level);
+    let mut sale = Sale::new(venue, SaleRules::default(), seed, level).expect("the arena is valid");
     let (mut client, mut rng) = (Client::default(), Rng(seed));
     client.apply(&mut sale, Command::OpenSale);
     for section in 0..SECTIONS as u16 {
@@ -382,8 +381,7 @@ fn scattered(venue: &Venue, seed: u64, level: u32) {
 }
 
 fn best_available(venue: &Venue, seed: u64, level: u32) -> Report {
-    let mut sale = Sale::new(venue, SaleRules::default(), seed).expect("the arena is valid");
-    sale.raise_level(level);
+    let mut sale = Sale::new(venue, SaleRules::default(), seed, level).expect("the arena is valid");
     let mut map = SeatMap::new(venue);
     let mut rng = Rng(seed);
     let mut report = Report::default();

@@ -237,8 +237,12 @@ impl SaleId {
 impl Sale {
     /// Creates the actor of an organiser.
     pub fn named_organiser(name: &str, hash_seed: u64) -> Result<Sale, VenueError> {
-        let mut host = Sale::new(&Venue::default(), SaleRules::default(), hash_seed)?;
-        host.raise_level(Feature::Organisers.level());
+        let mut host = Sale::new(
+            &Venue::default(),
+            SaleRules::default(),
+            hash_seed,
+            Feature::Organisers.level(),
+        )?;
         host.extensions.organiser = Some(Arc::new(Organiser::new(name)));
         Ok(host)
     }

@@ -119,10 +119,16 @@ pub struct Sale {
 }
 
 impl Sale {
-    /// Creates an announced sale with all seats available. `hash_seed` comes from the log entry that creates it.
-    pub fn new(venue: &Venue, rules: SaleRules, hash_seed: u64) -> Result<Sale, VenueError> {
+    /// Creates an announced sale with all seats available. `hash_seed` comes from the log entry that creates it, and
+    /// `level` is the log level at that entry.
+    pub fn new(
+        venue: &Venue,
+        rules: SaleRules,
+        hash_seed: u64,
+        level: u32,
+    ) -> Result<Sale, VenueError> {
         let seating = Seating::new(venue, rules, hash_seed)?;
-        Ok(Sale {
+        let mut sale = Sale {
             venue: Arc::new(venue.clone()),
             hash_seed,
             phase: Phase::Announced,
@@ -146,7 +152,9 @@ impl Sale {
             audit_log: ChunkedVec::default(),
             changing: false,
             pricing_buffers: Default::default(),
-        })
+        };
+        sale.raise_level(level);
+        Ok(sale)
     }
 
     /// Returns the log level: the version of the replicated log's rules under which commands are decided.

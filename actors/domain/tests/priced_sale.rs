@@ -9,6 +9,7 @@
 
 use std::sync::Arc;
 
+use onsale_domain::Feature;
 use onsale_domain::command::{
     CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
 };
@@ -137,12 +138,15 @@ struct TestEvent {
 
 impl TestEvent {
     fn new(rules: Vec<(Rule, Limits)>) -> TestEvent {
+        TestEvent::at_level(Feature::HIGHEST_LEVEL, rules)
+    }
+
+    fn at_level(level: u32, rules: Vec<(Rule, Limits)>) -> TestEvent {
         let sale_rules = SaleRules {
             test_mode: true,
             ..SaleRules::default()
         };
-        let mut sale = Sale::new(&venue(), sale_rules, 7).unwrap();
-        sale.raise_level(2);
+        let sale = Sale::new(&venue(), sale_rules, 7, level).unwrap();
         let mut event = TestEvent {
             sale,
             partner: PartnerId(1),
@@ -513,8 +517,8 @@ fn a_list_must_fit_the_event() {
     let bad_section = list(vec![(bad_section, limits("pit"))]);
     assert_eq!(event.set_prices(bad_section), Err(Rejection::PricesInvalid));
 
-    let mut unpriced = Sale::new(&venue(), SaleRules::default(), 7).unwrap();
-    unpriced.raise_level(2);
+    let mut unpriced =
+        Sale::new(&venue(), SaleRules::default(), 7, Feature::HIGHEST_LEVEL).unwrap();
     let request = |command| Request {
         partner: PartnerId(1),
         channel: ChannelId(3),
@@ -537,7 +541,12 @@ fn a_list_must_fit_the_event() {
 /// A list is retained only while a hold or an order is priced by it.
 #[test]
 fn unused_price_lists_are_evicted() {
-    let mut event = TestEvent::new(vec![]);
+    check_eviction_of_price_lists(Feature::HIGHEST_LEVEL);
+    check_eviction_of_price_lists(Feature::Prices.level());
+}
+
+fn check_eviction_of_price_lists(level: u32) {
+    let mut event = TestEvent::at_level(level, vec![]);
     let set_price = |event: &mut TestEvent, price: i64| {
         let mut list = list(vec![]);
         list.prices[0][0] = Some(price);
@@ -557,8 +566,14 @@ fn unused_price_lists_are_evicted() {
     assert!(event.sale.price_list_of(2).is_some());
     assert!(event.sale.price_list_of(3).is_none());
     event.hold(2, &[1], &no_options()).unwrap();
-    let full = Outcome::Rejected(Rejection::TooManyPriceLists);
-    assert_eq!(set_price(&mut event, 8), full);
+    // Both lists are now in use, so only abridging them makes room for a third.
+    let outcome = set_price(&mut event, 8);
+    if event.sale.has(Feature::AbridgedPriceLists) {
+        assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
+        assert_eq!(event.price(1).version, 2);
+    } else {
+        assert_eq!(outcome, Outcome::Rejected(Rejection::TooManyPriceLists));
+    }
 }
 
 #[test]

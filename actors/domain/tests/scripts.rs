@@ -9,7 +9,7 @@
 //!   floor: standing 50
 //! rules: buyer limit 4, hold time 30 min, hold life 120 min, seats per hold 100, test mode,
 //!        channel 1 floor 2 cap 5 hold time 10 min
-//! log level 3                       the default is 1
+//! from log level 3                  or: before log level 2; without either, it runs at every level
 //! 10:00 open                                     -> done
 //! 10:00 anna holds stalls A1-A3 as h1            -> done: stalls A1-A3, until 10:30
 //! 10:01 bert holds best 2 together as h2         -> refused: ...
@@ -27,6 +27,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
+use onsale_domain::Feature;
 use onsale_domain::command::{
     CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request,
 };
@@ -34,6 +35,7 @@ use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, Pa
 use onsale_domain::outcome::{Outcome, SeatRun, SeatRuns};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::rules::{ChannelRules, SaleRules};
+use onsale_domain::sale::FIRST_LEVEL;
 use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use onsale_domain::{Sale, SectionPlanes, invariants};
 
@@ -555,8 +557,8 @@ fn refusal(hall: &Hall, rejection: Rejection) -> String {
     }
 }
 
-/// Runs a script, and returns its failures.
-fn run(name: &str, script: &str) -> Vec<String> {
+/// Runs a script if it applies to a log level, and returns its failures.
+fn run(name: &str, script: &str, level: u32) -> Vec<String> {
     let mut hall = Hall::default();
     let mut sale_rules = SaleRules::default();
     let mut lines = script
@@ -571,11 +573,18 @@ fn run(name: &str, script: &str) -> Vec<String> {
     if let Some((_, line)) = lines.next_if(|(_, line)| line.starts_with("rules:")) {
         sale_rules = parse_rules(line.trim_start_matches("rules:"));
     }
-    let mut sale = Sale::new(&hall.venue, sale_rules, 1).expect("a valid hall");
-    // The log level selects the version of the sale's logic that the script tests.
-    if let Some((_, line)) = lines.next_if(|(_, line)| line.starts_with("log level ")) {
-        let level = line.trim_start_matches("log level ");
-        sale.raise_level(level.parse().expect("a level"));
+    let sale = Sale::new(&hall.venue, sale_rules, 1, level).expect("a valid hall");
+    if let Some((_, line)) = lines.next_if(|(_, line)| line.contains(" log level ")) {
+        let (word, bound) = line.split_once(" log level ").expect("a level");
+        let bound: u32 = bound.parse().expect("a level");
+        let applies = match word {
+            "from" => level >= bound,
+            "before" => level < bound,
+            _ => panic!("{name}: cannot read {line}"),
+        };
+        if !applies {
+            return Vec::new();
+        }
     }
     let mut runner = Runner {
         hall,
@@ -618,7 +627,10 @@ fn every_script_has_its_expected_outcomes() {
     let mut failures = Vec::new();
     for path in paths {
         let script = std::fs::read_to_string(&path).unwrap();
-        failures.extend(run(&path.file_name().unwrap().to_string_lossy(), &script));
+        for level in FIRST_LEVEL..=Feature::HIGHEST_LEVEL {
+            let name = format!("level {level}, {}", path.file_name().unwrap().display());
+            failures.extend(run(&name, &script, level));
+        }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }

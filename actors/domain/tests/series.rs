@@ -25,9 +25,13 @@ fn empty(id: SaleId) -> Sale {
     if id.is_organiser() {
         return Sale::named_organiser("Opera", 1).unwrap();
     }
-    let mut sale = Sale::new(&Venue::default(), SaleRules::default(), 1).unwrap();
-    sale.raise_level(onsale_domain::Feature::HIGHEST_LEVEL);
-    sale
+    Sale::new(
+        &Venue::default(),
+        SaleRules::default(),
+        1,
+        onsale_domain::Feature::HIGHEST_LEVEL,
+    )
+    .unwrap()
 }
 
 struct Actors(BTreeMap<SaleId, Sale>);

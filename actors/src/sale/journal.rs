@@ -201,7 +201,13 @@ mod tests {
                 category: 0,
             }],
         };
-        Sale::new(&venue, SaleRules::default(), 1).expect("a valid venue")
+        Sale::new(
+            &venue,
+            SaleRules::default(),
+            1,
+            onsale_domain::Feature::HIGHEST_LEVEL,
+        )
+        .expect("a valid venue")
     }
 
     fn freeze_state() -> FreezeState {

@@ -325,6 +325,7 @@ impl GroupSales {
             hash_seed,
         } = create;
         let invalid = |reason: &str| CreateFailure::Invalid(reason.to_owned());
+        let level = self.level.get();
         let (mut sale, layout) = if id.is_organiser() && plan.is_none() {
             let name = str::from_utf8(&layout).map_err(|_| invalid("name"))?;
             let organiser = Sale::named_organiser(name, hash_seed);
@@ -334,12 +335,15 @@ impl GroupSales {
             let plan = plan.ok_or_else(|| invalid("venue"))?;
             let sale_rules = sale_rules.as_ref().and_then(rules::from_proto);
             let sale_rules = sale_rules.ok_or_else(|| invalid("rules"))?;
-            let result = catch_unwind(AssertUnwindSafe(|| Sale::new(&plan, sale_rules, hash_seed)))
-                .map_err(|_| invalid("the sale's logic panicked"))?;
+            let result = catch_unwind(AssertUnwindSafe(|| {
+                Sale::new(&plan, sale_rules, hash_seed, level)
+            }))
+            .map_err(|_| invalid("the sale's logic panicked"))?;
             let sale = result.map_err(|error| CreateFailure::Invalid(format!("{error:?}")))?;
             (sale, layout)
         };
-        sale.raise_level(self.level.get());
+        // An organiser starts at the first level that has organisers.
+        sale.raise_level(level);
         let args = SpawnArgs {
             id,
             creation: Arc::new(Creation { layout }),

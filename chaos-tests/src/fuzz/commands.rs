@@ -10,7 +10,7 @@ use super::samples::{self, START_MS};
 
 /// The input is a sequence of records, as in a log entry.
 pub fn run(data: &[u8]) {
-    let mut sale = samples::sale();
+    let mut sale = samples::sale(onsale_domain::sale::FIRST_LEVEL);
     let mut replica = sale.clone();
     let mut scratch = Scratch::default();
     for (at, record) in (0..).zip(Records::new(data)) {

@@ -69,7 +69,12 @@ fn check_create_sale(create: &log::CreateSale) {
     assert_eq!(decoded.as_ref(), Some(&plan));
     let decoded = rules::from_proto(&rules::to_proto(&sale_rules));
     assert_eq!(decoded.as_ref(), Some(&sale_rules));
-    if let Ok(sale) = Sale::new(&plan, sale_rules, create.hash_seed) {
+    if let Ok(sale) = Sale::new(
+        &plan,
+        sale_rules,
+        create.hash_seed,
+        onsale_domain::sale::FIRST_LEVEL,
+    ) {
         assert_eq!(invariants::check(&sale), []);
         assert_restores(&sale);
     }

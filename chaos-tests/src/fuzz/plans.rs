@@ -44,7 +44,12 @@ fn assert_valid(imported: &Imported) {
     for seat in &imported.blocked {
         assert!(usize::from(seat.section) < sections);
     }
-    if let Ok(sale) = Sale::new(&imported.venue, SaleRules::default(), 1) {
+    if let Ok(sale) = Sale::new(
+        &imported.venue,
+        SaleRules::default(),
+        1,
+        onsale_domain::Feature::HIGHEST_LEVEL,
+    ) {
         assert_eq!(invariants::check(&sale), []);
     }
     let (etag, packed) = onsale_plan::layout_bytes(&imported.seat_map).expect("in memory");

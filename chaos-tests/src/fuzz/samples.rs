@@ -79,8 +79,8 @@ pub fn rules() -> SaleRules {
 }
 
 /// Returns a sale of the sample venue that has not opened yet.
-pub fn sale() -> Sale {
-    Sale::new(&venue(), rules(), 7).expect("the sample venue and rules are valid")
+pub fn sale(level: u32) -> Sale {
+    Sale::new(&venue(), rules(), 7, level).expect("the sample venue and rules are valid")
 }
 
 const CHOSEN: &[SeatRef] = &[seat(1), seat(2)];
@@ -399,7 +399,7 @@ pub fn records() -> Vec<u8> {
 
 /// Returns the sale after the first twelve sample commands, when it has holds and orders.
 pub fn sale_with_orders() -> Sale {
-    let mut sale = sale();
+    let mut sale = sale(onsale_domain::sale::FIRST_LEVEL);
     let mut remaining = 12;
     commands(&mut |request| {
         if remaining > 0 {

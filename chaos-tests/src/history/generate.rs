@@ -96,7 +96,13 @@ pub fn generate(options: &Options) -> Vec<Record> {
         hold_life_max_ms: options.hold_ttl_ms.saturating_mul(4),
         ..SaleRules::default()
     };
-    let sale = Sale::new(&venue, rules, options.seed).expect("the venue is valid");
+    let sale = Sale::new(
+        &venue,
+        rules,
+        options.seed,
+        onsale_domain::Feature::HIGHEST_LEVEL,
+    )
+    .expect("the venue is valid");
     let mut generator = Generator {
         options: *options,
         rng: Rng::seed_from_u64(options.seed),

@@ -129,7 +129,7 @@ impl Action {
             | CommandKind::RecordRefund
             | CommandKind::ClosePayment
             | CommandKind::RefundCharge => false,
-            // It needs log level 3. The policy tests of `prices` compare it with a release and a new hold.
+            // The policy tests of `prices` compare it with a release and a new hold.
             CommandKind::ChangeHold => false,
             // See `after_sale`.
             onsale_domain::service_kinds!() => false,

@@ -9,13 +9,14 @@ use std::collections::HashMap;
 
 use onsale_domain::Sale;
 use onsale_domain::change::Change;
+use onsale_domain::command::{Command, HoldLine, PlaceHold, Request};
 use onsale_domain::ids::HoldId;
 use onsale_domain::invariants;
-use onsale_domain::outcome::Outcome;
+use onsale_domain::outcome::{Outcome, SeatRuns};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::state::SaleState;
 
-use crate::layer1::entry::{Action, LogEntry};
+use crate::layer1::entry::{Action, Call, LogEntry};
 use crate::layer1::plan::Plan;
 use crate::layer1::reference::Reference;
 
@@ -88,7 +89,7 @@ pub type Violation = String;
 
 impl Harness {
     pub fn new(plan: &Plan) -> Result<Harness, Violation> {
-        let blank = Sale::new(&plan.venue, plan.rules.clone(), plan.seed)
+        let blank = Sale::new(&plan.venue, plan.rules.clone(), plan.seed, plan.level)
             .map_err(|error| format!("invalid venue or rules: {error:?}"))?;
         let replica = |_| Replica {
             sale: blank.clone(),
@@ -97,7 +98,7 @@ impl Harness {
         };
         Ok(Harness {
             seed: plan.seed,
-            reference: Reference::new(&plan.venue, plan.rules.clone()),
+            reference: Reference::new(&plan.venue, plan.rules.clone(), plan.level),
             replicas: (0..plan.replicas).map(replica).collect(),
             leader: 0,
             events: Vec::with_capacity(plan.commands * 2),
@@ -175,6 +176,7 @@ impl Harness {
         let Replica { sale, applied, .. } = &mut self.replicas[self.leader];
         let (old_revision, first_change) = (sale.revision().0, self.changes.len());
         let request = committed.call.request();
+        self.reference.splits = splits(sale, committed.at_ms, &committed.call);
         let outcome = sale.apply(committed.at_ms, &request, &mut self.changes);
         *applied += 1;
         self.applied += 1;
@@ -316,4 +318,40 @@ impl Harness {
 
 fn restore(state: SaleState, replica: usize) -> Result<Sale, Violation> {
     Sale::restore(state).map_err(|error| format!("replica {replica}: not restored: {error}"))
+}
+
+/// Returns the value of `Reference::splits` for a call, by trying its first lines on copies of the sale.
+fn splits(sale: &Sale, at_ms: u64, call: &Call) -> Vec<SeatRuns> {
+    let request = call.request();
+    let Command::PlaceHold(whole) = &request.command else {
+        return Vec::new();
+    };
+    let (mut seats, mut sections, mut found) = (0, 0, Vec::new());
+    for (number, line) in whole.lines.iter().enumerate() {
+        match line {
+            HoldLine::Seats { count } => seats += usize::from(*count),
+            HoldLine::BestAvailable { section_count, .. } => {
+                sections += usize::from(*section_count)
+            }
+            HoldLine::General { .. } => {}
+        }
+        let mut picked = SeatRuns::default();
+        if let HoldLine::BestAvailable { split: true, .. } = line
+            && let (Some(seats), Some(sections)) =
+                (whole.seats.get(..seats), whole.sections.get(..sections))
+        {
+            let command = Command::PlaceHold(PlaceHold {
+                lines: &whole.lines[..=number],
+                seats,
+                sections,
+                ..*whole
+            });
+            let first_lines = Request { command, ..request };
+            if let Outcome::Done(done) = sale.clone().apply(at_ms, &first_lines, &mut Vec::new()) {
+                picked = done.seats;
+            }
+        }
+        found.push(picked);
+    }
+    found
 }

@@ -3,8 +3,10 @@
 //! This is swarm testing: each fault is disabled in about half of the seeds, and has a random rate in the others, so
 //! that no fault can mask a bug that appears only without it.
 
+use onsale_domain::Feature;
 use onsale_domain::ids::ChannelId;
 use onsale_domain::rules::{ChannelRules, SaleRules};
+use onsale_domain::sale::FIRST_LEVEL;
 use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use rand::{RngExt as _, SeedableRng as _};
 
@@ -13,6 +15,8 @@ use crate::layer1::Rng;
 #[derive(Clone, Debug)]
 pub struct Plan {
     pub seed: u64,
+    /// The log level. It is the highest, except in one seed out of four.
+    pub level: u32,
     pub commands: usize,
     pub replicas: usize,
     pub venue: Venue,
@@ -65,8 +69,14 @@ impl Plan {
         let mut rng = Rng::seed_from_u64(seed);
         let venue = venue(&mut rng);
         let rules = rules(&mut rng, &venue);
+        let older_levels = u64::from(Feature::HIGHEST_LEVEL - FIRST_LEVEL);
         Plan {
             seed,
+            level: if seed % 4 == 3 {
+                FIRST_LEVEL + (seed / 4 % older_levels) as u32
+            } else {
+                Feature::HIGHEST_LEVEL
+            },
             commands,
             replicas: rng.random_range(2..=4),
             rules,

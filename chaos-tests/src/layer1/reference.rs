@@ -1,7 +1,7 @@
 //! A naive reference model of a sale, without the domain's bitmaps, trees and packed tables.
 //!
 //! It shares types with the domain, but no decision logic, and predicts every response exactly, including the choice of
-//! seats. Every search scans all seats, which is fast enough because the simulated venues are small.
+//! seats for a party that sits together. Every search scans all seats, which is fast enough in these small venues.
 //!
 //! A *run* is a range of adjacent seats. The *revision* counts changes: one for each run that changes state, and one
 //! for each change of a hold, an order or the phase.
@@ -14,6 +14,7 @@ mod seating;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use onsale_domain::Feature;
 use onsale_domain::ids::{Revision, SeatRef};
 use onsale_domain::outcome::{Done, Outcome, SeatRun, SeatRuns};
 use onsale_domain::rejection::{Phase, Rejection};
@@ -53,25 +54,26 @@ pub struct Order {
 #[derive(Default)]
 struct EndedHolds {
     count: u64,
-    /// For each hold ID, the value of `count` when it last ended, and the rejection that explains it.
-    last: HashMap<u128, (u64, Rejection)>,
+    /// For each hold ID, the value of `count` and the revision when it last ended, and the rejection that explains it.
+    last: HashMap<u128, (u64, u64, Rejection)>,
 }
 
 impl EndedHolds {
-    fn record(&mut self, hold: u128, reason: Rejection) {
+    fn record(&mut self, hold: u128, revision: u64, reason: Rejection) {
         self.count += 1;
-        self.last.insert(hold, (self.count, reason));
+        self.last.insert(hold, (self.count, revision, reason));
     }
 
-    /// Returns why a hold ended, unless `ENDED_MAX` others have been recorded since. The real sale's memory is bounded,
-    /// so the model must forget at the same point.
-    fn explain(&self, hold: u128) -> Option<Rejection> {
-        let (number, reason) = self.last.get(&hold)?;
-        (self.count - number < ENDED_MAX).then_some(*reason)
+    /// Returns when and why a hold ended, unless `ENDED_MAX` others have been recorded since. The real sale's
+    /// memory is bounded, so the model must forget at the same point.
+    fn explain(&self, hold: u128) -> Option<(u64, Rejection)> {
+        let (number, revision, reason) = self.last.get(&hold)?;
+        (self.count - number < ENDED_MAX).then_some((*revision, *reason))
     }
 }
 
 pub struct Reference {
+    level: u32,
     pub sections: Vec<Section>,
     rules: SaleRules,
     phase: Phase,
@@ -96,13 +98,17 @@ pub struct Reference {
     /// The model has no prices. Before a partial release that would make a hold more expensive, the harness sets this
     /// to the new total.
     pub higher_total: Option<u64>,
+    /// For each line of the next request that may split, the seats that the sale has picked up to it. Placing the
+    /// pieces near each other is a heuristic, so the model checks that choice instead of predicting it.
+    pub splits: Vec<SeatRuns>,
 }
 
 impl Reference {
-    pub fn new(venue: &Venue, rules: SaleRules) -> Reference {
+    pub fn new(venue: &Venue, rules: SaleRules, level: u32) -> Reference {
         let sections = seating::sections(venue);
         let seats = sections.iter().map(Section::seats).sum();
         Reference {
+            level,
             sections,
             rules,
             phase: Phase::Announced,
@@ -121,6 +127,7 @@ impl Reference {
             reissued: BTreeMap::new(),
             ticket_secret: None,
             higher_total: None,
+            splits: Vec::new(),
         }
     }
 
@@ -133,7 +140,14 @@ impl Reference {
         if call.action == Action::Expire {
             return self.done(0, SeatRuns::default());
         }
-        if let Some(outcome) = self.keys.lookup(call, self.now_ms) {
+        // A hold that still exists proves that its confirmation was not applied and forgotten.
+        let accepts_old_key = self.has(Feature::OldKeysStayUsable)
+            && matches!(call.action, Action::Confirm { hold, .. } if self.holds.contains_key(&hold));
+        let accepts_future_key = self.has(Feature::ProvisionalTime);
+        if let Some(outcome) =
+            self.keys
+                .lookup(call, self.now_ms, accepts_old_key, accepts_future_key)
+        {
             return outcome;
         }
         let outcome = self.decide(call).unwrap_or_else(Outcome::Rejected);
@@ -148,8 +162,9 @@ impl Reference {
             if let Some(hold) = self.take_hold(id) {
                 self.move_seats(&hold.runs, State::Held, State::Free);
                 self.usage
-                    .remove(hold.buyer, hold.channel, hold.runs.seats());
-                self.released.record(id, Rejection::HoldExpired);
+                    .remove((hold.buyer, hold.partner), hold.channel, hold.runs.seats());
+                self.released
+                    .record(id, self.revision, Rejection::HoldExpired);
                 self.revision += 1;
             }
         }
@@ -159,6 +174,10 @@ impl Reference {
         let hold = self.holds.remove(&id)?;
         self.deadlines.remove(&(hold.deadline_ms, id));
         Some(hold)
+    }
+
+    fn has(&self, feature: Feature) -> bool {
+        feature.is_active_at(self.level)
     }
 
     /// Returns a success. `deadline_ms` is that of the hold, or 0 if the command leaves none.
@@ -223,12 +242,20 @@ impl Reference {
         match self.holds.get(&id) {
             Some(hold) if hold.partner == call.partner => Ok(hold),
             Some(_) => Err(Rejection::HoldOfAnotherPartner),
-            // If an ID was used twice, a release or expiry takes precedence over a confirmation.
-            None => Err(self
-                .released
-                .explain(id)
-                .or_else(|| self.confirmed.explain(id))
-                .unwrap_or(Rejection::UnknownHold)),
+            None => {
+                // If an ID was used twice, its latest ending counts. At older levels, a release or expiry comes first.
+                let mut endings = self
+                    .released
+                    .explain(id)
+                    .into_iter()
+                    .chain(self.confirmed.explain(id));
+                let ending = if self.has(Feature::LatestHoldEnding) {
+                    endings.max_by_key(|(revision, _)| *revision)
+                } else {
+                    endings.next()
+                };
+                Err(ending.map_or(Rejection::UnknownHold, |(_, reason)| reason))
+            }
         }
     }
 
@@ -262,8 +289,9 @@ impl Reference {
         let hold = self.take_hold(id).ok_or(Rejection::UnknownHold)?;
         self.move_seats(&hold.runs, State::Held, State::Free);
         self.usage
-            .remove(hold.buyer, hold.channel, hold.runs.seats());
-        self.released.record(id, Rejection::HoldReleased);
+            .remove((hold.buyer, hold.partner), hold.channel, hold.runs.seats());
+        self.released
+            .record(id, self.revision, Rejection::HoldReleased);
         self.revision += 1;
         Ok(self.done(0, hold.runs))
     }
@@ -304,7 +332,8 @@ impl Reference {
         }
         let (freed, remaining) = (self.runs_of(&freed), self.runs_of(&remaining));
         self.move_seats(&freed, State::Held, State::Free);
-        self.usage.remove(hold.buyer, hold.channel, freed.seats());
+        self.usage
+            .remove((hold.buyer, hold.partner), hold.channel, freed.seats());
         self.revision += 1;
         if let Some(hold) = self.holds.get_mut(&id) {
             hold.runs = remaining;
@@ -347,7 +376,8 @@ impl Reference {
         }
         let hold = self.take_hold(id).ok_or(Rejection::UnknownHold)?;
         self.move_seats(&hold.runs, State::Held, State::Sold);
-        self.confirmed.record(id, Rejection::HoldConfirmed);
+        self.confirmed
+            .record(id, self.revision, Rejection::HoldConfirmed);
         self.revision += 1;
         let outcome = self.done(0, hold.runs.clone());
         self.order_ids.push(order);
@@ -390,7 +420,8 @@ impl Reference {
         order.paid = false;
         let (buyer, channel, runs) = (order.buyer, order.channel, order.runs.clone());
         self.move_seats(&runs, State::Sold, State::Free);
-        self.usage.remove(buyer, channel, runs.seats());
+        self.usage
+            .remove((buyer, call.partner), channel, runs.seats());
         self.revision += 1;
         Ok(self.done(0, runs))
     }
@@ -408,8 +439,11 @@ impl Reference {
             if let Some(order) = self.orders.remove(&id)
                 && order.paid
             {
-                self.usage
-                    .remove(order.buyer, order.channel, order.runs.seats());
+                self.usage.remove(
+                    (order.buyer, order.partner),
+                    order.channel,
+                    order.runs.seats(),
+                );
             }
         }
         // Each run of adjacent sold seats takes one revision, even if it spans several orders.

@@ -56,9 +56,13 @@ fn simulate(seed: u64) -> Result<Report, String> {
     let upgrade_at = if seed % 4 == 3 { STEPS / 2 } else { 0 };
     let mut sim = Simulation::new(Actors::new(), Workload::new(seed), seed, START_MS);
     for event in fixture::events() {
-        let mut sale = Sale::new(&fixture::venue(), fixture::rules(event), seed)
-            .map_err(|error| error.to_string())?;
-        sale.raise_level(Feature::Protocol.level() - 1);
+        let sale = Sale::new(
+            &fixture::venue(),
+            fixture::rules(event),
+            seed,
+            Feature::Protocol.level() - 1,
+        )
+        .map_err(|error| error.to_string())?;
         sim.actors.insert(event, sale);
     }
     sim.run_now(generators::open_events);

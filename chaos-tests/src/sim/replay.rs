@@ -192,7 +192,13 @@ fn create_sale(id: SaleId, create: &log::CreateSale) -> Option<Sale> {
     }
     let plan = venue::from_proto(create.venue.as_ref()?)?;
     let rules = rules::from_proto(create.rules.as_ref()?)?;
-    Sale::new(&plan, rules, create.hash_seed).ok()
+    Sale::new(
+        &plan,
+        rules,
+        create.hash_seed,
+        onsale_domain::sale::FIRST_LEVEL,
+    )
+    .ok()
 }
 
 #[derive(Default)]

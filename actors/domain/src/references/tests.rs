@@ -26,8 +26,7 @@ fn open() -> Sale {
         test_mode: true,
         ..SaleRules::default()
     };
-    let mut sale = Sale::new(&Venue { sections }, rules, 1).unwrap();
-    sale.raise_level(Feature::HIGHEST_LEVEL);
+    let mut sale = Sale::new(&Venue { sections }, rules, 1, Feature::HIGHEST_LEVEL).unwrap();
     done(&mut sale, "", Command::OpenSale);
     sale
 }

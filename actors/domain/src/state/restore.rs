@@ -120,14 +120,13 @@ impl Sale {
             vault,
             extensions,
         } = state;
-        let mut sale = Sale::new(&venue, rules, hash_seed).map_err(StateError::Venue)?;
+        let mut sale = Sale::new(&venue, rules, hash_seed, level).map_err(StateError::Venue)?;
         *sale.extensions = extensions;
         sale.index_plan();
         sale.phase = phase;
         sale.now_ms = now_ms;
         sale.revision = revision;
         sale.digest = digest;
-        sale.raise_level(level);
         if now_ms > TIME_MAX_MS {
             return Err(StateError::Time);
         }

@@ -45,12 +45,12 @@ fn small_venue(rng: &mut Rng, seats_max: u64) -> (Venue, Vec<SeatRef>) {
 }
 
 /// Returns an open sale with the given seats blocked, and the same state in the brute-force model.
-fn set_up(venue: &Venue, blocked: &[SeatRef]) -> (Client, Vec<Section>) {
+fn set_up(venue: &Venue, blocked: &[SeatRef], level: u32) -> (Client, Vec<Section>) {
     let rules = SaleRules {
         hold_seats_max: 1_000,
         ..SaleRules::default()
     };
-    let mut client = Client::new(Sale::new(venue, rules, 1).unwrap());
+    let mut client = Client::new(Sale::new(venue, rules, 1, level).unwrap());
     client.open();
     if !blocked.is_empty() {
         client.block(blocked);
@@ -64,10 +64,10 @@ fn set_up(venue: &Venue, blocked: &[SeatRef]) -> (Client, Vec<Section>) {
     (client, sections)
 }
 
-fn assert_optimal(seed: u64) {
+fn assert_optimal(seed: u64, level: u32) {
     let mut rng = Rng(seed);
     let (venue, blocked) = small_venue(&mut rng, 16);
-    let (mut client, mut sections) = set_up(&venue, &blocked);
+    let (mut client, mut sections) = set_up(&venue, &blocked, level);
     // Place several holds, to check the search trees after updates as well as when they are new.
     for _ in 0..8 {
         let n = 1 + rng.below(11) as u16;
@@ -83,7 +83,7 @@ fn assert_optimal(seed: u64) {
             category,
             sections: &only_in,
         };
-        let expected = seating::best(&sections, &filter, usize::from(n));
+        let expected = seating::best_for_party(&sections, &filter, usize::from(n), level);
         let line = best_line(n, category, only_in.len(), accessible, false);
         let outcome = client.place(&[line], &[], &only_in);
         match (expected, outcome) {
@@ -113,6 +113,9 @@ fn assert_optimal(seed: u64) {
                     } => {
                         let max = runs.iter().map(|(_, len)| *len).max().unwrap_or(0);
                         assert_eq!((usize::from(longest), reported), (max, free), "seed {seed}");
+                    }
+                    Rejection::NoSuchSeats => {
+                        assert!(!seating::has_match(&sections, &filter), "seed {seed}")
                     }
                     other => panic!("seed {seed}: {other:?}"),
                 }
@@ -159,8 +162,7 @@ fn fewest_pieces(sections: &[Section], n: u32) -> Option<usize> {
 fn assert_minimal_split(seed: u64, level: u32) {
     let mut rng = Rng(seed);
     let (venue, blocked) = small_venue(&mut rng, 5);
-    let (mut client, sections) = set_up(&venue, &blocked);
-    client.sale.raise_level(level);
+    let (mut client, sections) = set_up(&venue, &blocked, level);
     let filter = Filter {
         accessible: false,
         category: CategoryChoice::Any,
@@ -260,15 +262,14 @@ fn grid(rows: i32, width: i32, focal_x: i32, free: &[u32]) -> (Venue, Vec<SeatRe
 fn split_party_sits_in_neighbouring_rows_rather_than_at_opposite_ends() {
     let (venue, blocked) = grid(6, 10, 22, &[0, 1, 8, 9, 10, 11]);
     let seats_at = |level| {
-        let (mut client, _) = set_up(&venue, &blocked);
-        client.sale.raise_level(level);
+        let (mut client, _) = set_up(&venue, &blocked, level);
         let line = best_line(4, CategoryChoice::Any, 0, false, true);
         client.place(&[line], &[], &[]);
         let held = client.held_seats();
         held.iter().map(|seat| seat.seat).collect::<Vec<u32>>()
     };
     assert_eq!(seats_at(1), [0, 1, 8, 9]);
-    assert_eq!(seats_at(2), [0, 1, 10, 11]);
+    assert_eq!(seats_at(Feature::HIGHEST_LEVEL), [0, 1, 10, 11]);
 }
 
 /// Three seats are available at each end of the first row, and two pairs behind the left ones.
@@ -276,15 +277,17 @@ fn split_party_sits_in_neighbouring_rows_rather_than_at_opposite_ends() {
 fn party_sits_in_three_close_pairs_rather_than_two_distant_triples() {
     let (venue, blocked) = grid(3, 40, 100, &[0, 1, 2, 37, 38, 39, 40, 41, 80, 81]);
     let farthest = |level| {
-        let (mut client, _) = set_up(&venue, &blocked);
-        client.sale.raise_level(level);
+        let (mut client, _) = set_up(&venue, &blocked, level);
         let line = best_line(6, CategoryChoice::Any, 0, false, true);
         client.place(&[line], &[], &[]);
         let held = client.held_seats();
         assert_eq!(held.len(), 6);
         held.iter().map(|seat| seat.seat % 40).max()
     };
-    assert_eq!((farthest(1), farthest(2)), (Some(39), Some(2)));
+    assert_eq!(
+        (farthest(1), farthest(Feature::HIGHEST_LEVEL)),
+        (Some(39), Some(2))
+    );
 }
 
 #[test]
@@ -300,8 +303,7 @@ fn unknown_category_is_not_reported_as_sold_out() {
         }],
     };
     let hold = |level, category, blocked: &[SeatRef]| {
-        let (mut client, _) = set_up(&venue, blocked);
-        client.sale.raise_level(level);
+        let (mut client, _) = set_up(&venue, blocked, level);
         let line = best_line(1, CategoryChoice::Exactly(category), 1, false, false);
         client.place(&[line], &[], &[0])
     };
@@ -311,9 +313,12 @@ fn unknown_category_is_not_reported_as_sold_out() {
         next_deadline_ms: 0,
     });
     assert_eq!(hold(1, 7, &[]), sold_out);
-    assert_eq!(hold(2, 7, &[]), Outcome::Rejected(Rejection::NoSuchSeats));
+    assert_eq!(
+        hold(Feature::HIGHEST_LEVEL, 7, &[]),
+        Outcome::Rejected(Rejection::NoSuchSeats)
+    );
     let all: Vec<SeatRef> = (0..4).map(|seat| SeatRef { section: 0, seat }).collect();
-    assert_eq!(hold(2, 0, &all), sold_out);
+    assert_eq!(hold(Feature::HIGHEST_LEVEL, 0, &all), sold_out);
 }
 
 proptest! {
@@ -321,12 +326,13 @@ proptest! {
 
     #[test]
     fn adjacent_seats_are_optimal(seed in any::<u64>()) {
-        assert_optimal(seed);
+        assert_optimal(seed, Feature::HIGHEST_LEVEL);
+assert_optimal(seed, 1);
     }
 
     #[test]
     fn a_split_party_sits_in_the_fewest_pieces(seed in any::<u64>()) {
         assert_minimal_split(seed, 1);
-        assert_minimal_split(seed, 2);
+        assert_minimal_split(seed, Feature::HIGHEST_LEVEL);
     }
 }

@@ -22,8 +22,7 @@ impl Shops {
             shared_buyers,
             ..SaleRules::default()
         };
-        let mut sale = standing_sale(100, rules);
-        sale.raise_level(level);
+        let sale = standing_sale(100, rules, level);
         let mut shops = Shops { sale, calls: 0 };
         shops.apply(1, Action::Open).unwrap();
         shops

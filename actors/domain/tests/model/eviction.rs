@@ -3,17 +3,22 @@
 //! A key contains its creation time. Eviction raises the partner's *watermark*, and an unknown key that is not newer
 //! than the watermark is rejected as expired.
 
-use onsale_domain::Sale;
 use onsale_domain::outcome::Outcome;
 use onsale_domain::rejection::{Phase, Rejection};
 use onsale_domain::rules::SaleRules;
+use onsale_domain::sale::FIRST_LEVEL;
+use onsale_domain::{Feature, Sale};
 
 use crate::model::steps::{Action, Step, key, standing_sale};
 
 const HOUR_MS: u64 = 60 * 60 * 1000;
 
 fn sale() -> Sale {
-    standing_sale(10, SaleRules::default())
+    sale_at(Feature::HIGHEST_LEVEL)
+}
+
+fn sale_at(level: u32) -> Sale {
+    standing_sale(10, SaleRules::default(), level)
 }
 
 /// Builds request number `n`, with a key that was created at `at_ms`.
@@ -75,8 +80,8 @@ fn request_whose_key_would_expire_is_not_rejected_early() {
 }
 
 #[test]
-fn rejections_are_kept_for_65536_entries() {
-    let mut sale = sale();
+fn rejections_are_kept_for_65536_entries_and_then_expire_keys_at_level_1() {
+    let mut sale = sale_at(FIRST_LEVEL);
     let mut steps = Vec::new();
     let mut snapshot = None;
     // The table may exceed its capacity by 64 entries, and then evicts 64 at once.
@@ -117,9 +122,8 @@ fn confirmation_survives_evictions_caused_by_other_buyers() {
     let confirm = |n, hold, order| step(1_500, n, Action::Confirm { hold, order });
     // Flood the table with rejections, or with holds that are placed and released.
     for use_rejections in [true, false] {
-        for level in [1, 2] {
-            let mut sale = sale();
-            sale.raise_level(level);
+        for level in [FIRST_LEVEL, Feature::HIGHEST_LEVEL] {
+            let mut sale = sale_at(level);
             apply(&mut sale, 1_000, &step(1_000, 1, Action::Open));
             for hold in [1, 2] {
                 let held = apply(&mut sale, 1_000, &step(1_000, 1 + hold as u64, place(hold)));
@@ -145,7 +149,7 @@ fn confirmation_survives_evictions_caused_by_other_buyers() {
             let expired = Outcome::Rejected(Rejection::KeyExpired);
             // From log level 2 on, a confirmation of an active hold is accepted despite its old key.
             match level {
-                1 => assert_eq!(late, expired),
+                FIRST_LEVEL => assert_eq!(late, expired),
                 _ => assert!(matches!(late, Outcome::Done(_)), "{late:?}"),
             }
             // The retry of an evicted confirmation reports an expired key. It does not claim that the payment failed.
@@ -195,7 +199,6 @@ fn successes_are_kept_for_65536_entries() {
 #[test]
 fn key_from_provisional_time_is_remembered_after_the_confirmation() {
     let (mut sale, real_ms) = (sale(), 400 * HOUR_MS);
-    sale.raise_level(onsale_domain::Feature::ProvisionalTime.level());
     let open = step(real_ms, 1, Action::Open);
     let first = apply(&mut sale, HOUR_MS, &open);
     assert!(matches!(first, Outcome::Done(_)));
@@ -208,7 +211,6 @@ fn key_from_provisional_time_is_remembered_after_the_confirmation() {
 #[test]
 fn skipped_gap_expires_no_keys_of_the_provisional_time() {
     let (mut sale, since_ms, to_ms) = (sale(), 0, 400 * HOUR_MS);
-    sale.raise_level(onsale_domain::Feature::ProvisionalTime.level());
     let open = step(HOUR_MS, 1, Action::Open);
     let first = apply(&mut sale, HOUR_MS, &open);
     let mut skip = open.request();
@@ -225,7 +227,6 @@ fn skipped_gap_expires_no_keys_of_the_provisional_time() {
 #[test]
 fn forgotten_key_from_the_future_expires_no_new_keys() {
     let mut sale = sale();
-    sale.raise_level(onsale_domain::Feature::ProvisionalTime.level());
     let future = step(20_000 * HOUR_MS, 1, Action::Open);
     apply(&mut sale, HOUR_MS, &future);
     let toggle = |n: u64| {
@@ -253,8 +254,8 @@ fn forgotten_key_from_the_future_expires_no_new_keys() {
 }
 
 #[test]
-fn missing_future_and_reused_keys_are_rejected() {
-    let mut sale = sale();
+fn missing_future_and_reused_keys_are_rejected_before_provisional_time() {
+    let mut sale = sale_at(Feature::ProvisionalTime.level() - 1);
     let now = 50 * HOUR_MS;
     let keyless = Step {
         key: 0,

@@ -160,7 +160,7 @@ fn fuzz_apply(seed: u64) {
         test_mode: true,
         ..SaleRules::default()
     };
-    let Ok(mut sale) = Sale::new(&venue, rules, seed) else {
+    let Ok(mut sale) = Sale::new(&venue, rules, seed, onsale_domain::Feature::HIGHEST_LEVEL) else {
         panic!("seed {seed}: a valid venue was rejected");
     };
     let mut changes: Vec<Change> = Vec::new();
@@ -200,7 +200,13 @@ fn fuzz_apply(seed: u64) {
 fn fuzz_restore(seed: u64) {
     let mut rng = Rng(seed);
     let venue = random::venue(&mut rng);
-    let mut sale = Sale::new(&venue, SaleRules::default(), seed).unwrap();
+    let mut sale = Sale::new(
+        &venue,
+        SaleRules::default(),
+        seed,
+        onsale_domain::Feature::HIGHEST_LEVEL,
+    )
+    .unwrap();
     for number in 0..40_u64 {
         let best = |n: u64| best_line(n as u16, CategoryChoice::Any, 0, false, true);
         let action = match (number, rng.below(3)) {
@@ -282,7 +288,15 @@ fn a_venue_that_is_too_large_is_refused() {
         capacity,
         category: 0,
     };
-    let refused = |sections| Sale::new(&Venue { sections }, SaleRules::default(), 1).is_err();
+    let refused = |sections| {
+        Sale::new(
+            &Venue { sections },
+            SaleRules::default(),
+            1,
+            onsale_domain::Feature::HIGHEST_LEVEL,
+        )
+        .is_err()
+    };
     assert!(refused(vec![general(u32::MAX), general(u32::MAX)]));
     assert!(refused(vec![general(0); 70_000]));
     let rows = vec![RowPlan {

@@ -30,7 +30,11 @@ fn place(sale: &mut Sale, at_ms: u64, hold: u128, ttl_ms: u32) {
 
 #[test]
 fn image_is_unchanged_by_later_commands() {
-    let mut sale = standing_sale(2 * HOLDS, SaleRules::default());
+    let mut sale = standing_sale(
+        2 * HOLDS,
+        SaleRules::default(),
+        onsale_domain::Feature::HIGHEST_LEVEL,
+    );
     apply(&mut sale, START_MS, 1 << 40, Action::Open);
     for hold in 1..=HOLDS {
         // Every third hold expires early.

@@ -7,8 +7,9 @@
 
 mod revision;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
+use onsale_domain::Feature;
 use onsale_domain::command::HoldLine;
 use onsale_domain::ids::{ChannelId, HoldId, Revision, SeatRef};
 use onsale_domain::outcome::{Done, Outcome, SeatRun, SeatRuns};
@@ -40,10 +41,18 @@ pub struct Order {
     pub paid: bool,
 }
 
-/// Maps a partner and an idempotency key to the request's hash, the time it was applied, and its outcome.
-type Outcomes = BTreeMap<(u32, u128), (u64, u64, Outcome)>;
+/// Maps a partner and an idempotency key to the request's hash and its outcome.
+type Outcomes = BTreeMap<(u32, u128), (u64, Outcome)>;
+
+const DAY_MS: u64 = 86_400_000;
+/// How far a key's creation time may be ahead before it is from the future.
+const AHEAD_MS: u64 = 300_000;
 
 pub struct Reference {
+    level: u32,
+    /// For each line of the next request that may split, the seats that the sale has picked up to it. Placing the
+    /// pieces near each other is a heuristic, so the model checks that choice instead of predicting it.
+    pub splits: Vec<SeatRuns>,
     pub sections: Vec<Section>,
     pub plan_version: u32,
     retired: Vec<SeatRef>,
@@ -56,6 +65,8 @@ pub struct Reference {
     /// The ID of each hold that has ended, with the rejection that a later command for it gets.
     ended: Vec<(u128, Rejection)>,
     outcomes: Outcomes,
+    /// The time, partner and key of each success, oldest first.
+    successes: VecDeque<(u64, u32, u128)>,
     /// The creation time of each partner's newest evicted key.
     watermarks: BTreeMap<u32, u64>,
 }
@@ -65,8 +76,11 @@ fn seat_count(runs: &[SeatRun]) -> u32 {
 }
 
 impl Reference {
-    pub fn new(venue: &Venue, rules: SaleRules) -> Reference {
+    pub fn new(venue: &Venue, rules: SaleRules, level: u32) -> Reference {
         Reference {
+            level,
+            splits: Vec::new(),
+            successes: VecDeque::new(),
             sections: seating::sections(venue),
             rules,
             plan_version: 0,
@@ -100,45 +114,60 @@ impl Reference {
             return Outcome::Rejected(Rejection::KeyMissing);
         }
         self.evict_old_keys();
-        if let Some((hash, _, outcome)) = self.outcomes.get(&(step.partner, step.key)) {
+        if let Some((hash, outcome)) = self.outcomes.get(&(step.partner, step.key)) {
             return if *hash == step.hash {
                 outcome.clone()
             } else {
                 Outcome::Rejected(Rejection::KeyReused)
             };
         }
-        // A key's top 48 bits are its creation time, which may be at most five minutes ahead.
+        // A key's top 48 bits are its creation time.
         let created_at_ms = (step.key >> 80) as u64;
-        if created_at_ms > self.now_ms + 300_000 {
+        if created_at_ms > now_ms + AHEAD_MS && !self.has(Feature::ProvisionalTime) {
             return Outcome::Rejected(Rejection::KeyFromFuture);
         }
-        // A key this old may have been applied and then forgotten, so applying it could repeat its effect.
+        // A key this old may have been applied and then forgotten, so applying it could repeat its effect. A hold that
+        // still exists proves that its confirmation was not.
         let watermark = self.watermarks.get(&step.partner);
-        if watermark.is_some_and(|watermark| created_at_ms <= *watermark) {
+        let is_live = |hold| self.holds.iter().any(|it| it.id == hold);
+        let confirms_live_hold =
+            matches!(step.action, Action::Confirm { hold, .. } if is_live(hold));
+        if watermark.is_some_and(|watermark| created_at_ms <= *watermark)
+            && !(confirms_live_hold && self.has(Feature::OldKeysStayUsable))
+        {
             return Outcome::Rejected(Rejection::KeyExpired);
         }
         let outcome = self.decide(step).unwrap_or_else(Outcome::Rejected);
-        self.outcomes.insert(
-            (step.partner, step.key),
-            (step.hash, self.now_ms, outcome.clone()),
-        );
+        self.outcomes
+            .insert((step.partner, step.key), (step.hash, outcome.clone()));
+        if matches!(outcome, Outcome::Done(_)) {
+            self.successes.push_back((now_ms, step.partner, step.key));
+        }
         outcome
     }
 
-    /// Forgets successes after 24 hours, and raises their partners' watermarks.
+    /// Forgets successes in order after 24 hours, and raises their partners' watermarks. For a key from the future, the
+    /// hours count from its creation time.
     fn evict_old_keys(&mut self) {
-        let now_ms = self.now_ms;
-        let is_old = |at_ms: u64, outcome: &Outcome| {
-            matches!(outcome, Outcome::Done(_)) && at_ms + 86_400_000 <= now_ms
-        };
-        for ((partner, key), (_, at_ms, outcome)) in &self.outcomes {
-            if is_old(*at_ms, outcome) {
-                let mark = self.watermarks.entry(*partner).or_default();
-                *mark = (*mark).max((key >> 80) as u64);
+        while let Some(&(at_ms, partner, key)) = self.successes.front() {
+            let created_at_ms = (key >> 80) as u64;
+            let from_ms = if created_at_ms > at_ms + AHEAD_MS {
+                created_at_ms
+            } else {
+                at_ms
+            };
+            if from_ms + DAY_MS > self.now_ms {
+                break;
             }
+            self.successes.pop_front();
+            self.outcomes.remove(&(partner, key));
+            let mark = self.watermarks.entry(partner).or_default();
+            *mark = created_at_ms.max(*mark);
         }
-        self.outcomes
-            .retain(|_, (_, at_ms, outcome)| !is_old(*at_ms, outcome));
+    }
+
+    fn has(&self, feature: Feature) -> bool {
+        feature.is_active_at(self.level)
     }
 
     fn done(&self, deadline_ms: u64, runs: &[SeatRun]) -> Outcome {
@@ -290,7 +319,15 @@ impl Reference {
         {
             return Err(Rejection::RulesInvalid);
         }
-        self.rules = rules.clone();
+        let test_mode = if self.has(Feature::LeavingTestMode) {
+            self.rules.test_mode
+        } else {
+            rules.test_mode
+        };
+        self.rules = SaleRules {
+            test_mode,
+            ..rules.clone()
+        };
         self.revision += 1;
         Ok(self.done(0, &[]))
     }
@@ -399,10 +436,12 @@ impl Reference {
 
     fn find_hold(&self, step: &Step, id: u128) -> Result<usize, Rejection> {
         let Some(at) = self.holds.iter().position(|hold| hold.id == id) else {
-            // If an ID was reused, a release or expiry takes precedence over a confirmation.
+            // If an ID was reused, its latest ending counts. At older levels, a release or expiry comes first.
             let latest = |confirmed: bool| {
                 self.ended.iter().rev().find(|(ended, reason)| {
-                    *ended == id && (*reason == Rejection::HoldConfirmed) == confirmed
+                    *ended == id
+                        && (self.has(Feature::LatestHoldEnding)
+                            || (*reason == Rejection::HoldConfirmed) == confirmed)
                 })
             };
             return Err(latest(false)
@@ -459,20 +498,40 @@ impl Reference {
         Ok(self.done(deadline_ms, &runs))
     }
 
-    /// Returns the buyer, channel and seat count of each hold and paid order.
-    fn usage(&self) -> Vec<(u128, u16, u32)> {
-        let held = self
-            .holds
-            .iter()
-            .map(|hold| (hold.buyer, hold.channel, seat_count(&hold.runs)));
-        let paid = self.orders.iter().filter(|order| order.paid);
-        held.chain(paid.map(|order| (order.buyer, order.channel, seat_count(&order.runs))))
-            .collect()
+    /// Returns the key under which a buyer's tickets are counted, or `None` for an anonymous buyer.
+    fn person(&self, partner: u32, buyer: u128) -> Option<(u32, u128)> {
+        if !self.has(Feature::BuyersPerPartner) {
+            return Some((0, buyer));
+        }
+        (buyer != 0).then_some((if self.rules.shared_buyers { 0 } else { partner }, buyer))
     }
 
-    fn check_limits(&self, buyer: u128, channel: u16, requested: u32) -> Result<(), Rejection> {
-        let usage = self.usage();
-        let of_buyer = usage.iter().filter(|(other, ..)| *other == buyer);
+    /// Returns the person, channel and seat count of each hold and paid order.
+    fn usage(&self) -> Vec<(Option<(u32, u128)>, u16, u32)> {
+        let held = self.holds.iter().map(|hold| {
+            (
+                self.person(hold.partner, hold.buyer),
+                hold.channel,
+                seat_count(&hold.runs),
+            )
+        });
+        let paid = self.orders.iter().filter(|order| order.paid);
+        held.chain(paid.map(|order| {
+            (
+                self.person(order.partner, order.buyer),
+                order.channel,
+                seat_count(&order.runs),
+            )
+        }))
+        .collect()
+    }
+
+    fn check_limits(&self, step: &Step, buyer: u128, requested: u32) -> Result<(), Rejection> {
+        let (usage, person, channel) =
+            (self.usage(), self.person(step.partner, buyer), step.channel);
+        let of_buyer = usage
+            .iter()
+            .filter(|(other, ..)| person.is_some() && *other == person);
         let already: u32 = of_buyer.map(|(.., seats)| seats).sum();
         let limit = self.rules.buyer_limit;
         if limit > 0 && already + requested > limit {
@@ -596,7 +655,7 @@ impl Reference {
                 check_kind(*section, false)?;
             }
         }
-        self.check_limits(buyer, step.channel, requested)?;
+        self.check_limits(step, buyer, requested)?;
         // Pick the seats, undo the temporary marks, and then hold them.
         let before = self.sections.clone();
         let result = self.pick(lines, seats, sections);
@@ -635,7 +694,7 @@ impl Reference {
     ) -> Result<(Vec<SeatRef>, BTreeMap<u16, u16>), Rejection> {
         let (mut picked, mut general) = (Vec::new(), BTreeMap::new());
         let (mut seats, mut sections) = (seats.iter(), sections.iter());
-        for line in lines {
+        for (number, line) in lines.iter().enumerate() {
             match line {
                 HoldLine::Seats { count } => {
                     let chosen: Vec<SeatRef> =
@@ -706,7 +765,8 @@ impl Reference {
                         category: *category,
                         sections: &only_in,
                     };
-                    self.pick_best(usize::from(*quantity), &filter, *split, &mut picked)?;
+                    let split = split.then(|| self.splits[number].clone());
+                    self.pick_best(usize::from(*quantity), &filter, split, &mut picked)?;
                 }
             }
         }
@@ -730,14 +790,19 @@ impl Reference {
         &mut self,
         n: usize,
         filter: &Filter<'_>,
-        split: bool,
+        split: Option<SeatRuns>,
         picked: &mut Vec<SeatRef>,
     ) -> Result<(), Rejection> {
-        if let Some((section, first)) = seating::best(&self.sections, filter, n) {
+        if let Some((section, first)) =
+            seating::best_for_party(&self.sections, filter, n, self.level)
+        {
             self.mark_picked(section, first, n, picked);
             return Ok(());
         }
         let Stock { free, held, runs } = seating::stock(&self.sections, filter);
+        if self.has(Feature::NoSuchSeats) && !seating::has_match(&self.sections, filter) {
+            return Err(Rejection::NoSuchSeats);
+        }
         if (free as usize) < n {
             return Err(Rejection::SoldOut {
                 free,
@@ -745,15 +810,29 @@ impl Reference {
                 next_deadline_ms: self.next_deadline_ms(held),
             });
         }
-        let pieces = if split {
-            seating::split(&runs, n)
-        } else {
-            None
-        };
+        let pieces = split.as_ref().and_then(|_| seating::split(&runs, n));
         let Some((section, sizes)) = pieces else {
             let longest = runs.iter().map(|(_, len)| *len).max().unwrap_or(0) as u16;
             return Err(Rejection::NotEnoughAdjacent { longest, free });
         };
+        let runs = split.iter().flat_map(SeatRuns::as_slice);
+        let seats = runs.flat_map(|run| {
+            (0..u32::from(run.count)).map(|at| SeatRef {
+                section: run.section,
+                seat: run.first + at,
+            })
+        });
+        let chosen = Vec::from_iter(
+            seats.filter(|seat| self.seat_state(seat).is_ok() && !picked.contains(seat)),
+        );
+        if self.has(Feature::NearbySplits)
+            && seating::is_valid_split(&self.sections, filter, (section, &sizes), &chosen)
+        {
+            for seat in chosen {
+                self.mark_picked(usize::from(seat.section), seat.seat as usize, 1, picked);
+            }
+            return Ok(());
+        }
         let only = section.map(|section| vec![section as u16]);
         let narrowed = Filter {
             sections: only.as_deref().unwrap_or(filter.sections),

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use onsale_domain::Feature;
 use onsale_domain::command::CategoryChoice;
+use onsale_domain::ids::SeatRef;
 use onsale_domain::venue::{Attributes, SectionPlan, Venue};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,6 +25,8 @@ pub struct Seat {
     pub weight: i128,
     /// Whether the next seat is adjacent, and of the same category and class.
     pub joined: bool,
+    /// Whether the next seat is adjacent, of whatever category and class.
+    adjoins_next: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -61,6 +65,7 @@ pub fn sections(venue: &Venue) -> Vec<Section> {
                         // The penalty exceeds the capped distance, so any clear view beats a restricted one.
                         weight: distance.min((1 << 22) - 1) + if restricted { 1 << 26 } else { 0 },
                         joined: !plan.aisle_after,
+                        adjoins_next: !plan.aisle_after,
                     });
                 }
                 let last = seats.len();
@@ -69,6 +74,7 @@ pub fn sections(venue: &Venue) -> Vec<Section> {
                         && seats[at].category == seats[at + 1].category
                         && seats[at].accessible_class == seats[at + 1].accessible_class;
                     seats[at].joined &= same;
+                    seats[at].adjoins_next &= at + 1 < last;
                 }
             }
             Section::Seats(seats)
@@ -89,13 +95,29 @@ impl Filter<'_> {
     }
 
     fn allows(&self, seat: &Seat) -> bool {
-        seat.accessible_class == self.accessible
-            && match self.category {
-                CategoryChoice::Any => true,
-                CategoryChoice::Exactly(category) => seat.category == category,
-                // Better categories have lower numbers.
-                CategoryChoice::AtMost(category) => seat.category >= category,
-            }
+        seat.accessible_class == self.accessible && self.allows_category(seat)
+    }
+
+    /// Returns the index and seats of each allowed section.
+    fn seats<'s>(&self, sections: &'s [Section]) -> impl Iterator<Item = (usize, &'s [Seat])> {
+        sections
+            .iter()
+            .enumerate()
+            .filter_map(|(number, section)| match section {
+                Section::Seats(seats) if self.allows_section(number) => {
+                    Some((number, seats.as_slice()))
+                }
+                _ => None,
+            })
+    }
+
+    fn allows_category(&self, seat: &Seat) -> bool {
+        match self.category {
+            CategoryChoice::Any => true,
+            CategoryChoice::Exactly(category) => seat.category == category,
+            // Better categories have lower numbers.
+            CategoryChoice::AtMost(category) => seat.category >= category,
+        }
     }
 }
 
@@ -257,4 +279,89 @@ pub fn split(runs: &[(usize, usize)], n: usize) -> Option<(Option<usize>, Vec<us
         }
     }
     best.map(|((_, _, _, section), sizes)| (section, sizes))
+}
+
+/// Returns whether the venue has any seat of the requested kind, in whatever state.
+pub fn has_match(sections: &[Section], filter: &Filter<'_>) -> bool {
+    filter
+        .seats(sections)
+        .any(|(_, seats)| seats.iter().any(|seat| filter.allows(seat)))
+}
+
+/// Returns the best `count` adjacent seats at a log level. From `CompanionSeats` on, a wheelchair user's party of up to
+/// four also takes ordinary seats, if it then needs fewer wheelchair places.
+pub fn best_for_party(
+    sections: &[Section],
+    filter: &Filter<'_>,
+    count: usize,
+    level: u32,
+) -> Option<(usize, usize)> {
+    let marked = best(sections, filter, count);
+    if !filter.accessible || count > 4 || !Feature::CompanionSeats.is_active_at(level) {
+        return marked;
+    }
+    let (mut limit, mut candidates) = (usize::MAX, Vec::new());
+    for (section, seats) in filter.seats(sections) {
+        for (first, party) in seats.windows(count).enumerate() {
+            let (last, wheelchairs) = (
+                first + count - 1,
+                party.iter().filter(|it| it.wheelchair).count(),
+            );
+            if marked == Some((section, first)) {
+                limit = wheelchairs;
+            }
+            let is_usable = |it: &Seat| it.state == State::Free && filter.allows_category(it);
+            if wheelchairs > 0
+                && party.iter().all(is_usable)
+                && party[..count - 1].iter().all(|it| it.adjoins_next)
+            {
+                // A wheelchair place beside the party loses its companion seat.
+                let before = first.checked_sub(1).filter(|at| seats[*at].joined);
+                let beside = before
+                    .into_iter()
+                    .chain(seats[last].joined.then_some(last + 1));
+                let stranded = beside
+                    .filter(|at| seats[*at].wheelchair && seats[*at].state == State::Free)
+                    .count();
+                let ordinary = party.iter().filter(|it| !it.accessible_class).count();
+                let weight: i128 = party.iter().map(|it| it.weight).sum();
+                candidates.push((wheelchairs, stranded, ordinary, weight, section, first));
+            }
+        }
+    }
+    let better = candidates.into_iter().filter(|it| it.0 < limit).min();
+    better
+        .map(|(.., section, first)| (section, first))
+        .or(marked)
+}
+
+/// Returns whether these sorted seats are a valid way to seat a party for which `split` has planned the section and the
+/// sizes. They must be available and form the planned pieces, or one more in one section if nobody sits alone.
+pub fn is_valid_split(
+    sections: &[Section],
+    filter: &Filter<'_>,
+    (section, sizes): (Option<usize>, &[usize]),
+    chosen: &[SeatRef],
+) -> bool {
+    let seat = |it: &SeatRef| {
+        let (_, seats) = filter
+            .seats(sections)
+            .find(|(number, _)| *number == usize::from(it.section))?;
+        seats
+            .get(it.seat as usize)
+            .filter(|seat| seat.state == State::Free && filter.allows(seat))
+    };
+    let are_joined = |a: &SeatRef, b: &SeatRef| {
+        a.section == b.section && a.seat + 1 == b.seat && seat(a).is_some_and(|it| it.joined)
+    };
+    let has_wheelchair = |piece: &[SeatRef]| piece.iter().filter_map(seat).any(|it| it.wheelchair);
+    let mut actual = Vec::from_iter(chosen.chunk_by(are_joined).map(<[SeatRef]>::len));
+    actual.sort_by(|a, b| b.cmp(a));
+    let is_in_one_section = chosen.iter().all(|it| it.section == chosen[0].section);
+    let is_as_planned = actual == sizes && (section.is_none() || is_in_one_section);
+    let is_finer = actual.len() == sizes.len() + 1 && is_in_one_section && !actual.contains(&1);
+    chosen.len() == sizes.iter().sum::<usize>()
+        && chosen.iter().all(|it| seat(it).is_some())
+        && (is_as_planned || is_finer && !filter.accessible)
+        && (!filter.accessible || chosen.chunk_by(are_joined).all(has_wheelchair))
 }

@@ -139,12 +139,12 @@ impl Action {
 }
 
 /// Returns a sale with one general-admission section.
-pub fn standing_sale(capacity: u32, rules: SaleRules) -> Sale {
+pub fn standing_sale(capacity: u32, rules: SaleRules, level: u32) -> Sale {
     let sections = vec![SectionPlan::General {
         capacity,
         category: 0,
     }];
-    Sale::new(&Venue { sections }, rules, 5).unwrap()
+    Sale::new(&Venue { sections }, rules, 5, level).unwrap()
 }
 
 pub fn best_line(

@@ -3,14 +3,16 @@
 
 use std::sync::Arc;
 
+use onsale_domain::Feature;
 use onsale_domain::Sale;
 use onsale_domain::SectionPlanes;
 use onsale_domain::change::{Change, Fact};
-use onsale_domain::command::{CategoryChoice, HoldLine};
+use onsale_domain::command::{CategoryChoice, Command, HoldLine, PlaceHold, Request};
 use onsale_domain::ids::SeatRef;
 use onsale_domain::invariants;
-use onsale_domain::outcome::Outcome;
+use onsale_domain::outcome::{Outcome, SeatRuns};
 use onsale_domain::plan::PlanRevision;
+use onsale_domain::sale::FIRST_LEVEL;
 use onsale_domain::venue::{SectionPlan, Venue};
 use proptest::prelude::*;
 
@@ -273,16 +275,52 @@ fn check_changes(revision: u64, changes: &[Change], context: &str) {
     }
 }
 
-fn walk(seed: u64, steps: usize) {
+/// Returns the value of `Reference::splits` for a call, by trying its first lines on copies of the sale.
+fn splits(sale: &Sale, at_ms: u64, step: &Step) -> Vec<SeatRuns> {
+    let request = step.request();
+    let Command::PlaceHold(whole) = &request.command else {
+        return Vec::new();
+    };
+    let (mut seats, mut sections, mut found) = (0, 0, Vec::new());
+    for (number, line) in whole.lines.iter().enumerate() {
+        match line {
+            HoldLine::Seats { count } => seats += usize::from(*count),
+            HoldLine::BestAvailable { section_count, .. } => {
+                sections += usize::from(*section_count)
+            }
+            HoldLine::General { .. } => {}
+        }
+        let mut picked = SeatRuns::default();
+        if let HoldLine::BestAvailable { split: true, .. } = line
+            && let (Some(seats), Some(sections)) =
+                (whole.seats.get(..seats), whole.sections.get(..sections))
+        {
+            let command = Command::PlaceHold(PlaceHold {
+                lines: &whole.lines[..=number],
+                seats,
+                sections,
+                ..*whole
+            });
+            let first_lines = Request { command, ..request };
+            if let Outcome::Done(done) = sale.clone().apply(at_ms, &first_lines, &mut Vec::new()) {
+                picked = done.seats;
+            }
+        }
+        found.push(picked);
+    }
+    found
+}
+
+fn walk(seed: u64, steps: usize, level: u32) {
     let mut rng = Rng(seed);
     let venue = random::venue(&mut rng);
     let mut rules = random::rules(&mut rng, &venue);
     if rng.one_in(2) {
         rules.channels.clear();
     }
-    let mut sale = Sale::new(&venue, rules.clone(), seed).unwrap();
+    let mut sale = Sale::new(&venue, rules.clone(), seed, level).unwrap();
     let mut replica = sale.clone();
-    let mut reference = Reference::new(&venue, rules);
+    let mut reference = Reference::new(&venue, rules, level);
     let mut past: Vec<Step> = Vec::new();
     let mut snapshot = None;
     let mut at_ms = 1_000_000_u64;
@@ -325,6 +363,7 @@ fn walk(seed: u64, steps: usize) {
         assert_eq!(sale.digest(), digest_before);
 
         // Apply the step to the sale and the model, and compare them.
+        reference.splits = splits(&sale, at_ms, &step);
         let outcome = sale.apply(at_ms, &step.request(), &mut changes);
         let expected = reference.apply(at_ms, &step);
         assert_eq!(outcome, expected, "{context}");
@@ -369,6 +408,19 @@ proptest! {
 
     #[test]
     fn sale_matches_the_reference_model(seed in any::<u64>(), steps in 1..220_usize) {
-        walk(seed, steps);
+        walk(seed, steps, Feature::HIGHEST_LEVEL);
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn sale_matches_the_reference_model_at_older_levels(
+        seed in any::<u64>(),
+        steps in 1..220_usize,
+        level in FIRST_LEVEL..Feature::HIGHEST_LEVEL,
+    ) {
+        walk(seed, steps, level);
     }
 }

@@ -248,8 +248,7 @@ fn visitors_are_notified_of_their_turn_and_of_returned_tickets() {
             category,
         })
         .into();
-    shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1).unwrap();
-    shop.sale.raise_level(NEWEST_LEVEL);
+    shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1, NEWEST_LEVEL).unwrap();
     shop.set_policy("post = 'mail'");
     let plan = Plan {
         lobby_at_ms: shop.now_ms,

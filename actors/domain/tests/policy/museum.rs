@@ -100,8 +100,7 @@ fn long_calendar(policy: &str) -> TestEvent {
 #[test]
 fn long_calendar_needs_level_4() {
     let mut event = long_calendar("");
-    event.sale = onsale_domain::Sale::new(event.sale.venue(), SaleRules::default(), 1).unwrap();
-    event.sale.raise_level(3);
+    event.sale = onsale_domain::Sale::new(event.sale.venue(), SaleRules::default(), 1, 3).unwrap();
     assert_eq!(
         event.set_policy(&file("policies", "museum")),
         Err(RulesInvalid)

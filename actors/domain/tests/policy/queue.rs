@@ -37,8 +37,7 @@ fn announced(level: u32) -> Shop {
             category,
         })
         .into();
-    shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1).unwrap();
-    shop.sale.raise_level(level);
+    shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1, level).unwrap();
     if shop.sale.has(Feature::CorrectedPrices) {
         shop.set_policy("post = 'mail'\nhandover = 'free'");
         shop.run(Command::SetPrices(prices));

@@ -68,8 +68,7 @@ fn best_available_skips_sections_whose_entry_has_ended() {
     };
     let sections = vec![section; 2];
     let mut shop = Shop::new("");
-    shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1).unwrap();
-    shop.sale.raise_level(NEWEST_LEVEL);
+    shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1, NEWEST_LEVEL).unwrap();
     shop.run(Command::OpenSale);
     let until_ms = START_MS + DAY_MS;
     end_entry(&mut shop, &[START_MS, until_ms]);

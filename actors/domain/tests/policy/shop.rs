@@ -106,8 +106,7 @@ impl Shop {
             test_mode: true,
             ..SaleRules::default()
         };
-        let mut sale = Sale::new(&Venue { sections }, rules, 1).unwrap();
-        sale.raise_level(level);
+        let sale = Sale::new(&Venue { sections }, rules, 1, level).unwrap();
         let mut shop = Shop {
             sale,
             now_ms: START_MS - 60 * DAY_MS,

@@ -100,8 +100,7 @@ impl TestEvent {
             starts_at_ms: at("2083-07-09T12:00+02:00"),
             ..PolicyContext::default()
         };
-        let mut sale = Sale::new(&venue, rules, 1).unwrap();
-        sale.raise_level(NEWEST_LEVEL);
+        let sale = Sale::new(&venue, rules, 1, NEWEST_LEVEL).unwrap();
         let mut event = TestEvent {
             sale,
             now_ms: at(now),

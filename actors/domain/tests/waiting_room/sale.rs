@@ -30,6 +30,10 @@ struct TestEvent {
 
 impl TestEvent {
     fn new() -> TestEvent {
+        TestEvent::at_level(Feature::HIGHEST_LEVEL)
+    }
+
+    fn at_level(level: u32) -> TestEvent {
         let venue = Venue {
             sections: vec![SectionPlan::General {
                 capacity: 100,
@@ -37,7 +41,7 @@ impl TestEvent {
             }],
         };
         TestEvent {
-            sale: Sale::new(&venue, SaleRules::default(), 7).unwrap(),
+            sale: Sale::new(&venue, SaleRules::default(), 7, level).unwrap(),
             now_ms: 1,
             calls: 0,
         }
@@ -215,8 +219,9 @@ fn expired_hold_is_credited_to_a_valid_pass() {
 }
 
 #[test]
-fn visitor_belongs_to_one_partner_and_cannot_hold_after_removal() {
-    let mut event = TestEvent::with_room();
+fn visitor_belongs_to_one_partner_at_level_1() {
+    let mut event = TestEvent::at_level(onsale_domain::sale::FIRST_LEVEL);
+    event.apply(1, Command::OpenRoom(Box::new(plan()))).unwrap();
     event.now_ms = LOBBY_MS;
     (1..=3).for_each(|visitor| event.join(visitor).unwrap());
     let visitor = VisitorId(1);
@@ -229,6 +234,14 @@ fn visitor_belongs_to_one_partner_and_cannot_hold_after_removal() {
     assert_eq!(result, Err(Rejection::VisitorOfAnotherPartner));
     let result = event.apply(2, Command::LeaveRoom { visitor });
     assert_eq!(result, Err(Rejection::VisitorOfAnotherPartner));
+}
+
+#[test]
+fn visitor_cannot_hold_after_removal() {
+    let mut event = TestEvent::with_room();
+    event.now_ms = LOBBY_MS;
+    (1..=3).for_each(|visitor| event.join(visitor).unwrap());
+    let visitor = VisitorId(1);
     event.now_ms = OPEN_MS;
     event.apply(0, Command::ExpireHolds).unwrap();
     event.admit(3);
@@ -251,7 +264,6 @@ fn visitor_belongs_to_one_partner_and_cannot_hold_after_removal() {
 #[test]
 fn visitor_ids_are_scoped_to_their_partner() {
     let mut event = TestEvent::new();
-    event.sale.raise_level(2);
     event.apply(1, Command::OpenRoom(Box::new(plan()))).unwrap();
     event.now_ms = LOBBY_MS;
     let visitor = VisitorId(1);
@@ -297,7 +309,6 @@ fn visitor_ids_are_scoped_to_their_partner() {
 #[test]
 fn shared_buyer_id_is_one_visitor() {
     let mut event = TestEvent::new();
-    event.sale.raise_level(2);
     let rules = SaleRules {
         shared_buyers: true,
         ..SaleRules::default()
@@ -440,7 +451,6 @@ fn seats_released_after_a_sell_out_go_to_the_first_party_that_fits() {
 #[test]
 fn changed_hold_needs_the_pass_only_for_additional_tickets() {
     let mut event = TestEvent::with_room();
-    event.sale.raise_level(Feature::HIGHEST_LEVEL);
     event.now_ms = OPEN_MS;
     event.join(1).unwrap();
     event.admit(1);

@@ -60,7 +60,7 @@ impl Fixture {
             ..SaleRules::default()
         };
         Fixture {
-            sale: Sale::new(&venue(), rules, 5).expect("a venue"),
+            sale: Sale::new(&venue(), rules, 5, level::FIRST).expect("a venue"),
             calls: 0,
         }
     }

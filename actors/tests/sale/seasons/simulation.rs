@@ -93,7 +93,15 @@ impl Simulation {
             test_mode: true,
             ..SaleRules::default()
         };
-        let sale = |seed| Sale::new(&venue, rules.clone(), seed).unwrap();
+        let sale = |seed| {
+            Sale::new(
+                &venue,
+                rules.clone(),
+                seed,
+                onsale_domain::sale::FIRST_LEVEL,
+            )
+            .unwrap()
+        };
         let mut sim = Simulation {
             sales: (0..EVENTS as u64).map(sale).collect(),
             now_ms: START_MS,

@@ -66,8 +66,7 @@ fn sale_after_services() -> Sale {
         payment: charge().reference,
     };
     commands.splice(join_at..join_at, [place_hold(37, None), confirm]);
-    let mut sale = sale();
-    sale.raise_level(level);
+    let mut sale = sale(level);
     for (hash, command) in (1..).zip(commands) {
         let request = Request {
             partner: PartnerId(1),

@@ -20,7 +20,7 @@ pub const COMMANDS_MAX: usize = 60_000;
 pub(super) struct Keys {
     /// The request hash and outcome, by partner and key.
     outcomes: HashMap<(u32, u128), (u64, Outcome)>,
-    /// The time, partner and key of each successful call, oldest first.
+    /// The start of its retention, the partner and the key of each successful call, oldest first.
     successes: VecDeque<(u64, u32, u128)>,
     /// The newest timestamp among each partner's forgotten keys. Unknown keys up to that time are rejected.
     watermarks: BTreeMap<u32, u64>,
@@ -33,7 +33,13 @@ fn key_time_ms(key: u128) -> u64 {
 
 impl Keys {
     /// Returns the stored outcome of a retry, or the rejection of a bad key. Returns `None` for a new call.
-    pub fn lookup(&mut self, call: &Call, now_ms: u64) -> Option<Outcome> {
+    pub fn lookup(
+        &mut self,
+        call: &Call,
+        now_ms: u64,
+        accepts_old_key: bool,
+        accepts_future_key: bool,
+    ) -> Option<Outcome> {
         self.forget_old(now_ms);
         let reject = |rejection| Some(Outcome::Rejected(rejection));
         if call.key == 0 {
@@ -46,11 +52,13 @@ impl Keys {
                 reject(Rejection::KeyReused)
             };
         }
-        if key_time_ms(call.key) > now_ms + AHEAD_MAX_MS {
+        if key_time_ms(call.key) > now_ms + AHEAD_MAX_MS && !accepts_future_key {
             return reject(Rejection::KeyFromFuture);
         }
         let watermark_ms = self.watermarks.get(&call.partner);
-        if watermark_ms.is_some_and(|watermark_ms| key_time_ms(call.key) <= *watermark_ms) {
+        if watermark_ms.is_some_and(|watermark_ms| key_time_ms(call.key) <= *watermark_ms)
+            && !accepts_old_key
+        {
             return reject(Rejection::KeyExpired);
         }
         None
@@ -60,7 +68,14 @@ impl Keys {
         self.outcomes
             .insert((call.partner, call.key), (call.hash, outcome.clone()));
         if matches!(outcome, Outcome::Done(_)) {
-            self.successes.push_back((now_ms, call.partner, call.key));
+            // A key from the future is kept until its own time is old too.
+            let made_at_ms = key_time_ms(call.key);
+            let from_ms = if made_at_ms > now_ms + AHEAD_MAX_MS {
+                made_at_ms
+            } else {
+                now_ms
+            };
+            self.successes.push_back((from_ms, call.partner, call.key));
         }
     }
 

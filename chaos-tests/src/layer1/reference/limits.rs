@@ -2,8 +2,9 @@
 //!
 //! A sales channel's *floor* is the number of seats reserved for it, and its *cap* is the most that it may use.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
+use onsale_domain::Feature;
 use onsale_domain::ids::ChannelId;
 use onsale_domain::outcome::{Outcome, SeatRuns};
 use onsale_domain::rejection::Rejection;
@@ -14,17 +15,18 @@ use crate::layer1::reference::{Reference, State};
 /// The number of seats that each buyer and channel holds or has bought.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Usage {
-    buyers: HashMap<u128, u32>,
+    /// By the buyer's key and the partner.
+    buyers: BTreeMap<(u128, u32), u32>,
     channels: BTreeMap<u16, u32>,
 }
 
 impl Usage {
-    pub fn add(&mut self, buyer: u128, channel: u16, seats: u32) {
+    pub fn add(&mut self, buyer: (u128, u32), channel: u16, seats: u32) {
         *self.buyers.entry(buyer).or_default() += seats;
         *self.channels.entry(channel).or_default() += seats;
     }
 
-    pub fn remove(&mut self, buyer: u128, channel: u16, seats: u32) {
+    pub fn remove(&mut self, buyer: (u128, u32), channel: u16, seats: u32) {
         *self.buyers.entry(buyer).or_default() -= seats;
         *self.channels.entry(channel).or_default() -= seats;
     }
@@ -54,11 +56,26 @@ impl Reference {
 
     pub(super) fn check_limits(
         &self,
-        buyer: u128,
+        (buyer, partner): (u128, u32),
         channel: u16,
         quantity: u32,
     ) -> Result<(), Rejection> {
-        let already = self.usage.buyers.get(&buyer).copied().unwrap_or(0);
+        let is_per_partner = self.has(Feature::BuyersPerPartner);
+        let is_anonymous = is_per_partner && buyer == 0;
+        let partners = if is_per_partner && !self.rules.shared_buyers {
+            partner..=partner
+        } else {
+            0..=u32::MAX
+        };
+        let counted = self
+            .usage
+            .buyers
+            .range((buyer, *partners.start())..=(buyer, *partners.end()));
+        let already = if is_anonymous {
+            0
+        } else {
+            counted.map(|(_, seats)| seats).sum()
+        };
         let limit = self.rules.buyer_limit;
         if limit > 0 && already + quantity > limit {
             return Err(Rejection::LimitPerBuyer { limit, already });
@@ -98,10 +115,14 @@ impl Reference {
     pub fn totals_are_correct(&self) -> bool {
         let mut counted = Usage::default();
         for hold in self.holds.values() {
-            counted.add(hold.buyer, hold.channel, hold.runs.seats());
+            counted.add((hold.buyer, hold.partner), hold.channel, hold.runs.seats());
         }
         for order in self.orders.values().filter(|order| order.paid) {
-            counted.add(order.buyer, order.channel, order.runs.seats());
+            counted.add(
+                (order.buyer, order.partner),
+                order.channel,
+                order.runs.seats(),
+            );
         }
         let mut used = self.usage.clone();
         used.buyers.retain(|_, seats| *seats > 0);
@@ -131,7 +152,15 @@ impl Reference {
         {
             return Err(Rejection::RulesInvalid);
         }
-        self.rules = rules.clone();
+        let test_mode = if self.has(Feature::LeavingTestMode) {
+            self.rules.test_mode
+        } else {
+            rules.test_mode
+        };
+        self.rules = SaleRules {
+            test_mode,
+            ..rules.clone()
+        };
         self.revision += 1;
         Ok(self.done(0, SeatRuns::default()))
     }

@@ -1,9 +1,10 @@
 //! The reference model of `PlaceHold`. It validates the request in the same order as the domain, and then picks seats
 //! line by line.
 
+use onsale_domain::Feature;
 use onsale_domain::command::HoldLine;
 use onsale_domain::ids::SeatRef;
-use onsale_domain::outcome::{Outcome, SeatRun};
+use onsale_domain::outcome::{Outcome, SeatRun, SeatRuns};
 use onsale_domain::rejection::{Phase, Rejection};
 
 use crate::layer1::entry::{Call, HoldRequest};
@@ -50,7 +51,7 @@ impl Reference {
                 self.check_kind(*section, false)?;
             }
         }
-        self.check_limits(request.buyer, call.channel, total)?;
+        self.check_limits((request.buyer, call.partner), call.channel, total)?;
         // Undo the temporary marks whether or not picking succeeds, so that a rejection changes nothing.
         let mut picked = Picked::default();
         let result = self.pick(request, &mut picked);
@@ -61,7 +62,8 @@ impl Reference {
         self.move_seats(&runs, State::Free, State::Held);
         self.revision += 1;
         let deadline_ms = self.now_ms + ttl_ms;
-        self.usage.add(request.buyer, call.channel, total);
+        self.usage
+            .add((request.buyer, call.partner), call.channel, total);
         self.deadlines.insert((deadline_ms, request.hold));
         let hold = Hold {
             buyer: request.buyer,
@@ -89,7 +91,7 @@ impl Reference {
     fn pick(&mut self, request: &HoldRequest, picked: &mut Picked) -> Result<(), Rejection> {
         // The request has one flat list of seats and one of sections. Each line consumes its part from the front.
         let (mut seats, mut sections) = (request.seats.as_slice(), request.sections.as_slice());
-        for line in &request.lines {
+        for (number, line) in request.lines.iter().enumerate() {
             match line {
                 HoldLine::Seats { count } => {
                     let (chosen, rest) = seats.split_at(usize::from(*count));
@@ -116,7 +118,8 @@ impl Reference {
                         category: *category,
                         sections: allowed,
                     };
-                    self.pick_best(usize::from(*quantity), &filter, *split, picked)?;
+                    let split = split.then(|| self.splits[number].clone());
+                    self.pick_best(usize::from(*quantity), &filter, split, picked)?;
                 }
             }
         }
@@ -219,22 +222,42 @@ impl Reference {
         &mut self,
         quantity: usize,
         filter: &Filter<'_>,
-        split: bool,
+        split: Option<SeatRuns>,
         picked: &mut Picked,
     ) -> Result<(), Rejection> {
-        if let Some((section, first)) = seating::best(&self.sections, filter, quantity) {
+        if let Some((section, first)) =
+            seating::best_for_party(&self.sections, filter, quantity, self.level)
+        {
             self.take(section, first, quantity, picked);
             return Ok(());
         }
         let seating::Stock { free, held, runs } = seating::stock(&self.sections, filter);
+        if self.has(Feature::NoSuchSeats) && !seating::has_match(&self.sections, filter) {
+            return Err(Rejection::NoSuchSeats);
+        }
         if (free as usize) < quantity {
             return Err(self.sold_out(free, held));
         }
-        let pieces = split.then(|| seating::split(&runs, quantity)).flatten();
+        let pieces = split.as_ref().and_then(|_| seating::split(&runs, quantity));
         let Some((section, sizes)) = pieces else {
             let longest = runs.iter().map(|(_, len)| *len).max().unwrap_or(0) as u16;
             return Err(Rejection::NotEnoughAdjacent { longest, free });
         };
+        let seats = split
+            .iter()
+            .flat_map(SeatRuns::as_slice)
+            .flat_map(|run| self.places(run));
+        let chosen = Vec::from_iter(
+            seats.filter(|it| !self.is_general(it.section) && !picked.seats.contains(it)),
+        );
+        if self.has(Feature::NearbySplits)
+            && seating::is_valid_split(&self.sections, filter, (section, &sizes), &chosen)
+        {
+            for seat in chosen {
+                self.take(usize::from(seat.section), seat.seat as usize, 1, picked);
+            }
+            return Ok(());
+        }
         // If all groups fit into one section, search only that section.
         let only = section.map(|section| [section as u16]);
         let narrowed = Filter {

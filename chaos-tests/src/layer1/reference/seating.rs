@@ -3,7 +3,9 @@
 //! The best window leaves the fewest isolated seats. Ties are broken by distance from the focal point, then by the
 //! number of runs left, and then by category, section and seat number.
 
+use onsale_domain::Feature;
 use onsale_domain::command::CategoryChoice;
+use onsale_domain::ids::SeatRef;
 use onsale_domain::outcome::SeatRun;
 use onsale_domain::venue::{Attributes, SeatPlan, SectionPlan, Venue};
 
@@ -26,6 +28,8 @@ pub struct Seat {
     weight: u64,
     /// Whether the next seat is adjacent, and has the same category and accessibility.
     joins_next: bool,
+    /// Whether the next seat is adjacent, of whatever category and accessibility.
+    adjoins_next: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -118,6 +122,7 @@ pub(super) fn sections(venue: &Venue) -> Vec<Section> {
                     .map(|plan| seat(plan, (*focal_x, *focal_y)))
                     .collect();
                 for at in 0..seats.len() {
+                    seats[at].adjoins_next &= at + 1 < row.len();
                     seats[at].joins_next &= seats.get(at + 1).is_some_and(|next| {
                         next.category == seats[at].category
                             && next.accessible == seats[at].accessible
@@ -145,6 +150,7 @@ fn seat(plan: &SeatPlan, (focal_x, focal_y): (i32, i32)) -> Seat {
         // A restricted view is worse than any distance.
         weight: distance + if restricted { 1 << 26 } else { 0 },
         joins_next: !plan.aisle_after,
+        adjoins_next: !plan.aisle_after,
     }
 }
 
@@ -157,13 +163,16 @@ pub(super) struct Filter<'a> {
 
 impl Filter<'_> {
     fn matches(&self, seat: &Seat) -> bool {
-        seat.accessible == self.accessible
-            && match self.category {
-                CategoryChoice::Any => true,
-                CategoryChoice::Exactly(category) => seat.category == category,
-                // The limit is on the price, and a higher category number is cheaper.
-                CategoryChoice::AtMost(category) => seat.category >= category,
-            }
+        seat.accessible == self.accessible && self.allows_category(seat)
+    }
+
+    fn allows_category(&self, seat: &Seat) -> bool {
+        match self.category {
+            CategoryChoice::Any => true,
+            CategoryChoice::Exactly(category) => seat.category == category,
+            // The limit is on the price, and a higher category number is cheaper.
+            CategoryChoice::AtMost(category) => seat.category >= category,
+        }
     }
 
     /// Returns the index and seats of each allowed section.
@@ -306,4 +315,89 @@ pub(super) fn split(runs: &[(usize, usize)], count: usize) -> Option<(Option<usi
         }
     }
     best.map(|((_, _, _, scope), sizes)| (scope, sizes))
+}
+
+/// Returns whether the venue has any seat of the requested kind, in whatever state.
+pub(super) fn has_match(sections: &[Section], filter: &Filter<'_>) -> bool {
+    filter
+        .seats(sections)
+        .any(|(_, seats)| seats.iter().any(|seat| filter.matches(seat)))
+}
+
+/// Returns the best `count` adjacent seats at a log level. From `CompanionSeats` on, a wheelchair user's party of up to
+/// four also takes ordinary seats, if it then needs fewer wheelchair places.
+pub(super) fn best_for_party(
+    sections: &[Section],
+    filter: &Filter<'_>,
+    count: usize,
+    level: u32,
+) -> Option<(usize, usize)> {
+    let marked = best(sections, filter, count);
+    if !filter.accessible || count > 4 || !Feature::CompanionSeats.is_active_at(level) {
+        return marked;
+    }
+    let (mut limit, mut candidates) = (usize::MAX, Vec::new());
+    for (section, seats) in filter.seats(sections) {
+        for (first, party) in seats.windows(count).enumerate() {
+            let (last, wheelchairs) = (
+                first + count - 1,
+                party.iter().filter(|it| it.wheelchair).count(),
+            );
+            if marked == Some((section, first)) {
+                limit = wheelchairs;
+            }
+            let is_usable = |it: &Seat| it.state == State::Free && filter.allows_category(it);
+            if wheelchairs > 0
+                && party.iter().all(is_usable)
+                && party[..count - 1].iter().all(|it| it.adjoins_next)
+            {
+                // A wheelchair place beside the party loses its companion seat.
+                let before = first.checked_sub(1).filter(|at| seats[*at].joins_next);
+                let beside = before
+                    .into_iter()
+                    .chain(seats[last].joins_next.then_some(last + 1));
+                let stranded = beside
+                    .filter(|at| seats[*at].wheelchair && seats[*at].state == State::Free)
+                    .count();
+                let ordinary = party.iter().filter(|it| !it.accessible).count();
+                let weight: u64 = party.iter().map(|it| it.weight).sum();
+                candidates.push((wheelchairs, stranded, ordinary, weight, section, first));
+            }
+        }
+    }
+    let better = candidates.into_iter().filter(|it| it.0 < limit).min();
+    better
+        .map(|(.., section, first)| (section, first))
+        .or(marked)
+}
+
+/// Returns whether these sorted seats are a valid way to seat a party for which `split` has planned the section and the
+/// sizes. They must be available and form the planned pieces, or one more in one section if nobody sits alone.
+pub(super) fn is_valid_split(
+    sections: &[Section],
+    filter: &Filter<'_>,
+    (section, sizes): (Option<usize>, &[usize]),
+    chosen: &[SeatRef],
+) -> bool {
+    let seat = |it: &SeatRef| {
+        let (_, seats) = filter
+            .seats(sections)
+            .find(|(number, _)| *number == usize::from(it.section))?;
+        seats
+            .get(it.seat as usize)
+            .filter(|seat| seat.state == State::Free && filter.matches(seat))
+    };
+    let are_joined = |a: &SeatRef, b: &SeatRef| {
+        a.section == b.section && a.seat + 1 == b.seat && seat(a).is_some_and(|it| it.joins_next)
+    };
+    let has_wheelchair = |piece: &[SeatRef]| piece.iter().filter_map(seat).any(|it| it.wheelchair);
+    let mut actual = Vec::from_iter(chosen.chunk_by(are_joined).map(<[SeatRef]>::len));
+    actual.sort_by(|a, b| b.cmp(a));
+    let is_in_one_section = chosen.iter().all(|it| it.section == chosen[0].section);
+    let is_as_planned = actual == sizes && (section.is_none() || is_in_one_section);
+    let is_finer = actual.len() == sizes.len() + 1 && is_in_one_section && !actual.contains(&1);
+    chosen.len() == sizes.iter().sum::<usize>()
+        && chosen.iter().all(|it| seat(it).is_some())
+        && (is_as_planned || is_finer && !filter.accessible)
+        && (!filter.accessible || chosen.chunk_by(are_joined).all(has_wheelchair))
 }

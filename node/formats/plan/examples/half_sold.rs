@@ -186,10 +186,13 @@ struct RunResult {
 }
 
 fn sell(venue: &Venue, hall: &Hall, seed: u64) -> Result<RunResult, String> {
-    let mut sale =
-        Sale::new(venue, SaleRules::default(), seed).map_err(|error| format!("{error:?}"))?;
-    // Enable the newest allocation rules.
-    sale.raise_level(u32::MAX);
+    let sale = Sale::new(
+        venue,
+        SaleRules::default(),
+        seed,
+        onsale_domain::Feature::HIGHEST_LEVEL,
+    )
+    .map_err(|error| format!("{error:?}"))?;
     let mut client = Client { sale, requests: 0 };
     client.apply(Command::OpenSale);
     let mut rng = Rng(seed);

@@ -117,7 +117,12 @@ mod tests {
             capacity: 9,
             category: 0,
         }];
-        let sale = Sale::new(&Venue { sections }, SaleRules::default(), 0);
+        let sale = Sale::new(
+            &Venue { sections },
+            SaleRules::default(),
+            0,
+            onsale_domain::Feature::HIGHEST_LEVEL,
+        );
         let mut state = sale.unwrap().export();
         state.orders.extend(orders.iter().map(|&id| Order {
             id: OrderId(id),

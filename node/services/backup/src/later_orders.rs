@@ -124,12 +124,11 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
     let mut state = SaleState {
         phase: last.phase,
         now_ms: last.now_ms,
-        level: last.level,
         planes: last.planes,
         purposes: last.purposes,
         note: last.note,
         extensions: rewind::extensions::settings_of(last.extensions),
-        ..Sale::new(&last.venue, last.rules, last.hash_seed)?.export()
+        ..Sale::new(&last.venue, last.rules, last.hash_seed, last.level)?.export()
     };
     // Without orders and holds, only the blocked seats remain in the seat bitmaps (`planes`).
     rebuild_planes(&mut state);

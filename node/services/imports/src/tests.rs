@@ -143,8 +143,9 @@ impl Theatre {
                 test_mode: true,
                 ..SaleRules::default()
             };
-            state.sales.push(Sale::new(&hall.venue, rules, 7).unwrap());
-            state.sales[event].raise_level(Feature::HIGHEST_LEVEL);
+            state
+                .sales
+                .push(Sale::new(&hall.venue, rules, 7, Feature::HIGHEST_LEVEL).unwrap());
             state
                 .apply(event, Command::SetPrices(Arc::clone(&prices)))
                 .unwrap();

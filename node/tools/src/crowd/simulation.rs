@@ -109,9 +109,12 @@ pub fn run(
         shared_buyers: setting.shares_buyers,
         ..SaleRules::default()
     };
-    let mut sale = Sale::new(&Venue { sections }, rules, seed)?;
-    // Enable the version of the sale's rules in which each shop can have its own buyers.
-    sale.raise_level(Feature::BuyersPerPartner.level());
+    let mut sale = Sale::new(
+        &Venue { sections },
+        rules,
+        seed,
+        Feature::BuyersPerPartner.level(),
+    )?;
     let entrants = crowd.generate(setting, seed);
     for fan in entrants.iter().filter(|entrant| entrant.kind == Kind::Fan) {
         tally.fan_group(fan).total += 1;

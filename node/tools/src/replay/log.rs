@@ -238,9 +238,8 @@ impl Extractor {
         let sale_rules = create.rules.as_ref().and_then(rules::from_proto);
         if !self.is_here
             && let Some((plan, sale_rules)) = plan.zip(sale_rules)
-            && let Ok(mut start) = Sale::new(&plan, sale_rules, create.hash_seed)
+            && let Ok(start) = Sale::new(&plan, sale_rules, create.hash_seed, self.level)
         {
-            start.raise_level(self.level);
             self.begin(Origin::Unsold(Box::new(start), create.layout), 0, 0);
         }
     }

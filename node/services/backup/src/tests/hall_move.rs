@@ -36,8 +36,13 @@ fn reinstated_move_keeps_ticket_numbers_venue_and_refund_offer() {
                 .map(|&(capacity, category)| SectionPlan::General { capacity, category }),
         ),
     };
-    let mut sale = Sale::new(&venue(&[(5, 0), (5, 1)]), SaleRules::default(), 1).unwrap();
-    sale.raise_level(Feature::HIGHEST_LEVEL);
+    let mut sale = Sale::new(
+        &venue(&[(5, 0), (5, 1)]),
+        SaleRules::default(),
+        1,
+        Feature::HIGHEST_LEVEL,
+    )
+    .unwrap();
     let (hold, order, payment) = (
         HoldId(1),
         OrderId(2),

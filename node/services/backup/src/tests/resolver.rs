@@ -135,8 +135,7 @@ fn open_sales() -> Sales {
     };
     let venue = onsale_actors::codec::venue::from_proto(&created.venue.unwrap()).unwrap();
     Sales::from([1, 2, 3].map(|id| {
-        let mut sale = Sale::new(&venue, Default::default(), id).unwrap();
-        sale.raise_level(HIGHEST);
+        let mut sale = Sale::new(&venue, Default::default(), id, HIGHEST).unwrap();
         advance_clock(&mut sale, START_MS);
         run(&mut sale, Command::OpenSale);
         (SaleId(id), sale)

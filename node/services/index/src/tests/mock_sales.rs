@@ -66,7 +66,7 @@ impl ModelSale {
             ..SaleRules::default()
         };
         let mut model = ModelSale {
-            sale: Sale::new(&venue, rules, 7).unwrap(),
+            sale: Sale::new(&venue, rules, 7, onsale_domain::sale::FIRST_LEVEL).unwrap(),
             rows: Vec::new(),
             last_key: 0,
         };

@@ -145,7 +145,13 @@ impl Fixture {
         };
         let mut fixture = Fixture {
             params,
-            sale: Sale::new(&hall.venue, rules.clone(), params.seed).unwrap(),
+            sale: Sale::new(
+                &hall.venue,
+                rules.clone(),
+                params.seed,
+                onsale_domain::sale::FIRST_LEVEL,
+            )
+            .unwrap(),
             entries: Vec::new(),
             unlogged: 0,
             now_ms: LOBBY_AT_MS,

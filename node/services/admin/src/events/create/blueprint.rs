@@ -59,7 +59,12 @@ impl Blueprint {
             return Err(problem);
         }
         let hash_seed = hash_seed(event, &etag, &imported.venue, &imported.blocked);
-        let sale = Sale::new(&imported.venue, event.rules.clone(), hash_seed);
+        let sale = Sale::new(
+            &imported.venue,
+            event.rules.clone(),
+            hash_seed,
+            onsale_cluster::level::HIGHEST,
+        );
         sale.map_err(|error| match error {
             VenueError::RulesInvalid => Problem::rejected(Rejection::RulesInvalid),
             error => invalid_plan(error),

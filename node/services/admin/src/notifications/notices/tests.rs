@@ -522,7 +522,13 @@ fn closed_sale_sends_no_reminder() {
         capacity: 1,
         category: 0,
     }];
-    let mut sale = onsale_domain::Sale::new(&Venue { sections }, Default::default(), 1).unwrap();
+    let mut sale = onsale_domain::Sale::new(
+        &Venue { sections },
+        Default::default(),
+        1,
+        onsale_domain::Feature::HIGHEST_LEVEL,
+    )
+    .unwrap();
     let reminder = OutboxEntry {
         at_ms: NOW_MS,
         subject: 0,
@@ -554,8 +560,13 @@ fn held_pass_is_not_dated_by_its_second_day() {
         capacity,
         category: 0,
     }));
-    let mut sale = onsale_domain::Sale::new(&Venue { sections }, Default::default(), 1).unwrap();
-    sale.raise_level(onsale_domain::Feature::HIGHEST_LEVEL);
+    let mut sale = onsale_domain::Sale::new(
+        &Venue { sections },
+        Default::default(),
+        1,
+        onsale_domain::Feature::HIGHEST_LEVEL,
+    )
+    .unwrap();
     let mut policy = onsale_domain::policy::Policy::default();
     policy
         .inventory
