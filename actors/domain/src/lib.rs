@@ -24,11 +24,12 @@
 //!   plan:       revisions of the venue, and closed or cancelled sections
 //!   image:      a point-in-time copy ──► state: restore, full hash
 //!   features:   which behaviour begins at which log level
-//!   legacy:     logic that only the logs of earlier releases need
+//!   replay:     decisions that only old log entries need
+//!   old_records: logic for orders and price lists that were stored under earlier rules
 //!   invariants: what must always be true
 //! ```
 //!
-//! Only `sale`, `command` and `season` depend on each other, and `legacy` on the modules that call it.
+//! Only `sale`, `command` and `season` depend on each other, and `replay` and `old_records` on their callers.
 //! Shared types belong below the modules that use them.
 
 #![forbid(unsafe_code)]
@@ -84,8 +85,8 @@ pub mod invariants;
 pub mod inventory;
 pub mod invoicing;
 pub mod ledger;
-mod legacy;
 pub mod memberships;
+mod old_records;
 pub mod options;
 pub mod order;
 mod orders;
@@ -105,6 +106,7 @@ mod recent;
 pub mod references;
 pub mod referrals;
 pub mod rejection;
+mod replay;
 pub mod reseating;
 pub mod rules;
 pub mod sale;

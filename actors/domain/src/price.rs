@@ -5,7 +5,7 @@
 //! The caller decides which rules are *open* to a buyer, by channel, membership or promo code.
 //!
 //! A list keeps the arithmetic with which it was set: `discount` for lists set since `Feature::CorrectedPrices`, and
-//! `legacy::discounts` for older ones.
+//! `old_records::discounts` for older ones.
 
 mod carry;
 mod discount;

@@ -5,7 +5,7 @@
 //! attempt to cancel. To *pin* a part is to prepare it, and to *settle* it is to commit or abort.
 //!
 //! Commands change only their own event's record. `AdvanceSeasons` then begins a transaction for each new `round`, and
-//! sends the `messages` about refunds and disputes. Before `Feature::Protocol`, `legacy::seasons` did this.
+//! sends the `messages` about refunds and disputes. Before `Feature::Protocol`, `replay::seasons` did this.
 //!
 //! A pinned part can no longer refuse: its hold has no deadline, and `guard` rejects other commands on it. `money`
 //! tracks a single provider payment for all parts, `card` gives them one code, and `renewal` offers their seats again.
@@ -23,7 +23,7 @@ pub mod round;
 mod table;
 
 pub use crate::bounds::PINNED_MS;
-pub use crate::legacy::seasons::step::{DECIDE_WITHIN_MS, SeasonStep};
+pub use crate::replay::seasons::step::{DECIDE_WITHIN_MS, SeasonStep};
 pub use dispute::{DisputeStatus, SeasonDispute};
 pub use money::Share;
 pub(crate) use table::Seasons;

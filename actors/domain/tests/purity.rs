@@ -95,7 +95,7 @@ fn every_command_has_a_file_of_its_own() {
     let paths: Vec<String> = files().into_iter().map(|(path, _)| path).collect();
     for kind in CommandKind::ALL {
         let files =
-            ["command", "legacy/seasons"].map(|it| format!("src/{it}/{}.rs", kind.about().name));
+            ["command", "replay/seasons"].map(|it| format!("src/{it}/{}.rs", kind.about().name));
         let exists = |file: &String| paths.iter().any(|path| path.ends_with(file));
         assert!(files.iter().any(exists), "{}", files[0]);
     }

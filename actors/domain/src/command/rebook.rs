@@ -1,4 +1,4 @@
-//! `Rebook`: one step of an exchange between dates before log level 4. `legacy::rebooking` carries it out.
+//! `Rebook`: one step of an exchange between dates before log level 4. `replay::rebooking` carries it out.
 
 use super::PaymentReference;
 use super::service::SeatsResult;

@@ -168,7 +168,7 @@ with_organiser_commands! {
     87 CancelSeason "cancel_season" Partner Neither Remembered Other 2 =>
         { order: OrderId }
         seasons: Ok(()), apply: sale.cancel_season(partner, *order);
-    // `legacy::seasons` describes 88 to 91, 93, 94 and 106, which `AdvanceSeasons` has replaced.
+    // `replay::seasons` describes 88 to 91, 93, 94 and 106, which `AdvanceSeasons` has replaced.
     88 PinSeason "pin_season" Leader Neither Repeated Other 2 =>
         { order: OrderId, round: u32, terms: Terms, seats: Vec<SeatRun>, paid: Option<(SaleId, Money)> }
         seasons: Ok(()), apply: sale.pin_season(*order, *round, terms, seats, *paid, changes);
