@@ -101,7 +101,7 @@ struct ReplySender(Mutex<Option<oneshot::Sender<DetailedAnswer>>>);
 impl AnswerReceiver for ReplySender {
     fn answer(&self, packed: Bytes, _count: u32) {
         let sender = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
-        let answer = answer::decode_detailed(&packed).next();
+        let answer = answer::decode(&packed).next();
         let answer = answer.map_or((Answer::Unknown, None), |(_, it, detail)| (it, detail));
         if let Some(sender) = sender {
             // The caller may have given up.

@@ -143,7 +143,7 @@ fn check_idempotency(sale: &Sale, claim: &mut InvariantReporter<'_>) {
 /// Checks that the waiting room's counters and derived data match its exported state.
 fn check_room(sale: &Sale, claim: &mut InvariantReporter<'_>) {
     let Some(room) = &sale.room else { return };
-    match WaitingRoom::restore(sale.hash_seed, room.export()) {
+    match WaitingRoom::restore(sale.hash_seed, room.export(), None) {
         Ok(restored) => claim(
             "the waiting room's counters match its visitors",
             restored.visitor_counts() == room.visitor_counts(),

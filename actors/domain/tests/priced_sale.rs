@@ -245,7 +245,7 @@ impl TestEvent {
                 skipped.push((rule, reason));
             }
         };
-        let quoted = self.sale.quote(&enquiry, on_step).unwrap();
+        let quoted = self.sale.quote(&enquiry, &[], on_step).unwrap();
         (quoted.price.total, skipped)
     }
 
@@ -535,7 +535,10 @@ fn a_list_must_fit_the_event() {
         wishes: &no_options(),
         spots: &[FRONT],
     };
-    assert_eq!(unpriced.quote(&enquiry, |_| {}), Err(Rejection::NoPrices));
+    assert_eq!(
+        unpriced.quote(&enquiry, &[], |_| {}),
+        Err(Rejection::NoPrices)
+    );
 }
 
 /// A list is retained only while a hold or an order is priced by it.

@@ -205,15 +205,8 @@ pub fn encode(call_id: u32, answer: &Answer, out: &mut Vec<u8>) {
     }
 }
 
-/// Iterates over packed answers and their call IDs, stopping at the first malformed one.
-pub fn decode(packed: &[u8]) -> impl Iterator<Item = (u32, Answer)> + '_ {
-    decode_detailed(packed).map(|(call_id, answer, _)| (call_id, answer))
-}
-
-/// As `decode`, with the detail that each answer carries.
-pub fn decode_detailed(
-    packed: &[u8],
-) -> impl Iterator<Item = (u32, Answer, Option<AnswerDetail>)> + '_ {
+/// Iterates over packed answers, each with its call ID and its detail. Stops at the first malformed one.
+pub fn decode(packed: &[u8]) -> impl Iterator<Item = (u32, Answer, Option<AnswerDetail>)> + '_ {
     let mut rest = packed;
     std::iter::from_fn(move || {
         let len = usize::from(u16::from_le_bytes(*rest.first_chunk()?));
@@ -364,7 +357,7 @@ mod tests {
         };
         let mut priced = packed.clone();
         put_priced(99, 13, &done, &price, &mut priced);
-        let detail = decode_detailed(&priced).map(|(call_id, _, detail)| (call_id, detail));
+        let detail = decode(&priced).map(|(call_id, _, detail)| (call_id, detail));
         let detail: Vec<_> = detail.filter(|(_, detail)| detail.is_some()).collect();
         let cost = AnswerDetail::Cost(Cost {
             total: 10_400,
@@ -380,13 +373,15 @@ mod tests {
         let mut with_payment = Vec::new();
         put_payment(7, 14, &done, &payment, &mut with_payment);
         encode(8, &Answer::Unknown, &mut with_payment);
-        let detail: Vec<_> = decode_detailed(&with_payment)
+        let detail: Vec<_> = decode(&with_payment)
             .map(|(call_id, _, detail)| (call_id, detail))
             .collect();
         let payment = AnswerDetail::Payment(Box::new(payment));
         assert_eq!(detail, [(7, Some(payment)), (8, None)]);
 
-        let decoded: Vec<_> = decode(&packed).collect();
+        let decoded: Vec<_> = decode(&packed)
+            .map(|(call_id, answer, _)| (call_id, answer))
+            .collect();
         assert_eq!(decoded.len(), answers.len());
         for (call_id, (id, answer)) in decoded.iter().enumerate() {
             assert_eq!(*id, call_id as u32);

@@ -53,5 +53,5 @@ pub fn from_proto<'a>(
         channel: ChannelId(u16::try_from(*channel).map_err(|_| Malformed)?),
         key: IdempotencyKey(u128::from_be_bytes(key)),
     };
-    read(header, bytes, scratch)
+    read(header, bytes, None, scratch)
 }

@@ -363,22 +363,12 @@ pub fn decode<'a>(record: &'a [u8], scratch: &'a mut Scratch) -> Result<Request<
     } else if record[3] & HAS_DEFAULT_TTL != 0 {
         original_hash = Some(hash_without_ttl(header.kind, body).ok_or(Malformed)?);
     }
-    read_hashed(header, body, original_hash, scratch)
+    read(header, body, original_hash, scratch)
 }
 
-/// Like `decode`, for a record that has already been split.
+/// Decodes a record that has already been split. Uses `original_hash`, if there is one, instead of hashing the body.
 #[inline(always)]
-pub fn read<'a>(
-    header: Header,
-    body: &'a [u8],
-    scratch: &'a mut Scratch,
-) -> Result<Request<'a>, Malformed> {
-    read_hashed(header, body, None, scratch)
-}
-
-/// Like `read`, but uses `original_hash`, if there is one, instead of hashing the body.
-#[inline(always)]
-fn read_hashed<'a>(
+pub(super) fn read<'a>(
     header: Header,
     body: &'a [u8],
     original_hash: Option<u64>,

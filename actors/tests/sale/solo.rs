@@ -347,7 +347,9 @@ pub struct Collector(Mutex<mpsc::UnboundedSender<(u32, Answer)>>);
 
 impl AnswerReceiver for Collector {
     fn answer(&self, packed: Bytes, count: u32) {
-        let answers: Vec<_> = decode(&packed).collect();
+        let answers: Vec<_> = decode(&packed)
+            .map(|(call_id, answer, _)| (call_id, answer))
+            .collect();
         assert_eq!(answers.len(), count as usize);
         let sender = self.0.lock().expect("unpoisoned");
         for answer in answers {

@@ -11,12 +11,16 @@ use onsale_tools::load::packed::{Answers, Outcome};
 
 /// The input is a sequence of packed answers.
 pub fn run(data: &[u8]) {
-    let decoded: Vec<(u32, Answer)> = answer::decode(data).collect();
+    let decoded: Vec<(u32, Answer)> = answer::decode(data)
+        .map(|(call_id, answer, _)| (call_id, answer))
+        .collect();
     let mut encoded = Vec::new();
     for (call_id, answer) in &decoded {
         answer::encode(*call_id, answer, &mut encoded);
     }
-    let reread: Vec<(u32, Answer)> = answer::decode(&encoded).collect();
+    let reread: Vec<(u32, Answer)> = answer::decode(&encoded)
+        .map(|(call_id, answer, _)| (call_id, answer))
+        .collect();
     assert_eq!(reread, decoded);
     // The gateway reads only the headers, so it may continue past an answer that the codec rejects.
     let scanned: Vec<u32> = iter_packed(data).map(|head| head.call_id).collect();

@@ -72,7 +72,7 @@ impl Session {
         let (mut answers, mut results) = (Vec::new(), Vec::new());
         while answers.len() < packed || results.len() < nested {
             let response = self.responses.message().await.unwrap().unwrap();
-            answers.extend(decode(&response.packed));
+            answers.extend(decode(&response.packed).map(|(call_id, answer, _)| (call_id, answer)));
             results.extend(response.results);
         }
         assert_eq!((answers.len(), results.len()), (packed, nested));

@@ -10,9 +10,14 @@ use crate::rejection::Rejection;
 use crate::sale::{Removal, Repricing, ReturnQuote, Sale};
 
 impl Sale {
-    /// Returns the amount that `TakeBack` would refund. An empty `places` means all tickets.
-    pub fn quote_take_back(&self, order: OrderId, places: &[u16]) -> Result<i64, Rejection> {
-        Ok(self.check_staff_refund(order, places)?.refund())
+    /// Returns what `TakeBack` would refund, also to other orders of the purchase.
+    /// An empty `places` means all tickets.
+    pub fn quote_take_back(
+        &self,
+        order: OrderId,
+        places: &[u16],
+    ) -> Result<ReturnQuote, Rejection> {
+        Ok(self.quote_of(&self.check_staff_refund(order, places)?))
     }
 
     /// Rejects a disputed order, because its refund might never be paid. Staff can void the tickets instead.
@@ -27,15 +32,6 @@ impl Sale {
             return Err(Rejection::OrderDisputed);
         }
         Ok(plan)
-    }
-
-    /// Works like `quote_take_back`, and also returns what other orders of the purchase get back.
-    pub fn quote_staff_refund(
-        &self,
-        order: OrderId,
-        places: &[u16],
-    ) -> Result<ReturnQuote, Rejection> {
-        Ok(self.quote_of(&self.check_staff_refund(order, places)?))
     }
 
     pub(crate) fn check_take_back(

@@ -202,17 +202,6 @@ impl List {
     /// Reprices the tickets that remain after a partial return, with the same rules in the same order. Tickets keep
     /// their tier, but other discounts that depended on the returned tickets are re-evaluated. `remaining` has the
     /// section of each remaining ticket, and `None` for each returned one.
-    pub fn price_rest(
-        &self,
-        price: &Price,
-        remaining: &[Option<u16>],
-        channel: ChannelId,
-        stock: &[RuleStock],
-    ) -> Price {
-        self.price_remaining(price, remaining, channel, stock, &[])
-    }
-
-    /// Works like `price_rest` for an event with add-ons.
     pub fn price_remaining(
         &self,
         price: &Price,

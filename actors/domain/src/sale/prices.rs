@@ -215,16 +215,8 @@ impl Sale {
     }
 
     /// Prices tickets, reporting each pricing step to `on_step`. A quote is not binding: only a hold locks the price.
+    /// `allowances` are what is left of the limits that the event shares with others.
     pub fn quote(
-        &self,
-        enquiry: &QuoteQuery<'_>,
-        on_step: impl FnMut(Step),
-    ) -> Result<PriceWithList, Rejection> {
-        self.quote_within(enquiry, &[], on_step)
-    }
-
-    /// Works like `quote`, within what is left of the limits that the event shares with others.
-    pub fn quote_within(
         &self,
         enquiry: &QuoteQuery<'_>,
         allowances: &[Allowance],

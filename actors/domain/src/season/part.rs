@@ -115,7 +115,10 @@ impl Sale {
         // Refuse if staff have retained money from this part, because the first event would refund the whole share.
         if self.has(Feature::Reversals) && season.share.is_some() && self.retained_amount(order) > 0
         {
-            let refund = self.quote_take_back(order, &[]).unwrap_or(0).unsigned_abs();
+            let refund = self
+                .quote_take_back(order, &[])
+                .map_or(0, |it| it.refund)
+                .unsigned_abs();
             return Err(Rejection::RefundTooSmall { refund });
         }
         if season.standing == SeasonStatus::Sold && self.is_paid(order) {

@@ -185,8 +185,7 @@ impl Sale {
             let secret = after_sale
                 .as_ref()
                 .and_then(|it| it.desk.room_options.alias_secret);
-            let room = WaitingRoom::restore_with_aliases(hash_seed, room, secret)
-                .map_err(StateError::Room)?;
+            let room = WaitingRoom::restore(hash_seed, room, secret).map_err(StateError::Room)?;
             sale.room = Some(Box::new(room));
         }
         if !sale.seating.restore_purposes(purposes) {

@@ -105,11 +105,7 @@ impl WaitingRoom {
     }
 
     /// Returns a room that behaves exactly as the exported one would have.
-    pub fn restore(hash_seed: u64, state: RoomState) -> Result<WaitingRoom, RoomError> {
-        WaitingRoom::restore_with_aliases(hash_seed, state, None)
-    }
-
-    pub(crate) fn restore_with_aliases(
+    pub fn restore(
         hash_seed: u64,
         state: RoomState,
         alias_secret: Option<Hash>,

@@ -262,7 +262,7 @@ impl Case {
                         section: Some(0),
                     }],
                 };
-                return sale.quote(&enquiry, drop).map(drop);
+                return sale.quote(&enquiry, &[], drop).map(drop);
             }
             _ => unreachable!("{name}"),
         };

@@ -98,7 +98,7 @@ fn add_ons_count_only_for_rules_that_ask_for_them() {
             };
             let totals = [2, 3].map(|level| {
                 let shop = Shop::at_level(level, &prices, "addition = { section = 'C' }");
-                shop.sale.quote(&query, |_| {}).unwrap().price.total
+                shop.sale.quote(&query, &[], |_| {}).unwrap().price.total
             });
             assert_eq!(totals, expected, "{rule}");
         }
@@ -204,7 +204,7 @@ fn quote_without_a_section_uses_the_slots_on_sale() {
                 section: None,
             }],
         };
-        let quote = event.sale.quote(&query, |_| {});
+        let quote = event.sale.quote(&query, &[], |_| {});
         quote.map(|priced| priced.price.total)
     };
     // Before Tuesday, its full price is quoted. Then only Saturday's half price remains, and finally nothing.

@@ -285,7 +285,7 @@ fn the_opening_may_be_moved_until_the_lobby_has_closed() {
 fn restored_room_matches_the_original_after_rescheduling() {
     let mut room = full_lobby(10);
     room.reschedule(LOBBY_MS + 7_000, OPEN_MS + 60_000).unwrap();
-    let mut restored = WaitingRoom::restore(9, room.export()).unwrap();
+    let mut restored = WaitingRoom::restore(9, room.export(), None).unwrap();
     for room in [&mut room, &mut restored] {
         for (visitor, after_ms) in [(100, 8_000), (101, 8_500), (102, 30_000), (3, 31_000)] {
             room.join(&arrival(visitor, 0), LOBBY_MS + after_ms)
@@ -481,11 +481,11 @@ fn restore_refuses_an_inconsistent_state() {
     use onsale_domain::waiting_room::state::RoomError;
     use onsale_domain::waiting_room::{RoomPhase, VisitorPhase};
     let state = busy_room().export();
-    assert!(WaitingRoom::restore(9, state.clone()).is_ok());
+    assert!(WaitingRoom::restore(9, state.clone(), None).is_ok());
     let rejects = |change: &dyn Fn(&mut RoomState), error: RoomError| {
         let mut state = state.clone();
         change(&mut state);
-        assert_eq!(WaitingRoom::restore(9, state).map(|_| ()), Err(error));
+        assert_eq!(WaitingRoom::restore(9, state, None).map(|_| ()), Err(error));
     };
     rejects(&|state| state.plan.lanes.clear(), RoomError::Plan);
     rejects(&|state| state.lobby_len = u32::MAX, RoomError::Lobby);
@@ -604,7 +604,7 @@ fn external_token_is_spent_once() {
     room.spend_external_token(visitor, partner, token, 3);
     let spent = Err(Refusal::PassSpent { left: 1 });
     assert_eq!(check(&room, 2, OPEN_MS), spent);
-    let restored = WaitingRoom::restore(9, room.export()).unwrap();
+    let restored = WaitingRoom::restore(9, room.export(), None).unwrap();
     assert_eq!(check(&restored, 2, OPEN_MS), spent);
     assert_eq!(restored.export(), room.export());
     let other = room.check_external_token(visitor, PartnerId(6), token, 4, OPEN_MS);
@@ -624,7 +624,7 @@ fn external_token_is_spent_once() {
     assert!(room.export().outside.is_empty(), "the token is evicted");
     let mut duplicated = restored.export();
     duplicated.outside.push(duplicated.outside[0]);
-    let error = WaitingRoom::restore(9, duplicated).map(|_| ());
+    let error = WaitingRoom::restore(9, duplicated, None).map(|_| ());
     assert_eq!(
         error,
         Err(onsale_domain::waiting_room::state::RoomError::Outside)

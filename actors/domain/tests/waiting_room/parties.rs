@@ -87,7 +87,7 @@ fn skipped_parties_can_leave_be_removed_and_be_restored() {
     room.remove(VisitorId(2), None, 7, OPEN_MS).unwrap();
     assert_eq!(waiting(&room, 3), (1, Some(1)));
     assert_eq!(waiting(&room, 5), (2, None));
-    let mut restored = WaitingRoom::restore(9, room.export()).unwrap();
+    let mut restored = WaitingRoom::restore(9, room.export(), None).unwrap();
     assert_eq!(restored.export(), room.export());
     for room in [&mut room, &mut restored] {
         assert_eq!(waiting(room, 5), (2, None));

@@ -58,7 +58,7 @@ impl Model {
 /// Checks that an exported and restored room behaves like the original.
 fn check_restore(room: &WaitingRoom, now_ms: u64) -> Result<(), TestCaseError> {
     let state = room.export();
-    let mut restored = WaitingRoom::restore(9, state.clone()).unwrap();
+    let mut restored = WaitingRoom::restore(9, state.clone(), None).unwrap();
     prop_assert_eq!(&restored.export(), &state);
     prop_assert_eq!(restored.visitor_counts(), room.visitor_counts());
     prop_assert_eq!(restored.next_event_ms(), room.next_event_ms());

@@ -122,7 +122,7 @@ impl Simulation {
         self.assert_replay_is_harmless();
         assert!(!self.sales.iter().any(Sale::has_payments_due));
         let total = |filter| -> i64 { self.sales.iter().map(|sale| balance(sale, filter)).sum() };
-        let worth = |sale: &Sale| sale.quote_take_back(ORDER, &[]).unwrap_or(0);
+        let worth = |sale: &Sale| sale.quote_take_back(ORDER, &[]).map_or(0, |it| it.refund);
         assert_eq!(total(|it| it == Account::Clearing), 0);
         assert_eq!(
             total(|it| matches!(it, Account::Held { .. })),

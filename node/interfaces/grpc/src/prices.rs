@@ -100,7 +100,7 @@ impl PricesService for Prices {
                     wishes: &options,
                     spots: &spots,
                 };
-                let quote = sale.quote_within(&query, &allowances, on_step);
+                let quote = sale.quote(&query, &allowances, on_step);
                 quote.map(|priced| (sale.allowance_queries(&priced.price), priced, skipped))
             })
         };

@@ -52,7 +52,7 @@ struct State {
 impl AnswerReceiver for Collector {
     fn answer(&self, packed: Bytes, _count: u32) {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        for (call_id, answer) in decode(&packed) {
+        for (call_id, answer, _) in decode(&packed) {
             if let Some(slot) = state.answers.get_mut(call_id as usize)
                 && slot.is_none()
             {

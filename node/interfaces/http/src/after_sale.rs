@@ -115,7 +115,7 @@ async fn quote_refund(call: Call) -> Response {
     let places = requests::ticket_indexes("place", place.as_slice())?;
     call.reply(move |admin| async move {
         let quote = admin.query(event_id, move |sale, _| {
-            sale.quote_staff_refund(order, &places)
+            sale.quote_take_back(order, &places)
         });
         let quote = quote.await?.map_err(Problem::rejected)?;
         Ok(responses::Worth {

@@ -41,7 +41,7 @@ impl PackedAnswer<'_> {
     pub(crate) fn is_pending(&self) -> bool {
         let reason = (RejectionReason::CodeUnconfirmed as u16).to_le_bytes();
         self.bytes.get(HEADER_LEN..HEADER_LEN + 2) == Some(&reason[..])
-            && answer::decode(self.bytes).any(|(_, it)| matches!(it, answer::Answer::Rejected { rejection, .. } if rejection.is_pending()))
+            && answer::decode(self.bytes).any(|(_, it, _)| { matches!(it, answer::Answer::Rejected { rejection, .. } if rejection.is_pending()) })
     }
 }
 

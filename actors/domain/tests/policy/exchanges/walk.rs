@@ -100,7 +100,7 @@ fn an_equal_seat_costs_only_the_exchange_fee() {
     for (terms, fee) in [("", 0), (EXCHANGE_FEE, 200)] {
         walk(terms, true, |mut shop, rng| {
             if let Some((order, place, section)) = random_ticket(&shop, rng) {
-                let is_cheap = shop.sale.quote_take_back(order, &[place]).unwrap() < 1_000
+                let is_cheap = shop.sale.quote_take_back(order, &[place]).unwrap().refund < 1_000
                     || shop.sale.premium(order) > 0;
                 let exchange = [exchange_by_seats, exchange_by_hold][rng.below(2)];
                 let paid = cost(&mut shop, |shop| exchange(shop, order, place, section));

@@ -74,7 +74,9 @@ pub(super) fn step(shop: &mut Shop, rng: &mut Rng) -> Result<(), Rejection> {
             )
         }
         4 => (
-            shop.sale.quote_take_back(order, &places),
+            shop.sale
+                .quote_take_back(order, &places)
+                .map(|it| it.refund),
             Service::TakeBack { order, places },
         ),
         5 => (

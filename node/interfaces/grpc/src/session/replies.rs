@@ -282,7 +282,7 @@ pub fn results(
     packed: &[u8],
     additions: Option<&Additions>,
 ) -> impl Iterator<Item = SessionResult> {
-    answer::decode_detailed(packed).map(move |(call_id, mut answer, detail)| {
+    answer::decode(packed).map(move |(call_id, mut answer, detail)| {
         let page = additions.and_then(|it| it.pages.get(&call_id));
         let id = match (&mut answer, additions.and_then(|it| it.ids.get(&call_id))) {
             (Answer::Done { done, .. }, Some(id)) => references::placed_id(id.clone(), done),

@@ -98,7 +98,7 @@ impl Gateway {
         while missing > 0
             && let Ok(Some(packed)) = timeout_at(deadline + GRACE, parts.recv()).await
         {
-            for (call, answer) in answer::decode(&packed) {
+            for (call, answer, _) in answer::decode(&packed) {
                 answers[call as usize] = answer;
                 missing = missing.saturating_sub(1);
             }

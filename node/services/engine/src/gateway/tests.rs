@@ -102,7 +102,9 @@ type Inbox = mpsc::UnboundedReceiver<(u32, Answer)>;
 
 impl AnswerReceiver for Caller {
     fn answer(&self, packed: Bytes, count: u32) {
-        let answers: Vec<_> = answer::decode(&packed).collect();
+        let answers: Vec<_> = answer::decode(&packed)
+            .map(|(call_id, answer, _)| (call_id, answer))
+            .collect();
         assert_eq!(answers.len(), count as usize);
         for answer in answers {
             self.0.send(answer).unwrap();

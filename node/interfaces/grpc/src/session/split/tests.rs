@@ -40,7 +40,7 @@ fn refusals(splitter: &mut Splitter) -> Vec<(u32, FailureReason)> {
         return vec![];
     };
     let refusals: Vec<_> = answer::decode(&packed)
-        .map(|(call_id, answer)| match answer {
+        .map(|(call_id, answer, _)| match answer {
             Answer::Failed { reason, .. } => (call_id, reason),
             other => panic!("{other:?}"),
         })
