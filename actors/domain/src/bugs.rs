@@ -20,9 +20,6 @@ macro_rules! bugs {
     };
 }
 
-// A module of its own, because the released `Bug` cannot take new variants.
-pub mod protocol;
-
 bugs! {
     OF_SALES {
         /// The idempotency key of a successful command is not recorded, so a retry runs again.
@@ -86,6 +83,15 @@ bugs! {
         SweepSkipsOne => "a cancelled event leaves an order out",
         LeaseEndedEarly => "leased seats go on sale while the box office sells them",
         EarlierReportForgotten => "a box office's earlier report is forgotten",
+    }
+    OF_PROTOCOL {
+        DuplicateDelivered => "a repeated message takes effect again",
+        AcknowledgesTooMuch => "an acknowledgement drops later messages too",
+        RefusalCountsAsVote => "the coordinator commits despite a refusal",
+        FirstVoteDecides => "the coordinator does not wait for all votes",
+        ParticipantTimesOut => "a prepared participant aborts by itself",
+        OnlyCoordinatorRecaps => "the resolver trusts the coordinator's log alone",
+        LostPartIgnored => "the resolver marks a lost part as committed",
     }
     OF_ROOMS {
         /// The gateway verifies a pass, but the sale does not record its use.

@@ -8,7 +8,6 @@ macro_rules! features {
     ($($level:literal $name:ident $description:literal;)*) => {
         /// A behaviour that is active from a log level on.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-        #[non_exhaustive]
         pub enum Feature {
             $(#[doc = $description] $name,)*
         }

@@ -1,7 +1,7 @@
 //! The deliberate bugs in sales, payments and after-sale commands, which the domain simulations must detect. Bugs in
 //! waiting rooms need a cluster, and are in `layer2`.
 
-use onsale_domain::bugs::{Bug, plant, protocol};
+use onsale_domain::bugs::{Bug, plant};
 
 use crate::bugs::{BugState, Case};
 use crate::layer1::run::run;
@@ -26,17 +26,12 @@ pub fn cases() -> Vec<Case> {
 
 /// Returns the bugs in the protocol between actors, which the product workload must detect.
 pub fn protocol_cases() -> Vec<Case> {
-    let case = |&bug: &protocol::Bug| Case {
-        name: bug.name(),
-        layer: "actors in memory".to_owned(),
-        run: Box::new(move |seed, state| {
-            protocol::plant((state == BugState::Enabled).then_some(bug));
-            let violation = crate::product::memory::run(seed).err();
-            protocol::plant(None);
-            violation
-        }),
-    };
-    protocol::Bug::OF_PROTOCOL.iter().map(case).collect()
+    let run_actors = |seed| crate::product::memory::run(seed).err();
+    Vec::from_iter(
+        Bug::OF_PROTOCOL
+            .iter()
+            .map(|bug| case(*bug, "actors in memory", run_actors)),
+    )
 }
 
 fn case(bug: Bug, layer: &str, run_seed: fn(u64) -> Option<String>) -> Case {

@@ -1,7 +1,7 @@
 //! `AcknowledgeMessages`: drops the packets that a peer has applied, or that nobody is left to receive.
 
 use super::service::{SeatsResult, no_seats};
-use crate::bugs::protocol::{Bug, planted};
+use crate::bugs::{Bug, planted};
 use crate::change::Change;
 use crate::ids::SaleId;
 use crate::protocol::Serial;

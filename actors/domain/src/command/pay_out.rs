@@ -22,7 +22,7 @@ impl Sale {
         }
 
         self.changing = true;
-        // The released API lets any till take a refund over from its partner, whose feed must then say so.
+        // Any till may take a refund over from its partner, whose feed must then say so.
         if self.payable_at_till(order, tender.seller) == 0 {
             self.orders.note_change(order);
         }

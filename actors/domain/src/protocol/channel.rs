@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::{Message, Serial};
-use crate::bugs::protocol::{Bug, planted};
+use crate::bugs::{Bug, planted};
 use crate::command::Service;
 use crate::ids::SaleId;
 use crate::sale::Sale;

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use super::{Plan, Protocol, Serial, Status, Transaction, TransactionId, Update};
-use crate::bugs::protocol::{Bug, planted};
+use crate::bugs::{Bug, planted};
 use crate::change::Change;
 use crate::command::Service;
 use crate::ids::{OrderId, SaleId};

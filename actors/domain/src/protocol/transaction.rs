@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{Context, Message, Protocol, Serial, Work};
-use crate::bugs::protocol::{Bug, planted};
+use crate::bugs::{Bug, planted};
 use crate::change::Change;
 use crate::ids::SaleId;
 use crate::rejection::Rejection;

@@ -1,8 +1,8 @@
 //! Gives each hold of a reference its own ID, so that a call for an ended hold never acts on a later one.
 //!
 //! The node proposes the call's key with six random bytes at the end, the *attempt*, which the request's hash omits.
-//! A retry must learn the attempt that succeeded. `Done` and the packed answer are released and have no field for it,
-//! so it travels as a last run without seats, which `resolve` removes.
+//! A retry must learn the attempt that succeeded. The stored and packed forms of `Done` have no field for it, so it
+//! travels as a last run without seats, which `resolve` removes.
 
 use crate::command::{Command, Service};
 use crate::ids::{HoldId, IdempotencyKey};
