@@ -148,7 +148,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     // The scan whose visitor was asked for a document.
     let mut awaiting_document: Option<Redeem> = None;
     while let Some(line) = files::read_line(&mut std::io::stdin().lock())? {
-        let parts = line.trim_start_matches('\u{feff}').split('\r');
+        let parts = line.split('\r');
         for text in parts.map(str::trim).filter(|text| !text.is_empty()) {
             // A document number repeats the waiting scan with that number. Any other line drops the waiting scan and
             // starts a new one.

@@ -197,7 +197,6 @@ pub(crate) struct NewEvent<'a> {
 pub(crate) fn create(client: &Client, new: &NewEvent<'_>) -> anyhow::Result<EventSummary> {
     let file = new.plan.display();
     let text = plans::read(new.plan)?;
-    let text = onsale_plan::encoding::utf8(&text);
     let plan: &RawValue =
         serde_json::from_slice(&text).with_context(|| format!("{file} is not valid JSON"))?;
     let body = serde_json::to_vec(&Body {

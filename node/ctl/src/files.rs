@@ -41,10 +41,11 @@ pub fn read_bytes(file: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
         .with_context(|| format!("cannot read {}", file.display()))
 }
 
-/// Reads a file in UTF-8 or UTF-16.
 pub fn read_text(file: &Path, bytes_max: usize) -> anyhow::Result<String> {
-    onsale_plan::encoding::text(&read_bytes(file, bytes_max)?)
-        .map_err(|error| anyhow!("{}: {error}", file.display()))
+    let bytes = read_bytes(file, bytes_max)?;
+    let text = onsale_units::file::decode(&bytes)
+        .map_err(|error| anyhow!("{}: {error}", file.display()))?;
+    Ok(text.into_owned())
 }
 
 /// Reads a policy. Only the cluster can check it fully, because it names partners and destinations.
@@ -77,7 +78,8 @@ pub fn read_line(input: &mut impl BufRead) -> io::Result<Option<String>> {
         input.skip_until(b'\n')?;
         line.clear();
     }
-    Ok((length > 0).then(|| String::from_utf8_lossy(&line).into_owned()))
+    let (text, _) = encoding_rs::UTF_8.decode_with_bom_removal(&line);
+    Ok((length > 0).then(|| text.into_owned()))
 }
 
 /// Replaces a JSON file atomically and durably. Only its owner may read it.

@@ -31,19 +31,17 @@ pub(crate) fn relocate(client: &Client, args: Relocate) -> anyhow::Result<Output
         ..MoveToHall::default()
     };
     if let Some(file) = args.plan {
-        let json = serde_json::from_slice(&onsale_plan::encoding::utf8(&plans::read(&file)?));
+        let json = serde_json::from_slice(&plans::read(&file)?);
         request.plan = Some(json.with_context(|| format!("{} is not valid JSON", file.display()))?);
     }
     if let Some(hall) = args.hall {
         request.hall_id = Some(crate::revision::hall_id(client, &hall)?);
     }
     if let Some(file) = args.assign {
-        let bytes =
-            std::fs::read(&file).with_context(|| format!("cannot read {}", file.display()))?;
-        let saved: Proposal = serde_json::from_slice(&onsale_plan::encoding::utf8(&bytes))
-            .with_context(|| {
-                format!("{} is not a proposal. Save one with --json", file.display())
-            })?;
+        let text = crate::files::read_text(&file, crate::files::SAVED_BYTES_MAX)?;
+        let saved: Proposal = serde_json::from_str(&text).with_context(|| {
+            format!("{} is not a proposal. Save one with --json", file.display())
+        })?;
         request.parties = saved.parties;
     }
     let path = format!("/v1/events/{}/plan/moves", args.event);

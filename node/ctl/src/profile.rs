@@ -190,15 +190,8 @@ fn legal_text(file: &str) -> anyhow::Result<String> {
     if file.is_empty() {
         return Ok(String::new());
     }
-    let unreadable = || format!("cannot read the file {file}");
-    let bytes = onsale_units::file::read(
-        std::path::Path::new(file),
-        onsale_units::file::SETTINGS_BYTES_MAX,
-    )
-    .with_context(unreadable)?;
-    onsale_plan::encoding::text(&bytes)
-        .map_err(anyhow::Error::msg)
-        .with_context(unreadable)
+    onsale_units::file::read_to_string(file, onsale_units::file::SETTINGS_BYTES_MAX)
+        .with_context(|| format!("cannot read the file {file}"))
 }
 
 fn render(profile: &Profile) -> anyhow::Result<Output> {

@@ -28,7 +28,7 @@ pub(crate) fn revise(client: &Client, args: Revise) -> anyhow::Result<Output> {
         ..RevisePlan::default()
     };
     if let Some(file) = args.plan {
-        let json = serde_json::from_slice(&onsale_plan::encoding::utf8(&plans::read(&file)?));
+        let json = serde_json::from_slice(&plans::read(&file)?);
         request.plan = Some(json.with_context(|| format!("{} is not valid JSON", file.display()))?);
     }
     if let Some(hall) = args.hall {

@@ -356,10 +356,8 @@ impl Config {
             file: path.into(),
             source,
         };
-        let bytes = onsale_units::file::read(path, onsale_units::file::SETTINGS_BYTES_MAX)
-            .map_err(unreadable)?;
-        let text = onsale_plan::encoding::text(&bytes);
-        text.map_err(|error| unreadable(std::io::Error::other(error)))
+        onsale_units::file::read_to_string(path, onsale_units::file::SETTINGS_BYTES_MAX)
+            .map_err(unreadable)
     }
 
     /// Parses and validates a file's text.

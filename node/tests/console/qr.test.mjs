@@ -86,9 +86,9 @@ test("numbers, capitals, mixed segments and character sets are read", () => {
     ]) {
       assert.equal(roundTrip(text, version), text);
     }
-    assert.equal(roundTrip(Buffer.from("Größe", "latin1"), version), "Größe");
     assert.equal(roundTrip(Buffer.from("935fe4aa", "hex"), "--kanji", version), "点茗");
   }
+  assert.equal(readSegments([0x70, 0x34, 2, 0xf6, 0xdf], 1), "öß", "Latin-1 is declared");
   assert.equal(readSegments([0x71, 0xd4, 2, 0xc6, 0xb1], 1), "票", "GBK is declared");
   assert.equal(readSegments([0x4f, 0xf4, 0x10], 1), undefined, "the segment is longer than the data");
 });

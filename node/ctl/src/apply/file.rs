@@ -168,12 +168,8 @@ pub fn read_with(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Re
     if text.trim().is_empty() {
         bail!("{name} is empty: an event file needs at least `name` and `plan`");
     }
-    let mut spec: EventFile = toml::from_str(&text).map_err(|error| {
-        anyhow!(
-            "{name}: {}",
-            onsale_plan::encoding::toml_error(&text, &error)
-        )
-    })?;
+    let mut spec: EventFile = toml::from_str(&text)
+        .map_err(|error| anyhow!("{name}: {}", onsale_plan::toml_error(&text, &error)))?;
     change(&mut spec);
     let source = Source {
         path: file.into(),

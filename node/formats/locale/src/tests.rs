@@ -265,7 +265,7 @@ fn unicode_encodings_work_and_others_are_refused() {
         );
     }
     let error = load(&[("it.ftl", b"\nsample-title = Citt\xe0")]).unwrap_err();
-    assert!(error.contains("line 2: this is not UTF-8"), "{error}");
+    assert!(error.contains("line 2 is neither UTF-8"), "{error}");
 }
 
 #[test]

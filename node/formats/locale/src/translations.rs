@@ -92,14 +92,12 @@ impl File {
         let tag = canonical_tag(stem).ok_or_else(|| {
             refuse("its name is not a language tag. Name it like it.ftl or pt-BR.ftl")
         })?;
-        let bytes = onsale_units::file::read(path, onsale_units::file::SETTINGS_BYTES_MAX)
-            .map_err(|error| refuse(&error.to_string()))?;
-        let source = decode(&bytes).map_err(|line| {
-            refusal(path, line, "this is not UTF-8 text. Save the file as UTF-8")
-        })?;
+        let source =
+            onsale_units::file::read_to_string(path, onsale_units::file::SETTINGS_BYTES_MAX)
+                .map_err(|error| refuse(&error.to_string()))?;
         let mut file = File {
             path: path.to_owned(),
-            source: source.trim_start_matches('\u{feff}').replace("\r\n", "\n"),
+            source: source.replace("\r\n", "\n"),
             tag,
             ..File::default()
         };
@@ -177,34 +175,6 @@ fn date_locale(message: &Message) -> Result<String, Mistake> {
             "`date-locale` must be a language tag, such as en-US".to_owned(),
         )
     })
-}
-
-/// Decodes UTF-8, or UTF-16 with a byte order mark. The error is the first line that is neither.
-fn decode(bytes: &[u8]) -> Result<String, usize> {
-    let unit: fn([u8; 2]) -> u16 = match bytes {
-        [0xff, 0xfe, ..] => u16::from_le_bytes,
-        [0xfe, 0xff, ..] => u16::from_be_bytes,
-        _ => {
-            let text =
-                str::from_utf8(bytes).map_err(|error| line_at(bytes, error.valid_up_to()))?;
-            return match text.find('\0') {
-                Some(offset) => Err(line_at(bytes, offset)),
-                None => Ok(text.to_owned()),
-            };
-        }
-    };
-    // An odd last byte becomes a lone surrogate, which is an error.
-    let units = bytes
-        .chunks(2)
-        .map(|pair| <[u8; 2]>::try_from(pair).map_or(0xd800, unit));
-    let mut text = String::new();
-    for character in char::decode_utf16(units) {
-        match character {
-            Ok('\0') | Err(_) => return Err(line_at(text.as_bytes(), text.len())),
-            Ok(character) => text.push(character),
-        }
-    }
-    Ok(text)
 }
 
 impl PartialEq for File {

@@ -53,3 +53,11 @@ fn name_duplicates(ids: &u32, sample: &[Duplicate]) -> String {
         rest => format!("{}; and {rest} more", examples.join("; ")),
     }
 }
+
+/// Describes a TOML error. It quotes the start of the line, because the parser's message may not name the key.
+pub fn toml_error(text: &str, error: &toml::de::Error) -> String {
+    let start = error.span().map_or(0, |span| span.start);
+    let line = text.get(..start).unwrap_or_default().split('\n').count();
+    let source = text.lines().nth(line - 1).unwrap_or_default().trim();
+    format!("line {line} (`{source:.120}`): {:.400}", error.message())
+}

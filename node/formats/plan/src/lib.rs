@@ -29,7 +29,6 @@ mod bands;
 mod bowl;
 mod convention;
 mod convert;
-pub mod encoding;
 mod error;
 mod export;
 mod identity;
@@ -54,7 +53,7 @@ use onsale_domain::venue::Venue;
 use onsale_proto::channel::v1::SeatMap;
 
 pub use bowl::{BOWL_SEATS_MAX, bowl};
-pub use error::PlanError;
+pub use error::{PlanError, toml_error};
 pub use layout::{LayoutError, layout_bytes, layout_from_bytes, pack, unpack};
 pub use model::{Area, Category, Plan, Point, Row, Seat, Shape, Size, Zone};
 pub use normalise::{Normalised, normalise};

@@ -6,7 +6,8 @@ mod envelope;
 mod fields;
 mod object;
 
-use super::encoding;
+use onsale_units::file::{self, NotText};
+
 use super::error::PlanError;
 use super::model::{Plan, Size};
 use super::report::Warnings;
@@ -25,8 +26,9 @@ pub(super) fn parse(bytes: &[u8], seats_max: u32) -> Result<(Plan, Warnings), Pl
             max: super::BYTES_MAX,
         });
     }
-    check_format(bytes)?;
-    let bytes = &*encoding::utf8(bytes);
+    let text = file::decode(bytes).map_err(not_text)?;
+    check_format(&text)?;
+    let bytes = text.as_bytes();
     let error = match parse_json(bytes, seats_max) {
         Err(error @ PlanError::Malformed { .. }) => error,
         result => return result,
@@ -39,10 +41,9 @@ pub(super) fn parse(bytes: &[u8], seats_max: u32) -> Result<(Plan, Warnings), Pl
     Err(with_likely_cause(error, bytes))
 }
 
-/// Refuses a spreadsheet, an image or the like, and says which formats are accepted.
-pub(super) fn check_format(bytes: &[u8]) -> Result<(), PlanError> {
-    let head = encoding::utf8(&bytes[..bytes.len().min(4_096)]);
-    let head = String::from_utf8_lossy(&head);
+/// Refuses a table, a sketch or other TOML, and says which formats are accepted.
+pub(super) fn check_format(text: &str) -> Result<(), PlanError> {
+    let head = format!("{text:.4096}");
     let head = head.trim_start();
     let text_format = if head.contains("[[section") && !head.starts_with('{') {
         Some("a sketch, which must first be converted with POST /v1/plans/convert")
@@ -55,27 +56,35 @@ pub(super) fn check_format(bytes: &[u8]) -> Result<(), PlanError> {
     } else {
         head.contains([',', ';', '\t']).then_some("a table (CSV)")
     };
-    match encoding::binary_format(bytes).or(text_format) {
-        None => Ok(()),
-        Some(format) => Err(PlanError::Invalid {
+    text_format.map_or(Ok(()), |format| Err(wrong_format(format)))
+}
+
+pub(super) fn not_text(cause: NotText) -> PlanError {
+    match cause {
+        NotText::Binary { format } => wrong_format(format),
+        NotText::ZeroByte { .. } | NotText::Malformed { .. } => PlanError::Invalid {
             place: "plan".into(),
-            what: format!(
-                "the file is {format}. A seating plan is either JSON from the seats.pretix.eu editor, or is \
-                 converted from a sketch in TOML or a seat list with the columns section, row and seat: \
-                 see docs/reference/seating-plans.md"
-            ),
-        }),
+            what: cause.to_string(),
+        },
     }
 }
 
-/// Replaces the parser's message if the file is empty, is markup, or has an unsupported encoding.
+fn wrong_format(format: &str) -> PlanError {
+    PlanError::Invalid {
+        place: "plan".into(),
+        what: format!(
+            "the file is {format}. A seating plan is either JSON from the seats.pretix.eu editor, or is \
+             converted from a sketch in TOML or a seat list with the columns section, row and seat: \
+             see docs/reference/seating-plans.md"
+        ),
+    }
+}
+
+/// Replaces the parser's message if the file is empty or is markup.
 fn with_likely_cause(mut error: PlanError, bytes: &[u8]) -> PlanError {
     let cause = match bytes.trim_ascii() {
         [] => onsale_units::message!("import.empty"),
         [b'<', ..] => "the file is HTML, SVG or XML, but a seating plan must be JSON",
-        _ if std::str::from_utf8(bytes).is_err() => {
-            "the text is neither UTF-8 nor UTF-16: save it as UTF-8"
-        }
         _ => return error,
     };
     if let PlanError::Malformed { what, .. } = &mut error {

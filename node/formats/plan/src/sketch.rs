@@ -12,8 +12,8 @@ use self::rows::{Band, List, Numbering};
 use super::auditorium::{self, AISLE, MARGIN, ROW_PITCH, SEAT_PITCH, STANDING_SIZE};
 use super::bands::PriceBands;
 use super::model::{Plan, Point, Size, Zone};
-use super::parse::{TEXT_CHARS_MAX, check_format};
-use super::{Options, PlanError, encoding, seat_list};
+use super::parse::{TEXT_CHARS_MAX, check_format, not_text};
+use super::{Options, PlanError, seat_list, toml_error};
 
 const BYTES_MAX: usize = 2 << 20;
 const SECTIONS_MAX: usize = 20_000;
@@ -77,15 +77,20 @@ pub fn non_empty<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     Ok(list)
 }
 
-/// Converts a sketch or a seat list to a plan's JSON. A file that may already be a plan is returned unchanged.
+/// Converts a sketch or a seat list to a plan's JSON, in UTF-8. A file that may already be a plan is only decoded.
 pub fn to_plan_json(file: Vec<u8>) -> Result<Vec<u8>, PlanError> {
-    let text = encoding::utf8(&file);
+    // `seat_list::read` returns `None` if the file is not a seat list either. The error then stands.
+    let seat_list_or = |error: PlanError| {
+        let plan = seat_list::read(&file).unwrap_or(Err(error));
+        plan.map(|plan| plan.to_json())
+    };
+    let text = match onsale_units::file::decode(&file) {
+        Ok(text) => text,
+        Err(cause) => return seat_list_or(not_text(cause)),
+    };
     if !is_sketch(&text) {
-        return match check_format(&file) {
-            Ok(()) => Ok(file),
-            // `seat_list::read` returns `None` if the file is not a seat list either. The format error then stands.
-            Err(error) => Ok(seat_list::read(&file).unwrap_or(Err(error))?.to_json()),
-        };
+        return check_format(&text)
+            .map_or_else(seat_list_or, |()| Ok(text.into_owned().into_bytes()));
     }
     let plan = draw(&text, Options::default().seats_max);
     plan.map(|plan| plan.to_json())
@@ -95,10 +100,10 @@ pub fn to_plan_json(file: Vec<u8>) -> Result<Vec<u8>, PlanError> {
         })
 }
 
-fn is_sketch(text: &[u8]) -> bool {
-    let is_json = text.trim_ascii_start().starts_with(b"{");
-    let mut lines = text.split(|byte| matches!(byte, b'\n' | b'\r'));
-    !is_json && lines.any(|line| line.trim_ascii_start().starts_with(b"[[section"))
+fn is_sketch(text: &str) -> bool {
+    let is_json = text.trim_ascii_start().starts_with('{');
+    let mut lines = text.split(['\n', '\r']);
+    !is_json && lines.any(|line| line.trim_ascii_start().starts_with("[[section"))
 }
 
 /// Returns the name of a coach's section between two stops.
@@ -106,13 +111,11 @@ fn leg_name(coach: &str, from: &str, to: &str) -> String {
     format!("{coach} ({from} – {to})")
 }
 
-fn draw(text: &[u8], seats_max: u32) -> Result<Plan, String> {
+fn draw(text: &str, seats_max: u32) -> Result<Plan, String> {
     if text.len() > BYTES_MAX {
         return Err("a sketch can be at most 2 MiB".into());
     }
-    let text = encoding::text(text)?;
-    let sketch: Sketch =
-        toml::from_str(&text).map_err(|error| encoding::toml_error(&text, &error))?;
+    let sketch: Sketch = toml::from_str(text).map_err(|error| toml_error(text, &error))?;
     sketch.check_lengths()?;
     if sketch.stops.len() == 1 {
         return Err("stops: a line needs at least two stops".into());

@@ -24,7 +24,6 @@ pub struct Times {
 
 /// Returns the first warnings about a file, each with its line. Warnings never quote a promo code.
 pub fn warnings(source: &str, times: Times, parse_time: TimeParser) -> Vec<String> {
-    let source = source.trim_start_matches('\u{feff}');
     let Ok(table) = DeTable::parse(source) else {
         return Vec::new();
     };

@@ -101,7 +101,6 @@ fn read_with<'t>(
     starts: &'t [Option<SlotStart>],
     reader: impl FnOnce(&'t str) -> Reader<'t>,
 ) -> Result<(Policy, EventOptions, Vec<String>), ParseErrors> {
-    let text = text.trim_start_matches('\u{feff}');
     let partners = cx.partners.iter();
     let partners = partners.flat_map(|(id, name)| [id.0.to_string(), name.clone()]);
     let mut parser = Parser {

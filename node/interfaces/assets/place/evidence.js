@@ -37,11 +37,10 @@ export class Finding extends Error {
  */
 export async function read(file) {
   const text = (/** @type {Uint8Array} */ bytes) => new TextDecoder().decode(bytes);
-  const start = [0xef, 0xbb, 0xbf].every((byte, index) => file[index] === byte) ? 3 : 0;
   const tail = TAIL.exec(text(file.subarray(-400)));
-  if (text(file.subarray(start, start + HEAD.length)) !== HEAD || !tail) throw new Finding("unreadable");
+  if (!text(file.subarray(0, 400)).startsWith(HEAD) || !tail) throw new Finding("unreadable");
   const [whole, keyId, publicKey, signature] = tail;
-  const signed = file.subarray(start + HEAD.length, -whole.length);
+  const signed = file.subarray(file.indexOf(HEAD.charCodeAt(0)) + HEAD.length, -whole.length);
   const key = await crypto.subtle
     ?.importKey("raw", unhex(publicKey), "Ed25519", false, ["verify"])
     .catch(() => undefined);

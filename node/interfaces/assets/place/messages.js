@@ -7,7 +7,7 @@
  */
 export const parse = (file) =>
   Object.fromEntries(
-    [...file.replaceAll("\r", "").matchAll(/^\uFEFF?([a-z][\w-]*) *=(.*(?:\n+[ }].*)*)/gim)].map(([, id, source]) => [
+    [...file.replaceAll("\r", "").matchAll(/^([a-z][\w-]*) *=(.*(?:\n+[ }].*)*)/gim)].map(([, id, source]) => [
       id,
       source.replace(/\n +/g, "\n").trim(),
     ]),

@@ -18,12 +18,11 @@ pub(super) struct Recovery {
 
 impl Recovery {
     pub fn read(path: &Path) -> anyhow::Result<Recovery> {
-        let bytes = onsale_units::file::read(path, onsale_units::file::SETTINGS_BYTES_MAX);
-        let bytes = bytes.with_context(|| format!("cannot read {}", path.display()))?;
+        let text = onsale_units::file::read_to_string(path, onsale_units::file::SETTINGS_BYTES_MAX);
+        let text = text.with_context(|| format!("cannot read {}", path.display()))?;
         // The parser's error could quote a secret.
         let parse = || {
-            let file: RecoveryFile =
-                serde_json::from_slice(&onsale_plan::encoding::utf8(&bytes)).ok()?;
+            let file: RecoveryFile = serde_json::from_str(&text).ok()?;
             let key = |text: &String| <[u8; 32] as hex::FromHex>::from_hex(text).ok();
             Some(Recovery {
                 master_keys: file.master_keys.iter().map(key).collect::<Option<_>>()?,

@@ -67,7 +67,9 @@ fn decode(file: &[u8], kind: &str, bytes_max: usize) -> Result<String, Problem> 
             "{kind} can be at most {bytes_max} bytes"
         )));
     }
-    onsale_plan::encoding::text(file).map_err(Problem::bad_request)
+    let text = onsale_units::file::decode(file)
+        .map_err(|cause| Problem::bad_request(cause.to_string()))?;
+    Ok(text.into_owned())
 }
 
 /// Reads the source of a list that a sale already has.
@@ -101,5 +103,7 @@ mod tests {
         let source = "currency = 'EUR'\ntype.id = 'adult'\nprices.A = '$5'";
         assert!(read(source).unwrap_err().detail.starts_with("line 3"));
         assert_eq!(read_stored(source).unwrap().list.prices, [[Some(500)]]);
+        let marked = read_stored(&format!("\u{feff}{source}")).unwrap();
+        assert_eq!(marked.list.prices, [[Some(500)]]);
     }
 }

@@ -45,9 +45,9 @@ pub fn check(export: &Path, checkpoints: &[PathBuf], key: Option<&str>) -> anyho
     let key = key.map(|key| key.trim().parse::<Key>());
     let key = key.transpose().context("--key")?;
     let checkpoints = checkpoints.iter().map(|file| {
-        let bytes = onsale_units::file::read(file, onsale_units::file::SETTINGS_BYTES_MAX)
+        let text = onsale_units::file::read_to_string(file, onsale_units::file::SETTINGS_BYTES_MAX)
             .with_context(|| unreadable(file))?;
-        let (name, note) = (file.display().to_string(), as_signed(&bytes));
+        let (name, note) = (file.display().to_string(), as_signed(&text));
         Ok(SavedCheckpoint { name, note })
     });
     let checkpoints = checkpoints.collect::<anyhow::Result<Vec<_>>>()?;

@@ -156,10 +156,9 @@ impl FromStr for Key {
     }
 }
 
-/// Restores a note to its signed form after an editor or email program has changed its encoding or line endings.
-pub fn as_signed(saved: &[u8]) -> String {
-    let text = String::from_utf8_lossy(&onsale_plan::encoding::utf8(saved)).into_owned();
-    let lines = text.trim().lines();
+/// Restores a note to its signed form after an editor or email program has changed its spaces or line endings.
+pub fn as_signed(saved: &str) -> String {
+    let lines = saved.trim().lines();
     lines.flat_map(|line| [line.trim(), "\n"]).collect()
 }
 
@@ -197,6 +196,7 @@ mod tests {
             utf16.flat_map(u16::to_le_bytes).collect(),
             format!("{note}{}", cosigned.lines().last().unwrap()).into_bytes(),
         ] {
+            let saved = onsale_units::file::decode(&saved).unwrap();
             let reopened = signer.key.open_checkpoint(&as_signed(&saved));
             assert_eq!(reopened, Ok(expected.clone()));
         }

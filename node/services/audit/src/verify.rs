@@ -229,10 +229,10 @@ impl<R: BufRead> Reader<R> {
 
     /// Reads the key and the checkpoint.
     fn preamble(&mut self) -> Result<(Key, String), VerifyError> {
-        let first = self.text()?;
-        if first.contains('\0') {
+        let first = self.take()?.unwrap_or_default();
+        if first.contains(&0) {
             return Err(VerifyError::Utf16);
-        } else if first.trim_start_matches('\u{feff}') != FIRST_LINE {
+        } else if onsale_units::file::decode(&first).as_deref() != Ok(FIRST_LINE) {
             return Err(VerifyError::NoExport);
         }
         let second = self.text()?;

@@ -15,8 +15,7 @@ pub fn random<const N: usize>() -> anyhow::Result<[u8; N]> {
 
 /// Reads a file that holds a key of 256 bits in hexadecimal.
 pub fn read_key(path: &Path) -> anyhow::Result<[u8; 32]> {
-    let text = onsale_units::file::read(path, onsale_units::file::SETTINGS_BYTES_MAX)?;
-    let digits = onsale_plan::encoding::utf8(&text);
+    let digits = onsale_units::file::read_to_string(path, onsale_units::file::SETTINGS_BYTES_MAX)?;
     let key = hex::FromHex::from_hex(digits.trim_ascii()).ok();
     key.context("the file must contain 64 hexadecimal digits")
 }

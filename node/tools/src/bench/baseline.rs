@@ -48,8 +48,8 @@ impl Baseline {
     }
 
     fn parse(text: &str, workload: &str) -> anyhow::Result<Baseline> {
-        let stats: Map<String, Value> = serde_json::from_str(text.trim_start_matches('\u{feff}'))
-            .context("the file is not a result of `bench --json`")?;
+        let stats: Map<String, Value> =
+            serde_json::from_str(text).context("the file is not a result of `bench --json`")?;
         match stats.get("workload").and_then(Value::as_str) {
             Some(name) if name == workload => Ok(Baseline(stats)),
             Some(other) => {
@@ -107,7 +107,9 @@ mod tests {
     fn comparison_reports_ratios_and_changed_settings() {
         let old = json!({"workload": "hot", "nodes": 3, "ops": 9, "ops_per_s": 100.0, "p50_ms": 4, "failed": 0});
         let new = json!({"workload": "hot", "nodes": 5, "ops": 1, "ops_per_s": 250.0, "p50_ms": 2, "failed": 1, "later": 1});
-        let baseline = Baseline::parse(&format!("\u{feff}{old}\r\n"), "hot").unwrap();
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, format!("\u{feff}{old}\r\n")).unwrap();
+        let baseline = Baseline::read(file.path(), "hot").unwrap();
         let (text, json) = baseline.compare(&new.to_string()).unwrap();
         let json: Value = serde_json::from_str(&json).unwrap();
         assert_eq!(json["against"], json!({"ops_per_s": 2.5, "p50_ms": 0.5}));

@@ -128,7 +128,7 @@ fn malformed_json_is_rejected() {
     let latin1 = [b"{\"name\":\"".as_slice(), &[0xfc], b"\"}"].concat();
     let error = parse(&latin1, 1).unwrap_err().to_string();
     assert!(
-        error.starts_with("name: the text is neither UTF-8"),
+        error.starts_with("plan: line 1 is neither UTF-8"),
         "{error}"
     );
 }

@@ -123,7 +123,7 @@ pub fn missed_rules(policy: &Policy, ends_ms: u64) -> usize {
 
 /// Returns the time zone that a policy or a price list names.
 pub fn named_zone(source: &str) -> Option<String> {
-    let table = DeTable::parse(source.trim_start_matches('\u{feff}')).ok()?;
+    let table = DeTable::parse(source).ok()?;
     let mut fields = Fields::root(&table);
     let zone = fields.get("time_zone").or(fields.get("zone"))?;
     zone.get_ref().as_str().map(str::to_owned)

@@ -104,13 +104,12 @@ impl Tokens {
     }
 
     fn read(&self) -> Result<String, String> {
-        let bytes = onsale_units::file::read(
+        let text = onsale_units::file::read_to_string(
             &self.config.token_file,
             onsale_units::file::SETTINGS_BYTES_MAX,
         )
         .map_err(|error| error.to_string())?;
-        parse_token(&String::from_utf8_lossy(&bytes))
-            .ok_or_else(|| "the file must contain only the token".into())
+        parse_token(&text).ok_or_else(|| "the file must contain only the token".into())
     }
 
     fn fetch(&self, agent: &Agent, deadline: Instant) -> Result<String, String> {
@@ -171,6 +170,6 @@ impl Tokens {
 }
 
 fn parse_token(text: &str) -> Option<String> {
-    let text = text.trim_start_matches('\u{feff}').trim();
+    let text = text.trim();
     (!text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic())).then(|| text.into())
 }

@@ -35,7 +35,6 @@ export function readSegments(data, version) {
   }
   const bytes = [];
   let declared = "";
-  let fallback = "latin1";
   for (let mode = take(4); mode !== END; mode = take(4)) {
     if (mode === CHARACTER_SET) {
       declared = ENCODINGS[take(8)] ?? "";
@@ -52,7 +51,7 @@ export function readSegments(data, version) {
         const offset = (Math.floor(packed / 0xc0) << 8) + (packed % 0xc0);
         const pair = offset + (offset < 0x1f00 ? 0x8140 : 0xc140);
         bytes.push(pair >> 8, pair & 0xff);
-        fallback = "shift_jis";
+        declared ||= "shift_jis";
         left--;
       } else {
         // Up to three digits, or two alphanumeric characters, are packed into one number.
@@ -68,6 +67,5 @@ export function readSegments(data, version) {
     }
   }
   // Most encoders write UTF-8 without declaring it.
-  const text = new TextDecoder(declared || "utf-8").decode(Uint8Array.from(bytes));
-  return declared || !text.includes("\ufffd") ? text : new TextDecoder(fallback).decode(Uint8Array.from(bytes));
+  return new TextDecoder(declared || "utf-8").decode(Uint8Array.from(bytes));
 }

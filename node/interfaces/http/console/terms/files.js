@@ -46,11 +46,12 @@ function filePanel(draft, part) {
     editor.dispatchEvent(new Event("input", { bubbles: true }));
   };
   const file = h("input", { type: "file", accept: ".toml,.txt", hidden: true });
-  file.addEventListener("change", async () => {
+  file.addEventListener("change", () => {
     if (!file.files?.length) return;
-    const bytes = new Uint8Array(await file.files[0].arrayBuffer());
-    // Editors on Windows may save UTF-16, which the first byte of the byte order mark reveals.
-    load(new TextDecoder({ 255: "utf-16le", 254: "utf-16be" }[bytes[0]] ?? "utf-8").decode(bytes));
+    // Unlike `File.text`, this honours the byte order mark of UTF-16.
+    const reader = new FileReader();
+    reader.addEventListener("load", () => load(String(reader.result)));
+    reader.readAsText(file.files[0]);
     file.value = "";
   });
   const actions = [

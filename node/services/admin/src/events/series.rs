@@ -231,11 +231,10 @@ impl Admin {
             return Ok(());
         };
         let suits = move || {
-            let text = policy.trim_start_matches('\u{feff}');
             // Try 12 hours before the start too, so that a rule for early entry does not count as another date.
             [start_ms, start_ms - EARLY_ENTRY_MS]
                 .into_iter()
-                .any(|at_ms| onsale_prices::policy::suits_start(text, timestamp::parse, at_ms))
+                .any(|at_ms| onsale_prices::policy::suits_start(&policy, timestamp::parse, at_ms))
         };
         if self.parse(event_id, suits).await? {
             return Ok(());

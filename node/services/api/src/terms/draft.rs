@@ -297,7 +297,8 @@ impl Editor<'_> {
             return Ok(saved.to_owned());
         };
         let input = edit.text.as_ref().unwrap_or(&edit.base);
-        let input = input.trim_start_matches('\u{feff}');
+        let input = onsale_units::file::decode(input.as_bytes())
+            .map_err(|cause| Problem::bad_request(format!("{part}: {cause}")))?;
         if input.len().max(edit.base.len()) > onsale_prices::BYTES_MAX {
             return Err(Problem::bad_request(format!(
                 "{part}: a file can be at most {} bytes",
@@ -305,8 +306,8 @@ impl Editor<'_> {
             )));
         }
         let text = match &edit.values {
-            Some(values) => rewrite(input, &Value::Object(values.clone()), &mut self.notation),
-            None => input.to_owned(),
+            Some(values) => rewrite(&input, &Value::Object(values.clone()), &mut self.notation),
+            None => input.to_string(),
         };
         let (base, text) = (self.shift_times(&edit.base), self.shift_times(&text));
         // No merge is needed if nobody else has saved since, there is nothing to merge with, or the edit replaces all.

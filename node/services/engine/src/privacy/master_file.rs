@@ -95,11 +95,9 @@ impl MasterKeyFile {
 
     /// Reads the keys of a file, in their order. There is at least one.
     pub fn read_keys(path: &Path) -> anyhow::Result<Vec<[u8; 32]>> {
-        let bytes = onsale_units::file::read(path, onsale_units::file::SETTINGS_BYTES_MAX)?;
-        let text = onsale_plan::encoding::utf8(&bytes);
-        let lines = text
-            .split(u8::is_ascii_whitespace)
-            .filter(|line| !line.is_empty());
+        let text =
+            onsale_units::file::read_to_string(path, onsale_units::file::SETTINGS_BYTES_MAX)?;
+        let lines = text.split_ascii_whitespace();
         let keys: Option<Vec<[u8; 32]>> = lines
             .map(|line| hex::FromHex::from_hex(line).ok())
             .collect();

@@ -191,11 +191,15 @@ fn merge(
                 names.join(", ")
             )));
         };
+        let invalid = |reason: &str| Err(Problem::bad_request(format!("{name}: {reason}")));
         let text = match value {
-            AccountSetting::Text(text) => text.trim_start_matches('\u{feff}').trim().to_owned(),
+            // A key is often the content of a file.
+            AccountSetting::Text(text) => match onsale_units::file::decode(text.as_bytes()) {
+                Ok(text) => text.trim().to_owned(),
+                Err(cause) => return invalid(&cause.to_string()),
+            },
             other => json!(other).to_string(),
         };
-        let invalid = |reason: &str| Err(Problem::bad_request(format!("{name}: {reason}")));
         match field {
             // An empty value removes a plain setting. Secrets are not in `settings`, so it leaves a secret unchanged.
             _ if text.is_empty() => settings.remove(&name),
