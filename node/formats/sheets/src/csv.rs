@@ -1,16 +1,29 @@
-//! Reads delimited text, and detects its encoding and its delimiter.
+//! Reads delimited text, and detects its delimiter.
 
 use std::io;
 
 use csv_core::{ReadFieldResult, ReaderBuilder};
-use encoding_rs::{Encoding, GB18030, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use onsale_units::file::first_line_with;
 
+use crate::encoding::{self, Choice, Encoding};
 use crate::{Cell, Sheet, check_cell_count, trimmed, unsupported};
 
-pub(crate) fn read(file: &[u8]) -> io::Result<Sheet> {
-    let (text, encoding, _) = encoding(file).decode(file);
+pub(crate) fn read(file: &[u8], named: Option<&'static Encoding>) -> io::Result<Sheet> {
+    let Choice {
+        encoding,
+        is_guessed,
+    } = encoding::choose(file, true, named)?;
+    let (text, _, is_malformed) = encoding.decode(file);
     if text.contains('\0') {
-        return Err(unsupported("not text"));
+        return Err(encoding::not_text());
+    }
+    if is_malformed {
+        let line = first_line_with(&text, char::REPLACEMENT_CHARACTER);
+        return Err(io::Error::other(onsale_units::message!(
+            "import.undecodable",
+            line,
+            encoding.name()
+        )));
     }
     if text.trim_start().starts_with(['<', '{', '[']) {
         return Err(unsupported("HTML, XML or JSON"));
@@ -64,9 +77,7 @@ pub(crate) fn read(file: &[u8]) -> io::Result<Sheet> {
     Ok(Sheet {
         name: String::new(),
         cells,
-        guessed_encoding: [GB18030, WINDOWS_1252]
-            .contains(&encoding)
-            .then(|| encoding.name()),
+        guessed_encoding: is_guessed.then(|| encoding.name()),
     })
 }
 
@@ -82,34 +93,4 @@ fn delimiter(text: &str) -> u8 {
     };
     let best = b"|,;\t".iter().copied().max_by_key(lines_with);
     best.unwrap_or(b',')
-}
-
-/// Guesses the encoding from the first bytes. A byte order mark overrides the guess.
-pub fn encoding(head: &[u8]) -> &'static Encoding {
-    let zeros = |first| {
-        let every_other = head.iter().skip(first).step_by(2);
-        every_other.filter(|byte| **byte == 0).count()
-    };
-    // Latin text in UTF-16 has a zero in every other byte, and their position gives the byte order.
-    if zeros(0).abs_diff(zeros(1)) > head.len() / 16 {
-        return if zeros(1) > zeros(0) {
-            UTF_16LE
-        } else {
-            UTF_16BE
-        };
-    }
-    let (mut valid, mut invalid) = (0, 0);
-    for chunk in head.utf8_chunks() {
-        valid += chunk.valid().chars().filter(|c| !c.is_ascii()).count();
-        invalid += usize::from(!chunk.invalid().is_empty());
-    }
-    // One damaged byte must not change how the rest of a file is read.
-    if valid >= 4 * invalid {
-        UTF_8
-    } else if head.windows(4).any(|run| !run.iter().any(u8::is_ascii)) {
-        // Western text has no four accented letters in a row.
-        GB18030
-    } else {
-        WINDOWS_1252
-    }
 }

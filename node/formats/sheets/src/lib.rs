@@ -6,6 +6,7 @@ mod archive;
 mod csv;
 mod currency;
 mod dates;
+pub mod encoding;
 pub mod mapping;
 mod merged;
 mod ods;
@@ -20,8 +21,8 @@ mod xlsx;
 use std::io;
 use std::sync::Arc;
 
-pub use self::csv::encoding;
 pub use self::dates::{from_serial, rounded as from_serial_rounded};
+use self::encoding::Encoding;
 pub use self::table::{Options, Row, Table};
 pub use self::totals::TOTALS;
 
@@ -60,7 +61,7 @@ pub fn read(file: &[u8]) -> io::Result<Vec<Sheet>> {
 
 /// Works like [`read`], but rounds a workbook's times to `step_s` seconds instead of a minute.
 pub fn read_rounded(file: &[u8], step_s: i64) -> io::Result<Vec<Sheet>> {
-    let sheets = read_sheets(file, step_s)?.into_iter();
+    let sheets = read_sheets(file, step_s, None)?.into_iter();
     Ok(sheets.map(|(sheet, _)| sheet).collect())
 }
 
@@ -77,7 +78,7 @@ pub fn read_bookings(file: &[u8]) -> io::Result<Vec<Sheet>> {
     let is_amount = |cell: &Cell| cell.text.len() < 40 && is_amount(cell);
     let mut sheets = Vec::new();
     let mut cells = 0;
-    for (mut sheet, merged) in read_sheets(file, 1)? {
+    for (mut sheet, merged) in read_sheets(file, 1, None)? {
         merged::fill(
             &mut sheet,
             &merged,
@@ -96,7 +97,11 @@ pub fn is_workbook_part(name: &str) -> bool {
     ["_rels/.rels", "xl/workbook.xml", "mimetype"].contains(&archive::part_key(name).as_str())
 }
 
-fn read_sheets(file: &[u8], step_s: i64) -> io::Result<Vec<(Sheet, Vec<merged::MergedRows>)>> {
+fn read_sheets(
+    file: &[u8],
+    step_s: i64,
+    encoding: Option<&'static Encoding>,
+) -> io::Result<Vec<(Sheet, Vec<merged::MergedRows>)>> {
     if file.len() > BYTES_MAX {
         return Err(too_large(&format!("{} MiB", BYTES_MAX >> 20)));
     }
@@ -113,7 +118,7 @@ fn read_sheets(file: &[u8], step_s: i64) -> io::Result<Vec<(Sheet, Vec<merged::M
         [0xd0, 0xcf, 0x11, 0xe0, ..] => xls::read(file, &mut book)?,
         [0x1f, 0x8b, ..] => return Err(unsupported("compressed with gzip")),
         [b'%', b'P', b'D', b'F', ..] => return Err(unsupported("a PDF document")),
-        _ => book.sheets.push((csv::read(file)?, Vec::new())),
+        _ => book.sheets.push((csv::read(file, encoding)?, Vec::new())),
     }
     book.sheets.retain(|(sheet, _)| !sheet.cells.is_empty());
     book.sheets.iter_mut().for_each(|(sheet, _)| sheet.sort());

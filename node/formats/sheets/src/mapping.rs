@@ -10,6 +10,8 @@ use onsale_units::text::{fold, simplify};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::encoding::Encoding;
+
 /// The field of a dismissed column.
 pub const IGNORE: &str = "ignore";
 /// The size of the largest mapping, as JSON.
@@ -26,6 +28,9 @@ pub struct Mapping {
     pub columns: BTreeMap<u32, String>,
     /// The meaning of each value, by column.
     values: BTreeMap<u32, BTreeMap<String, String>>,
+    /// The name of the encoding of a file that is not Unicode.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    encoding: Option<String>,
 }
 
 impl Mapping {
@@ -34,7 +39,8 @@ impl Mapping {
         if text.len() > BYTES_MAX {
             return Err(invalid(format!("it has more than {BYTES_MAX} bytes")));
         }
-        let typed = serde_json::from_str(text).map_err(|it| invalid(it.to_string()))?;
+        let typed: Mapping = serde_json::from_str(text).map_err(|it| invalid(it.to_string()))?;
+        typed.check_encoding().map_err(invalid)?;
         Ok(Mapping::default().with(&typed))
     }
 
@@ -42,7 +48,7 @@ impl Mapping {
         serde_json::to_string(self).unwrap_or_default()
     }
 
-    /// Reads rules such as `3=amount` and `E:Rejected=not_booked`.
+    /// Reads rules such as `3=amount`, `E:Rejected=not_booked` and `encoding=windows-1250`.
     pub fn from_rules(rules: &[impl AsRef<str>]) -> Result<Mapping, String> {
         let mut mapping = Mapping::default();
         for rule in rules.iter().map(AsRef::as_ref) {
@@ -53,13 +59,16 @@ impl Mapping {
                 )
             })?;
         }
+        mapping.check_encoding()?;
         Ok(mapping)
     }
 
     fn add_rule(&mut self, rule: &str) -> Option<()> {
         let number = |text: &str| text.parse().ok().or(crate::column_number(text));
         let (subject, choice) = rule.rsplit_once('=')?;
-        if let Some((column, value)) = subject.split_once(':') {
+        if subject == "encoding" {
+            self.encoding = Some(choice.into());
+        } else if let Some((column, value)) = subject.split_once(':') {
             self.set_meaning(number(column)?, value, choice);
         } else {
             self.columns.insert(number(subject)?, choice.into());
@@ -68,7 +77,21 @@ impl Mapping {
     }
 
     pub fn is_empty(&self) -> bool {
-        self.columns.is_empty() && self.values.is_empty()
+        self.columns.is_empty() && self.values.is_empty() && self.encoding.is_none()
+    }
+
+    fn encoding(&self) -> Option<&'static Encoding> {
+        let encoding = Encoding::for_label(self.encoding.as_ref()?.as_bytes());
+        encoding.filter(|it| it.is_ascii_compatible())
+    }
+
+    fn check_encoding(&self) -> Result<(), String> {
+        match &self.encoding {
+            Some(name) if self.encoding().is_none() => Err(format!(
+                "{name:?} is not a supported encoding. Use a name such as windows-1250 or gb18030"
+            )),
+            _ => Ok(()),
+        }
     }
 
     pub fn field(&self, column: u32) -> Option<&str> {
@@ -88,6 +111,7 @@ impl Mapping {
 
     /// Adds later decisions. A column that gets another field loses its earlier meanings.
     fn with(mut self, later: &Mapping) -> Mapping {
+        self.encoding = later.encoding.clone().or(self.encoding);
         for (column, field) in &later.columns {
             let earlier = self.columns.insert(*column, field.clone());
             if field == IGNORE || earlier.is_some_and(|it| it != *field) {
@@ -140,6 +164,23 @@ impl Mappings {
     pub fn for_layout(&self, layout: &str) -> Mapping {
         let saved = self.saved.get(layout).cloned();
         saved.unwrap_or_default().with(&self.given)
+    }
+
+    /// Returns the encoding that the given mapping names, or else the one that is saved for the file's layout.
+    ///
+    /// Headings depend on the encoding, so `layout_in` returns the file's layout when it is read in one.
+    pub fn encoding(
+        &self,
+        layout_in: impl Fn(&'static Encoding) -> Option<String>,
+    ) -> Option<&'static Encoding> {
+        self.given.encoding().or_else(|| {
+            let saved = self.saved.values().filter_map(Mapping::encoding);
+            let distinct = BTreeMap::from_iter(saved.map(|it| (it.name(), it)));
+            distinct.into_values().find(|&encoding| {
+                let mapping = layout_in(encoding).and_then(|it| self.saved.get(&it));
+                mapping.and_then(Mapping::encoding) == Some(encoding)
+            })
+        })
     }
 }
 

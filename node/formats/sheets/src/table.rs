@@ -8,6 +8,7 @@ use std::ops::Range;
 use onsale_units::message;
 use onsale_units::text::fold;
 
+use crate::encoding::Encoding;
 use crate::totals::Totals;
 use crate::{Cell, Sheet, merged};
 
@@ -26,6 +27,8 @@ pub struct Options {
     pub header_row: Option<u32>,
     /// Columns by field. 0 leaves the field out.
     pub columns: BTreeMap<String, u32>,
+    /// The encoding of a CSV file that is not Unicode.
+    pub encoding: Option<&'static Encoding>,
 }
 
 #[derive(Debug)]
@@ -71,7 +74,7 @@ impl Table {
             let names = aliases.iter().chain([field]);
             headings.push((*field, names.map(|name| fold(name)).collect()));
         }
-        let sheets = crate::read_sheets(file, 60)?;
+        let sheets = crate::read_sheets(file, 60, options.encoding)?;
         let sheet_names: Vec<String> = sheets.iter().map(|(sheet, _)| sheet.name.clone()).collect();
         let is_selected = |(sheet, _): &(Sheet, _)| {
             let name = options.sheet.as_ref();

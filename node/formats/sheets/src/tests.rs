@@ -1,5 +1,6 @@
 use std::io::{Cursor, Write as _};
 
+use crate::mapping::Mapping;
 use crate::{Options, Table};
 
 const FIELDS: [(&str, &[&str]); 3] = [("name", &[]), ("status", &[]), ("price", &[])];
@@ -251,5 +252,22 @@ fn xls_records_are_read_and_a_truncated_file_is_refused() {
     assert_eq!(rows(xls(&stream)), ["Li李|0.5|1", "Li李|-1"]);
     for length in (6..stream.len()).step_by(3) {
         assert!(refusal(&xls(&stream[..length])).contains("incomplete"));
+    }
+}
+
+#[test]
+fn mapping_names_only_a_known_encoding_and_stores_none_by_default() {
+    let mapping = Mapping::from_rules(&["encoding=windows-1250"]).unwrap();
+    assert!(!mapping.is_empty());
+    assert_eq!(Mapping::from_json(&mapping.to_json()), Ok(mapping));
+    assert_eq!(
+        Mapping::default().to_json(),
+        r#"{"columns":{},"values":{}}"#
+    );
+    for error in [
+        Mapping::from_rules(&["encoding=utf-16"]),
+        Mapping::from_json(r#"{"encoding": "ansi"}"#),
+    ] {
+        assert!(error.unwrap_err().contains("not a supported encoding"));
     }
 }

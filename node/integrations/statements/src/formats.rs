@@ -14,6 +14,7 @@ mod xml;
 use std::collections::HashSet;
 use std::io::{self, BufRead};
 
+use encoding_rs::Encoding;
 use jiff::tz::TimeZone;
 use onsale_sheets::mapping::Mappings;
 
@@ -193,6 +194,12 @@ impl<'a> Context<'a> {
             in_member: None,
             in_earlier_members: HashSet::new(),
         }
+    }
+
+    /// Returns the encoding that a mapping names for the file that begins with `head`.
+    pub fn named_encoding(&self, head: &[u8]) -> Option<&'static Encoding> {
+        self.mappings
+            .encoding(|encoding| bank::layout(&encoding.decode(head).0))
     }
 
     /// Starts the next member of an archive. The bookings that earlier members had are skipped.

@@ -4,9 +4,10 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek};
 use std::path::Path;
 
+use encoding_rs::GB18030;
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use jiff::tz::TimeZone;
-use onsale_sheets::encoding;
+use onsale_sheets::encoding::{self, Choice};
 use onsale_sheets::mapping::Mappings;
 
 use crate::formats::{self, Context, camt, unionpay};
@@ -77,16 +78,18 @@ fn unzip(file: impl Read + Seek, context: &mut Context<'_>) -> io::Result<bool> 
     let mut are_xml = true;
     for index in 0..archive.len() {
         let member = archive.by_index(index)?;
-        let (name, ..) = encoding(member.name_raw()).decode(member.name_raw());
+        let name = String::from_utf8_lossy(member.name_raw());
         // UnionPay's transaction files have both of these markers in their names.
         if name.contains("INN") && name.contains("ZM_") && !name.contains("__MACOSX") {
             unionpay_files.push(index);
         }
-        // Alipay's summary (汇总) repeats the totals of the details.
+        // Alipay's summary (汇总) repeats the totals of the details. Alipay writes names in GBK, without saying so.
+        let is_summary =
+            name.contains("汇总") || GB18030.decode(member.name_raw()).0.contains("汇总");
         if member.is_file()
-            && !["汇总", "__MACOSX", ".DS_Store"]
-                .iter()
-                .any(|word| name.contains(word))
+            && !is_summary
+            && !name.contains("__MACOSX")
+            && !name.contains(".DS_Store")
         {
             statements.push(index);
             are_xml &= name.to_lowercase().ends_with(".xml");
@@ -150,7 +153,17 @@ fn decode(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<bool> {
 fn read_text(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<bool> {
     let mut head = Vec::new();
     bytes.take(1 << 16).read_to_end(&mut head)?;
-    let encoding = encoding(&head);
+    // UnionPay writes GBK, and too little of it for the detector.
+    let named = if unionpay::is_start(&String::from_utf8_lossy(&head)) {
+        Some(GB18030)
+    } else {
+        context.named_encoding(&head)
+    };
+    // A download may be cut off within a character, so the head never counts as the whole text.
+    let Choice {
+        encoding,
+        is_guessed,
+    } = encoding::choose(&head, false, named)?;
     let (start, ..) = encoding.decode(&head);
     let text = DecodeReaderBytesBuilder::new()
         .encoding(Some(encoding))
@@ -160,5 +173,17 @@ fn read_text(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<bool
     if start.trim_start().starts_with('<') {
         return camt::read(&mut text, context);
     }
-    Ok(unionpay::read(&start, &mut text, context)? || formats::read(&start, &mut text, context)?)
+    let is_known =
+        unionpay::read(&start, &mut text, context)? || formats::read(&start, &mut text, context)?;
+    // Staff read the payers' names and messages in a bank's table.
+    if is_guessed
+        && context.reading.mapping.is_some()
+        && let Some(cell) = start
+            .split([',', ';', '\t', '|', '"', '\r', '\n'])
+            .find(|it| !it.is_ascii())
+    {
+        let note = onsale_units::message!("import.encoding", encoding.name(), cell);
+        context.reading.notes.push(note);
+    }
+    Ok(is_known)
 }

@@ -58,7 +58,7 @@ fn assert_survives_resaving(text: &str) {
         gzip.finish().unwrap(),
         legacy.encode(text).0.into(),
         marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
-        text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+        marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
         marked.into(),
         text.replace(',', ";").into(),
         text.replace('\n', "\r\n\r\n").into(),

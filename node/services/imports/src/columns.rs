@@ -74,30 +74,47 @@ fn cells_by_column(table: &Table) -> BTreeMap<u32, Vec<&str>> {
     columns
 }
 
+fn headings(table: &Table) -> BTreeMap<u32, String> {
+    let headings = table.headings().into_iter();
+    headings
+        .map(|(at, text)| (at, format!("{text:.100}")))
+        .collect()
+}
+
+fn width(headings: &BTreeMap<u32, String>) -> u32 {
+    headings.keys().max().copied().unwrap_or(0)
+}
+
+/// Returns the key of the saved mapping.
+fn layout(kind: Kind, headings: &BTreeMap<u32, String>) -> String {
+    let columns = 1..=width(headings);
+    mapping::layout(
+        kind,
+        columns.map(|at| headings.get(&at).map_or("", String::as_str)),
+    )
+}
+
 impl Columns {
     /// Parses a spreadsheet, and begins the report on it.
     pub fn read(bytes: &[u8], source: &Source<'_>) -> Result<(Columns, ImportReport), Problem> {
-        let options = Options {
-            sheet: source.sheet.clone(),
-            header_row: source.header_row,
-            ..Options::default()
+        let read = |encoding| {
+            let options = Options {
+                sheet: source.sheet.clone(),
+                header_row: source.header_row,
+                encoding,
+                ..Options::default()
+            };
+            Table::read(bytes, source.fields, &options)
         };
-        let table = Table::read(bytes, source.fields, &options)
+        let layout_in =
+            |encoding| Some(layout(source.kind, &headings(&read(Some(encoding)).ok()?)));
+        let table = read(source.mappings.encoding(layout_in))
             .map_err(|error| Problem::bad_request(error.to_string()))?;
         if table.rows().len() > ROWS_MAX {
             return Err(Problem::bad_request(message!("import.many_rows", ROWS_MAX)));
         }
-        let headings = BTreeMap::from_iter(
-            table
-                .headings()
-                .into_iter()
-                .map(|(at, text)| (at, format!("{text:.100}"))),
-        );
-        let width = headings.keys().max().copied().unwrap_or(0);
-        let layout = mapping::layout(
-            source.kind,
-            (1..=width).map(|at| headings.get(&at).map_or("", String::as_str)),
-        );
+        let headings = headings(&table);
+        let (width, layout) = (width(&headings), layout(source.kind, &headings));
         let mut names = Vec::from_iter(source.fields.iter().map(|(name, _)| *name));
         let mut columns = Columns {
             fields: names

@@ -84,6 +84,11 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
     Ok(true)
 }
 
+/// Returns the key of the mapping that is saved for the table in `start`.
+pub fn layout(start: &str) -> Option<String> {
+    Sample::find(start).map(|sample| sample.layout())
+}
+
 struct Bank {
     reader: Reader,
     /// The IBAN above the table, or empty.

@@ -21,10 +21,15 @@ const ORIGINAL: usize = 26;
 /// A settlement day ends at 23:00 in Beijing (UTC+8), which is midnight at UTC+9.
 const DAY_OFFSET_S: i32 = 9 * 3_600;
 
-/// Returns false if the first line of `start` does not have this layout.
-pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> io::Result<bool> {
+/// Returns whether the first line has this layout.
+pub fn is_start(start: &str) -> bool {
     let first = fields(start.lines().next().unwrap_or(""));
-    if !first.is_some_and(|fields| is_number(fields[SENT_AT]) && is_number(fields[QUERY_ID])) {
+    first.is_some_and(|fields| is_number(fields[SENT_AT]) && is_number(fields[QUERY_ID]))
+}
+
+/// Returns false if `start` is not that of such a file.
+pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> io::Result<bool> {
+    if !is_start(start) {
         return Ok(false);
     }
     let mut table = Table::new(text, b'\t', 1);

@@ -65,7 +65,8 @@ fn csv_layouts_give_the_same_codes() {
         "Ann Lee\t00712\ta@example.org\nBo Li\tAB-12\tb@example.org\n",
     ] {
         assert_eq!(read(file), "00712 AB-12", "{file:?}");
-        let utf16: Vec<u8> = file.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let marked = format!("\u{feff}{}", file.trim_start_matches('\u{feff}'));
+        let utf16: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
         assert_eq!(read(utf16), "00712 AB-12", "{file:?}");
     }
     assert_eq!(read(b"code\nGR\xdcN-1\n"), "GRÜN-1");

@@ -69,7 +69,7 @@ fn layouts_encodings_and_spellings_give_the_same_order() {
     // row, a repeated header, and workbooks with the 1900 and 1904 date systems.
     let files: [Vec<u8>; 7] = [
         b"Verkauf;;\r\n\r\nStrichcode;Datum;Reihe;Platz;Preis (EUR);Vorname;Nachname\r\n;;\r\n'004711;2.3.27;b;07;19,99 \x80;Zo\xeb;Gro\xdf\r\nSumme;;;;19,99\r\n".into(),
-        plain.replace(',', "\t").encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        format!("\u{feff}{plain}").replace(',', "\t").encode_utf16().flat_map(u16::to_le_bytes).collect(),
         "name,SEAT,price,Date,Time,barcode\nZoë  Groß,\"Stalls, Row B, Seat 7\",€19.99,3/2/2027,7:30 PM,4711.0\n\nPrinted on 5 May\n".into(),
         "条码,日期,座位,票价,姓名,状态\n4711,2027年3月2日,B排7座,1.999E+01,Zoë Groß,已支付\n4712,2027年3月2日,B排7座,5,Bo,已退票\n".into(),
         format!("{plain}{}\n", plain.lines().next().unwrap()).into(),
@@ -80,6 +80,9 @@ fn layouts_encodings_and_spellings_give_the_same_order() {
         let text = String::from_utf8_lossy(&file);
         assert_eq!(items(&theatre, kind("orders"), &file), expected, "{text}");
     }
+    let roman = json!({ "kind": "orders", "map": ["encoding=macintosh"] });
+    let file = b"Barcode,Date,Seat,Price,Name\n4711,2027-03-02,B7,19.99,Zo\x91 Gro\xa7\n";
+    assert_eq!(items(&theatre, roman, file), expected);
     let mapped =
         json!({ "kind": "orders", "columns": "barcode:1,event_date:B,seat:3,price:4,name:5" });
     for header in ["", "Kod,Dzień,Miejsce,Cena,Klient\n"] {
