@@ -1,28 +1,19 @@
-//! Lists font files and describes their faces. It reads only a few small tables, because a machine may have gigabytes
-//! of fonts.
+//! Lists installed fonts with `fontdb`, and adds what the ranking needs to know about each face. Files are mapped and
+//! not loaded, because a machine may have gigabytes of fonts.
 
-use std::collections::BTreeSet;
 use std::env;
-use std::fs::{self, File};
-use std::io::{Read as _, Seek as _, SeekFrom};
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::SystemTime;
 
-use read_fonts::model::attribute::{Style, Width};
+use fontdb::{Database, FaceInfo, Source, Stretch, Style};
 use read_fonts::model::{Blob, Font, TableFunction};
-use read_fonts::types::{NameId, Tag};
-use read_fonts::{FontData, FontRead as _, TTCHeader, TableDirectory, TableProvider as _};
+use read_fonts::types::Tag;
+use read_fonts::{FontRef, TableProvider as _};
 
 pub const FILE_BYTES_MAX: usize = 128 << 20;
 pub const WEIGHT_AXIS: Tag = Tag::new(b"wght");
-
-const FILES_MAX: usize = 10_000;
-const DEPTH_MAX: u8 = 8;
-const FACES_PER_FILE_MAX: usize = 128;
-/// Holds the list of a collection's faces, or of a face's tables.
-const HEADER_BYTES: u32 = 2048;
-const TABLE_BYTES_MAX: u32 = 4 << 20;
 
 /// One version of a file.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,12 +23,20 @@ pub struct FontFile {
     modified: Option<SystemTime>,
 }
 
+/// A face as `fontdb` lists it, which is cheap enough to repeat.
+#[derive(Clone)]
+pub struct Listed {
+    pub file: FontFile,
+    id: fontdb::ID,
+    database: Arc<Database>,
+}
+
 /// One font in a file.
 pub struct Face {
     pub file: FontFile,
     /// The position in a collection.
     pub index: u32,
-    offset: u32,
+    listed: Listed,
     pub family: String,
     /// The lightest and the heaviest weight, which differ in a variable font.
     pub weights: (u16, u16),
@@ -67,32 +66,43 @@ pub fn system_directories() -> Vec<PathBuf> {
     all
 }
 
-/// Returns the font files below some directories, in an order that does not depend on the file system.
-pub fn list(directories: &[PathBuf]) -> Vec<FontFile> {
-    let (mut files, mut visited) = (Vec::new(), BTreeSet::new());
-    let mut pending = Vec::from_iter(directories.iter().rev().map(|it| (it.clone(), 0)));
-    while files.len() < FILES_MAX
-        && let Some((path, depth)) = pending.pop()
-    {
-        let extension = path.extension().unwrap_or_default();
-        if ["ttf", "otf", "ttc", "otc"]
-            .iter()
-            .any(|it| extension.eq_ignore_ascii_case(it))
-        {
-            files.extend(FontFile::at(&path).ok());
-        } else if depth < DEPTH_MAX
-            && let Ok(entries) = fs::read_dir(&path)
-            && visited.insert(fs::canonicalize(&path).ok())
-        {
-            let paths = BTreeSet::from_iter(entries.flatten().map(|entry| entry.path()));
-            pending.extend(paths.into_iter().rev().map(|it| (it, depth + 1)));
-        }
-    }
-    files
+/// Returns the faces of a file.
+pub fn list_file(path: &Path) -> Result<Vec<Listed>, String> {
+    FontFile::at(path)?;
+    let mut database = Database::new();
+    database
+        .load_font_file(path)
+        .map_err(|error| error.to_string())?;
+    Ok(sorted_faces(database))
+}
+
+/// Returns the faces of all files below a directory.
+pub fn list_directory(path: &Path) -> Vec<Listed> {
+    let mut database = Database::new();
+    database.load_fonts_dir(path);
+    sorted_faces(database)
+}
+
+/// Returns the faces in an order that does not depend on the file system.
+fn sorted_faces(database: Database) -> Vec<Listed> {
+    let database = Arc::new(database);
+    let mut faces = Vec::from_iter(database.faces().filter_map(|info| match &info.source {
+        Source::File(path) => Some((path, info.index, info.id)),
+        Source::Binary(_) | Source::SharedFile(..) => None,
+    }));
+    faces.sort_unstable();
+    let listed = faces.into_iter().filter_map(|(path, _, id)| {
+        Some(Listed {
+            file: FontFile::at(path).ok()?,
+            id,
+            database: Arc::clone(&database),
+        })
+    });
+    listed.collect()
 }
 
 impl FontFile {
-    pub fn at(path: &Path) -> Result<FontFile, String> {
+    fn at(path: &Path) -> Result<FontFile, String> {
         let metadata = fs::metadata(path).map_err(|error| error.to_string())?;
         if !metadata.is_file() || metadata.len() > FILE_BYTES_MAX as u64 {
             return Err(format!(
@@ -100,84 +110,65 @@ impl FontFile {
                 FILE_BYTES_MAX >> 20
             ));
         }
-        // A file that cannot be read is not listed, so it counts as new once its permissions are corrected.
-        File::open(path).map_err(|error| error.to_string())?;
         Ok(FontFile {
             path: path.to_owned(),
             bytes: metadata.len(),
             modified: metadata.modified().ok(),
         })
     }
+}
 
-    /// Returns the faces that have outlines. A damaged file has none.
-    pub fn faces(&self) -> Vec<Arc<Face>> {
-        let header = read_part(&self.path, 0, HEADER_BYTES).unwrap_or_default();
-        let offsets = match TTCHeader::read(FontData::new(&header)) {
-            Ok(collection) if header.starts_with(b"ttcf") => Vec::from_iter(
-                collection
-                    .table_directory_offsets()
-                    .iter()
-                    .map(|it| it.get()),
-            ),
-            _ => vec![0],
-        };
-        let faces = (0..).zip(offsets).take(FACES_PER_FILE_MAX);
-        faces
-            .filter_map(|(index, offset)| self.face(index, offset).map(Arc::new))
-            .collect()
+impl Listed {
+    /// Returns `None` if the face is damaged or has no outlines.
+    pub fn face(&self) -> Option<Arc<Face>> {
+        let info = self.database.face(self.id)?;
+        self.read(|font| self.describe(info, font)).map(Arc::new)
     }
 
-    fn face(&self, index: u32, offset: u32) -> Option<Face> {
-        let (font, tables) = self.open(offset)?;
-        let has = |tag: &[u8; 4]| tables.contains(&Tag::new(tag));
+    fn describe(&self, info: &FaceInfo, font: &FontRef<'_>) -> Option<Face> {
+        let has = |tag: &[u8; 4]| font.table_data(Tag::new(tag)).is_some();
         if !has(b"glyf") && !has(b"CFF ") && !has(b"CFF2") {
             return None;
         }
-        let family = name(&font, NameId::TYPOGRAPHIC_FAMILY_NAME)
-            .or_else(|| name(&font, NameId::FAMILY_NAME))
-            .unwrap_or_default();
-        let (attributes, os2) = (font.default_attributes(), font.tables().os2().ok());
-        let weight = attributes.weight.value() as u16;
-        let axis = font.axes().get_by_tag(WEIGHT_AXIS);
+        let (family, os2) = (&info.families.first()?.0, font.os2().ok());
+        let axes = font.fvar().and_then(|it| it.axes()).unwrap_or_default();
+        let axis = axes.iter().find(|it| it.axis_tag() == WEIGHT_AXIS);
         Some(Face {
-            file: self.clone(),
-            index,
-            offset,
-            weights: axis.map_or((weight, weight), |it| {
-                (it.min_value() as u16, it.max_value() as u16)
+            file: self.file.clone(),
+            index: info.index,
+            listed: self.clone(),
+            family: family.clone(),
+            weights: axis.map_or((info.weight.0, info.weight.0), |it| {
+                (
+                    it.min_value().to_f32() as u16,
+                    it.max_value().to_f32() as u16,
+                )
             }),
-            is_plain: attributes.style == Style::Normal
-                && attributes.width == Width::NORMAL
+            is_plain: info.style == Style::Normal
+                && info.stretch == Stretch::Normal
                 && !family.contains("Mono"),
-            family,
             has_shaping_rules: has(b"GSUB") || has(b"morx"),
             // The value 2 is "Restricted License embedding".
             forbids_embedding: os2.as_ref().is_some_and(|it| it.fs_type() & 0xf == 2),
-            glyph_count: font.tables().maxp().ok()?.num_glyphs().into(),
+            glyph_count: font.maxp().ok()?.num_glyphs().into(),
             code_pages: os2.and_then(|it| it.ul_code_page_range_1()).unwrap_or(0),
             characters: OnceLock::new(),
         })
     }
 
-    /// Returns a font that reads each table when it is first used, and the tags of its complete tables.
-    fn open(&self, offset: u32) -> Option<(Font, Vec<Tag>)> {
-        let header = read_part(&self.path, offset, HEADER_BYTES)?;
-        let mut tables = TableDirectory::read(FontData::new(&header))
-            .ok()?
-            .table_records()
-            .to_vec();
-        tables.retain(|it| u64::from(it.offset()) + u64::from(it.length()) <= self.bytes);
-        let (tags, path) = (
-            Vec::from_iter(tables.iter().map(|it| it.tag())),
-            self.path.clone(),
-        );
-        let read = move |tag: Tag| -> Option<Blob> {
-            let table = tables
-                .iter()
-                .find(|it| it.tag() == tag && it.length() <= TABLE_BYTES_MAX)?;
-            read_part(&path, table.offset(), table.length()).map(Blob::from)
+    /// Returns a font that copies each table when it is first used.
+    fn open(&self) -> Option<Font> {
+        let listed = self.clone();
+        let table = move |tag: Tag| {
+            listed.read(|font| Some(Blob::from(font.table_data(tag)?.as_bytes().to_vec())))
         };
-        Some((Font::new(TableFunction::new(Arc::new(read)), 0)?, tags))
+        Font::new(TableFunction::new(Arc::new(table)), 0)
+    }
+
+    fn read<T>(&self, read: impl FnOnce(&FontRef<'_>) -> Option<T>) -> Option<T> {
+        self.database.with_face_data(self.id, |file, index| {
+            read(&FontRef::from_index(file, index).ok()?)
+        })?
     }
 }
 
@@ -185,7 +176,7 @@ impl Face {
     pub fn has(&self, character: char) -> bool {
         let ranges = self.characters.get().or_else(|| {
             // A failed read is not remembered: the process may only have run out of file descriptors.
-            let (font, _) = self.file.open(self.offset)?;
+            let font = self.listed.open()?;
             font.tables().cmap().ok()?;
             Some(self.characters.get_or_init(|| character_ranges(&font)))
         });
@@ -217,26 +208,4 @@ fn character_ranges(font: &Font) -> Vec<(u32, u32)> {
     }
     ranges.sort_unstable();
     ranges
-}
-
-pub fn name(font: &Font, id: NameId) -> Option<String> {
-    Some(
-        font.names()
-            .get(id)?
-            .english_or_first()?
-            .name()
-            .chars()
-            .take(200)
-            .collect(),
-    )
-}
-
-fn read_part(path: &Path, offset: u32, bytes_max: u32) -> Option<Vec<u8>> {
-    let (mut file, mut bytes) = (
-        File::open(path).ok()?,
-        Vec::with_capacity(bytes_max as usize),
-    );
-    file.seek(SeekFrom::Start(offset.into())).ok()?;
-    file.take(bytes_max.into()).read_to_end(&mut bytes).ok()?;
-    Some(bytes)
 }

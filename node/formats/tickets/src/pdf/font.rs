@@ -9,7 +9,7 @@ use read_fonts::model::glyph::outline::{DrawMemory, DrawOptions, PathElement};
 use read_fonts::types::{GlyphId, NameId};
 
 use super::cff::Outline;
-use super::faces::{WEIGHT_AXIS, name};
+use super::faces::WEIGHT_AXIS;
 use super::lock;
 
 const PLANS_MAX: usize = 32;
@@ -96,4 +96,16 @@ impl Font {
         };
         outlines.entry(glyph).or_insert_with(draw).clone()
     }
+}
+
+fn name(font: &harfrust::Font, id: NameId) -> Option<String> {
+    Some(
+        font.names()
+            .get(id)?
+            .english_or_first()?
+            .name()
+            .chars()
+            .take(200)
+            .collect(),
+    )
 }

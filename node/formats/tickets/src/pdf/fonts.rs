@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use read_fonts::model::Blob;
 use unicode_script::Script;
 
-use super::faces::{self, FILE_BYTES_MAX, Face, FontFile};
+use super::faces::{self, FILE_BYTES_MAX, Face, FontFile, Listed};
 use super::font::Font;
 use super::lock;
 use super::ranking::{Forms, Purpose, PurposeKey, rank};
@@ -34,6 +34,7 @@ struct Library {
     configured: Vec<PathBuf>,
     directories: Vec<PathBuf>,
     listed_at: Option<Instant>,
+    /// The file of each face that was listed.
     files: Vec<FontFile>,
     /// The faces of `files`. Those of the configuration come first.
     faces: Vec<Arc<Face>>,
@@ -64,7 +65,8 @@ impl Fonts {
                 path: path.clone(),
                 reason,
             };
-            if FontFile::at(path).map_err(error)?.faces().is_empty() {
+            let listed = faces::list_file(path).map_err(error)?;
+            if listed.iter().all(|it| it.face().is_none()) {
                 return Err(error("it is not a valid font, or has no outlines".into()));
             }
         }
@@ -136,23 +138,28 @@ impl Fonts {
 
 impl Library {
     fn list(&mut self) {
-        let mut files = Vec::from_iter(
-            self.configured
+        let configured = self
+            .configured
+            .iter()
+            .filter_map(|it| faces::list_file(it).ok());
+        let mut listed = Vec::from_iter(configured.flatten());
+        let configured = listed.len();
+        listed.extend(
+            self.directories
                 .iter()
-                .filter_map(|it| FontFile::at(it).ok()),
+                .flat_map(|it| faces::list_directory(it)),
         );
-        let configured = files.len();
-        files.extend(faces::list(&self.directories));
+        let files = Vec::from_iter(listed.iter().map(|it| it.file.clone()));
         if files == self.files {
             return;
         }
-        self.faces = files[..configured]
+        self.faces = listed[..configured]
             .iter()
-            .flat_map(FontFile::faces)
+            .filter_map(Listed::face)
             .collect();
         self.configured_faces = self.faces.len();
         // The hidden families of macOS include one with a placeholder for every character.
-        let installed = files[configured..].iter().flat_map(FontFile::faces);
+        let installed = listed[configured..].iter().filter_map(Listed::face);
         self.faces
             .extend(installed.filter(|it| !it.forbids_embedding && !it.family.starts_with('.')));
         self.rankings.clear();
