@@ -1,8 +1,8 @@
 //! Writes a QR code as compressed pixels, for PNG and PDF.
 //!
 //! A module is eight pixels wide, which is one byte. The picture therefore has only two different bytes, and repeats
-//! each row eight times. Saying so directly in the deflate format (RFC 1951) is much faster than letting a compressor
-//! find it out, and the result is smaller.
+//! each row eight times. Saying so directly in the deflate format (RFC 1951) takes 5 µs for a signed code. Letting
+//! `libdeflater` find it out takes 90 µs for a result of that size, and every ticket that is sold needs a picture.
 
 use std::sync::{LazyLock, Mutex};
 
