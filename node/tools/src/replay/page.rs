@@ -4,6 +4,7 @@ mod bars;
 mod curves;
 mod seat_map;
 
+use maud::{DOCTYPE, Markup, PreEscaped, html};
 use onsale_domain::venue::Venue;
 
 use super::study::Study;
@@ -12,94 +13,99 @@ use super::table::{self, column_label};
 const STYLE: &str = include_str!("page/style.css");
 
 pub fn write(study: &Study, venue: &Venue) -> String {
-    let event = escape(&study.event);
     let opened = study.opened_at.iter().map(|at| format!("opened {at}"));
     let about = [study.venue.clone(), format!("event {}", study.event_id)];
     let about = about
         .into_iter()
         .chain(opened)
         .filter(|part| !part.is_empty());
-    let about = escape(&about.collect::<Vec<_>>().join(" · "));
+    let about = about.collect::<Vec<_>>().join(" · ");
     let heading = match study.scenarios.len() {
         1 => "replay",
         _ => "what if?",
     };
-    let span_ms = curves::span_ms(study);
-    format!(
-        "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\">\n\
-         <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
-         <meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">\n\
-         <title>{event}: {heading}</title>\n<style>\n{STYLE}</style>\n<main>\n\
-         <h1>{event}: {heading}</h1>\n<p class=\"about\">{about}</p>\n\
-         <div class=\"cards\">{}</div>\n{}\n{}\n{}\n<h2>All results</h2>\n{}\n\
-         <h2>Checks</h2>\n{}\n<h2>Assumptions</h2>\n{}\n</main></html>\n",
-        cards(study),
-        curves::draw(study, span_ms),
-        seat_map::draw(study, venue),
-        bars::draw(study),
-        side_by_side(study),
-        list(&study.checks),
-        list(&study.assumptions),
-    )
+    let page = html! {
+        (DOCTYPE)
+        html lang="en" {
+            meta charset="utf-8";
+            meta name="viewport" content="width=device-width, initial-scale=1";
+            meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'";
+            title { (study.event) ": " (heading) }
+            style { (PreEscaped(STYLE)) }
+            main {
+                h1 { (study.event) ": " (heading) }
+                p.about { (about) }
+                (cards(study))
+                (curves::draw(study, curves::span_ms(study)))
+                (seat_map::draw(study, venue))
+                (bars::draw(study))
+                h2 { "All results" }
+                (side_by_side(study))
+                h2 { "Checks" }
+                (list(&study.checks))
+                h2 { "Assumptions" }
+                (list(&study.assumptions))
+            }
+        }
+    };
+    page.into_string()
 }
 
-fn cards(study: &Study) -> String {
-    let cards = study.scenarios.iter().enumerate().map(|(number, scenario)| {
-        let (headline, rest) = scenario.summary.split_at(scenario.summary.len().min(1));
-        format!(
-            "<section class=\"card n{number}\"><h3>{}</h3><p class=\"headline\">{}</p>{}</section>\n",
-            label_html(study, number),
-            no_wrap(&escape(&headline.concat())),
-            list(rest)
-        )
-    });
-    cards.collect()
+fn cards(study: &Study) -> Markup {
+    html! {
+        div.cards {
+            @for (number, scenario) in study.scenarios.iter().enumerate() {
+                @let (headline, rest) = scenario.summary.split_at(scenario.summary.len().min(1));
+                section class={ "card n" (number) } {
+                    h3 { (label(study, number)) }
+                    p.headline { (no_wrap(&headline.concat())) }
+                    (list(rest))
+                }
+            }
+        }
+    }
 }
 
 /// Returns a scenario's badge, in its colour.
-fn badge(number: usize) -> String {
-    format!("<b class=\"badge n{number}\">{}</b>", column_label(number))
+fn badge(number: usize) -> Markup {
+    html! { b class={ "badge n" (number) } { (column_label(number)) } }
 }
 
-fn label_html(study: &Study, number: usize) -> String {
-    format!(
-        "{} {}",
-        badge(number),
-        escape(&study.scenarios[number].title)
-    )
+fn label(study: &Study, number: usize) -> Markup {
+    html! { (badge(number)) " " (study.scenarios[number].title) }
 }
 
-fn side_by_side(study: &Study) -> String {
-    let scenarios = study.scenarios.iter().enumerate();
-    let heads = scenarios.map(|(number, scenario)| {
-        format!("<th>{}<br>{}</th>", badge(number), escape(&scenario.set))
-    });
-    let rows = table::rows(study).into_iter().map(|row| {
-        let class = match (row.is_indented, row.cells.is_empty()) {
-            (true, _) => "part",
-            (_, true) => "channel",
-            _ => "whole",
-        };
-        let cells = row.cells.iter().map(|cell| {
-            let class = if *cell == row.cells[0] {
-                ""
-            } else {
-                " class=\"other\""
-            };
-            format!("<td{class}>{}</td>", escape(cell))
-        });
-        let (label, cells) = (escape(&row.label), cells.collect::<String>());
-        format!("<tr class=\"{class}\"><th scope=\"row\">{label}</th>{cells}</tr>\n")
-    });
-    let (heads, rows) = (heads.collect::<String>(), rows.collect::<String>());
-    format!("<div class=\"wide\"><table><tr><td></td>{heads}</tr>\n{rows}</table></div>")
+fn side_by_side(study: &Study) -> Markup {
+    html! {
+        div.wide { table {
+            tr {
+                td {}
+                @for (number, scenario) in study.scenarios.iter().enumerate() {
+                    th { (badge(number)) br; (scenario.set) }
+                }
+            }
+            @for row in table::rows(study) {
+                @let class = match (row.is_indented, row.cells.is_empty()) {
+                    (true, _) => "part",
+                    (_, true) => "channel",
+                    _ => "whole",
+                };
+                tr class=(class) {
+                    th scope="row" { (row.label) }
+                    @for cell in &row.cells { td class=[(*cell != row.cells[0]).then_some("other")] { (cell) } }
+                }
+            }
+        } }
+    }
 }
 
-fn list(sentences: &[String]) -> String {
-    let items = sentences
-        .iter()
-        .map(|it| format!("<li>{}</li>", no_wrap(&escape(it))));
-    format!("<ul>{}</ul>", items.collect::<String>())
+fn list(sentences: &[String]) -> Markup {
+    html! { ul { @for sentence in sentences { li { (no_wrap(sentence)) } } } }
+}
+
+/// Formats a coordinate of a chart.
+fn rounded(value: f64) -> String {
+    format!("{value:.1}")
 }
 
 /// Keeps each number on the same line as the word that follows it.
@@ -108,13 +114,9 @@ fn no_wrap(text: &str) -> String {
         .split_inclusive(' ')
         .map(|word| match word.strip_suffix(' ') {
             Some(number) if number.ends_with(|last: char| last.is_ascii_digit()) => {
-                format!("{number}&nbsp;")
+                format!("{number}\u{a0}")
             }
             _ => word.to_owned(),
         });
     words.collect()
-}
-
-fn escape(text: &str) -> String {
-    maud::Render::render(text).into_string()
 }

@@ -1,24 +1,17 @@
 //! The sandbox provider's payment page, on which a buyer pays without real money.
 
-use std::sync::LazyLock;
-
 use actix_web::http::StatusCode;
 use actix_web::http::header::{ACCEPT_LANGUAGE, CACHE_CONTROL, CONTENT_SECURITY_POLICY, LOCATION};
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
+use maud::{DOCTYPE, Markup, PreEscaped, html};
 use onsale_engine::providers::page::Pages;
 use onsale_payments::sandbox::PaymentRequest;
 
 use super::ledger::{Delivery, PayError};
 use super::{Sandbox, now_s};
 
-/// The template, split at each `{title}` and before its `{body}`.
-static PAGE: LazyLock<(Vec<&str>, &str)> = LazyLock::new(|| {
-    let (top, bottom) = include_str!("page.html")
-        .split_once("{body}")
-        .unwrap_or_default();
-    (top.split("{title}").collect(), bottom)
-});
+const STYLE: &str = include_str!("page.css");
 
 /// The page loads nothing. There is no `form-action`, because the form may redirect to the shop.
 const POLICY: &str =
@@ -82,21 +75,24 @@ pub async fn show(request: HttpRequest, sandbox: Data<Sandbox>) -> HttpResponse 
     }
     let left_s = link.until_s.saturating_sub(now_s());
     let left = format!("{}:{:02}", left_s / 60, left_s % 60);
-    let mut rows = row(text("sandbox.order"), &link.payment).replace("<dd>", "<dd class=\"id\">")
-        + &row(text("sandbox.time_left"), &left);
-    for (name, value) in options(&link) {
-        let label = match name.as_str() {
-            "language" => text("core.language"),
-            "email" => text("checkout.email"),
-            other => other,
-        };
-        rows += &row(label, &value);
-    }
-    let [pay, cancel] = ["sandbox.confirm", "sandbox.cancel"].map(text).map(escape);
-    let body = format!(
-        "<dl>{rows}</dl><form method=\"post\"><button name=\"do\" value=\"pay\">{pay}</button>\
-         <button name=\"do\" value=\"give-up\" class=\"quiet\">{cancel}</button></form>"
-    );
+    let body = html! {
+        dl {
+            div { dt { (text("sandbox.order")) } dd.id { (link.payment) } }
+            div { dt { (text("sandbox.time_left")) } dd { (left) } }
+            @for (name, value) in options(&link) {
+                @let label = match name.as_str() {
+                    "language" => text("core.language"),
+                    "email" => text("checkout.email"),
+                    other => other,
+                };
+                div { dt { (label) } dd { (value) } }
+            }
+        }
+        form method="post" {
+            button name="do" value="pay" { (text("sandbox.confirm")) }
+            button name="do" value="give-up" class="quiet" { (text("sandbox.cancel")) }
+        }
+    };
     page(
         &pages,
         StatusCode::OK,
@@ -176,14 +172,6 @@ fn explain(pages: &Pages, error: PayError) -> &str {
     }
 }
 
-fn row(name: &str, value: &str) -> String {
-    format!(
-        "<div><dt>{}</dt><dd>{}</dd></div>",
-        escape(name),
-        escape(value)
-    )
-}
-
 fn notice(
     pages: &Pages,
     status: StatusCode,
@@ -192,34 +180,35 @@ fn notice(
     link: Option<&PaymentRequest>,
 ) -> HttpResponse {
     let back = link.map_or("", |link| link.back.as_str());
-    let anchor = if back.starts_with("http") {
-        format!(
-            "<p><a href=\"{}\">{}</a></p>",
-            escape(back),
-            escape(pages.text("back"))
-        )
-    } else {
-        String::new()
+    let body = html! {
+        p { (message) }
+        @if back.starts_with("http") { p { a href=(back) { (pages.text("back")) } } }
     };
-    let body = format!("<p>{}</p>{anchor}", escape(message));
     page(pages, status, title, &body)
 }
 
-fn page(pages: &Pages, status: StatusCode, title: &str, body: &str) -> HttpResponse {
-    let (top, bottom) = &*PAGE;
-    let top = top
-        .join(escape(title).as_str())
-        .replacen("{language}", pages.0.tag(), 1)
-        .replacen("{direction}", pages.0.direction(), 1)
-        .replacen("{banner}", &escape(pages.0.text("sandbox.banner")), 1);
-    let page = top + body + bottom;
+fn page(pages: &Pages, status: StatusCode, title: &str, body: &Markup) -> HttpResponse {
+    let page = html! {
+        (DOCTYPE)
+        html lang=(pages.0.tag()) dir=(pages.0.direction()) {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                title { (title) }
+                style { (PreEscaped(STYLE)) }
+            }
+            body {
+                main {
+                    header { (pages.0.text("sandbox.banner")) }
+                    h1 { (title) }
+                    (body)
+                }
+            }
+        }
+    };
     HttpResponse::build(status)
         .content_type("text/html; charset=utf-8")
         .insert_header((CONTENT_SECURITY_POLICY, POLICY))
         .insert_header((CACHE_CONTROL, "no-store"))
-        .body(page)
-}
-
-fn escape(raw: &str) -> String {
-    maud::Render::render(raw).into_string()
+        .body(page.into_string())
 }

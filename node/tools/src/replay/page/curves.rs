@@ -1,6 +1,8 @@
 //! Draws line charts of the sale over time, with one line for each scenario. Scenario 0 is the real sale.
 
-use super::label_html;
+use maud::{Markup, html};
+
+use super::{label, rounded};
 use crate::replay::formatting::{duration, format_count};
 use crate::replay::study::Study;
 use crate::replay::tally::{Point, SaleResult};
@@ -34,28 +36,26 @@ pub fn span_ms(study: &Study) -> u64 {
     (longest.unwrap_or(0) * 11 / 10).max(1_000)
 }
 
-pub fn draw(study: &Study, span_ms: u64) -> String {
-    let names =
-        (0..study.scenarios.len()).map(|n| format!("<span>{}</span>", label_html(study, n)));
+pub fn draw(study: &Study, span_ms: u64) -> Markup {
     let sold = |point: &Point| u64::from(point.sold);
-    let mut charts = chart(study, "Seats sold", span_ms, sold);
-    charts += &chart(study, "Seats on hold", span_ms, |point| point.held.into());
-    if study.scenarios[0].result.metrics.visitors > 0 {
-        charts += &chart(study, "Visitors admitted", span_ms, |point| point.admitted);
+    let real = &study.scenarios[0].result;
+    let real_ms = (main_selling_ms(real) * 3 / 2).max(1_000);
+    html! {
+        h2 { "Sales over time" }
+        p.legend { @for number in 0..study.scenarios.len() { span { (label(study, number)) } } }
+        div.figures.large {
+            (chart(study, "Seats sold", span_ms, sold))
+            (chart(study, "Seats on hold", span_ms, |point| point.held.into()))
+            @if real.metrics.visitors > 0 { (chart(study, "Visitors admitted", span_ms, |point| point.admitted)) }
+            // A much slower scenario squeezes the real sale into a corner, so add a close-up.
+            @if real_ms * 2 < span_ms {
+                (chart(study, &format!("Seats sold in the first {}", duration(real_ms)), real_ms, sold))
+            }
+        }
     }
-    // A much slower scenario squeezes the real sale into a corner, so add a close-up.
-    let real_ms = (main_selling_ms(&study.scenarios[0].result) * 3 / 2).max(1_000);
-    if real_ms * 2 < span_ms {
-        let title = format!("Seats sold in the first {}", duration(real_ms));
-        charts += &chart(study, &title, real_ms, sold);
-    }
-    format!(
-        "<h2>Sales over time</h2>\n<p class=\"legend\">{}</p>\n<div class=\"figures large\">{charts}</div>",
-        names.collect::<String>()
-    )
 }
 
-fn chart(study: &Study, title: &str, span_ms: u64, metric: impl Fn(&Point) -> u64) -> String {
+fn chart(study: &Study, title: &str, span_ms: u64, metric: impl Fn(&Point) -> u64) -> Markup {
     let scenarios = study.scenarios.iter();
     let lines: Vec<Vec<u64>> = scenarios
         .map(|it| sample(&it.result, span_ms, &metric))
@@ -63,29 +63,27 @@ fn chart(study: &Study, title: &str, span_ms: u64, metric: impl Fn(&Point) -> u6
     let max = lines.iter().flatten().copied().max().unwrap_or(0).max(1);
     let step = round_step(max);
     let top = max.div_ceil(step) * step;
-    let y = |value: u64| BOTTOM - HEIGHT * value as f64 / top as f64;
-    let x = |part: u64, whole: u64| LEFT + WIDTH * part as f64 / whole as f64;
-    let mut svg = String::new();
-    for value in (0..=top).step_by(step as usize) {
-        let (y, label) = (y(value), format_count(value));
-        svg += &format!("<path class=\"grid\" d=\"M{LEFT} {y:.1}h{WIDTH}\"/>");
-        svg += &format!("<text x=\"54\" y=\"{y:.1}\" dy=\"4\" text-anchor=\"end\">{label}</text>");
+    let y = |value: u64| rounded(BOTTOM - HEIGHT * value as f64 / top as f64);
+    let x = |part: u64, whole: u64| rounded(LEFT + WIDTH * part as f64 / whole as f64);
+    html! {
+        figure {
+            figcaption { (title) }
+            svg viewBox="0 0 560 290" role="img" aria-label={ (title) ", by the time since the opening" } {
+                @for value in (0..=top).step_by(step as usize) {
+                    path.grid d={ "M" (LEFT) " " (y(value)) "h" (WIDTH) } {}
+                    text x="54" y=(y(value)) dy="4" text-anchor="end" { (format_count(value)) }
+                }
+                @for at_ms in (0..=span_ms).step_by(time_step_ms(span_ms, 6) as usize) {
+                    path.grid d={ "M" (x(at_ms, span_ms)) " " (BOTTOM) "v5" } {}
+                    text x=(x(at_ms, span_ms)) y="283" text-anchor="middle" { (duration(at_ms)) }
+                }
+                @for (number, line) in lines.iter().enumerate() {
+                    polyline class={ "curve n" (number) }
+                        points={ @for (at, value) in (0..).zip(line) { (x(at, SAMPLES)) "," (y(*value)) " " } } {}
+                }
+            }
+        }
     }
-    for at_ms in (0..=span_ms).step_by(time_step_ms(span_ms, 6) as usize) {
-        let (x, label) = (x(at_ms, span_ms), duration(at_ms));
-        svg += &format!("<path class=\"grid\" d=\"M{x:.1} {BOTTOM}v5\"/>");
-        svg += &format!("<text x=\"{x:.1}\" y=\"283\" text-anchor=\"middle\">{label}</text>");
-    }
-    for (number, line) in lines.iter().enumerate() {
-        let points = (0..).zip(line);
-        let points = points.map(|(at, value)| format!("{:.1},{:.1} ", x(at, SAMPLES), y(*value)));
-        let points: String = points.collect();
-        svg += &format!("<polyline class=\"curve n{number}\" points=\"{points}\"/>");
-    }
-    format!(
-        "<figure><figcaption>{title}</figcaption>\
-         <svg viewBox=\"0 0 560 290\" role=\"img\" aria-label=\"{title}, by the time since the opening\">{svg}</svg></figure>\n"
-    )
 }
 
 fn sample(result: &SaleResult, span_ms: u64, metric: impl Fn(&Point) -> u64) -> Vec<u64> {

@@ -1,9 +1,10 @@
 //! Draws the seat map for each scenario, with every seat coloured by the time at which it was sold.
 
+use maud::{Markup, html};
 use onsale_domain::venue::{SeatPlan, SectionPlan, Venue};
 
 use super::curves::{main_selling_ms, time_step_ms};
-use super::label_html;
+use super::label;
 use crate::replay::formatting::duration;
 use crate::replay::study::Study;
 use crate::replay::tally::SaleResult;
@@ -26,35 +27,37 @@ struct Dot {
     y: i64,
 }
 
-pub fn draw(study: &Study, venue: &Venue) -> String {
+pub fn draw(study: &Study, venue: &Venue) -> Markup {
     let dots = dots(venue);
     let width = dots.iter().map(|dot| dot.x).max().unwrap_or(0);
     let height = dots.iter().map(|dot| dot.y).max().unwrap_or(0);
     if width + height == 0 {
-        return String::new();
+        return Markup::default();
     }
     let step_ms = time_step_ms(main_selling_ms(&study.scenarios[0].result), STEPS as u64);
     let size = dot_size(&dots);
     let view = format!("-{size} -{size} {} {}", width + 2 * size, height + 2 * size);
-    let charts = study.scenarios.iter().enumerate().map(|(number, scenario)| {
-        format!(
-            "<figure><figcaption>{}</figcaption><svg class=\"house\" viewBox=\"{view}\" stroke-width=\"{size}\" role=\"img\" \
-             aria-label=\"The seats by the time of their sale\">{}</svg></figure>\n",
-            label_html(study, number),
-            paths(&scenario.result, venue, &dots, step_ms)
-        )
-    });
     let steps = (1..=STEPS as u64).map(|step| format!("within {}", duration(step * step_ms)));
     let labels = steps.chain(["later", "not sold, or blocked"].map(str::to_owned));
-    let legend = COLOURS.iter().zip(labels).map(|(colour, label)| {
-        let swatch = format!("<circle cx=\"6\" cy=\"6\" r=\"6\" fill=\"{colour}\"/>");
-        format!("<span><svg viewBox=\"0 0 12 12\">{swatch}</svg> {label}</span>")
-    });
-    format!(
-        "<h2>When each seat was sold</h2>\n<p class=\"legend\">{}</p>\n<div class=\"figures\">{}</div>",
-        legend.collect::<String>(),
-        charts.collect::<String>()
-    )
+    html! {
+        h2 { "When each seat was sold" }
+        p.legend {
+            @for (colour, text) in COLOURS.iter().zip(labels) {
+                span { svg viewBox="0 0 12 12" { circle cx="6" cy="6" r="6" fill=(colour) {} } " " (text) }
+            }
+        }
+        div.figures {
+            @for (number, scenario) in study.scenarios.iter().enumerate() {
+                figure {
+                    figcaption { (label(study, number)) }
+                    svg.house viewBox=(view) stroke-width=(size) role="img"
+                        aria-label="The seats by the time of their sale" {
+                        (paths(&scenario.result, venue, &dots, step_ms))
+                    }
+                }
+            }
+        }
+    }
 }
 
 fn seats(section: &SectionPlan) -> impl Iterator<Item = &SeatPlan> {
@@ -102,7 +105,7 @@ fn dot_size(dots: &[Dot]) -> i64 {
 }
 
 /// Draws all seats of one colour as one path. Unsold ones come last, so that they show.
-fn paths(result: &SaleResult, venue: &Venue, dots: &[Dot], step_ms: u64) -> String {
+fn paths(result: &SaleResult, venue: &Venue, dots: &[Dot], step_ms: u64) -> Markup {
     let unsold = |section| vec![COLOURS.len() - 1; seats(section).count()];
     let mut colours: Vec<Vec<usize>> = venue.sections.iter().map(unsold).collect();
     for (run, at_ms) in &result.sold {
@@ -119,6 +122,5 @@ fn paths(result: &SaleResult, venue: &Venue, dots: &[Dot], step_ms: u64) -> Stri
     }
     let coloured = COLOURS.iter().zip(paths);
     let used = coloured.filter(|(_, path)| !path.is_empty());
-    let used = used.map(|(colour, path)| format!("<path stroke=\"{colour}\" d=\"{path}\"/>"));
-    used.collect()
+    html! { @for (colour, outline) in used { path stroke=(colour) d=(outline) {} } }
 }
