@@ -8,10 +8,10 @@ use std::path::PathBuf;
 
 use clap::Subcommand;
 use onsale_api::responses::Applied;
+use onsale_units::url::percent_encode;
 use serde_json::{Value, json};
 
 use crate::client::Client;
-use crate::operations::percent_encode;
 use crate::reports::report;
 use crate::undelivered::{self, Messages};
 use crate::{Output, tables, unchanged};

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use anyhow::{Context as _, anyhow, bail};
 use clap::{Args, Subcommand};
 use onsale_statements::statement::Reading;
+use onsale_units::url::percent_encode;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
@@ -210,7 +211,7 @@ pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Resul
             });
             let path = format!(
                 "/v1/bank/bookings/{}/decision",
-                crate::operations::percent_encode(&args.booking_id)
+                percent_encode(&args.booking_id)
             );
             Ok(report(
                 client.post(&path, &body)?,

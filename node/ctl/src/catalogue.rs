@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use onsale_api::responses::EventEntry;
 use onsale_api::timestamp;
+use onsale_units::url::percent_encode;
 use serde::Deserialize;
 
 use crate::client::Client;
-use crate::operations::percent_encode;
 
 /// The catalogue's events by ID.
 #[derive(Default)]

@@ -20,6 +20,7 @@ use onsale_auth::secret::random;
 use onsale_auth::trust::Trust;
 use onsale_domain::rejection::Rejection;
 use onsale_tickets::Verdict;
+use onsale_units::url::percent_encode;
 use serde_json::{Value, json};
 
 use self::state::State;
@@ -113,7 +114,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     let nodes = urls.map(|url| Client::new(url.trim(), &args.key, trust, None));
     let nodes: Vec<Client> = nodes.collect::<Result<_, _>>()?;
     let event = args.event_id(&nodes)?;
-    let encoded_name = crate::operations::percent_encode(&args.name);
+    let encoded_name = percent_encode(&args.name);
     let default_dir = || format!("gate-{event}-{encoded_name}").into();
     let dir = args.data_dir.clone().unwrap_or_else(default_dir);
     let gate = Arc::new(Gate {
@@ -199,7 +200,7 @@ impl Args {
             return Ok(id);
         }
         let directory = self.data_dir.clone().unwrap_or_else(|| ".".into());
-        let gate = crate::operations::percent_encode(&self.name);
+        let gate = percent_encode(&self.name);
         let file = directory.join(format!("gate-{gate}.events.json"));
         let mut saved: BTreeMap<String, u64> = files::read_json(&file).unwrap_or_default();
         let name = event_names::folded(&self.event);

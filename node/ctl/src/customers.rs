@@ -1,11 +1,11 @@
 //! `onsale ctl customers`: finds, merges, corrects, exports and erases an organiser's customers.
 
 use clap::{Args, Subcommand};
+use onsale_units::url::percent_encode;
 use serde_json::{Value, json};
 
 use crate::Output;
 use crate::client::Client;
-use crate::operations::percent_encode;
 use crate::privacy::{render_entries, render_erased};
 use crate::reports::report;
 

@@ -1,11 +1,11 @@
 //! `onsale ctl gift-cards`: lists, finds and blocks an organiser's gift cards, and sets up their issue.
 
 use clap::{Args, Subcommand};
+use onsale_units::url::percent_encode;
 use serde_json::json;
 
 use crate::Output;
 use crate::client::Client;
-use crate::operations::percent_encode;
 use crate::reports::report;
 
 #[derive(Args, Debug)]

@@ -4,12 +4,12 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
+use onsale_units::url::percent_encode;
 use serde_json::json;
 
 use crate::Output;
 use crate::client::Client;
 use crate::mapping::MapArgs;
-use crate::operations::percent_encode;
 use crate::reports::report;
 
 const FIELDS: &str =

@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use clap::Subcommand;
+use onsale_units::url::percent_encode;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::operations::percent_encode;
 use super::{Output, files};
 use crate::client::Client;
 use crate::reports::report;

@@ -4,11 +4,11 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::Subcommand;
+use onsale_units::url::percent_encode;
 use serde_json::{Value, json};
 
 use crate::Output;
 use crate::client::Client;
-use crate::operations::percent_encode;
 use crate::reports::report;
 
 #[derive(Subcommand, Debug)]

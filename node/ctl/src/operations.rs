@@ -7,6 +7,7 @@ use onsale_api::responses::{
     Applied, GroupList, HoldPage, HoldRow, KeyList, LogFilter, NewKey, NodeList, OrderPage,
     OrderRow, PartnerList, PartnerView, Sampling,
 };
+use onsale_units::url::percent_encode;
 use serde_json::{Value, json};
 
 use super::args::{Groups, Holds, Keys, Nodes, OrderOrHold, Orders, Partners, Search};
@@ -363,16 +364,4 @@ fn query(search: &Search) -> String {
     add("page", search.page.clone());
     add("page_size", search.page_size.map(|size| size.to_string()));
     query
-}
-
-/// Percent-encodes everything except the unreserved characters of RFC 3986.
-pub(crate) fn percent_encode(text: &str) -> String {
-    text.bytes()
-        .map(|byte| match byte {
-            b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' | b'-' | b'_' | b'.' | b'~' => {
-                char::from(byte).to_string()
-            }
-            byte => format!("%{byte:02X}"),
-        })
-        .collect()
 }

@@ -2,11 +2,11 @@
 
 use clap::builder::PossibleValue;
 use clap::{ArgGroup, Args, Subcommand};
+use onsale_units::url::percent_encode;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::Output;
-use super::operations::percent_encode;
 use crate::client::Client;
 use crate::reports::report;
 

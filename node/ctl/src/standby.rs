@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 use anyhow::bail;
 use onsale_api::requests::TakeOver;
 use onsale_api::responses::{GroupList, GroupView, NodeList, Standby, TakenOver};
+use onsale_units::url::percent_encode;
 use serde_json::json;
 
-use super::operations::percent_encode;
 use super::{Output, tables};
 use crate::client::Client;
 

@@ -7,9 +7,9 @@ use onsale_api::responses::{
     Blocked, EventEntry, EventList, EventSummary, GroupList, GroupView, Kept, MemberView,
     OrderPage, Place, Queue, SeatCounts,
 };
+use onsale_units::url::percent_encode;
 
 use super::args::{Args, Events, Noun, Seats};
-use super::operations::percent_encode;
 use super::tables;
 use crate::catalogue::Catalogue;
 use crate::problems::{self, ProblemEvent, ProblemList};

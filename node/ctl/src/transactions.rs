@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use onsale_api::transactions::{
     ITEMS_MAX, ResolverStarted, TransactionList, name_actor, name_work,
 };
+use onsale_units::url::percent_encode;
 use serde_json::json;
 
 use crate::client::Client;
-use crate::operations::percent_encode;
 use crate::{Output, tables};
 
 #[derive(clap::Subcommand, Debug)]

@@ -2,11 +2,11 @@
 
 use clap::Args;
 use onsale_api::responses::Applied;
+use onsale_units::url::percent_encode;
 use serde_json::{Value, json};
 
 use crate::Output;
 use crate::client::Client;
-use crate::operations::percent_encode;
 use crate::reports::report;
 
 #[derive(Args, Debug)]

@@ -7,11 +7,11 @@ use onsale_api::ledger::format_amount;
 use onsale_api::requests::{self, DebtQuery};
 use onsale_api::responses::Applied;
 use onsale_api::text::id_text;
+use onsale_units::url::percent_encode;
 use serde_json::{Value, json};
 
 use super::rows;
 use crate::client::Client;
-use crate::operations::percent_encode;
 use crate::reports::report;
 use crate::{Output, tables};
 

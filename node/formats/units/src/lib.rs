@@ -12,4 +12,5 @@ pub mod phone;
 pub mod qr;
 pub mod slot;
 pub mod text;
+pub mod url;
 pub mod visit;

@@ -155,22 +155,10 @@ impl Call {
 
 /// Joins fields with the percent-encoding of RFC 3986, which both forms and signatures accept.
 fn encode(fields: &[(&str, &str)]) -> String {
-    let mut text = String::new();
-    for (name, value) in fields {
-        if !text.is_empty() {
-            text.push('&');
-        }
-        text += name;
-        text.push('=');
-        for byte in value.bytes() {
-            if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
-                text.push(byte.into());
-            } else {
-                text += &format!("%{byte:02X}");
-            }
-        }
-    }
-    text
+    let pair = |(name, value): &(&str, &str)| {
+        format!("{name}={}", onsale_units::url::percent_encode(value))
+    };
+    Vec::from_iter(fields.iter().map(pair)).join("&")
 }
 
 fn receipt(id: &Value) -> Receipt {

@@ -21,6 +21,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_engine::providers::page::{self, Pages};
 use onsale_payments::account::{NextAction, is_internal};
 use onsale_payments::link::Link;
+use onsale_units::url::encode_location;
 
 use crate::call::{Response, task_failed};
 use crate::route_table::RouteTable;
@@ -127,7 +128,7 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
             let summary = link.purchase.summary(account.real.title(), usize::MAX);
             let text = pages.qr_code(&summary, &link.terms, &code, &return_url);
             let refresh_url = account.real.checkout_url(&Link { code, ..link });
-            let refresh = format!("{REFRESH_S}; url={}", escape_url(&refresh_url));
+            let refresh = format!("{REFRESH_S}; url={}", encode_location(&refresh_url));
             response.insert_header(("refresh", refresh));
             response.body(text)
         }
@@ -233,27 +234,18 @@ fn html_response(status: StatusCode) -> HttpResponseBuilder {
 fn redirect(mut response: HttpResponseBuilder, to: &str) -> HttpResponse {
     response
         .status(StatusCode::SEE_OTHER)
-        .insert_header((LOCATION, escape_url(to)))
+        .insert_header((LOCATION, encode_location(to)))
         .finish()
 }
 
 /// Builds a cookie that the browser sends only to one payment's return URL.
 fn cookie(return_url: &str, sealed: &str) -> String {
     let (scheme, rest) = return_url.split_once("://").unwrap_or_default();
-    let path = escape_url(&rest[rest.find('/').unwrap_or(0)..]);
+    let path = encode_location(&rest[rest.find('/').unwrap_or(0)..]);
     let secure = if scheme.eq_ignore_ascii_case("https") {
         "; Secure"
     } else {
         ""
     };
     format!("{SHOP_COOKIE}={sealed}; Path={path}; Max-Age=86400; HttpOnly; SameSite=Lax{secure}")
-}
-
-/// Percent-encodes the bytes of a URL that are not allowed in a header.
-fn escape_url(url: &str) -> String {
-    let escaped = url.bytes().map(|byte| match byte {
-        b'!'..=b'~' => char::from(byte).to_string(),
-        _ => format!("%{byte:02X}"),
-    });
-    escaped.collect()
 }

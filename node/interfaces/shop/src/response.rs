@@ -280,13 +280,7 @@ fn header_value(text: &str) -> HeaderValue {
     {
         return value;
     }
-    let mut value = String::with_capacity(text.len());
-    for byte in text.bytes() {
-        match byte {
-            b' '..=b'~' => value.push(byte.into()),
-            _ => value += &format!("%{byte:02X}"),
-        }
-    }
+    let value = onsale_units::url::encode_header_value(text);
     HeaderValue::try_from(value).expect("printable ASCII is valid in a header")
 }
 

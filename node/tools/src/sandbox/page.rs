@@ -7,6 +7,7 @@ use actix_web::{HttpRequest, HttpResponse};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use onsale_engine::providers::page::Pages;
 use onsale_payments::sandbox::PaymentRequest;
+use onsale_units::url::encode_location;
 
 use super::ledger::{Delivery, PayError};
 use super::{Sandbox, now_s};
@@ -150,18 +151,6 @@ pub async fn pay(request: HttpRequest, sandbox: Data<Sandbox>, form: String) -> 
         _ => (pages.0.text("sandbox.paid"), summary.as_str()),
     };
     notice(&pages, StatusCode::OK, title, message, None)
-}
-
-/// Percent-encodes the bytes that a header value cannot contain.
-fn encode_location(back: &str) -> String {
-    let mut address = String::with_capacity(back.len());
-    for byte in back.bytes() {
-        match byte {
-            0x21..=0x7e => address.push(char::from(byte)),
-            byte => address += &format!("%{byte:02X}"),
-        }
-    }
-    address
 }
 
 fn explain(pages: &Pages, error: PayError) -> &str {

@@ -28,10 +28,7 @@ struct Member {
 
 impl Member {
     fn encoded_id(&self) -> String {
-        String::from_iter(self.key_id.bytes().map(|byte| match byte {
-            b'#' | b'?' | b'^' | b'`' | b'{'.. => format!("%{byte:02X}"),
-            _ => char::from(byte).to_string(),
-        }))
+        onsale_units::url::percent_encode(&self.key_id)
     }
 
     fn path(&self, action: &str) -> String {

@@ -25,6 +25,7 @@ use onsale_engine::master_key::second_factor_context;
 use onsale_proto::log::v1::map_change::Change;
 use onsale_proto::log::v1::{RequireSecondFactor, SecondFactor};
 use onsale_units::message;
+use onsale_units::url::percent_encode;
 
 use crate::refusals::internal;
 use crate::team::confirmation::require_recent;
@@ -53,11 +54,6 @@ fn with_factor(user: &ApiKey, factor: Option<SecondFactor>) -> ApiKey {
 /// A challenge is a token for another fingerprint than the member's, so it is not a session.
 fn challenge_fingerprint(user: &ApiKey) -> Vec<u8> {
     [b"challenge ".to_vec(), user.fingerprint()].concat()
-}
-
-fn percent_encode(text: &str) -> String {
-    let pair = serde_urlencoded::to_string([("", text)]).unwrap_or_default();
-    pair.trim_start_matches('=').replace('+', "%20")
 }
 
 impl Admin {
