@@ -70,7 +70,7 @@ mod waitlist;
 
 pub use config::Config;
 pub use language::{CATALOGUE, install_translations, languages};
-pub use listener::{Connection, Handshake};
+pub use listener::{Connection, Handshake, Listener};
 pub use preview::preview_path;
 pub use server::Server;
 pub use shop::HostClock;

@@ -1,14 +1,19 @@
-//! Accepts HTTP/1.1 connections, limits their number and lifetime, and drains them at shutdown.
+//! Accepts the HTTP/1.1 connections of a public port, and limits their number and lifetime. The shop and a node's
+//! built-in HTTPS both use it.
 
 use std::convert::Infallible;
+use std::error::Error;
 use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use hyper::body::{Body, Incoming};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
+use hyper::{Request, Response};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
@@ -16,20 +21,15 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use crate::address::ConnectionGuard;
-use crate::server::Server;
-use crate::shop::Shop;
-use crate::{address, probe};
+use crate::address::{self, ConnectionGuard, OpenConnections};
+use crate::config::Config;
 
 const HEAD_BYTES_MAX: usize = 32 << 10;
 const IDLE_TIMEOUT: Duration = Duration::from_secs(15);
-/// Longer than the minute for which most proxies keep an idle connection.
+/// Longer than the minute for which most proxies and CDNs keep an idle connection.
 const PROXY_IDLE_TIMEOUT: Duration = Duration::from_secs(75);
 /// Ends the connection of a client that never reads its response.
 const LIFETIME: Duration = Duration::from_secs(600);
-const LAST_RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
-const DRAIN_TIMEOUT: Duration = Duration::from_secs(3);
-const LAST_REPORT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A connection to a browser or proxy.
 pub trait Connection: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -40,116 +40,113 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Connection for T {}
 pub type Handshake =
     Arc<dyn Fn(TcpStream) -> BoxFuture<'static, io::Result<Box<dyn Connection>>> + Send + Sync>;
 
-impl Server {
-    /// Serves until `stop` completes, and then gives open requests a few seconds to finish.
-    pub fn serve(
-        &self,
-        listener: TcpListener,
-        tls: Option<Handshake>,
-        mut stop: BoxFuture<'static, ()>,
-    ) -> BoxFuture<'static, ()> {
-        let server = self.clone();
+pub struct Listener<'a> {
+    pub socket: TcpListener,
+    pub tls: Option<Handshake>,
+    /// Has the trusted proxies, and the limit for each client.
+    pub config: &'a Config,
+    pub connections_max: usize,
+    pub allows_keep_alive: bool,
+    /// How long a connection that is closing may take for its current response.
+    pub last_response_timeout: Duration,
+}
+
+impl<'a> Listener<'a> {
+    /// Passes each request and its peer to `respond`, until `stop` completes. Returns the tasks of the connections that
+    /// are still open, each of which ends after its current response.
+    pub fn serve<F, B>(
+        self,
+        respond: impl Fn(Request<Incoming>, IpAddr) -> F + Clone + Send + 'static,
+        mut stop: BoxFuture<'a, ()>,
+    ) -> BoxFuture<'a, JoinSet<()>>
+    where
+        F: Future<Output = Response<B>> + Send + 'static,
+        B: Body<Data: Send, Error: Into<Box<dyn Error + Send + Sync>>> + Send + 'static,
+    {
         Box::pin(async move {
-            let _tasks = StopOnDrop(server.shop().clone());
-            server.shop().spawn(probe::run(server.shop().clone()));
-            server
-                .shop()
-                .spawn(server.shop().clone().run_visit_reports());
-            let (running, stopping) = watch::channel(());
-            let mut connections = JoinSet::new();
+            // Dropping the sender tells every connection to close.
+            let (_running, stopping) = watch::channel(());
+            let (clients, mut tasks) = (Arc::new(OpenConnections::default()), JoinSet::new());
             loop {
-                let max = server.shop().config().connections_max;
-                let has_room = connections.len() < max;
-                // Idle connections must not take the last slots, or new clients would wait for them to time out.
-                let keep_alive = connections.len() < max / 4 * 3;
+                let open = tasks.len();
                 let accepted = tokio::select! {
-                    () = &mut stop => break,
-                    Some(_) = connections.join_next() => continue,
-                    accepted = listener.accept(), if has_room => accepted,
+                    () = &mut stop => return tasks,
+                    Some(_) = tasks.join_next() => continue,
+                    accepted = self.socket.accept(), if open < self.connections_max => accepted,
                 };
-                match accepted {
-                    Ok((stream, peer)) => {
-                        connections.spawn(serve_connection(
-                            server.clone(),
-                            stream,
-                            peer.ip(),
-                            tls.clone(),
-                            keep_alive,
-                            stopping.clone(),
-                        ));
-                    }
+                let (stream, peer) = match accepted {
+                    Ok((stream, peer)) => (stream, peer.ip().to_canonical()),
                     Err(error) => {
-                        tracing::warn!(%error, "the shop cannot accept a connection");
+                        tracing::warn!(%error, "cannot accept a connection");
                         sleep(Duration::from_millis(250)).await;
+                        continue;
                     }
-                }
+                };
+                let Some(guard) = ConnectionGuard::admit(Arc::clone(&clients), peer, self.config)
+                else {
+                    continue;
+                };
+                let accepted = Accepted {
+                    _guard: guard,
+                    tls: self.tls.clone(),
+                    http: self.http_settings(peer, open),
+                    last_response_timeout: self.last_response_timeout,
+                    stopping: stopping.clone(),
+                };
+                let respond = respond.clone();
+                tasks.spawn(accepted.serve(stream, move |request| respond(request, peer)));
             }
-            // Dropping `running` tells every connection to close after its current response.
-            drop((listener, running));
-            let drained = async { while connections.join_next().await.is_some() {} };
-            let _ = timeout(DRAIN_TIMEOUT, drained).await;
-            server.report_visits().await;
         })
     }
 
-    /// Reports the visits since the last report. A node calls this before it stops its engine.
-    pub fn report_visits(self) -> BoxFuture<'static, ()> {
-        Box::pin(async move {
-            let _ = timeout(LAST_REPORT_TIMEOUT, self.shop().report_visits()).await;
-        })
+    fn http_settings(&self, peer: IpAddr, open: usize) -> http1::Builder {
+        let is_proxy = address::is_trusted(peer, &self.config.trusted_proxies);
+        let mut http = http1::Builder::new();
+        // Idle connections must not take the last slots, or new clients would wait for them to time out.
+        http.keep_alive(self.allows_keep_alive && open < self.connections_max / 4 * 3)
+            .timer(TokioTimer::new())
+            .header_read_timeout(if is_proxy {
+                PROXY_IDLE_TIMEOUT
+            } else {
+                IDLE_TIMEOUT
+            })
+            .max_buf_size(HEAD_BYTES_MAX);
+        http
     }
 }
 
-async fn serve_connection(
-    server: Server,
-    stream: TcpStream,
-    peer: IpAddr,
+/// The settings of one connection, and its share of the client's limit.
+struct Accepted {
+    _guard: ConnectionGuard,
     tls: Option<Handshake>,
-    keep_alive: bool,
-    mut stopping: watch::Receiver<()>,
-) {
-    let config = server.shop().config();
-    let is_proxy = address::is_trusted(peer, &config.trusted_proxies);
-    let Some(_guard) = ConnectionGuard::admit(server.shop().state(), peer, config) else {
-        return;
-    };
-    let _ = stream.set_nodelay(true);
-    let stream: Box<dyn Connection> = match tls {
-        Some(handshake) => match timeout(IDLE_TIMEOUT, handshake(stream)).await {
-            Ok(Ok(stream)) => stream,
-            _ => return,
-        },
-        None => Box::new(stream),
-    };
-    let service = service_fn(move |request| {
-        let server = server.clone();
-        async move { Ok::<_, Infallible>(server.respond(request, peer).await) }
-    });
-    let connection = http1::Builder::new()
-        .keep_alive(keep_alive)
-        .timer(TokioTimer::new())
-        .header_read_timeout(if is_proxy {
-            PROXY_IDLE_TIMEOUT
-        } else {
-            IDLE_TIMEOUT
-        })
-        .max_buf_size(HEAD_BYTES_MAX)
-        .serve_connection(TokioIo::new(stream), service);
-    let mut connection = std::pin::pin!(connection);
-    tokio::select! {
-        biased;
-        _ = connection.as_mut() => return,
-        _ = timeout(LIFETIME, stopping.changed()) => {}
-    }
-    connection.as_mut().graceful_shutdown();
-    let _ = timeout(LAST_RESPONSE_TIMEOUT, connection).await;
+    http: http1::Builder,
+    last_response_timeout: Duration,
+    stopping: watch::Receiver<()>,
 }
 
-/// Ends the shop's background tasks, also when serving is cancelled.
-struct StopOnDrop(Shop);
-
-impl Drop for StopOnDrop {
-    fn drop(&mut self) {
-        self.0.stop();
+impl Accepted {
+    async fn serve<F, B>(mut self, stream: TcpStream, respond: impl Fn(Request<Incoming>) -> F)
+    where
+        F: Future<Output = Response<B>>,
+        B: Body<Error: Into<Box<dyn Error + Send + Sync>>> + 'static,
+    {
+        let _ = stream.set_nodelay(true);
+        let stream: Box<dyn Connection> = match &self.tls {
+            Some(handshake) => match timeout(IDLE_TIMEOUT, handshake(stream)).await {
+                Ok(Ok(stream)) => stream,
+                _ => return,
+            },
+            None => Box::new(stream),
+        };
+        let service = service_fn(move |request| respond(request).map(Ok::<_, Infallible>));
+        let connection = self.http.serve_connection(TokioIo::new(stream), service);
+        let mut connection = std::pin::pin!(connection);
+        tokio::select! {
+            biased;
+            _ = connection.as_mut() => return,
+            _ = timeout(LIFETIME, self.stopping.changed()) => {}
+        }
+        connection.as_mut().graceful_shutdown();
+        let _ = timeout(self.last_response_timeout, connection).await;
     }
 }

@@ -1,5 +1,7 @@
 //! Answers one HTTP request: from the cache of public pages, or by checking it and running its route's handler.
 
+mod lifecycle;
+
 use std::net::IpAddr;
 use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, LazyLock, Once};
