@@ -273,13 +273,10 @@ fn reconcile(client: &Client, args: Reconcile, as_json: bool) -> anyhow::Result<
         given: args.map.mapping()?,
         ..Default::default()
     };
-    let (summary, readings) = onsale_statements::reconcile_mapped(
-        &args.files,
-        orders,
-        &options,
-        &mappings,
-        |difference| print(json!(difference), difference.to_string()),
-    )?;
+    let (summary, readings) =
+        onsale_statements::reconcile(&args.files, orders, &options, &mappings, |difference| {
+            print(json!(difference), difference.to_string())
+        })?;
     for (file, reading) in args.files.iter().zip(readings).filter(|_| !as_json) {
         for line in reading.lines() {
             print(Value::Null, format!("{}: {line}", file.display()));

@@ -102,7 +102,7 @@ pub(crate) fn read(file: &[u8]) -> Option<Result<Plan, PlanError>> {
     }
     let (mut lines, mut errors) = (Vec::new(), Vec::new());
     for row in table.rows() {
-        match row.error() {
+        match row.error(&[]) {
             Some(message) => errors.push((row.number, message)),
             None => lines.push(Line {
                 number: row.number,

@@ -21,13 +21,8 @@ pub(crate) fn is_format(format: &str) -> bool {
         && !codes.replace(".000", "").contains(['0', '#'])
 }
 
-/// Writes a number of days as `2027-02-01 19:30`, `2027-02-01` or `19:30`.
-pub fn from_serial(days: &str, counts_from_1904: bool) -> Option<String> {
-    rounded(days, counts_from_1904, 60)
-}
-
-/// Works like [`from_serial`], but rounds to a multiple of `step_s` seconds.
-pub fn rounded(days: &str, counts_from_1904: bool, step_s: i64) -> Option<String> {
+/// Writes a number of days as `2027-02-01 19:30`, `2027-02-01` or `19:30`, rounded to a multiple of `step_s` seconds.
+pub fn from_serial(days: &str, counts_from_1904: bool, step_s: i64) -> Option<String> {
     let days = days.parse::<f64>().ok();
     let days = days.filter(|days| (0.0..DAYS_MAX).contains(days))?;
     let epoch = if counts_from_1904 {

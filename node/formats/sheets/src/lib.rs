@@ -21,7 +21,7 @@ mod xlsx;
 use std::io;
 use std::sync::Arc;
 
-pub use self::dates::{from_serial, rounded as from_serial_rounded};
+pub use self::dates::from_serial;
 use self::encoding::Encoding;
 pub use self::table::{Options, Row, Table};
 pub use self::totals::TOTALS;
@@ -54,19 +54,14 @@ pub struct Cell {
     pub is_date: bool,
 }
 
-/// Returns the visible sheets that are not blank.
+/// Returns the visible sheets that are not blank. Times are rounded to minutes.
 pub fn read(file: &[u8]) -> io::Result<Vec<Sheet>> {
-    read_rounded(file, 60)
-}
-
-/// Works like [`read`], but rounds a workbook's times to `step_s` seconds instead of a minute.
-pub fn read_rounded(file: &[u8], step_s: i64) -> io::Result<Vec<Sheet>> {
-    let sheets = read_sheets(file, step_s, None)?.into_iter();
+    let sheets = read_sheets(file, 60, None)?.into_iter();
     Ok(sheets.map(|(sheet, _)| sheet).collect())
 }
 
-/// Works like [`read`] for a list of payments. It keeps seconds, and repeats a merged date or text in each row that has
-/// an amount of its own. A merged amount counts once.
+/// Reads a list of payments. It keeps seconds, and repeats a merged date or text in each row that has an
+/// amount of its own. A merged amount counts once.
 pub fn read_bookings(file: &[u8]) -> io::Result<Vec<Sheet>> {
     let is_amount = |cell: &Cell| {
         let number = cell.text.trim_matches(|it: char| !it.is_ascii_digit());

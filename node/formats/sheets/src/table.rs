@@ -147,7 +147,7 @@ impl Table {
         self.columns.extend(field.map(|field| (field, column)));
     }
 
-    /// Works like `assign`, but the column also keeps its other fields.
+    /// Gives a column to a field, and lets the column keep its other fields.
     pub fn share(&mut self, column: u32, field: &'static str) {
         self.columns.insert(field, column);
     }
@@ -199,12 +199,8 @@ impl<'a> Row<'a> {
     }
 
     /// Returns an error message if the row has too many fields, an unexpected date, or a formula without a result.
-    pub fn error(&self) -> Option<String> {
-        self.error_with_dates(&[])
-    }
-
-    /// Works like `error` for a table in which these fields are dates or times.
-    pub fn error_with_dates(&self, dates: &[&str]) -> Option<String> {
+    /// `dates` names the fields that are dates or times.
+    pub fn error(&self, dates: &[&str]) -> Option<String> {
         let (header, typical) = (self.table.header_width, self.table.typical_width);
         let last = self.cells.last()?;
         // Extra fields suggest an unquoted delimiter. Trailing blank ones are harmless if the typical row has them too.

@@ -9,7 +9,7 @@ const FIELDS: [(&str, &[&str]); 3] = [("name", &[]), ("status", &[]), ("price", 
 fn rows(file: impl AsRef<[u8]>) -> Vec<String> {
     let table = Table::read(file.as_ref(), &FIELDS, &Options::default()).unwrap();
     let rows = table.rows().map(|row| {
-        row.error()
+        row.error(&[])
             .unwrap_or_else(|| Vec::from_iter(row.cells.iter().map(|it| &*it.text)).join("|"))
     });
     rows.collect()

@@ -163,7 +163,7 @@ impl Workbook {
     }
 
     pub fn date(&self, days: &str) -> Option<Value> {
-        let text = dates::rounded(days, self.counts_from_1904, self.step_s)?;
+        let text = dates::from_serial(days, self.counts_from_1904, self.step_s)?;
         Some(Value::Date(text.into()))
     }
 }

@@ -40,7 +40,13 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let orders = BufReader::new(File::open(orders)?)
         .lines()
         .map(|line| Ok(serde_json::from_str(&line?)?));
-    let summary = reconcile(&[statement], orders, &Options::default(), drop)?;
+    let (summary, _) = reconcile(
+        &[statement],
+        orders,
+        &Options::default(),
+        &Default::default(),
+        drop,
+    )?;
     println!("{summary}\ntime: {:.2} s", start.elapsed().as_secs_f64());
     assert_eq!(summary.differences.values().sum::<u64>(), count / 1000);
     if let Some((before, after)) = cpu_before_s.zip(cpu_s()) {

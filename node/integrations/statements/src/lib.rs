@@ -32,7 +32,6 @@ mod workbook;
 
 pub use difference::{Difference, DifferenceKind};
 pub use order::{Kind, Movement, Order};
-pub use reconcile::reconcile_mapped;
 pub use reconcile::{Error, Options, reconcile};
 pub use row::{Item, Row, RowKind};
 pub use source::read;

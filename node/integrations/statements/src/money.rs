@@ -117,7 +117,7 @@ pub fn decimal_mark(numbers: &[&str]) -> Option<char> {
     marks.all(|mark| mark == first).then_some(first)
 }
 
-/// Works like [`parse`] if the decimal mark is known, so that `1.000` is not ambiguous.
+/// Parses an amount whose decimal mark is known, so that `1.000` is not ambiguous.
 pub fn parse_with_mark(text: &str, mark: char, decimals: usize) -> Option<i64> {
     let (whole, fraction) = text.split_once(mark).unwrap_or((text, ""));
     let is_number =

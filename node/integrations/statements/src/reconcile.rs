@@ -67,22 +67,12 @@ pub enum Error {
     Options(String),
 }
 
-/// Compares statements with orders and calls `report` for each difference.
+/// Compares statements with orders and calls `report` for each difference. Returns the summary, and how each file was
+/// read. `mappings` applies to banks' tables.
 ///
 /// Neither side needs to be sorted. The same input gives the same sequence of differences. Orders are consumed before
 /// any file is read, so a connection that supplies them does not sit idle.
 pub fn reconcile(
-    files: &[PathBuf],
-    orders: impl Iterator<Item = io::Result<Order>>,
-    options: &Options,
-    report: impl FnMut(Difference),
-) -> Result<Summary, Error> {
-    reconcile_mapped(files, orders, options, &Mappings::default(), report)
-        .map(|(summary, _)| summary)
-}
-
-/// Works like [`reconcile()`], with a mapping for banks' tables. Also returns how each file was read.
-pub fn reconcile_mapped(
     files: &[PathBuf],
     orders: impl Iterator<Item = io::Result<Order>>,
     options: &Options,
@@ -133,7 +123,7 @@ fn read_all(
                 });
             }
         };
-        let reading = crate::source::read_mapped(path, options, mappings, |item| match item {
+        let reading = crate::source::read(path, options, mappings, |item| match item {
             Item::Row(mut row) => {
                 // If the payer's text contains one of our transfer references, prefer it, and keep the bank's own as a
                 // hint.

@@ -20,11 +20,7 @@ const UNKNOWN: &str = "unknown format: expected a Stripe, Alipay, WeChat Pay, Pa
 /// Reads one statement as a stream and passes each finding to `emit`.
 ///
 /// Fails if the file as a whole cannot be read. A broken row is an [`Item`], and reading goes on.
-pub fn read(path: &Path, options: &Options, emit: impl FnMut(Item)) -> Result<(), Error> {
-    read_mapped(path, options, &Mappings::default(), emit).map(drop)
-}
-
-pub fn read_mapped(
+pub fn read(
     path: &Path,
     options: &Options,
     mappings: &Mappings,

@@ -82,7 +82,7 @@ fn parse_numeric(text: &str, zone: &TimeZone) -> Option<(u64, i32)> {
     let text = text.replace(',', ".");
     // The magnitude gives the unit. The ranges cover roughly the years 2000 to 2100.
     match text.parse::<f64>().ok()? as u64 {
-        36_526..73_051 => parse_iso(&onsale_sheets::from_serial_rounded(&text, false, 1)?, zone),
+        36_526..73_051 => parse_iso(&onsale_sheets::from_serial(&text, false, 1)?, zone),
         at_s @ 1_000_000_000..4_000_000_000 => Some((at_s * 1000, 0)),
         at_ms @ 1_000_000_000_000..4_000_000_000_000 => Some((at_ms, 0)),
         _ => None,

@@ -73,7 +73,10 @@ fn run_with(files: &[String], orders: &[Order], options: &Options) -> (Vec<Diffe
     }
     let mut diffs = Vec::new();
     let orders = orders.iter().cloned().map(Ok);
-    let summary = reconcile(&paths, orders, options, |it| diffs.push(it)).unwrap();
+    let (summary, _) = reconcile(&paths, orders, options, &Default::default(), |it| {
+        diffs.push(it)
+    })
+    .unwrap();
     diffs.sort_by_key(|difference| difference.reference.clone());
     (diffs, summary)
 }

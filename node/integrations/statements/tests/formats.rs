@@ -4,6 +4,7 @@ use std::io::{Read, Write};
 use std::path::{Path, PathBuf};
 
 use encoding_rs::{GBK, WINDOWS_1252};
+use onsale_sheets::mapping::Mappings;
 use onsale_statements::{Error, Item, Options, Row};
 use serde_json::{Value, json};
 
@@ -36,11 +37,16 @@ fn read(bytes: impl AsRef<[u8]>) -> Result<(Vec<Row>, Vec<Item>), Error> {
     let mut file = tempfile::NamedTempFile::new().unwrap();
     file.write_all(bytes.as_ref()).unwrap();
     let (mut rows, mut errors) = (Vec::new(), Vec::new());
-    onsale_statements::read(file.path(), &Options::default(), |item| match item {
-        Item::Row(row) => rows.push(Row { line: 0, ..row }),
-        Item::Period { .. } => {}
-        error => errors.push(error),
-    })?;
+    onsale_statements::read(
+        file.path(),
+        &Options::default(),
+        &Mappings::default(),
+        |item| match item {
+            Item::Row(row) => rows.push(Row { line: 0, ..row }),
+            Item::Period { .. } => {}
+            error => errors.push(error),
+        },
+    )?;
     Ok((rows, errors))
 }
 
@@ -149,9 +155,14 @@ fn a_wechat_bill_survives_a_spreadsheet_that_quotes_every_cell() {
 fn fees_and_payouts_of_the_samples_add_up() {
     let dir = samples();
     let files = SAMPLES.map(|(_, file)| dir.join(file));
-    let summary =
-        onsale_statements::reconcile(&files, std::iter::empty(), &Options::default(), drop)
-            .unwrap();
+    let (summary, _) = onsale_statements::reconcile(
+        &files,
+        std::iter::empty(),
+        &Options::default(),
+        &Mappings::default(),
+        drop,
+    )
+    .unwrap();
     assert_eq!(
         json!(summary.fees),
         json!({"CNY": 214 + 98, "EUR": 2773 + 284})
@@ -181,9 +192,14 @@ fn transfer_in_camt_version_02_is_matched_by_its_remittance_text() {
         "amount": 1250, "currency": "CHF", "at_ms": 1788264000000, "is_done": true}]}"#;
     let orders = std::iter::once(Ok(serde_json::from_str(order).unwrap()));
     let files = [file.path().to_owned()];
-    let summary =
-        onsale_statements::reconcile(&files, orders, &Options::default(), |it| panic!("{it}"));
-    assert_eq!(summary.unwrap().matched, 1);
+    let summary = onsale_statements::reconcile(
+        &files,
+        orders,
+        &Options::default(),
+        &Mappings::default(),
+        |it| panic!("{it}"),
+    );
+    assert_eq!(summary.unwrap().0.matched, 1);
 }
 
 #[test]

@@ -49,7 +49,7 @@ impl ParsedDate {
         // A spreadsheet stores a date as a five-digit count of days.
         let is_serial = text.find(['.', ',']).unwrap_or(text.len()) == 5;
         let serial =
-            onsale_sheets::from_serial(&text.replace(',', "."), false).filter(|_| is_serial);
+            onsale_sheets::from_serial(&text.replace(',', "."), false, 60).filter(|_| is_serial);
         let text = serial.unwrap_or_else(|| onsale_units::text::simplify(text));
         let mut numbers = split_numbers(&text);
         // Search from the end, because a leading weekday may look like a month.

@@ -298,7 +298,7 @@ pub(crate) fn card_key(code: &str) -> u128 {
 }
 
 fn check_cells(row: &Row<'_>, kind: ImportKind) -> Result<(), RowError> {
-    if let Some(error) = row.error_with_dates(&fields::DATES) {
+    if let Some(error) = row.error(&fields::DATES) {
         return Err(("", error));
     }
     // An overlong cell is an error only in a column that is imported.

@@ -59,7 +59,7 @@ pub fn mapped_seat_list(
         return Ok(report.finish());
     }
     for row in table.rows() {
-        match row.error() {
+        match row.error(&[]) {
             Some(error) => report.add_row_error(row.number, ("", error)),
             None => lines.push(Line {
                 number: row.number,

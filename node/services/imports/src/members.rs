@@ -267,8 +267,7 @@ impl Reader<'_> {
     }
 
     fn add_row(&mut self, row: &Row<'_>) -> Result<(), RowError> {
-        row.error_with_dates(&DATES)
-            .map_or(Ok(()), |error| Err(("", error)))?;
+        row.error(&DATES).map_or(Ok(()), |error| Err(("", error)))?;
         let (sale, event_id) = (&self.event.sale, self.event.performance.event_id);
         cells::line(row, "member_number")?;
         let (person, number) = (

@@ -188,7 +188,7 @@ pub fn reconcile(
             ..Default::default()
         };
         let mut found = Vec::new();
-        onsale_statements::reconcile(&[file], orders, &options, |it| {
+        onsale_statements::reconcile(&[file], orders, &options, &Default::default(), |it| {
             found.push((it.kind, it.reference))
         })?;
         anyhow::Ok(found)
