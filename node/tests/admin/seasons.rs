@@ -113,7 +113,7 @@ fn admits(event: u64, code: &Value) -> [bool; 2] {
         &json!({ "code": code }).to_string(),
     );
     let bundle = serde_json::from_value(ok("GET", event, "gate/bundle", "")).unwrap();
-    let scanner = Scanner::from_bundle(bundle).unwrap();
+    let scanner = Scanner::new(bundle).unwrap();
     let claim = scanner.read(code.as_str().unwrap(), 0);
     [
         online["is_good"] == true,

@@ -55,7 +55,7 @@ pub fn store(dir: &Path, kit: OfflineBundle) -> anyhow::Result<Bundle> {
 impl Bundle {
     fn new(kit: OfflineBundle, shift_ms: i64) -> anyhow::Result<Bundle> {
         Ok(Bundle {
-            scanner: Scanner::from_bundle(kit).context("the offline bundle is corrupt")?,
+            scanner: Scanner::new(kit).context("the offline bundle is corrupt")?,
             shift_ms,
         })
     }

@@ -223,7 +223,7 @@ impl Section {
         let is_outside = |&last: &u16| last == 0 || Some(last) >= self.seats;
         match (self.places, self.rows, self.seats) {
             (Some(1..), None, None) if self.aisle_after.len() <= 1 => Ok(STANDING_SIZE),
-            // A single `aisle_after` is not checked, because release 0.2 ignored one that was outside the row.
+            // A single `aisle_after` that is outside the row is ignored.
             _ if self.aisle_after.len() > 1 && self.aisle_after.iter().any(is_outside) => {
                 Err("`aisle_after` must be at least 1 and less than `seats`")
             }

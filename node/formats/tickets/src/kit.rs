@@ -31,7 +31,7 @@ pub struct Kit {
 }
 
 /// The offline bundle, with the codes of its season tickets.
-#[derive(Serialize, Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 pub struct OfflineBundle {
     #[serde(flatten)]
     pub kit: Kit,
@@ -132,7 +132,7 @@ impl Listed {
             holder: String::new(),
             medium: record.medium,
             barcode: match record.barcode {
-                // This lets a scanner of release 0.3 accept a season code, until it is reissued.
+                // A scanner that ignores `season_codes` accepts a season code this way, until it is reissued.
                 0 if ticket.generation == 0 && sale.options().shows_season_code => {
                     season_code_hash(sale, ticket).unwrap_or_default()
                 }

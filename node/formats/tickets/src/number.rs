@@ -89,7 +89,7 @@ impl TicketId {
         is_current.then_some(number)
     }
 
-    /// Works like `find`, but also accepts the ticket's earlier numbers, so it must not admit anybody.
+    /// Reads a ticket's ID or any number that it has had, so the result must not admit anybody.
     pub fn find_any(sale: &Sale, event_id: u64, text: &str) -> Option<TicketNumber> {
         Some(Self::look_up(sale, event_id, text)?.0)
     }

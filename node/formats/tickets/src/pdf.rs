@@ -97,13 +97,8 @@ impl Printer {
         }
     }
 
-    /// Returns whether the fonts have every character of a text.
-    pub fn can_print(&self, text: &str) -> bool {
-        self.check_text(text, None)
-    }
-
-    /// Like `can_print`, but remembers the event whose text cannot be printed.
-    pub fn check_text(&self, text: &str, event_id: Option<u64>) -> bool {
+    /// Returns whether the fonts have every character of a text. If not, it remembers the script and the event.
+    pub fn can_print(&self, text: &str, event_id: Option<u64>) -> bool {
         if text.is_ascii() {
             return true;
         }
@@ -133,11 +128,7 @@ impl Printer {
     }
 
     /// Returns the PDF. The same document and fonts always give the same bytes.
-    pub fn print(&self, document: &Document<'_>) -> Vec<u8> {
-        self.print_branded(document, Brand::default())
-    }
-
-    pub fn print_branded(&self, document: &Document<'_>, brand: Brand) -> Vec<u8> {
+    pub fn print(&self, document: &Document<'_>, brand: Brand) -> Vec<u8> {
         let logo = document.logo.and_then(|file| self.logo(file));
         let logo = logo.as_deref();
         let title = document

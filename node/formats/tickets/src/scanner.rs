@@ -1,4 +1,4 @@
-//! Checks tickets offline, using an event's offline bundle (`Kit`) and the scans that this device has recorded since.
+//! Checks tickets offline, using an event's offline bundle and the scans that this device has recorded since.
 //! The caller supplies the time and does all I/O.
 //!
 //! A `Claim` is how a visitor identifies a ticket: by code, number, name or wristband. `Listed` is a ticket in the
@@ -11,7 +11,7 @@ use onsale_domain::check_in::{CheckInPolicy, Scan, normalize_name};
 use onsale_domain::import::barcode_key;
 use onsale_units::text::{normal_forms, person};
 
-use crate::kit::{Kit, Listed, Passage, Passed};
+use crate::kit::{Listed, OfflineBundle, Passage, Passed};
 use crate::verdict::NAME_MATCHES_MAX;
 use crate::{Claim, CodeError, CodeKeys, DocumentError, TicketId, Verdict};
 
@@ -47,24 +47,29 @@ enum SearchKey {
 
 impl Scanner {
     /// Returns `None` if a key or a ticket ID in the bundle is malformed.
-    pub fn new(bundle: Kit) -> Option<Scanner> {
+    pub fn new(bundle: OfflineBundle) -> Option<Scanner> {
+        let OfflineBundle {
+            kit,
+            season_codes,
+            number_generations,
+        } = bundle;
         let mut scanner = Scanner {
-            keys: CodeKeys::from_bundle(&bundle)?,
+            keys: CodeKeys::from_bundle(&kit)?,
             policy: CheckInPolicy {
-                ways: bundle.ways.into_iter().map(|rule| rule.0).collect(),
-                offsets: bundle.offsets,
+                ways: kit.ways.into_iter().map(|rule| rule.0).collect(),
+                offsets: kit.offsets,
             },
-            is_cancelled: bundle.is_cancelled,
-            real_names: bundle.real_names,
-            types: bundle.types,
-            orders: bundle.orders,
-            tickets: HashMap::with_capacity(bundle.tickets.len()),
+            is_cancelled: kit.is_cancelled,
+            real_names: kit.real_names,
+            types: kit.types,
+            orders: kit.orders,
+            tickets: HashMap::with_capacity(kit.tickets.len()),
             index: BTreeMap::new(),
             imported: HashMap::new(),
-            season_codes: BTreeMap::new(),
-            number_generations: BTreeMap::new(),
+            season_codes,
+            number_generations,
         };
-        for ticket in bundle.tickets {
+        for ticket in kit.tickets {
             let id: TicketId = ticket.id.parse().ok()?;
             let number = id.number;
             if let Ok(key) = u64::from_str_radix(&ticket.barcode, 16) {
@@ -83,15 +88,6 @@ impl Scanner {
             scanner.tickets.insert(number, ticket);
         }
         Some(scanner)
-    }
-
-    /// Works like `new`, and also accepts the bundle's season codes.
-    pub fn from_bundle(bundle: crate::kit::OfflineBundle) -> Option<Scanner> {
-        Some(Scanner {
-            season_codes: bundle.season_codes,
-            number_generations: bundle.number_generations,
-            ..Scanner::new(bundle.kit)?
-        })
     }
 
     pub fn event_id(&self) -> u64 {

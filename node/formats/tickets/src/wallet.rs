@@ -155,10 +155,16 @@ mod tests {
     }
 
     fn passes(face: &PassContent) -> (google::Pass, Value) {
-        let pass = apple::Pass::new(face, "pass.a", "EXAMPLE123", &apple::Images::default());
+        let pass = apple::Pass::new(
+            face,
+            &Style::default(),
+            "pass.a",
+            "EXAMPLE123",
+            &apple::Images::default(),
+        );
         let mut archive = zip::ZipArchive::new(Cursor::new(pass.pack(None).unwrap())).unwrap();
         let contents = serde_json::from_reader(archive.by_name("pass.json").unwrap()).unwrap();
-        (google::Pass::new(face, "33"), contents)
+        (google::Pass::new(face, &Style::default(), "33"), contents)
     }
 
     #[test]
@@ -189,7 +195,7 @@ mod tests {
             ..Style::default()
         };
         let (face, images) = (face(&[["Hall", "3", "1"]]), apple::Images::default());
-        let pass = apple::Pass::styled(&face, &style, "pass.a", "EXAMPLE123", &images);
+        let pass = apple::Pass::new(&face, &style, "pass.a", "EXAMPLE123", &images);
         let archive = String::from_utf8_lossy(&pass.pack(None).unwrap()).into_owned();
         assert!(archive.contains(r#""backgroundColor":"rgb(255, 238, 0)""#));
         assert!(archive.contains(r#""foregroundColor":"rgb(0, 0, 0)""#));

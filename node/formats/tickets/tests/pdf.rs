@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 use onsale_tickets::pdf::{Document, Fonts, Logo, Printer, Ticket};
 use onsale_tickets::picture::{Picture, PictureError};
 use onsale_tickets::{EventKey, TicketId};
+use onsale_units::color::Brand;
 
 fn code(number: u32) -> String {
     let id: TicketId = format!("{}-1-0-9f3a21", number + 1).parse().unwrap();
@@ -94,8 +95,8 @@ fn pdf_has_chinese_names_as_text_and_codes_that_scan() {
     let fonts = Fonts::load(&[]).unwrap();
     assert_eq!(fonts.warning(), None);
     let printer = Printer::new(fonts);
-    assert!(printer.can_print("门票 🎭") && printer.can_print("تذكرة"));
-    let pdf = printer.print(&document(None));
+    assert!(printer.can_print("门票 🎭", None) && printer.can_print("تذكرة", None));
+    let pdf = printer.print(&document(None), Brand::default());
     let text = read_back(&pdf);
     assert!(text.contains("李雷"), "{text}");
     assert!(text.contains("Zoë Dvořák"), "{text}");
@@ -124,7 +125,7 @@ fn shaped_names_are_extracted_from_tickets_badges_and_invoices() {
         let mut invoice = onsale_tickets::pdf::Invoice::default();
         invoice.parties[1][1] = name.into();
         for pdf in [
-            printer.print(&ticket),
+            printer.print(&ticket, Brand::default()),
             printer.print_badges("", &[badge]),
             printer.print_invoice(&invoice),
         ] {
@@ -141,7 +142,7 @@ fn shaped_names_are_extracted_from_tickets_badges_and_invoices() {
 fn variable_font_has_a_regular_and_a_bold_weight() {
     let files = std::fs::read_dir("/usr/share/fonts/truetype/inter-vf").unwrap();
     let file = files.map(|it| it.unwrap().path()).max().unwrap();
-    let pdf = Printer::new(Fonts::load(&[file]).unwrap()).print(&document(None));
+    let pdf = Printer::new(Fonts::load(&[file]).unwrap()).print(&document(None), Brand::default());
     read_back(&pdf);
     let fonts = String::from_utf8(pipe("pdffonts -", &pdf)).unwrap();
     assert_eq!(fonts.matches("+Inter").count(), 2, "{fonts}");
@@ -150,7 +151,7 @@ fn variable_font_has_a_regular_and_a_bold_weight() {
 #[test]
 #[ignore = "external-tools: needs Poppler and ZBar"]
 fn pdf_works_without_fonts() {
-    let text = read_back(&Printer::default().print(&document(None)));
+    let text = read_back(&Printer::default().print(&document(None), Brand::default()));
     assert!(text.contains("??") && text.contains("Zoë Dvorák"), "{text}");
 }
 
@@ -158,7 +159,10 @@ fn pdf_works_without_fonts() {
 #[ignore = "external-tools: needs Poppler and fonts-wqy-microhei"]
 fn configured_font_comes_before_those_of_the_system() {
     let fonts = Fonts::load(&["/usr/share/fonts/truetype/wqy/wqy-microhei.ttc".into()]).unwrap();
-    let stdout = pipe("pdffonts -", &Printer::new(fonts).print(&document(None)));
+    let stdout = pipe(
+        "pdffonts -",
+        &Printer::new(fonts).print(&document(None), Brand::default()),
+    );
     let stdout = String::from_utf8(stdout).unwrap();
     assert!(stdout.contains("+WenQuanYi"), "{stdout}");
     assert!(!stdout.contains("Bold"), "{stdout}");
@@ -173,7 +177,7 @@ fn logo_of_each_format_is_printed() {
         let mut document = document(Some(logo));
         document.tickets.truncate(1);
         let command = format!("pdftoppm {format} -r 288 -x 176 -y 176 -W 200 -H 200 -");
-        pipe(&command, &printer.print(&document))
+        pipe(&command, &printer.print(&document, Brand::default()))
     };
     for format in [
         "-png",
@@ -200,7 +204,7 @@ fn missing_fonts_are_reported() {
     let warning = Fonts::default().warning().unwrap();
     assert!(warning.contains("notifications.fonts"));
     let printer = Printer::default();
-    assert!(printer.can_print("Größe:\n5 €") && !printer.can_print("李雷"));
+    assert!(printer.can_print("Größe:\n5 €", None) && !printer.can_print("李雷", None));
     for (path, cause) in [
         ("absent.ttf", "absent.ttf"),
         ("Cargo.toml", "not a valid font"),
@@ -215,11 +219,14 @@ fn damaged_logo_is_left_out() {
     let printer = Printer::default();
     let print = |logo: Option<&[u8]>| {
         let tickets = vec![Ticket::default()];
-        printer.print(&Document {
-            logo,
-            tickets,
-            ..Document::default()
-        })
+        printer.print(
+            &Document {
+                logo,
+                tickets,
+                ..Document::default()
+            },
+            Brand::default(),
+        )
     };
     let mut png = onsale_tickets::png("logo").unwrap();
     assert!(print(Some(&png)).len() > print(None).len());
@@ -270,7 +277,7 @@ fn further_ticket_adds_little_to_the_file() {
         let mut document = document(None);
         document.notes = Vec::from_iter((1..9).map(|it| format!("Rule {it}: {}", code(it))));
         document.tickets = vec![document.tickets[0].clone(); count];
-        Printer::default().print(&document).len()
+        Printer::default().print(&document, Brand::default()).len()
     };
     assert!(size(3) - size(2) < 1_900, "{}", size(3) - size(2));
 }

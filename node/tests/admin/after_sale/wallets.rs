@@ -297,6 +297,7 @@ fn pass_includes_only_images_and_errors_name_their_setting() {
     let images = Wallets::open(&config).unwrap().images;
     let pass = onsale_tickets::wallet::apple::Pass::new(
         &Default::default(),
+        &Default::default(),
         "pass.a",
         "EXAMPLE123",
         &images,

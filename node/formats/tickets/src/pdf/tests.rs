@@ -172,7 +172,7 @@ fn missing_script_is_reported_until_its_font_is_completely_installed() {
         ..Badge::default()
     }];
     let without_font = printer.print_badges("Congress", &badge);
-    assert!(!printer.can_print("क"));
+    assert!(!printer.can_print("क", None));
 
     let path = directory.path().join("new/Any Name.TTF");
     fs::create_dir(path.parent().unwrap()).unwrap();
@@ -207,8 +207,8 @@ fn orders_share_the_shaped_texts_of_their_event_but_no_name() {
             ..Document::default()
         };
         assert_eq!(
-            printer.print(&document),
-            Printer::new(fonts.clone()).print(&document)
+            printer.print(&document, Brand::default()),
+            Printer::new(fonts.clone()).print(&document, Brand::default())
         );
         printer
             .prepared
@@ -265,8 +265,8 @@ fn earlier_orders_do_not_change_moved_or_shortened_texts() {
             ..Document::default()
         };
         assert_eq!(
-            printer.print(&document),
-            Printer::new(fonts.clone()).print(&document)
+            printer.print(&document, Brand::default()),
+            Printer::new(fonts.clone()).print(&document, Brand::default())
         );
     }
 }

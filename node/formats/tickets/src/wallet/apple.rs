@@ -43,11 +43,7 @@ pub struct Pass {
 }
 
 impl Pass {
-    pub fn new(content: &PassContent, pass_type_id: &str, team_id: &str, images: &Images) -> Pass {
-        Pass::styled(content, &Style::default(), pass_type_id, team_id, images)
-    }
-
-    pub fn styled(
+    pub fn new(
         content: &PassContent,
         style: &Style,
         pass_type_id: &str,

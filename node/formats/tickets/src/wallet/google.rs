@@ -26,11 +26,7 @@ pub fn save_url(jwt: &str) -> String {
 }
 
 impl Pass {
-    pub fn new(content: &PassContent, issuer_id: &str) -> Pass {
-        Pass::styled(content, &Style::default(), issuer_id)
-    }
-
-    pub fn styled(content: &PassContent, style: &Style, issuer_id: &str) -> Pass {
+    pub fn new(content: &PassContent, style: &Style, issuer_id: &str) -> Pass {
         let class = class(content, style, issuer_id);
         let localized = |text: &str| localized(style, text);
         // The pass omits the static code, because a screenshot of that would stay valid.

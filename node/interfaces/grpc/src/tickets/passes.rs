@@ -43,7 +43,7 @@ impl Tickets {
         let request =
             request.map(|_| ticket_request(message.event_id, &message.order_id, message.place));
         let (content, style) = self.read_content(request, &message.language, false).await?;
-        let pass = google::Pass::styled(&content, &style, issuer_id);
+        let pass = google::Pass::new(&content, &style, issuer_id);
         // Only a pass under the operator's own issuer ID can be signed here.
         let (is_operator, now_s) = (issuer_id == operator_id, partners.clock.now_ms() / 1000);
         run_blocking(move || {
@@ -102,7 +102,7 @@ impl Tickets {
         if content.code.is_empty() {
             return Err(status::rotating_code_only());
         }
-        let pass = apple::Pass::styled(&content, &style, pass_type_id, team_id, &wallets.images);
+        let pass = apple::Pass::new(&content, &style, pass_type_id, team_id, &wallets.images);
         let is_operator = (pass_type_id, team_id) == operator_id;
         let signature = match wallets.signer.as_ref().filter(|_| is_operator) {
             None => None,

@@ -105,7 +105,7 @@ pub async fn print(
             .iter()
             .flat_map(|it| [&it.name, &it.subtitle, &it.product]);
         for text in texts {
-            resources.printer.check_text(text, Some(event_id));
+            resources.printer.can_print(text, Some(event_id));
         }
         Ok(resources.printer.print_badges(&title, &badges))
     };

@@ -20,7 +20,10 @@ impl Resources {
     pub(crate) fn print_invoice(&self, record: &Record, customer: &Person) -> Vec<u8> {
         let document = &*record.document;
         let mut language = self.languages.find(&document.heading.language);
-        if !self.printer.can_print(language.text("invoice.invoice")) {
+        if !self
+            .printer
+            .can_print(language.text("invoice.invoice"), None)
+        {
             language = self.languages.find("en");
         }
         self.printer

@@ -74,7 +74,7 @@ fn stored_google_pass_has_a_short_link() {
         rotating_pattern: "1-2".into(),
         ..PassContent::default()
     };
-    let pass = google::Pass::new(&content, "33");
+    let pass = google::Pass::new(&content, &Default::default(), "33");
     let stored = [0, 1, 2].map(|now_s| api.store(&account, &pass, now_s, Duration::from_secs(60)));
     assert_eq!(stored, [true, true, false]);
     let requests = mock.join().unwrap();

@@ -26,7 +26,7 @@ impl Writer<'_> {
     /// Like `ticket_price`, but with the currency's code if no font has its sign.
     pub(super) fn printed_price(&self, price: i64) -> String {
         let (text, amount) = (self.ticket_price(price), self.amount(price));
-        if self.context.resources.printer.can_print(&amount) {
+        if self.context.resources.printer.can_print(&amount, None) {
             return text;
         }
         text.replace(

@@ -100,7 +100,7 @@ impl Writer<'_> {
     /// Returns whether the fonts can print a text, and otherwise reports it to the event's staff.
     fn check_text(&self, text: &str) -> bool {
         let printer = &self.context.resources.printer;
-        printer.check_text(text, Some(self.context.event_id))
+        printer.can_print(text, Some(self.context.event_id))
     }
 
     fn print(&self, written: &[NoticeTicket]) -> Vec<u8> {
@@ -196,6 +196,6 @@ impl Writer<'_> {
                 self.check_text(text);
             }
         }
-        printer.print_branded(&document, onsale_units::color::Brand::of(&profile.color))
+        printer.print(&document, onsale_units::color::Brand::of(&profile.color))
     }
 }
