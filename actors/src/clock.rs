@@ -32,9 +32,6 @@ pub trait Clock: Send + Sync + 'static {
         false
     }
 
-    /// Offers a caller's time as confirmation of a provisional one. A sale does so if it must otherwise refuse the call.
-    fn observe_caller_time(&self, _caller_ms: u64) {}
-
     /// Returns the last confirmed gap, if `at_ms` lies in the provisional time before it.
     fn gap_after(&self, _at_ms: u64) -> Option<Gap> {
         None

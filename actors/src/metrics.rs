@@ -20,9 +20,9 @@ const ADMISSION_SECONDS: [f64; 6] = [0.001, 0.005, 0.025, 0.1, 0.25, 1.0];
 
 /// Rejection reasons are indexed by their stored number. Index 0 means unspecified.
 const REASONS: usize = Rejection::NUMBERS.len() + 1;
-/// The last reason of release 0.3, which exports each from the start so that `increase` sees its first refusal. A later
-/// reason gets its series when it occurs.
-const LAST_RELEASED_REASON: usize = RejectionReason::BankTransferNotOffered as usize;
+/// The reasons up to this one are exported from the start, so that `increase` sees their first refusal. A later reason
+/// gets its series when it occurs.
+const LAST_EAGER_REASON: usize = RejectionReason::BankTransferNotOffered as usize;
 
 /// Metric handles, registered once per node.
 pub struct SaleMetrics {
@@ -277,7 +277,7 @@ fn register_by_size(registry: &Registry) -> Result<[SizeCounters; 3], prometheus
         let labelled = |counters: &IntCounterVec| counters.with_label_values(&[size.name()]);
         SizeCounters {
             refusals: array::from_fn(|number| {
-                if number > LAST_RELEASED_REASON {
+                if number > LAST_EAGER_REASON {
                     return OnceLock::new();
                 }
                 refusal_counter(&refusals, size, number).into()

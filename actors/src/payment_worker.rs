@@ -23,7 +23,7 @@ use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
 use onsale_domain::ledger::holders::Holding;
 use onsale_domain::price::ShortString;
 use onsale_domain::sale::PaymentTask;
-use onsale_domain::{Feature, Money, Sale};
+use onsale_domain::{Money, Sale};
 use tokio::time::{Instant, sleep_until};
 
 use self::schedule::{LaneName, Schedule};
@@ -182,8 +182,7 @@ pub(crate) fn unrecorded_holdings(
     sale: &Sale,
     providers: &dyn Providers,
 ) -> Vec<Holding> {
-    let prices = (sale.price_list()).filter(|_| Feature::AccountHolders.is_active_at(sale.level()));
-    let mut holdings = prices.map_or(Vec::new(), |(_, it)| {
+    let mut holdings = sale.price_list().map_or(Vec::new(), |(_, it)| {
         providers.holdings(id, &it.list.currency)
     });
     holdings.retain(|it| sale.extensions().holders.is_new(it));

@@ -9,7 +9,6 @@ use bytes::Bytes;
 use onsale_cluster::map::{Assignment, MOVES_MAX, MapRejection, Move, MoveStage, SaleState};
 use onsale_cluster::node::MapFailure;
 use onsale_cluster::types::GroupId;
-use onsale_domain::Feature;
 use onsale_domain::ids::SaleId;
 use onsale_proto::log::v1::move_step::Step;
 use onsale_proto::log::v1::{FenceSale, MovePiece, OpenArrival};
@@ -68,9 +67,7 @@ impl Mover {
         let assignment = map.assignment(sale.0).ok_or(MoveFailure::UnknownSale)?;
         let from = assignment.group;
         let state = map.actor(sale.0).map(|it| it.state);
-        if !Feature::Moves.is_active_at(map.log_level()) {
-            return Err(refuse("the cluster's upgrade is not finished"));
-        } else if state == Some(SaleState::Reserved) {
+        if state == Some(SaleState::Reserved) {
             return Err(refuse("it is still being created"));
         } else if assignment.moving.is_some() {
             return Err(busy());

@@ -6,7 +6,6 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use onsale_cluster::group::ProposalOutcome;
-use onsale_domain::Feature;
 use onsale_domain::command::{Command, Request, SeatEffect, Service};
 use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
 use onsale_domain::outcome::Outcome;
@@ -317,9 +316,7 @@ impl Owner {
             mut caller,
         } = import;
         let failure = match &self.state {
-            _ if self.term.is_none() || !Feature::Documents.is_active_at(self.level.get()) => {
-                Some(FailureReason::NoLeader)
-            }
+            _ if self.term.is_none() => Some(FailureReason::NoLeader),
             State::Frozen(_) => Some(FailureReason::SaleFrozen),
             _ if self.stalled.is_some() || !self.context.clock.is_set() => {
                 Some(FailureReason::Busy)
@@ -448,7 +445,7 @@ impl Owner {
     fn gap(&self) -> Option<Gap> {
         let gap = self.context.clock.gap_after(self.time.last_ms())?;
         let is_live = matches!(self.state, State::Live { .. });
-        (is_live && Feature::ProvisionalTime.is_active_at(self.level.get())).then_some(gap)
+        is_live.then_some(gap)
     }
 
     /// Proposes `SkipGap` if the sale was used in a provisional time that has since been confirmed.

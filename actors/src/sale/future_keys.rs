@@ -5,14 +5,13 @@
 //! so the leader rejects that server's keys here. It compares them with wall time, because log time lags while the
 //! node's clock is provisional.
 
-use onsale_domain::Feature;
 use onsale_domain::ids::{IdempotencyKey, PartnerId};
 
 use super::owner::{Owner, State};
 
 /// How far a key may be ahead of the cluster's clocks. Documented in `sales.proto`.
 const AHEAD_MAX_MS: u64 = 10_000;
-/// How far a key may be ahead of log time before `Feature::ProvisionalTime`. Documents always get this much.
+/// How far the key of a document, or a cached limit, may be ahead of log time.
 pub(super) const AHEAD_OF_LOG_MAX_MS: u64 = 300_000;
 
 impl Owner {
@@ -28,11 +27,6 @@ impl Owner {
         let (clock, now_ms) = (&self.context.clock, self.now_ms());
         let until_ms = now_ms.max(clock.latest_ms()).saturating_add(AHEAD_MAX_MS);
         let log_limit_ms = now_ms.saturating_add(AHEAD_OF_LOG_MAX_MS);
-        // At older log levels the sale itself would refuse this key, so offer its time as evidence that our clock is
-        // behind.
-        if key_ms > log_limit_ms && !Feature::ProvisionalTime.is_active_at(self.level.get()) {
-            clock.observe_caller_time(key_ms);
-        }
         // The cached limit never decreases, so a retry passes while its first attempt is in flight. It is capped by log
         // time, so a wrong clock has no lasting effect.
         self.keys_until_ms = self.keys_until_ms.max(until_ms.min(log_limit_ms));

@@ -8,9 +8,9 @@ use std::sync::atomic::Ordering;
 use bytes::Bytes;
 use onsale_cluster::group::Group;
 use onsale_cluster::types::Term;
+use onsale_domain::Sale;
 use onsale_domain::change::Change;
 use onsale_domain::ids::{Revision, SaleId};
-use onsale_domain::{Feature, Sale};
 use tokio::time::Instant;
 use xxhash_rust::xxh3::Xxh3;
 
@@ -213,7 +213,6 @@ impl Owner {
             calls.record_stage(Stage::Taken);
             self.group_commit.record_arrival();
             if let State::Live { sale, .. } = &self.state
-                && self.may_normalize()
                 && let Some(records) =
                     self.normalizer
                         .normalise_records(sale, &calls.records, &mut self.scratch)
@@ -226,12 +225,6 @@ impl Owner {
                 must_propose: false,
             });
         }
-    }
-
-    /// Returns whether names in commands may be respelled. This uses the group's log level, because the sale adopts a
-    /// new level only with its next command.
-    pub(super) fn may_normalize(&self) -> bool {
-        Feature::AnySpelling.is_active_at(self.level.get())
     }
 
     pub(super) fn fail_queued(&self, calls: Calls, reason: FailureReason) {

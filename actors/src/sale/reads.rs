@@ -49,9 +49,7 @@ impl SaleHandle {
         read: impl FnOnce(&Sale, u64, PurchaseOptions) -> T + Send + 'static,
     ) -> Result<T, ReadFailure> {
         let query = move |owner: &mut Owner| {
-            if let State::Live { sale, .. } = &owner.state
-                && owner.may_normalize()
-            {
+            if let State::Live { sale, .. } = &owner.state {
                 options = owner
                     .normalizer
                     .normalise_options(sale, &options)

@@ -4,7 +4,6 @@
 
 use std::sync::{Arc, OnceLock};
 
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::SaleId;
 use onsale_domain::sellers::Sellers;
@@ -42,7 +41,6 @@ impl Owner {
         };
         if let Some((_, wanted)) = &self.sellers.wanted
             && wanted.supersedes(current)
-            && Feature::Agents.is_active_at(self.level.get())
         {
             let sellers = wanted.clone();
             self.sellers.proposed = Some((self.next_proposal, sellers.clone()));

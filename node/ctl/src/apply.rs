@@ -246,7 +246,7 @@ fn execute(
         Step::Note(note) => {
             client.put::<Applied>(&format!("{path}/note"), &Note { note })?;
         }
-        Step::Season(name) => warnings.extend(season::link(client, id, &name)?),
+        Step::Season(name) => season::link(client, id, &name)?,
         Step::EnableQueue(queue) => {
             crate::terminal::warn(queue.warning().as_slice());
             _ = client.post::<serde_json::Value>(&format!("{path}/queue"), &queue)?

@@ -99,10 +99,9 @@ impl Catalogue {
     }
 }
 
-/// Returns the start in the venue's time, or in UTC from a node of an earlier release.
+/// Returns the start in the venue's time.
 pub fn local_start(entry: &EventEntry) -> Option<String> {
-    let local = entry.starts_at_local.as_deref();
-    date(local.or(entry.starts_at.as_deref())?)
+    date(entry.starts_at_local.as_deref()?)
 }
 
 /// Returns the sort key for an event's start. Events without a start come last.

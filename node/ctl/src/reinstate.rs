@@ -122,7 +122,7 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Output> {
     }
     // Any earlier, the resolver would redo parts that were about to be reinstated.
     for recorded in gap.recordings.iter().filter(|_| !args.dry_run) {
-        // Older log levels have no resolver. After any other failure, the event starts it by itself.
+        // After a failure, the event starts the resolver by itself.
         let _started = crate::transactions::resolve(client, Some(recorded.event_id));
     }
     let output = Output::new(&report, report.text())?;

@@ -170,9 +170,7 @@ pub fn keys(list: &KeyList) -> String {
             .join("+");
         // Partner 0 means that the key belongs to no partner.
         let role = match (roles.as_str(), key.partner_id) {
-            // A node of an earlier release reports no role.
-            ("", 0) => "operator".to_owned(),
-            ("" | "partner", partner) => format!("partner {partner}"),
+            ("partner", partner) => format!("partner {partner}"),
             (role, 0) => role.to_owned(),
             (role, partner) => format!("{role}, as partner {partner}"),
         };

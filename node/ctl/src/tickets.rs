@@ -35,13 +35,11 @@ fn describe(check: &TicketCheck) -> String {
         return format!("invalid: {}", check.why);
     }
     let place = check.place.as_deref().unwrap_or_default();
-    // A node of an earlier release sends only the short number.
-    let number = if check.typed_number.is_empty() {
-        &check.number
-    } else {
-        &check.typed_number
-    };
-    let mut parts = vec![number.as_str(), check.ticket_type.as_str(), place];
+    let mut parts = vec![
+        check.typed_number.as_str(),
+        check.ticket_type.as_str(),
+        place,
+    ];
     parts.retain(|part| !part.is_empty());
     format!("valid: {}", parts.join(", "))
 }

@@ -4,7 +4,6 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
-use onsale_api::problem::Problem;
 use onsale_domain::season::EVENTS_MAX;
 use serde::Deserialize;
 use serde_json::json;
@@ -66,23 +65,12 @@ pub fn run(client: &Client, path: &Path, spec: &EventFile, yes: bool) -> anyhow:
     Ok(Output::new(&report, tables.join("\n\n"))?.unchanged_if(is_unchanged, reason))
 }
 
-/// Sets the name of the season that an event belongs to. If the cluster's upgrade is unfinished, it returns a warning
-/// instead of failing, so that the rest of the file still applies.
-pub fn link(client: &Client, event: u64, name: &str) -> anyhow::Result<Option<String>> {
-    // A node of an earlier release does not know the field.
-    let is_too_early = |problem: &Problem| {
-        problem.reason == "UPGRADE_UNFINISHED" || problem.detail.contains("unknown field")
-    };
+/// Sets the name of the season that an event belongs to.
+pub fn link(client: &Client, event: u64, name: &str) -> anyhow::Result<()> {
     let path = format!("/v1/events/{event}");
-    match client.patch::<serde_json::Value>(&path, &json!({ "season": name })) {
-        Err(error) if error.downcast_ref::<Problem>().is_some_and(is_too_early) => {
-            Ok(Some(format!(
-                "the built-in shop cannot offer event {event} in a season ticket yet. Apply the file again after \
-             `onsale ctl upgrade finish`"
-            )))
-        }
-        linked => linked.map(|_| None),
-    }
+    client
+        .patch::<serde_json::Value>(&path, &json!({ "season": name }))
+        .map(drop)
 }
 
 fn check(spec: &EventFile) -> anyhow::Result<()> {

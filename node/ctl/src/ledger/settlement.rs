@@ -97,9 +97,7 @@ fn add_up(events: &[Value], list: &str, keys: &str, sums: &str) -> Vec<Value> {
     let mut groups = BTreeMap::<Vec<String>, Value>::new();
     for event in events {
         let organiser = event["organiser"].as_str().unwrap_or_default();
-        // A node of an earlier release reports only the parties.
-        let is_missing = list == "accounts" && event[list].is_null();
-        for row in rows(&event[if is_missing { "parties" } else { list }]) {
+        for row in rows(&event[list]) {
             let organiser = row["organiser"].as_str().unwrap_or(organiser);
             let values = keys.split(' ').map(|key| match (key, row[key].as_str()) {
                 ("organiser", _) => organiser.to_owned(),

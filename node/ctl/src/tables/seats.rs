@@ -21,12 +21,7 @@ pub fn applied(applied: &Applied, outcome: &str) -> String {
 pub fn blocked(blocked: &Blocked) -> String {
     let mut table = new_table(&["reason", "count", "seats"]);
     for group in &blocked.purposes {
-        // A node of an earlier release reports only seat numbers.
-        let seats = if group.places.is_empty() {
-            Vec::from_iter(group.spans.iter().map(span_text)).join(", ")
-        } else {
-            all_names(&group.places).join(", ")
-        };
+        let seats = all_names(&group.places).join(", ");
         table.add_row([group.purpose.clone(), group.seats.to_string(), seats]);
     }
     if blocked.without_purpose > 0 {

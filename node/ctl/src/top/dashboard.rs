@@ -166,7 +166,7 @@ pub fn cluster_problems(sample: &Sample) -> Vec<String> {
     by_node.chain(group_problems(&sample.groups)).collect()
 }
 
-/// Lists the problems that the cluster reports, except the kinds that this module detects itself, even on old nodes.
+/// Lists the problems that the cluster reports, except the kinds that this module detects itself.
 fn platform_problems(sample: &Sample) -> impl Iterator<Item = String> {
     sample
         .problems

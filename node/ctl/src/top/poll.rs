@@ -102,9 +102,7 @@ impl Poller {
             let events = events.into_iter().map(join);
             (groups, metrics.collect(), events.collect())
         });
-        // Versions before 0.4 lack this route.
-        let listed: Option<PlatformProblems> =
-            client.get_optional("UNKNOWN_PATH", "/v1/problems")?;
+        let listed: PlatformProblems = client.get("/v1/problems")?;
         Ok(Sample {
             at,
             url: client.url().to_owned(),
@@ -113,7 +111,7 @@ impl Poller {
             metrics,
             events,
             other_events,
-            problems: listed.map(|it| it.problems).unwrap_or_default(),
+            problems: listed.problems,
         })
     }
 

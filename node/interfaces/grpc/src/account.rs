@@ -7,7 +7,6 @@ use futures::stream::BoxStream;
 use futures::{StreamExt as _, TryStreamExt as _};
 use onsale_api::accounting::LocalPeriod;
 use onsale_api::ledger::statement::totals;
-use onsale_domain::Feature;
 use onsale_engine::account::{Account, AccountError};
 use onsale_engine::routing::Router;
 use onsale_proto::channel::v1 as pb;
@@ -33,7 +32,6 @@ pub struct Accounts(pub Partners);
 pub(crate) fn account_error(error: AccountError) -> Status {
     match error {
         AccountError::Invalid { field, why } => status::bad_field(field, why),
-        AccountError::NeedsUpgrade => status::upgrade_unfinished(Feature::PartnerFeed.level()),
         AccountError::Failed(reason) => status::failed(reason, 0),
     }
 }

@@ -2,7 +2,6 @@
 
 use onsale_api::privacy::Person;
 use onsale_api::privacy::answers::{self, NewAnswer, QuestionAnswer};
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{OrderId, SaleId};
 use onsale_domain::questions::{Question, QuestionKind};
@@ -24,18 +23,12 @@ pub(crate) async fn set(
     request: Request<pb::SetAnswersRequest>,
 ) -> Result<u64, Status> {
     let (call, message) = (Call::new(&request), request.into_inner());
-    let (event_id, level) = (message.event_id, Feature::EventOptions.level());
+    let event_id = message.event_id;
     let order = OrderId(parse_id("order_id", &message.order_id)?);
-    if port.partners()?.router.log_level() < level {
-        return Err(status::upgrade_unfinished(level));
-    }
     let given = message.answers.into_iter().map(NewAnswer::from);
     let (given, mut answers) = (Vec::from_iter(given), Vec::new());
     for (place, person) in check(port, &call, event_id, &given).await? {
-        answers.push((
-            place,
-            seal_person(port, &call, event_id, &person, level).await?,
-        ));
+        answers.push((place, seal_person(port, &call, event_id, &person).await?));
     }
     let request = call.new_request(EncryptedCommand {
         event_id,

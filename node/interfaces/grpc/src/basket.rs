@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use onsale_actors::codec::answer::AnswerDetail;
 use onsale_domain::basket::{Basket, BasketPart, EVENTS_MAX};
-use onsale_domain::command::{CommandKind, Service};
+use onsale_domain::command::Service;
 use onsale_domain::ids::{HoldId, OrderId, PartnerId, SaleId};
 use onsale_domain::price::{AMOUNT_MAX, ShortString};
 use onsale_domain::rejection::Rejection;
@@ -43,12 +43,7 @@ impl BasketService for Baskets {
         mut request: Request<pb::StartBasketPaymentRequest>,
     ) -> Result<Response<pb::StartBasketPaymentResponse>, Status> {
         references::accept(&self.port, &mut request).await?;
-        let partners = self.port.partners()?;
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
-        let level = CommandKind::PayBasket.about().level;
-        if level > partners.router.log_level() {
-            return Err(status::upgrade_unfinished(level));
-        }
         let call = Call::new(&request);
         let parts = request.get_ref().parts.iter();
         let cards = Vec::from_iter(parts.map(|it| (it.gift_card.clone(), it.gift_card_amount)));

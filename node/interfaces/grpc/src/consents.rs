@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use onsale_api::privacy::{Criterion, Field};
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::SaleId;
 use onsale_domain::organiser::customers::consents::Reach;
@@ -26,17 +25,14 @@ fn admit<'a, M>(
     port: &'a Port,
     request: &Request<M>,
 ) -> Result<(SubjectCall<'a>, Arc<Customers>), Status> {
-    let partners = privacy::partners(port)?;
+    let partners = port.partners()?;
     let call = SubjectCall::new(partners, partners.admit(request)?, request)?;
     // A stale map would make a valid link look invalid.
     if !partners.router.is_ready() {
         return Err(unavailable(Unavailable(0)));
     }
     let customers = Customers::of(&*partners.router);
-    Ok((
-        call,
-        customers.ok_or_else(|| status::upgrade_unfinished(Feature::Customers.level()))?,
-    ))
+    Ok((call, customers.ok_or_else(|| unavailable(Unavailable(0)))?))
 }
 
 fn master(call: &SubjectCall<'_>) -> Option<Arc<MasterKeys>> {
@@ -176,7 +172,7 @@ pub(crate) async fn list(
     port: &Port,
     request: Request<pb::ListConsentsRequest>,
 ) -> Result<pb::ListConsentsResponse, Status> {
-    let partners = privacy::partners(port)?;
+    let partners = port.partners()?;
     let call = SubjectCall::new(partners, partners.admit(&request)?, &request)?;
     let wanted = Criterion::Text(Field::Mail, request.into_inner().mail);
     let (search, mut findings) = (call.search(), Findings::default());

@@ -1,7 +1,7 @@
 //! Encrypts the contact details that come with a payment, a gift or a waiting-room join, and builds their commands.
 
 use onsale_domain::buyer_limits::Inbox;
-use onsale_domain::command::{CommandKind, Service};
+use onsale_domain::command::Service;
 use onsale_domain::ids::{HoldId, OrderId};
 use onsale_domain::rejection::Rejection;
 use onsale_engine::input::{
@@ -15,10 +15,6 @@ use crate::call::Call;
 use crate::privacy::seal_person;
 use crate::sales::Sales;
 use crate::{Port, status};
-
-/// The log level (version of the replicated log) that the cluster needs for these commands.
-const LEVEL: u32 = CommandKind::DescribeCheckout.about().level;
-pub(crate) const BUYER_CHECK_LEVEL: u32 = CommandKind::DescribeBuyer.about().level;
 
 /// Stores the people that a payment names, if any. The payment starts afterwards, so it never exists without them.
 pub(crate) async fn store_for_payment(
@@ -50,20 +46,17 @@ pub(crate) async fn store(
 ) -> Result<(), Status> {
     let (mut contact, mut holders) = (None, Vec::new());
     if let Some(person) = &checkout.contact {
-        contact = Some(seal_person(port, call, event_id, person, LEVEL).await?);
+        contact = Some(seal_person(port, call, event_id, person).await?);
     }
     for (place, person) in &crate::answers::check_checkout(port, call, event_id, checkout).await? {
-        let envelope = seal_person(port, call, event_id, person, LEVEL).await?;
+        let envelope = seal_person(port, call, event_id, person).await?;
         holders.push((*place, envelope));
     }
     let Checkout {
         order, hold, group, ..
     } = *checkout;
-    let check = call
-        .buyer_check
-        .filter(|_| port.router().log_level() >= BUYER_CHECK_LEVEL);
     let buyer = hold.zip(contact.as_ref().map(|it| Inbox::from(&it.tags)));
-    let service = match (contact, check) {
+    let service = match (contact, call.buyer_check) {
         (Some(contact), Some(check)) => Service::DescribeBuyer {
             order,
             hold,
@@ -136,9 +129,9 @@ pub(crate) async fn send_ticket(
     violations.finish(()).map_err(status::bad_request)?;
 
     let (call, event_id) = (Call::new(request), message.event_id);
-    let recipient = seal_person(port, &call, event_id, &recipient, LEVEL).await?;
+    let recipient = seal_person(port, &call, event_id, &recipient).await?;
     let holder = match &holder {
-        Some(person) => Some(seal_person(port, &call, event_id, person, LEVEL).await?),
+        Some(person) => Some(seal_person(port, &call, event_id, person).await?),
         None => None,
     };
     let request = call.new_request(EncryptedCommand {
@@ -168,7 +161,7 @@ pub(crate) async fn visitor_command(
     let person = violations.notification_contact("contact", contact);
     violations.finish(()).map_err(status::bad_request)?;
     let (call, event_id) = (Call::new(request), message.event_id);
-    let contact = Box::pin(seal_person(port, &call, event_id, &person, LEVEL)).await?;
+    let contact = Box::pin(seal_person(port, &call, event_id, &person)).await?;
     Ok(Some(EncryptedCommand {
         event_id,
         key: None,

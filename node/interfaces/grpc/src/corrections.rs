@@ -1,6 +1,5 @@
 //! `GetContact`, `CorrectContact` and `DisownOrder`: the calls with which a shop deals with a wrong email address.
 
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{OrderId, SaleId};
 use onsale_domain::rejection::Rejection;
@@ -8,7 +7,7 @@ use onsale_engine::input::Violations;
 use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
-use crate::privacy::{self, SubjectCall, search_error};
+use crate::privacy::{SubjectCall, search_error};
 use crate::sales::parse_id;
 use crate::{Port, order_details, status};
 
@@ -18,17 +17,12 @@ fn admit<'a, M>(
     event_id: u64,
     order_id: &[u8],
 ) -> Result<(SubjectCall<'a>, OrderId), Status> {
-    let partners = privacy::partners(port)?;
+    let partners = port.partners()?;
     let call = SubjectCall::new(partners, partners.admit(request)?, request)?;
     let order = OrderId(parse_id("order_id", order_id)?);
     partners.check_visible(&call.caller, SaleId(event_id))?;
     if partners.router.event(SaleId(event_id)).is_none() {
         return Err(status::failed(pb::FailureReason::UnknownEvent, 0));
-    }
-    if !Feature::ContactCorrections.is_active_at(partners.router.log_level()) {
-        return Err(status::upgrade_unfinished(
-            Feature::ContactCorrections.level(),
-        ));
     }
     Ok((call, order))
 }

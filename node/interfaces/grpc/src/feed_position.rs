@@ -53,7 +53,7 @@ impl Position {
         }
     }
 
-    /// Formats the position. Release 0.3 ignores the last part, because it is not a number.
+    /// Formats the position.
     pub fn encode(self, SaleId(event): SaleId) -> String {
         let OrderCursor {
             trials,

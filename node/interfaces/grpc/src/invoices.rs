@@ -15,7 +15,7 @@ use onsale_engine::privacy::Decryptor;
 use onsale_proto::channel::v1 as pb;
 use tonic::Status;
 
-use crate::{Port, privacy, status};
+use crate::{Port, status};
 
 /// Answers for an order that the caller may read.
 pub(crate) async fn get(
@@ -23,7 +23,7 @@ pub(crate) async fn get(
     request: &pb::GetInvoicesRequest,
     order: OrderId,
 ) -> Result<pb::GetInvoicesResponse, Status> {
-    let partners = privacy::partners(port)?;
+    let partners = port.partners()?;
     let unavailable = || status::failed(pb::FailureReason::NoLeader, 0);
     let customers = Customers::of(&*partners.router).ok_or_else(unavailable)?;
     let found = customers

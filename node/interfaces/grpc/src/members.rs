@@ -1,15 +1,15 @@
 //! `CheckMember`: finds a verified buyer's memberships, and applies one to a hold.
 
+use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{HoldId, SaleId};
 use onsale_domain::memberships::{Card, Term};
-use onsale_domain::{Feature, Sale};
 use onsale_engine::customers::{Customers, Unavailable, address_key};
 use onsale_engine::shops::is_own_shop;
 use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
-use crate::privacy::{self, SubjectCall};
+use crate::privacy::SubjectCall;
 use crate::sales::parse_id;
 use crate::{Port, status};
 
@@ -17,7 +17,7 @@ pub(crate) async fn check(
     port: &Port,
     request: Request<pb::CheckMemberRequest>,
 ) -> Result<pb::CheckMemberResponse, Status> {
-    let partners = privacy::partners(port)?;
+    let partners = port.partners()?;
     let call = SubjectCall::new(partners, partners.admit(&request)?, &request)?;
     let (message, router) = (request.into_inner(), &*partners.router);
     let event = SaleId(message.event_id);
@@ -29,8 +29,8 @@ pub(crate) async fn check(
     let hold = has_hold
         .then(|| parse_id("hold_id", &message.hold_id).map(HoldId))
         .transpose()?;
-    let customers = Customers::of(router)
-        .ok_or_else(|| status::upgrade_unfinished(Feature::Customers.level()))?;
+    let customers =
+        Customers::of(router).ok_or_else(|| status::failed(pb::FailureReason::NoLeader, 0))?;
 
     // Other partners must not learn who is a member. They vouch for their buyers with `PlaceHold.member`.
     let master = router

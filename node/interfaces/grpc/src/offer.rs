@@ -150,7 +150,7 @@ async fn read(
     };
     if let Port::Partners(partners) = port {
         add_node_settings(&mut offer, &event, partners);
-        offer.checks_buyers = partners.router.log_level() >= crate::contacts::BUYER_CHECK_LEVEL;
+        offer.checks_buyers = true;
     }
     let mut response = pb::GetOfferResponse {
         etag: String::new(),
@@ -283,19 +283,15 @@ fn add_names(offer: &mut pb::SaleOffer, names: PlanNames) {
 /// Adds the parts that depend on the configuration of the node that the partner called.
 fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Partners) {
     add_payment_providers(offer, event, partners);
-    let gift_level = onsale_domain::command::CommandKind::OfferGift.about().level;
-    offer.has_gift_offers = partners.router.log_level() >= gift_level;
+    offer.has_gift_offers = true;
     hide_unreliable_bank_transfer(offer, event, partners);
     let (notifier, wallets) = (&partners.config.notifier, &partners.config.wallets);
     let destinations = &mut offer.paper_carriers;
     offer.sends_email &= notifier.sends_email(&event.organiser, destinations);
-    offer.takes_opt_in = offer.sends_email
-        && onsale_domain::Feature::Customers.is_active_at(partners.router.log_level());
+    offer.takes_opt_in = offer.sends_email;
     destinations.retain(|name| !offer.rotating_code_only && notifier.carries_paper(name));
     crate::season::events::add_to(offer, event.event_id, partners);
-    if onsale_domain::Feature::Protocol.is_active_at(partners.router.log_level()) {
-        offer.basket_events_max = onsale_domain::basket::EVENTS_MAX as u32;
-    }
+    offer.basket_events_max = onsale_domain::basket::EVENTS_MAX as u32;
     offer.apple_wallet = wallets.signer.is_some() && !offer.rotating_code_only;
     offer.google_wallet = wallets.account.is_some();
 }

@@ -12,7 +12,7 @@ use onsale_domain::ids::{OrderId, PartnerId, SaleId};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::season::SeasonStatus;
 use onsale_domain::vault::Envelope;
-use onsale_domain::{Feature, Sale, Ticket};
+use onsale_domain::{Sale, Ticket};
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_engine::shops::is_own_shop;
@@ -46,9 +46,6 @@ pub(crate) async fn get(
 ) -> Result<pb::GetOrderDetailsResponse, Status> {
     let event_id = message.event_id;
     let id = OrderId(parse_id("order_id", &message.order_id)?);
-    if !Feature::OrderDetails.is_active_at(port.router().log_level()) {
-        return Err(status::upgrade_unfinished(Feature::OrderDetails.level()));
-    }
     let sale = SaleId(event_id);
     let location = reads::find_replica(port, reader, sale, Consistency::Leader, deadline).await?;
     let mut details = match location {
@@ -80,8 +77,7 @@ pub(crate) async fn get(
                 .map_err(|reason| status::rejected(reason, 0))?
         }
     };
-    // The event's own level is behind until its next command.
-    details.has_date_exchanges = Feature::Protocol.is_active_at(port.router().log_level());
+    details.has_date_exchanges = true;
     if let Port::Partners(partners) = port {
         let config = &partners.config;
         // The receipt from a destination that ships paper tickets is a tracking number.

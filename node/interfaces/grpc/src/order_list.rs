@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::join_all;
-use onsale_domain::Feature;
 use onsale_domain::rejection::Rejection;
 use onsale_domain::vault::Origin;
 use onsale_engine::privacy_search::{CONCURRENT_EVENTS, Entry, Findings, Search};
@@ -17,7 +16,7 @@ use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
 use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
-use crate::{Port, order_details, output, privacy, status};
+use crate::{Port, order_details, output, privacy};
 
 const EXAMINED_MAX: usize = 500;
 const MERGED_TIMEOUT: Duration = Duration::from_secs(1);
@@ -26,33 +25,29 @@ pub(crate) async fn list(
     port: &Port,
     request: Request<pb::ListOrdersRequest>,
 ) -> Result<pb::ListOrdersResponse, Status> {
-    let partners = privacy::partners(port)?;
+    let partners = port.partners()?;
     let caller = partners.admit(&request)?;
-    if !Feature::OrderDetails.is_active_at(partners.router.log_level()) {
-        return Err(status::upgrade_unfinished(Feature::OrderDetails.level()));
-    }
     let call = privacy::SubjectCall::new(partners, caller, &request)?;
     let (reader, deadline) = (ReaderIdentity::of(&call.caller), call.deadline);
     let person = request.get_ref().person.as_ref();
     let query = privacy::parse_query(person, reader.partner)?;
-    let (findings, awaited) =
-        if let Some(mail) = privacy::verified_address(partners, person, &query) {
-            let search = call.search().across_channels();
-            let mut findings = search.of_buyer(mail).await.map_err(privacy::search_error)?;
-            // A buyer's own tickets must open even while the organiser's customers are unavailable.
-            let merged = search.add_merged(mail, false, &mut findings);
-            _ = tokio::time::timeout(MERGED_TIMEOUT, merged).await;
-            let awaited = awaited_orders(&search, &findings).await?;
-            (findings, awaited)
-        } else {
-            (
-                call.search()
-                    .matching(&query)
-                    .await
-                    .map_err(privacy::search_error)?,
-                Vec::new(),
-            )
-        };
+    let (findings, awaited) = if let Some(mail) = privacy::verified_address(person, &query) {
+        let search = call.search().across_channels();
+        let mut findings = search.of_buyer(mail).await.map_err(privacy::search_error)?;
+        // A buyer's own tickets must open even while the organiser's customers are unavailable.
+        let merged = search.add_merged(mail, false, &mut findings);
+        _ = tokio::time::timeout(MERGED_TIMEOUT, merged).await;
+        let awaited = awaited_orders(&search, &findings).await?;
+        (findings, awaited)
+    } else {
+        (
+            call.search()
+                .matching(&query)
+                .await
+                .map_err(privacy::search_error)?,
+            Vec::new(),
+        )
+    };
     privacy::check_unambiguous(&findings)?;
 
     let entries: BTreeSet<String> = findings.entries().map(Entry::id).collect();

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use onsale_domain::Money;
 use onsale_domain::ids::SaleId;
-use onsale_domain::{Feature, Money};
 use onsale_engine::input::Violations;
 use onsale_engine::performance::Performance;
 use onsale_engine::providers::{self, PageOptions, Provider, built_in};
@@ -50,9 +50,7 @@ impl Page {
             partners.clock.now_ms().saturating_sub(confirmed_ms) / 10_000 * 10_000
         };
         let transfer = onsale_domain::Payment::BANK_TRANSFER;
-        if request.provider.eq_ignore_ascii_case(transfer)
-            && Feature::SlowPayments.is_active_at(partners.router.log_level())
-        {
+        if request.provider.eq_ignore_ascii_case(transfer) {
             request.provider = transfer.into();
             return violations.finish(Page {
                 provider: None,
@@ -104,11 +102,8 @@ impl Page {
         }
         let provider = violations.finish(provider)?.ok_or_else(Vec::new)?;
         provider.name.as_str().clone_into(&mut request.provider);
-        // Describe the purchase on the page of a real (not sandbox) provider, but only after the upgrade: nodes of
-        // earlier releases can neither read such a link nor find its payment at Stripe.
-        if provider.live_account().is_some()
-            && Feature::PaymentDescriptions.is_active_at(partners.router.log_level())
-        {
+        // Describe the purchase on the page of a real (not sandbox) provider.
+        if provider.live_account().is_some() {
             options.purchase = purchase(request, partners);
         }
         Ok(Page {

@@ -5,7 +5,6 @@ mod sandbox;
 
 use onsale_actors::codec::answer::AnswerDetail;
 use onsale_actors::codec::payment;
-use onsale_domain::Feature;
 use onsale_domain::ids::{OrderId, SaleId};
 use onsale_domain::rejection::Rejection;
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with, peer_request};
@@ -75,8 +74,7 @@ impl PaymentsService for Payments {
     ) -> Result<Response<StartPaymentResponse>, Status> {
         references::accept(&self.port, &mut request).await?;
         let partners = self.port.partners()?;
-        let may_be_free = request.get_ref().provider.is_empty()
-            && Feature::FreeCheckout.is_active_at(partners.router.log_level());
+        let may_be_free = request.get_ref().provider.is_empty();
         // A free order needs no provider, but only the sale knows the total. So if just the provider is missing, keep
         // that validation error in `page`, and report it only if the sale finds that the order is not free.
         let page = match Page::new(request.get_mut(), partners) {

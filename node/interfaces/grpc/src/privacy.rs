@@ -8,7 +8,6 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_actors::codec::record;
 use onsale_api::privacy::{Criterion, Field, Person, receipt};
 use onsale_auth::Caller;
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, PartnerId, SaleId};
 use onsale_domain::organiser::customers::consents::Reach;
@@ -24,15 +23,6 @@ use tonic::{Request, Status};
 use crate::call::Call;
 use crate::status::bad_field;
 use crate::{Partners, Port, deadline, status, unary};
-
-/// Returns the partner port's state, if the cluster's log level supports personal data.
-pub(crate) fn partners(port: &Port) -> Result<&Partners, Status> {
-    let partners = port.partners()?;
-    if !Feature::PersonalData.is_active_at(partners.router.log_level()) {
-        return Err(status::upgrade_unfinished(Feature::PersonalData.level()));
-    }
-    Ok(partners)
-}
 
 pub(crate) fn search_error(failure: SearchFailure) -> Status {
     match failure {
@@ -55,23 +45,18 @@ pub(crate) async fn seal<M: HasPersonalData>(
     };
     let event_id = request.get_ref().event_id();
     let call = Call::new(&request);
-    let level = Feature::PersonalData.level();
-    let envelope = seal_person(port, &call, event_id, &person, level).await?;
+    let envelope = seal_person(port, &call, event_id, &person).await?;
     Ok(request.map(|message| WithEnvelope(message, Some(envelope))))
 }
 
-/// Seals a person for a command that needs this log level.
+/// Encrypts a person for an event that the caller can see.
 pub(crate) async fn seal_person(
     port: &Port,
     call: &Call,
     event_id: u64,
     person: &Person,
-    level: onsale_cluster::level::Level,
 ) -> Result<Arc<Envelope>, Status> {
-    let (partners, level) = (partners(port)?, level.max(person.level()));
-    if partners.router.log_level() < level {
-        return Err(status::upgrade_unfinished(level));
-    }
+    let partners = port.partners()?;
     let caller = partners.caller(&call.new_request(()))?;
     partners.check_visible(&caller, SaleId(event_id))?;
     let router = Arc::clone(&partners.router);
@@ -116,12 +101,10 @@ pub(crate) fn check_unambiguous(findings: &Findings) -> Result<(), Status> {
 
 /// Returns the address whose owner the call is about, if the partner has verified it.
 pub(crate) fn verified_address<'a>(
-    partners: &Partners,
     person: Option<&pb::Person>,
     query: &'a Criterion,
 ) -> Option<&'a str> {
-    let is_verified = person.is_some_and(|it| it.is_verified)
-        && Feature::ContactCorrections.is_active_at(partners.router.log_level());
+    let is_verified = person.is_some_and(|it| it.is_verified);
     match query {
         Criterion::Text(Field::Mail, mail) if is_verified => Some(mail),
         _ => None,
@@ -167,12 +150,12 @@ impl<'a> SubjectCall<'a> {
         request: &Request<M>,
         person: Option<&pb::Person>,
     ) -> Result<(SubjectCall<'a>, Findings), Status> {
-        let partners = partners(port)?;
+        let partners = port.partners()?;
         let call = SubjectCall::new(partners, partners.admit_report(request)?, request)?;
         let query = parse_query(person, call.caller.partner)?;
         // A partner does not see the entries that staff added to its orders.
         let search = call.search().without_staff_entries();
-        let verified = verified_address(partners, person, &query);
+        let verified = verified_address(person, &query);
         let findings = match verified {
             Some(mail) => {
                 search
@@ -302,7 +285,7 @@ pub(crate) fn erasure(
     port: &Port,
     request: &Request<pb::GetErasureRequest>,
 ) -> Result<pb::GetErasureResponse, Status> {
-    let partners = partners(port)?;
+    let partners = port.partners()?;
     partners.admit_report(request)?;
     let indexes = receipt::read(&request.get_ref().receipt);
     let indexes = indexes

@@ -15,7 +15,7 @@ use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
 use onsale_proto::channel::v1::{FailureReason, ProbeSalesRequest};
 use tokio::time::Instant;
-use tonic::{Code, Request, Status};
+use tonic::{Request, Status};
 
 use crate::{CallCategory, Port, deadline, reads, status};
 
@@ -98,11 +98,7 @@ impl Probe<'_> {
         }
         let mut client =
             SalesServiceClient::new(boxed(self.cluster.peer(node).ok_or_else(no_leader)?));
-        match client.probe_sales(request).await {
-            // Release 0.3 lacks the rpc. Its response still shows that the leader is reachable.
-            Err(status) if status.code() != Code::Unimplemented => Err(status),
-            _ => Ok(()),
-        }
+        client.probe_sales(request).await.map(drop)
     }
 
     async fn check_local(&self, groups: Vec<GroupId>) -> Result<(), Status> {

@@ -37,12 +37,8 @@ impl Scope {
         partner: PartnerId,
         deadline: Instant,
     ) -> Result<Scope, Status> {
-        let level = onsale_cluster::level::REFERENCE_SALT;
-        if partners.router.log_level() < level {
-            return Err(status::upgrade_unfinished(level));
-        }
         let no_leader = || status::failed(pb::FailureReason::NoLeader, 0);
-        // A node has a log level only once it has a cluster, so this is a router that works without one.
+        // This router works without a cluster.
         let Some(cluster) = partners.router.cluster() else {
             return Ok(Scope {
                 partner,

@@ -2,7 +2,6 @@
 //! it only checks the codes.
 
 use onsale_actors::normalization::find_referral;
-use onsale_domain::Feature;
 use onsale_domain::after_sale::TEXT_MAX;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{HoldId, SaleId};
@@ -13,7 +12,7 @@ use onsale_engine::input::Violations;
 use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
-use crate::privacy::{self, SubjectCall};
+use crate::privacy::SubjectCall;
 use crate::{Port, status};
 
 const CODES_MAX: usize = 8;
@@ -22,7 +21,7 @@ pub(crate) async fn attach(
     port: &Port,
     request: Request<pb::AttachReferralRequest>,
 ) -> Result<pb::AttachReferralResponse, Status> {
-    let partners = privacy::partners(port)?;
+    let partners = port.partners()?;
     let call = SubjectCall::new(partners, partners.admit(&request)?, &request)?;
     let (message, router) = (request.into_inner(), &*partners.router);
     let (event, partner) = (SaleId(message.event_id), call.caller.partner);
@@ -34,9 +33,6 @@ pub(crate) async fn attach(
         violations.add("codes", "must have at most 8 entries");
     }
     violations.finish(()).map_err(status::bad_request)?;
-    if !Feature::ReferralLinks.is_active_at(router.log_level()) {
-        return Err(status::upgrade_unfinished(Feature::ReferralLinks.level()));
-    }
     let read = if let Some(hold) = hold {
         exchanges::read(router, event, GetReferralCodes { hold, partner }).await
     } else {

@@ -136,11 +136,10 @@ impl Sales {
         }
         // During an upgrade, refuse commands that need a newer version ("level") of the log than the cluster has.
         let min_level = record::split(&record).map_or(0, |(header, _)| header.level());
-        let level = partners.router.log_level();
-        if min_level > level {
+        if min_level > partners.router.log_level() {
             return Err(status::upgrade_unfinished(min_level));
         }
-        let record = input::with_voucher_keys(&message, &record, level).unwrap_or(record);
+        let record = input::with_voucher_keys(&message, &record).unwrap_or(record);
         let sale = SaleId(message.event_id());
         partners.check_visible(&caller, sale)?;
         let reply = unary::submit_detailed(&partners.gateway, sale, record, deadline, span);

@@ -69,10 +69,6 @@ impl Seasons {
                 return Err(view::with_event_id(event.0, unknown));
             }
         }
-        let min_level = onsale_domain::command::CommandKind::BuySeason.about().level;
-        if min_level > partners.router.log_level() {
-            return Err(status::upgrade_unfinished(min_level));
-        }
         deadline::for_call(request.metadata(), partners.config.timeout)
     }
 
@@ -239,10 +235,6 @@ impl SeasonService for Seasons {
         let event = SaleId(message.event_id);
         let caller = partners.admit(&request)?;
         partners.check_visible(&caller, event)?;
-        let min_level = onsale_domain::Feature::SeasonCards.level();
-        if min_level > partners.router.log_level() {
-            return Err(status::upgrade_unfinished(min_level));
-        }
         let code = parse_id("renewal_code", &message.renewal_code)?;
         let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
         let read = onsale_engine::exchanges::read(&*partners.router, event, GetRenewal { code });

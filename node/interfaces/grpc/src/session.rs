@@ -197,8 +197,6 @@ impl Session {
         self.check_key()?;
         self.partners.metrics.observe_session_message();
         let SessionRequest { calls, packed } = request;
-        let level = self.partners.router.log_level();
-        self.splitter.set_log_level(level);
         self.splitter.apply_shedding(&self.partners.shedder);
         let tracer = &self.partners.tracer;
         let span = tracer.message("session_message", self.trace_parent.as_ref());

@@ -6,7 +6,7 @@ use onsale_proto::channel::v1::{AnnounceShopRequest, AnnounceShopResponse};
 use onsale_proto::cluster::v1::RelayShopRequest;
 use tonic::{Request, Status};
 
-use crate::{Port, privacy, status};
+use crate::{Port, status};
 
 const SECRETS_BYTES_MAX: usize = 16 << 10;
 
@@ -14,7 +14,7 @@ pub(crate) async fn announce(
     port: &Port,
     request: Request<AnnounceShopRequest>,
 ) -> Result<AnnounceShopResponse, Status> {
-    let partners = privacy::partners(port)?;
+    let partners = port.partners()?;
     let (caller, message) = (partners.admit(&request)?, request.get_ref());
     let mut violations = Violations::default();
     // Reuse the validation of a contact's order URL.

@@ -7,7 +7,7 @@ use onsale_engine::notifier::{NotQueued, SignInEmail};
 use onsale_proto::channel::v1::{FailureReason, SendLinkRequest, SendLinkResponse};
 use tonic::{Request, Status};
 
-use crate::{Port, privacy, profile, status};
+use crate::{Port, profile, status};
 
 const CODE_BYTES_MAX: usize = 32;
 const BUSY_RETRY_MS: u32 = 2_000;
@@ -16,7 +16,7 @@ pub(crate) fn send_link(
     port: &Port,
     request: &Request<SendLinkRequest>,
 ) -> Result<SendLinkResponse, Status> {
-    let partners = privacy::partners(port)?;
+    let partners = port.partners()?;
     let (caller, message) = (partners.admit(request)?, request.get_ref());
     // Without an event (ID 0), the email comes from the caller's organiser, or else the default one.
     let organiser = if message.event_id == 0 {

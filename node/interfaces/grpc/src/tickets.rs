@@ -140,7 +140,7 @@ impl Tickets {
                     let request = peer_request(message.clone(), reader, Some(deadline));
                     let mut client = TicketsServiceClient::new(channel);
                     let response = reads::await_peer(deadline, client.get_tickets(request)).await;
-                    return Ok(self.with_starts(sale, response?.into_inner()));
+                    return Ok(response?.into_inner());
                 }
             };
         let (cluster, partner) = (self.port.router().cluster(), reader.partner);
@@ -187,20 +187,6 @@ impl Tickets {
             drafts.into_iter().map(complete).collect()
         };
         Ok(GetTicketsResponse { tickets })
-    }
-
-    /// Fills in `starts_ms`, which a leader of release 0.3 leaves unset.
-    fn with_starts(&self, sale: SaleId, mut response: GetTicketsResponse) -> GetTicketsResponse {
-        let tickets = response.tickets.iter_mut();
-        for ticket in tickets.filter(|it| it.starts_ms.is_none()) {
-            let event = self.port.router().event(sale);
-            let event_ms = event.map_or(0, |it| it.starts_at_ms.max(0) as u64);
-            ticket.starts_ms = Some(match ticket.slot_starts_ms.max(ticket.departs_ms) {
-                0 => event_ms.max(ticket.entry.map_or(0, |entry| entry.from_ms)),
-                at_ms => at_ms,
-            });
-        }
-        response
     }
 
     fn add_seat_names(&self, layout: &bytes::Bytes, drafts: &mut [Draft]) -> Result<(), Status> {
@@ -251,10 +237,6 @@ impl Tickets {
         let mut record = Vec::new();
         let result = onsale_actors::codec::record::encode(&request, &mut record);
         result.map_err(|error| status::internal(&error.to_string()))?;
-        let min_level = request.command.level();
-        if min_level > partners.router.log_level() {
-            return Err(status::upgrade_unfinished(min_level));
-        }
         let sale = SaleId(event_id);
         let answer = unary::submit(&partners.gateway, sale, record, deadline, None).await;
         status::into_result(answer, partners.clock.now_ms()).map(|_| ())

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use futures::future::join_all;
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::SaleId;
 use onsale_domain::organiser::visits::{REPORT_EVENTS_MAX, Visits};
@@ -13,13 +12,13 @@ use onsale_engine::sellers::SellerRule;
 use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
-use crate::{Port, privacy, status};
+use crate::{Port, status};
 
 pub(crate) async fn report(
     port: &Port,
     request: Request<pb::ReportVisitsRequest>,
 ) -> Result<pb::ReportVisitsResponse, Status> {
-    let partners = privacy::partners(port)?;
+    let partners = port.partners()?;
     let caller = partners.admit_report(&request)?;
     let (message, router, shop) = (request.into_inner(), &*partners.router, caller.partner);
     let mut violations = Violations::default();
@@ -30,7 +29,7 @@ pub(crate) async fn report(
     violations.finish(()).map_err(status::bad_request)?;
     let (customers, cluster) = Customers::of(router)
         .zip(router.cluster())
-        .ok_or_else(|| status::upgrade_unfinished(Feature::ReferralLinks.level()))?;
+        .ok_or_else(|| status::failed(pb::FailureReason::NoLeader, 0))?;
 
     let (map, rule) = (
         cluster.map(),

@@ -18,7 +18,7 @@ use onsale_actors::codec::answer::Answer;
 use onsale_api::rejection;
 use onsale_auth::enqueue::JoinPolicy;
 use onsale_auth::pass::{self, Claims};
-use onsale_domain::command::{CommandKind, Service};
+use onsale_domain::command::Service;
 use onsale_domain::ids::{SaleId, VisitorId};
 use onsale_domain::outcome::Done;
 use onsale_domain::rejection::Rejection;
@@ -169,10 +169,6 @@ impl AdmissionService for Admission {
         }
         // To rejoin, the visitor's earlier admission must be ended first.
         if message.rejoin {
-            let level = CommandKind::EndTurn.about().level;
-            if partners.router.log_level() < level {
-                return Err(status::upgrade_unfinished(level));
-            }
             let end = EncryptedCommand {
                 event_id: message.event_id,
                 key: None,

@@ -1,7 +1,6 @@
 //! `WebhookService`: a partner manages the URLs to which its feed is sent.
 
 use onsale_auth::{Caller, Refused};
-use onsale_cluster::level;
 use onsale_cluster::map::{WEBHOOKS_MAX, WEBHOOKS_PER_ACCOUNT_MAX};
 use onsale_engine::webhooks::{Requests, WebhookError};
 use onsale_proto::channel::v1::webhook_service_server::WebhookService;
@@ -117,7 +116,6 @@ fn to_status(error: WebhookError) -> Status {
             status::status(Code::FailedPrecondition, "NO_MASTER_KEY", message, None)
         }
         WebhookError::KeyRevoked => status::unauthenticated(Refused::Invalid),
-        WebhookError::NeedsUpgrade => status::upgrade_unfinished(level::PARTNER_WEBHOOKS),
         WebhookError::OverLimit(limit) => status::over_limit(limit),
         WebhookError::Rejected(rejection) => status::rejected(rejection, 0),
         WebhookError::Failed(reason) => status::failed(reason, RETRY_MS),

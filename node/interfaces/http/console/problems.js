@@ -79,7 +79,7 @@ function emailNote({ state, recipients, error }, may) {
 export async function problemList({ signal, may }, alwaysShowsEmailNote) {
   if (!may("nodes:read")) return null;
   const list = h("section", { class: "stack live platform-problems", "aria-label": t("problems") });
-  // Errors are ignored: during an upgrade, a proxy may pass the request to a node without this route.
+  // Errors are ignored, because the next poll may succeed.
   await repeat(signal, 4000, () =>
     fetchProblems(signal).then(
       ({ problems, emails }) =>

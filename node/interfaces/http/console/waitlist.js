@@ -1,6 +1,6 @@
 // The parties on an event's waiting list, and their reservations.
 
-import { getUnless } from "./api.js";
+import { get } from "./api.js";
 import { badge } from "./components.js";
 import { bar, card, link, mutedText } from "./dom.js";
 import { table } from "./table.js";
@@ -8,9 +8,7 @@ import { duration, number, t, time, timeElement } from "./text.js";
 
 /** @param {Page} page */
 export async function waitlistCard({ path, zone, signal, may, event }) {
-  // During an upgrade, the event's node may not have this route.
-  const list = await getUnless("UNKNOWN_PATH", `${path}/waiting-list`, signal);
-  if (!list) return null;
+  const list = await get(`${path}/waiting-list`, signal);
   const { reserve_for_s, party_count, ticket_count, parties } = list;
   const rule = reserve_for_s ? t("waitlist.reserves", { time: duration(reserve_for_s) }) : t("waitlist.notifies");
   const change =

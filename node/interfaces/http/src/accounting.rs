@@ -93,9 +93,6 @@ async fn fetch_revenue(
         Err(Refusal::Problem(problem)) => return Err(problem),
         Err(Refusal::Elsewhere { node, address }) => (node, address),
     };
-    // Only an event with a past needs the parameter, which a node of release 0.3 refuses.
-    let has_past = app.admin.event_entry(event_id)?.past_until_ms() > 0;
-    let organiser = organiser.filter(|_| has_past);
     let query = RevenueQuery {
         from: period.from.clone(),
         until: period.until.clone(),

@@ -127,7 +127,7 @@ fn check_organiser(operator: &Operator, organiser: &str) -> Result<(), Problem> 
     Err(Problem::new(Reason::Forbidden, detail))
 }
 
-/// Other parameters are ignored, as earlier releases ignore all.
+/// Other parameters are ignored.
 #[derive(Deserialize, JsonSchema)]
 struct ListQuery {
     page: Option<String>,
@@ -175,7 +175,7 @@ pub async fn list(call: Call) -> Response {
     .await
 }
 
-/// Other parameters are ignored, as the first release ignores all.
+/// Other parameters are ignored.
 #[derive(Deserialize, JsonSchema)]
 struct ShowQuery {
     /// If true, the leader confirms that the response is up to date.

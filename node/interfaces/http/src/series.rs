@@ -4,7 +4,6 @@
 //! with the caller's credentials.
 
 mod copy;
-mod legacy;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -23,7 +22,6 @@ use onsale_api::series::{
 };
 use onsale_api::text::id_text;
 use onsale_auth::role::Right::*;
-use onsale_domain::Feature;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_engine::forward::{ForwardError, ForwardedRequest, MESSAGE_IDS_HEADER};
 use schemars::JsonSchema;
@@ -78,15 +76,13 @@ async fn show(call: Call) -> Response {
 }
 
 async fn create(call: Call) -> Response {
-    let may_forward = true;
-    let (job, rule) = (Job::new(&call, may_forward)?, call.json()?);
+    let (job, rule) = (Job::new(&call)?, call.json()?);
     let AddDatesQuery { inherit } = call.query()?;
     call.reply(|_| job.add_dates(rule, inherit)).await
 }
 
 async fn copy_event(call: Call) -> Response {
-    let may_forward = true;
-    let (mut job, copy) = (Job::new(&call, may_forward)?, call.json()?);
+    let (mut job, copy) = (Job::new(&call)?, call.json()?);
     job.invited_only = crate::agents::wants_invited_only(&call)?;
     call.reply(|_| job.copy_event(copy)).await
 }
@@ -111,10 +107,9 @@ async fn edit(call: Call) -> Response {
 }
 
 async fn run(call: &Call, key: IdempotencyKey, task: SeriesTask) -> Response {
-    // A forwarded change is one step of another node's job, and must not be forwarded again.
     let job = Job {
         key,
-        ..Job::new(call, !call.is_forwarded())?
+        ..Job::new(call)?
     };
     call.reply(|_| job.change(task)).await
 }
@@ -128,21 +123,19 @@ struct Job {
     /// The event in the path.
     event_id: u64,
     key: IdempotencyKey,
-    may_forward: bool,
     /// Whether a copy admits only invited partners, even if its source admits all. A series' dates follow their source.
     invited_only: bool,
     deadline: Instant,
 }
 
 impl Job {
-    fn new(call: &Call, may_forward: bool) -> Result<Job, Problem> {
+    fn new(call: &Call) -> Result<Job, Problem> {
         Ok(Job {
             app: Arc::clone(&call.app),
             caller: call.caller()?,
             credentials: call.credentials(),
             event_id: call.event_id()?,
             key: call.key,
-            may_forward,
             invited_only: false,
             deadline: Instant::now() + WORK_LIMIT,
         })
@@ -150,14 +143,8 @@ impl Job {
 
     async fn change(self, task: SeriesTask) -> Answer<SeriesResult> {
         let admin = &self.app.admin;
-        let (series_id, rows) = if admin.require_feature(Feature::Organisers).is_ok() {
-            admin
-                .change_series(&self.caller, self.event_id, self.key, task)
-                .boxed()
-                .await?
-        } else {
-            self.change_each(task).boxed().await?
-        };
+        let changing = admin.change_series(&self.caller, self.event_id, self.key, task);
+        let (series_id, rows) = changing.boxed().await?;
         // The console asks for the password, and repeats the request.
         let mut errors = rows.iter().filter_map(|row| row.error.as_ref());
         if let Some(problem) = errors.find(|it| it.is(Reason::ConfirmationRequired)) {
@@ -197,9 +184,7 @@ impl Job {
         body: Bytes,
     ) -> Answer<Vec<u8>> {
         let (node, address) = match refusal {
-            Refusal::Elsewhere { node, address } if self.may_forward && !address.is_empty() => {
-                (node, address)
-            }
+            Refusal::Elsewhere { node, address } if !address.is_empty() => (node, address),
             refusal => return Err(refusal),
         };
         let request = ForwardedRequest {

@@ -7,7 +7,7 @@ use crate::sign_in;
 /// Returns the key for a new purchase. A guest gets a new one each time, and is counted by address at checkout.
 pub fn for_purchase(cx: &Context, sale: &Sale, browser: [u8; 16], purchase: &[u8]) -> [u8; 16] {
     let offer = &sale.offer;
-    if !offer.checks_buyers || offer.buyer_limit == 0 && !offer.has_discounts_per_buyer {
+    if offer.buyer_limit == 0 && !offer.has_discounts_per_buyer {
         return browser;
     }
     // The members of a buying group must have different keys.

@@ -12,7 +12,7 @@ pub fn address(cx: &Context, sale: &Sale) -> Option<String> {
 }
 
 fn has_benefits(sale: &Sale) -> bool {
-    sale.offer.checks_buyers && !sale.offer.member_classes.is_empty()
+    !sale.offer.member_classes.is_empty()
 }
 
 async fn check(

@@ -264,10 +264,7 @@ impl Order {
             event_id: presented.event_id,
             order_id: presented.id(),
         };
-        let found = match cx.call(request).await {
-            Err(refusal) if is_unsupported(&refusal) => Default::default(),
-            found => found?,
-        };
+        let found = cx.call(request).await?;
         let contact = found.contact.unwrap_or_default();
         let (link, is_owner) = presented.authorise(cx, &contact, found.email_changes)?;
         let order = Order {
@@ -313,15 +310,6 @@ impl Order {
             .map(|price| cx.money(amount, &price.currency, price.decimals))
             .unwrap_or_default()
     }
-
-    /// Returns the path that will open a ticket once it has been given away. The giver must never see it.
-    pub fn gift_path(&self, cx: &Context, ticket: &api::Ticket) -> String {
-        TicketLink {
-            generation: ticket.generation + 1,
-            ..self.link.ticket(ticket)
-        }
-        .path(cx)
-    }
 }
 
 /// Returns the tickets at these places, or all if `places` is empty. Returns none if they have left the order.
@@ -343,11 +331,6 @@ pub async fn tickets(
         }
         response => Ok(response?.tickets),
     }
-}
-
-/// Returns whether a call was refused because the cluster has not finished its upgrade to release 0.4.
-pub fn is_unsupported(refusal: &Refusal) -> bool {
-    refusal.is("UPGRADE_UNFINISHED") || refusal.is("UNKNOWN_METHOD")
 }
 
 pub fn last_segment(url: &str) -> &str {

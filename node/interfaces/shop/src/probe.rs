@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use onsale_proto::channel::v1::{ListPassKeysRequest, ProbeSalesRequest};
+use onsale_proto::channel::v1::ProbeSalesRequest;
 use tokio::time::{Instant, sleep};
 
 use crate::error::Refusal;
@@ -27,13 +27,9 @@ pub async fn run(shop: Shop) {
 
 async fn probe(shop: &Shop) -> Result<(), Refusal> {
     let idempotency_key = shop.new_key();
-    match shop.call(ProbeSalesRequest { idempotency_key }).await {
-        // A node of release 0.3 can only confirm the API key.
-        Err(refusal) if refusal.is("UNKNOWN_METHOD") => {
-            shop.call(ListPassKeysRequest::default()).await.map(drop)
-        }
-        result => result.map(drop),
-    }
+    shop.call(ProbeSalesRequest { idempotency_key })
+        .await
+        .map(drop)
 }
 
 #[derive(Default)]

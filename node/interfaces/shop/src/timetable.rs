@@ -42,7 +42,7 @@ pub fn stop_ms(event: &api::Event, line: &api::GetInventoryResponse, stop: usize
 }
 
 /// Returns the event with the times of a hold's days, slots or departure, if it has any.
-pub async fn at_held_time(cx: &Context, sale: &Sale, hold: &api::GetHoldResponse) -> api::Event {
+pub fn at_held_time(sale: &Sale, hold: &api::GetHoldResponse) -> api::Event {
     let tickets = hold.tickets.iter().filter(|it| !it.is_undated);
     let times = Vec::from_iter(tickets.map(|ticket| {
         let entry = ticket.entry.unwrap_or_default();
@@ -54,27 +54,7 @@ pub async fn at_held_time(cx: &Context, sale: &Sale, hold: &api::GetHoldResponse
             last_entry_ms: entry.until_ms,
         }
     }));
-    let mut event = spanning(&sale.event, &times);
-    // A leader of release 0.3 does not report the tickets' starts.
-    if sale.offer.has_inventory
-        && hold.tickets.iter().any(|it| it.starts_ms.is_none())
-        && let Ok(inventory) = cx.inventory(event.event_id, INVENTORY_TTL_S).await
-    {
-        let departure = hold.trip.as_ref().and_then(|trip| {
-            let stops = &inventory.stops;
-            let stop = stops.iter().position(|it| *it == trip.from_stop)?;
-            stop_ms(&sale.event, &inventory, stop)
-        });
-        let slots = inventory.sections.iter().filter(|slot| {
-            slot.starts_ms > 0 && hold.tickets.iter().any(|it| it.section == slot.section)
-        });
-        let times = slots.map(|slot| slot.starts_ms as i64).chain(departure);
-        if let Some((first, last)) = times.clone().min().zip(times.max()) {
-            // Slots and departures have no end time, so the period ends 1 ms after the last start.
-            (event.starts_at_ms, event.ends_at_ms) = (first, last + 1);
-        }
-    }
-    event
+    spanning(&sale.event, &times)
 }
 
 /// Returns the event with the times of these tickets.

@@ -199,7 +199,6 @@ impl Admin {
     ) -> Answer<responses::Applied> {
         let test_mode = self.event_entry(event_id)?.test_mode;
         let rules = SaleRules { test_mode, ..rules };
-        self.require_rule_support(&rules)?;
         self.check_floors(event_id, &rules).await?;
         let set = Command::SetRules(Box::new(rules));
         self.command(event_id, key, set).await

@@ -17,7 +17,6 @@ use onsale_api::operation::{Answer, Operator};
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::{id_text, time_text};
-use onsale_domain::Feature;
 use onsale_domain::ids::SaleId;
 use onsale_domain::organiser::customers::{ContactKind, Customer, CustomerId, Lookup, Viewer};
 use onsale_domain::vault::DisclosureKind;
@@ -86,7 +85,6 @@ impl Admin {
     }
 
     pub(crate) fn customer_client(&self) -> Result<Arc<Customers>, Problem> {
-        self.require_feature(Feature::Customers)?;
         let customers = Customers::of(&**self.router()).filter(|_| self.parts.cluster.ready());
         customers.ok_or_else(|| {
             Problem::new(

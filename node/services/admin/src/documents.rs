@@ -8,9 +8,7 @@ use onsale_actors::codec::document;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_cluster::level::{self, Level};
-use onsale_domain::Feature;
 use onsale_domain::command::Request;
-use onsale_domain::rules::SaleRules;
 use prost::Message as _;
 use tokio::time::Instant;
 
@@ -26,7 +24,6 @@ impl Admin {
         event_id: u64,
         request: &Request<'_>,
     ) -> Answer<Executed> {
-        self.require_feature(Feature::Documents)?;
         let handle = self.leading_replica(event_id)?;
         let mut document = document::to_proto(request).map_err(|_| too_long())?;
         document.byline = self.principal().unwrap_or_default();
@@ -42,25 +39,6 @@ impl Admin {
         handle.import(document, answers, deadline);
         let outcome = reply.wait_until(deadline + ANSWER_GRACE).await;
         Ok(to_result(event_id, request.key, outcome)?)
-    }
-
-    /// Refuses rules that nodes of an older version would ignore.
-    pub(crate) fn require_rule_support(&self, rules: &SaleRules) -> Result<(), Problem> {
-        if rules.shared_buyers {
-            self.require_feature(Feature::BuyersPerPartner)
-        } else {
-            Ok(())
-        }
-    }
-
-    /// Returns whether the cluster's log level has a feature.
-    pub(crate) fn has_feature(&self, feature: Feature) -> bool {
-        feature.is_active_at(self.map().log_level())
-    }
-
-    /// Refuses a feature until the upgrade that brings it is finished.
-    pub fn require_feature(&self, feature: Feature) -> Result<(), Problem> {
-        self.require_level(feature.level())
     }
 
     /// Fails below a log level, while a node may still be rolled back to a version that cannot read that level.

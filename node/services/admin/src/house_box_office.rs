@@ -3,7 +3,6 @@
 
 use onsale_api::operation::{Answer, Operator};
 use onsale_cluster::map::Partner;
-use onsale_domain::Feature;
 use onsale_domain::ids::{ChannelId, PartnerId};
 use onsale_proto::log::v1::map_change::Change;
 
@@ -23,11 +22,11 @@ pub(crate) fn partner() -> Partner {
 }
 
 impl Admin {
-    /// Returns `None` during an upgrade, or if another partner has the ID.
+    /// Returns `None` if another partner has the ID.
     pub(crate) fn house_box_office(&self) -> Option<(PartnerId, ChannelId)> {
         let (map, own) = (self.map(), partner());
         let is_available = map.partners.get(&own.id).is_none_or(|it| *it == own);
-        (Feature::HouseBoxOffice.is_active_at(map.log_level()) && is_available).then_some(SELLER)
+        is_available.then_some(SELLER)
     }
 
     /// Adds the partner before its first sale, so that reports can name it.

@@ -2,7 +2,6 @@
 
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::organiser::mappings::ListMappings;
@@ -17,13 +16,11 @@ impl Admin {
         if let Some(json) = given.filter(|it| !it.is_empty()) {
             mappings.given = Mapping::from_json(json).map_err(Problem::bad_request)?;
         }
-        if self.has_feature(Feature::Organisers) {
-            let saved = self.query_organiser(organiser, &ListMappings).await?;
-            let parse = |(layout, json): &(String, String)| {
-                Some((layout.clone(), Mapping::from_json(json).ok()?))
-            };
-            mappings.saved = saved.iter().filter_map(parse).collect();
-        }
+        let saved = self.query_organiser(organiser, &ListMappings).await?;
+        let parse = |(layout, json): &(String, String)| {
+            Some((layout.clone(), Mapping::from_json(json).ok()?))
+        };
+        mappings.saved = saved.iter().filter_map(parse).collect();
         Ok(mappings)
     }
 
@@ -38,7 +35,7 @@ impl Admin {
         let is_unchanged = mappings.given.is_empty() || mappings.saved.get(layout) == Some(&merged);
         let (layout, mapping) = (layout.to_owned(), merged.to_json());
         // A mapping that has outgrown the limit stays as it was, so the next file asks its questions again.
-        if !is_unchanged && mapping.len() <= BYTES_MAX && self.has_feature(Feature::Organisers) {
+        if !is_unchanged && mapping.len() <= BYTES_MAX {
             let command = Service::SaveMapping { layout, mapping };
             self.run_for_organiser(organiser, IdempotencyKey(0), command)
                 .await?;

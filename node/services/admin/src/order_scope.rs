@@ -6,10 +6,10 @@
 
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
+use onsale_domain::Sale;
 use onsale_domain::ids::{HoldId, OrderId, PartnerId};
 use onsale_domain::organiser::customers::Viewer;
 use onsale_domain::rejection::Rejection;
-use onsale_domain::{Feature, Sale};
 
 use crate::Admin;
 use crate::commands::OPERATOR;
@@ -87,12 +87,7 @@ impl Admin {
             let is_venue_box_office = caller.sells_as == Some(crate::house_box_office::SELLER);
             OrderScope {
                 partner,
-                all_orders: if Feature::OrderScope.is_active_at(map.log_level()) {
-                    explicit.or(is_venue_box_office.then_some(true))
-                } else {
-                    // Until the cluster's upgrade activates scopes, every key handles all orders.
-                    Some(true)
-                },
+                all_orders: explicit.or(is_venue_box_office.then_some(true)),
             }
         })
     }

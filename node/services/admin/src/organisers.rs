@@ -6,7 +6,6 @@ use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::Applied;
 use onsale_cluster::author;
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, SaleId};
 use onsale_domain::organiser::NumberedQuery;
@@ -22,7 +21,6 @@ impl Admin {
 
     /// Returns the ID of an organiser's actor, after creating it if necessary.
     pub async fn ensure_organiser(&self, name: &str) -> Answer<SaleId> {
-        self.require_feature(Feature::Organisers)?;
         let id = self.organiser_client().ensure(name).await;
         Ok(id.map_err(unavailable)?)
     }

@@ -10,22 +10,17 @@ use futures::FutureExt as _;
 use futures::future::{BoxFuture, join_all};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::Problem;
-use onsale_cluster::author;
 use onsale_cluster::map::MapRejection;
-use onsale_cluster::node::MapFailure;
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::organiser::{IsMigrated, Organiser};
 use onsale_domain::rejection::Rejection;
 use onsale_engine::organisers::Freshness;
-use onsale_proto::log::v1::map_change::Change;
-use tokio::runtime::{Handle, RuntimeFlavor};
 
 use self::legacy::RecordQuery;
 use crate::Admin;
 use crate::organisers::unavailable;
-use crate::refusals::{map_change_failed, rejected};
+use crate::refusals::rejected;
 
 /// The most organisers that one request reads at a time.
 const CONCURRENCY: usize = 64;
@@ -125,23 +120,13 @@ impl Admin {
         Some(results.find(|(_, it)| matches!(it, Ok(Some(_))))?.0)
     }
 
-    /// Runs `command` on the organiser, or before the upgrade makes the equivalent `change` to the map. `errors` pairs
-    /// the rejections of the two, so that callers get the same error from either.
+    /// Runs a command on the organiser. `errors` gives the errors that callers get for its rejections.
     pub(crate) async fn write_record(
         &self,
         owner: &str,
         command: Service,
-        change: Change,
         errors: &[(Rejection, MapRejection)],
     ) -> Answer<()> {
-        if !self.has_feature(Feature::Organisers) {
-            self.require_feature(Feature::Branding)?;
-            match author::with_organiser(owner, self.parts.cluster.change_map(change)).await {
-                // The migration has started in the meantime.
-                Err(MapFailure::Rejected(MapRejection::EpochMoved)) => {}
-                result => return result.map(drop).map_err(map_change_failed),
-            }
-        }
         self.migrate(owner).boxed().await?;
         let result = self
             .run_for_organiser(owner, IdempotencyKey(0), command)

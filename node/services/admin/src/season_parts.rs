@@ -5,7 +5,6 @@ use std::sync::Arc;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::privacy::Person;
 use onsale_api::problem::Problem;
-use onsale_domain::Feature;
 use onsale_domain::command::{RefundTerms, Service};
 use onsale_domain::exchange::queries::EventQuery;
 use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
@@ -71,9 +70,7 @@ impl Admin {
             )
         });
         let (mut events, terms) = read.await?;
-        let Some(terms) =
-            terms.filter(|_| !events.is_empty() && self.has_feature(Feature::SeasonCards))
-        else {
+        let Some(terms) = terms.filter(|_| !events.is_empty()) else {
             return Ok(Vec::new());
         };
         let (own, id) = (self.event_entry(event_id)?, order.0);

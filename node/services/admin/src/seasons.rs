@@ -11,7 +11,6 @@ use bytes::Bytes;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::{id_text, time_text};
-use onsale_domain::Feature;
 use onsale_domain::ids::{OrderId, SaleId};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::season::EVENTS_MAX;
@@ -209,7 +208,6 @@ fn event_ids(admin: &Admin, event_id: u64, name: &str) -> Answer<Vec<u64>> {
 
 /// Returns the events that a season ticket includes if it is sold now.
 async fn included_events(admin: &Admin, event_id: u64) -> Answer<Vec<(u64, Overview)>> {
-    admin.require_feature(Feature::SeasonCards)?;
     let (own, mut events) = (admin.event_entry(event_id)?, Vec::new());
     for id in event_ids(admin, event_id, &own.details.season)? {
         if admin.event_entry(id)?.starts_at_ms > admin.confirmed_ms() as i64 {

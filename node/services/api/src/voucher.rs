@@ -1,8 +1,8 @@
 //! Derives the lookup keys for a voucher code. A sale stores only a hash of each code, so each possible spelling of the
 //! code has a different key.
 
+use onsale_domain::Sale;
 use onsale_domain::after_sale::{TEXT_MAX, voucher_key};
-use onsale_domain::{Feature, Sale};
 use onsale_units::text;
 
 /// Returns the possible keys of a typed code, the closest spelling first.
@@ -16,10 +16,9 @@ pub fn keys(code: &str) -> Vec<u128> {
     keys
 }
 
-/// Returns the key of the existing voucher with this code, or else the key for a new voucher. `level` is the version of
-/// the replicated log's rules.
-pub fn key_in(sale: &Sale, code: &str, level: u32) -> u128 {
-    if !Feature::AnySpelling.is_active_at(level) || code.len() > TEXT_MAX {
+/// Returns the key of the existing voucher with this code, or else the key for a new voucher.
+pub fn key_in(sale: &Sale, code: &str) -> u128 {
+    if code.len() > TEXT_MAX {
         return voucher_key(code);
     }
     let existing = keys(code)

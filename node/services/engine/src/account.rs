@@ -14,7 +14,6 @@ use futures::future::BoxFuture;
 use onsale_actors::codec::answer::FailureReason::{self, BadRequest, NoLeader};
 use onsale_auth::Caller;
 use onsale_cluster::Cluster;
-use onsale_domain::Feature;
 use onsale_domain::ids::PartnerId;
 use onsale_proto::cluster::v1::actor_service_client::ActorServiceClient;
 use onsale_proto::cluster::v1::call_actor_request::Call;
@@ -43,8 +42,6 @@ pub struct Account {
 pub enum AccountError {
     #[error("{field}: {why}")]
     Invalid { field: &'static str, why: String },
-    #[error("the cluster's upgrade is not finished. Run `onsale ctl upgrade finish`")]
-    NeedsUpgrade,
     #[error("cannot read all events: {}", .0.as_str_name())]
     Failed(FailureReason),
 }
@@ -58,14 +55,9 @@ impl Account {
     }
 }
 
-fn upgraded_cluster(router: &dyn Router) -> Result<&Cluster, AccountError> {
+fn started_cluster(router: &dyn Router) -> Result<&Cluster, AccountError> {
     let cluster = router.cluster().filter(|it| !it.map().groups.is_empty());
-    let cluster = cluster.ok_or(AccountError::Failed(NoLeader))?;
-    if Feature::PartnerFeed.is_active_at(router.log_level()) {
-        Ok(cluster)
-    } else {
-        Err(AccountError::NeedsUpgrade)
-    }
+    cluster.ok_or(AccountError::Failed(NoLeader))
 }
 
 fn ask_leader(
@@ -101,7 +93,7 @@ pub async fn active_events(
     period_ms: std::ops::Range<u64>,
     partner: Option<PartnerId>,
 ) -> Option<Vec<u64>> {
-    let (map, mut calls) = (upgraded_cluster(router).ok()?.map(), Vec::new());
+    let (map, mut calls) = (started_cluster(router).ok()?.map(), Vec::new());
     for &group_id in map.groups.keys() {
         let query = AccountQuery {
             group_id,

@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
 use onsale_auth::OrganiserScope;
-use onsale_domain::Feature;
 use onsale_domain::ids::{ChannelId, SaleId};
 use onsale_proto::channel::v1::{
     DisplayName, Event, EventMedium, EventText, Listing, SearchEventsRequest, SearchEventsResponse,
@@ -215,17 +214,9 @@ async fn read_summary(
             );
             read.await.ok()
         }
-        (_, LeaderLocation::There(channel)) => {
-            let mut event = event_at_peer(channel, sale, reader, deadline).await?;
-            // During an upgrade, the leader may not know all-in prices yet.
-            if let Some(prices) = &mut event.prices
-                && prices.all_in_most == 0
-                && !Feature::AllInPrices.is_active_at(router.log_level())
-            {
-                (prices.all_in_least, prices.all_in_most) = (prices.least, prices.most);
-            }
-            Some(event.into())
-        }
+        (_, LeaderLocation::There(channel)) => event_at_peer(channel, sale, reader, deadline)
+            .await
+            .map(Into::into),
         _ => None,
     }
 }

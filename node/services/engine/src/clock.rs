@@ -101,8 +101,6 @@ struct Inner {
     /// Whether an event opens, closes, starts or ends in the gap.
     gap_affects_events: bool,
     events_ahead: Vec<u64>,
-    /// How far `observe_caller_time` has advanced the clock without confirmation.
-    skipped_ms: u64,
     disagrees: bool,
     /// The proposed time minus the confirmed one.
     offset_ms: i64,
@@ -190,7 +188,7 @@ impl NodeClock {
         let inner = self.lock();
         (self.is_set() && inner.log_ahead_ms.is_none()).then(|| ClockCheckpoint {
             // Leave out the advance that only a caller vouched for, so that a restart does not take it as confirmed.
-            confirmed_ms: self.confirmed_ms().saturating_sub(inner.skipped_ms),
+            confirmed_ms: self.confirmed_ms(),
             provisional_since_ms: inner.provisional_since_ms,
         })
     }
@@ -209,8 +207,7 @@ impl NodeClock {
         // suggest. Without a second source (a witness), propose the voter's clock that best fits the expected time.
         let witness = readings.witness(median_ms);
         let expected_ms = if self.is_set() {
-            let confirmed_ms = self.confirmed_ms().saturating_sub(inner.skipped_ms);
-            Some(inner.log_ahead_ms.unwrap_or(confirmed_ms))
+            Some(inner.log_ahead_ms.unwrap_or(self.confirmed_ms()))
         } else {
             inner.last_known_ms(readings, median_ms, witness.is_some())
         };
@@ -292,7 +289,7 @@ impl NodeClock {
             self.changed.notify_one();
         }
         inner.provisional_since_ms.get_or_insert(expected_ms);
-        let mut now_ms = expected_ms.saturating_add(inner.skipped_ms);
+        let mut now_ms = expected_ms;
         // The clocks were behind the log. Follow them until they catch up, instead of jumping to the log's time.
         if inner.log_ahead_ms.is_some() {
             inner.log_ahead_ms.take_if(|log_ms| *log_ms <= proposed_ms);
@@ -334,7 +331,6 @@ impl NodeClock {
         self.confirmed.steer_towards(to_ms);
         inner.was_confirmed = true;
         inner.offset_ms = 0;
-        inner.skipped_ms = 0;
         (inner.log_ahead_ms, inner.steady) = (None, None);
         self.leave_provisional(inner, by);
         self.changed.notify_one();
@@ -392,7 +388,7 @@ impl Inner {
         }
         let log_ms = readings.log_ms?;
         Some(match self.checkpoint_ms {
-            // In provisional time, `observe_caller_time` may have advanced the log's time, so it is not trusted.
+            // In provisional time, the log's time may be one that a caller supplied, so it is not trusted.
             Some(checkpoint_ms)
                 if self.provisional_since_ms.is_some() && !is_short_gap(log_ms, checkpoint_ms) =>
             {
@@ -459,21 +455,6 @@ impl Clock for NodeClock {
         let inner = self.lock();
         inner.log_ahead_ms.is_some()
             || (inner.provisional_since_ms.is_some() && inner.offset_ms < 0)
-    }
-
-    fn observe_caller_time(&self, caller_ms: u64) {
-        let mut inner = self.lock();
-        let proposed_ms = self.proposed_ms(&inner);
-        // The caller may share this machine's clock, so the time stays provisional. A caller moves the time only after
-        // startup, when earlier releases moved it anyway, and only if no event is affected.
-        let may_advance = self.is_set() && !inner.was_confirmed && inner.offset_ms > 0;
-        if may_advance
-            && !inner.gap_affects_events
-            && caller_ms.abs_diff(proposed_ms) <= TOLERANCE_MS
-        {
-            inner.skipped_ms += std::mem::take(&mut inner.offset_ms).unsigned_abs();
-            self.confirmed.step(proposed_ms);
-        }
     }
 
     fn gap_after(&self, at_ms: u64) -> Option<Gap> {

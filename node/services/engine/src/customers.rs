@@ -25,7 +25,6 @@ use onsale_api::privacy::{Person, normalize};
 use onsale_cluster::map::{Map, SaleState};
 use onsale_cluster::node::Indexes;
 use onsale_cluster::{Cluster, author};
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
 use onsale_domain::organiser::NumberedQuery;
@@ -239,13 +238,10 @@ impl Customers {
         tokio::spawn(customers.run_feed());
     }
 
-    /// Returns `None` until the node has started and the cluster's upgrade has finished.
+    /// Returns `None` until the node has started.
     pub fn of(router: &dyn Router) -> Option<Arc<Customers>> {
         let service: Arc<dyn Any + Send + Sync> = router.customers()?;
-        service
-            .downcast()
-            .ok()
-            .filter(|_| Feature::Customers.is_active_at(router.log_level()))
+        service.downcast().ok()
     }
 
     /// Waits until the organiser has every acknowledged contact. Unless it is quick, also every removal.

@@ -17,7 +17,6 @@ use onsale_auth::enqueue::JoinPolicy;
 use onsale_auth::pass::{self, PassKeys, Purpose};
 use onsale_auth::token::read_token;
 use onsale_auth::{Caller, buyer};
-use onsale_domain::Feature;
 use onsale_domain::command::{Command, Request};
 use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId, VisitorId};
 use onsale_domain::rejection::PassFault;
@@ -247,13 +246,9 @@ pub fn encode<M: ToRecord + ?Sized>(
 }
 
 /// Adds the candidate keys of an ambiguous voucher code, for the leader to resolve. Returns `None` if not needed.
-pub fn with_voucher_keys(request: &impl ToRecord, record: &[u8], level: u32) -> Option<Vec<u8>> {
-    with_keys_of(request.voucher()?, record, level)
-}
-
-fn with_keys_of(voucher: &str, record: &[u8], level: u32) -> Option<Vec<u8>> {
-    let keys = onsale_api::voucher::keys(voucher);
-    if keys.len() == 1 || !Feature::AnySpelling.is_active_at(level) {
+pub fn with_voucher_keys(request: &impl ToRecord, record: &[u8]) -> Option<Vec<u8>> {
+    let keys = onsale_api::voucher::keys(request.voucher()?);
+    if keys.len() == 1 {
         return None;
     }
     let mut scratch = Default::default();

@@ -18,11 +18,11 @@ use onsale_actors::sales::sweep::{Scope, Sweep};
 use onsale_api::time_zone::Zone;
 use onsale_cluster::components::WallClock;
 use onsale_cluster::{Cluster, author};
+use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
 use onsale_domain::invoicing::{Cursor, Document, Filed, FiledInvoices};
 use onsale_domain::organiser::invoices::{Filing, GetInvoices, History, KEEP_YEARS, Record};
-use onsale_domain::{Feature, Sale};
 
 use self::compose::{Composer, OrderFacts};
 pub use self::compose::{day_number, document_id, seller};
@@ -108,7 +108,7 @@ impl Invoices {
         loop {
             tokio::time::sleep(INTERVAL).await;
             let map = self.cluster.map();
-            if !Feature::InvoiceDocuments.is_active_at(map.log_level()) || !self.cluster.ready() {
+            if !self.cluster.ready() {
                 continue;
             }
             let scope = Scope {

@@ -1,7 +1,6 @@
 //! Builds the message that describes an order to its partner.
 
 use onsale_api::prices::price_message;
-use onsale_domain::Feature;
 use onsale_domain::ids::OrderId;
 use onsale_domain::order::Order;
 use onsale_domain::sale::{OrderEnding, OrderHistory, PriceWithList, Sale};
@@ -78,18 +77,11 @@ pub struct OrderExtras {
 }
 
 pub fn extras(sale: &Sale, order: OrderId) -> OrderExtras {
-    // Until an upgrade is finished, every node must report the same as version 0.2.
-    let (premium, history) = if sale.has(Feature::OrderHistory) {
-        let history = sale.order_history(order).unwrap_or_default();
-        (sale.premium(order), history)
-    } else {
-        Default::default()
-    };
     OrderExtras {
         priced: sale.price_of_order(order),
         reference: sale.order_reference(order).unwrap_or_default().into(),
-        premium,
-        history,
+        premium: sale.premium(order),
+        history: sale.order_history(order).unwrap_or_default(),
     }
 }
 

@@ -17,7 +17,6 @@ use onsale_actors::codec::{document, record};
 use onsale_cluster::map::{Map, SaleEntry, SaleState};
 use onsale_cluster::types::{GroupId, NodeId, ROOT_GROUP};
 use onsale_cluster::{Cluster, author};
-use onsale_domain::Feature;
 use onsale_domain::command::{Request, Service};
 use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
 use onsale_domain::organiser::{NumberedQuery, Organiser};
@@ -84,9 +83,6 @@ impl Organisers {
         let cluster = self.cluster()?;
         if exists(&cluster.map(), id, name)? {
             return Ok(());
-        }
-        if !Feature::Organisers.is_active_at(cluster.map().log_level()) {
-            return Err(FailureReason::Forbidden);
         }
         if cluster.map().actor(id.0).is_none() {
             let group = emptiest_group(cluster).ok_or(FailureReason::NoLeader)?;
@@ -219,11 +215,9 @@ impl Organisers {
             let call = Call::Query(query.clone());
             return self.call_leader(id, call).await.map(Some);
         }
-        // This node's map may lag. Before the upgrade there are no organisers, and a peer may not know the call.
-        if Feature::Organisers.is_active_at(cluster.map().log_level()) {
-            let leader = cluster.leader(ROOT_GROUP).ok_or(FailureReason::NoLeader)?;
-            self.call(leader, id, Call::ConfirmAbsent(true)).await?;
-        }
+        // This node's map may lag.
+        let leader = cluster.leader(ROOT_GROUP).ok_or(FailureReason::NoLeader)?;
+        self.call(leader, id, Call::ConfirmAbsent(true)).await?;
         Ok(None)
     }
 

@@ -4,8 +4,6 @@
 //! [`Step::Begin`] can be repeated, and fails once an event has aborted, so it also serves as the heartbeat. In a
 //! [`StepReply`], `Nothing` means that no answer came, and `Gone` that the event was deleted.
 
-mod legacy;
-
 use std::sync::Arc;
 use std::time::Duration;
 use std::vec::IntoIter;
@@ -40,19 +38,17 @@ struct Importer<'a> {
     events: &'a dyn SaleClient,
     event_ids: Vec<SaleId>,
     id: u128,
-    home: SaleId,
 }
 
 impl Changes {
     /// Returns each event with the command that starts the import there. Send them in this order, before `submit`.
     pub fn begin_commands(&self, id: u128) -> Vec<(u64, Service)> {
-        self.begin_with_home(id, NO_HOME)
-    }
-
-    fn begin_with_home(&self, id: u128, home: SaleId) -> Vec<(u64, Service)> {
         Vec::from_iter(self.by_event.keys().map(|event_id| {
             let event = SaleId(*event_id);
-            let step = Step::Begin { event, home };
+            let step = Step::Begin {
+                event,
+                home: NO_HOME,
+            };
             (*event_id, Service::Import { id, step })
         }))
     }
@@ -63,16 +59,13 @@ impl Changes {
 
     /// Aborts an import that could not be started in all its events.
     pub async fn withdraw(self, events: &dyn SaleClient, id: u128) {
-        let importer = Importer::new(&self, events, id, NO_HOME);
+        let importer = Importer::new(&self, events, id);
         importer.broadcast(&Service::AbortImport { id }).await;
     }
 
     /// Stages all items and begins the transaction. Each event then records the outcome.
     pub async fn submit(self, events: &dyn SaleClient, id: u128) -> Result<(), Problem> {
-        let (importer, coordinator) = (
-            Importer::new(&self, events, id, NO_HOME),
-            self.first_event(),
-        );
+        let (importer, coordinator) = (Importer::new(&self, events, id), self.first_event());
         let card_issuer = self.card_issuer;
         let reply = match importer.stage_all(self).await {
             Ok(mut parts) => {
@@ -100,13 +93,12 @@ impl Changes {
 }
 
 impl<'a> Importer<'a> {
-    fn new(changes: &Changes, events: &'a dyn SaleClient, id: u128, home: SaleId) -> Self {
+    fn new(changes: &Changes, events: &'a dyn SaleClient, id: u128) -> Self {
         let event_ids = changes.by_event.keys().copied().map(SaleId).collect();
         Importer {
             events,
             event_ids,
             id,
-            home,
         }
     }
 
@@ -132,8 +124,14 @@ impl<'a> Importer<'a> {
     }
 
     async fn heartbeat(&self, event: SaleId) -> Result<(), Rejection> {
-        let home = self.home;
-        self.require(event, Step::Begin { event, home }).await
+        self.require(
+            event,
+            Step::Begin {
+                event,
+                home: NO_HOME,
+            },
+        )
+        .await
     }
 
     /// Sends heartbeats to an event. Returns only if it has aborted the import or is unreachable.
@@ -149,10 +147,7 @@ impl<'a> Importer<'a> {
         for (event_id, planned) in changes.by_event {
             let event = SaleId(event_id);
             stages.push(self.stage(event, planned, changes.seller.clone()));
-            // If the import has a home, only that event times out.
-            if [NO_HOME, event].contains(&self.home) {
-                heartbeats.push(self.keep_alive(event));
-            }
+            heartbeats.push(self.keep_alive(event));
         }
         let staging = stream::iter(stages)
             .buffer_unordered(CONCURRENT_EVENTS)

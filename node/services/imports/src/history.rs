@@ -13,7 +13,7 @@ const DATES_STAY: &str =
 pub struct ImportList {
     /// Newest first.
     pub imports: Vec<PastImport>,
-    /// Whether the option `gift_cards` is available. It is not until an upgrade from 0.3 is finished.
+    /// Whether the option `gift_cards` is available. It is always true.
     pub has_gift_cards: bool,
 }
 

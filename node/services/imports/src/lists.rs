@@ -379,7 +379,7 @@ pub(crate) fn vouchers(
             if length < VOUCHER_CODE_MIN {
                 return Err(("code", message!("import.guess", code, VOUCHER_CODE_MIN)));
             }
-            let key = onsale_api::voucher::key_in(sale, code, sale.level());
+            let key = onsale_api::voucher::key_in(sale, code);
             if let Some(other) = row_by_key.insert(key, row.number) {
                 return Err(("code", message!("import.same_code", other)));
             }

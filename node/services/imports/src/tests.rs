@@ -18,7 +18,7 @@ use onsale_actors::relay::deliver;
 use onsale_api::time_zone::Zone;
 use onsale_domain::command::{Command, Request, Service};
 use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use onsale_domain::import::{ABORT_AFTER_MS, NO_HOME};
+use onsale_domain::import::{ABORT_AFTER_MS, NO_HOME, Step};
 use onsale_domain::outcome::Outcome;
 use onsale_domain::price::List;
 use onsale_domain::rejection::Rejection;
@@ -44,7 +44,7 @@ struct Theatre {
     map: Arc<SeatMap>,
     /// Signals that the importing node has crashed.
     died: Notify,
-    /// Whether imports are decided as they were before log level 4.
+    /// Whether imports are decided by a home event, as in old logs.
     is_legacy: bool,
 }
 
@@ -107,6 +107,38 @@ impl SaleClient for Theatre {
         }
         self.died.notify_waiters();
         std::future::pending().await
+    }
+}
+
+/// Turns the commands of an import into those that old logs have, where the first event is the home that decides.
+struct WithHome<'a>(&'a Theatre);
+
+#[async_trait::async_trait]
+impl SaleClient for WithHome<'_> {
+    async fn ask(&self, event: SaleId, command: &Service) -> StepReply {
+        let home = SaleId(1);
+        match command {
+            &Service::Import {
+                id,
+                step: Step::Begin { event, .. },
+            } => {
+                let step = Step::Begin { event, home };
+                self.0.ask(event, &Service::Import { id, step }).await
+            }
+            Service::CommitImport { manifest } => {
+                let step = Step::Decide { is_committed: true };
+                let decide = Service::Import {
+                    id: manifest.id,
+                    step,
+                };
+                let decision = self.0.ask(home, &decide).await;
+                for part in &manifest.parts {
+                    self.0.ask(part.event, &decide).await;
+                }
+                decision
+            }
+            _ => self.0.ask(event, command).await,
+        }
     }
 }
 
@@ -245,19 +277,20 @@ impl Theatre {
         report.must_be_clean().unwrap();
         let id = self.with(|state| u128::from(state.now_ms));
         let importing = async {
-            let commands = if self.is_legacy {
-                changes.start_commands(id)
+            let client: &dyn SaleClient = if self.is_legacy {
+                &WithHome(self)
             } else {
-                changes.begin_commands(id)
+                self
             };
+            let commands = changes.begin_commands(id);
             let coordinator = commands.first().map_or(0, |it| it.0 as usize - 1);
             for (event_id, begin) in commands {
-                assert_eq!(self.ask(SaleId(event_id), &begin).await, StepReply::Done);
+                assert_eq!(client.ask(SaleId(event_id), &begin).await, StepReply::Done);
             }
             if report.added == 0 {
                 true
             } else if self.is_legacy {
-                changes.commit(self, id).await.is_ok()
+                changes.submit(client, id).await.is_ok()
             } else {
                 let result = changes.submit(self, id).await;
                 self.run_relays().await;

@@ -1,6 +1,6 @@
 //! Builds the commands that offer and accept a gift.
 
-use onsale_domain::command::{CommandKind, Service};
+use onsale_domain::command::Service;
 use onsale_domain::ids::OrderId;
 use onsale_engine::input::{EncryptedCommand, Violations};
 use onsale_proto::channel::v1 as pb;
@@ -10,8 +10,6 @@ use super::AfterSale;
 use crate::call::Call;
 use crate::privacy::seal_person;
 use crate::status;
-
-const LEVEL: u32 = CommandKind::OfferGift.about().level;
 
 fn ticket(violations: &mut Violations, order_id: &[u8], place: u32) -> (OrderId, u16) {
     let order = OrderId(violations.uuid("order_id", order_id));
@@ -33,7 +31,7 @@ impl AfterSale {
             violations.add("recipient.mail", "is missing");
         }
         violations.finish(()).map_err(status::bad_request)?;
-        let recipient = seal_person(&self.port, &call, message.event_id, &person, LEVEL).await?;
+        let recipient = seal_person(&self.port, &call, message.event_id, &person).await?;
         let service = Service::OfferGift {
             order,
             place,
@@ -58,7 +56,7 @@ impl AfterSale {
         let mut envelopes = [None, None];
         for (envelope, person) in envelopes.iter_mut().zip(people) {
             if let Some(person) = person {
-                *envelope = Some(seal_person(&self.port, &call, event_id, &person, LEVEL).await?);
+                *envelope = Some(seal_person(&self.port, &call, event_id, &person).await?);
             }
         }
         let [holder, recipient] = envelopes;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use onsale_actors::codec::answer::FailureReason;
-use onsale_domain::command::{CommandKind, Service};
+use onsale_domain::command::Service;
 use onsale_domain::exchange::queries::{
     EventQuery, GetCost, GetOldTickets, GetProgress, OldTickets, QuoteTradeIn,
 };
@@ -29,7 +29,6 @@ use crate::privacy::seal_person;
 use crate::sales::{id_or_key, parse_id};
 use crate::{CallCategory, Port, reads, status};
 
-const LEVEL: u32 = CommandKind::RequestExchange.about().level;
 /// The holders have to fit into one command.
 const TICKETS_MAX: usize = 50;
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -159,9 +158,6 @@ impl<'a> Subject<'a> {
         (event_id, hold): (u64, u128),
     ) -> Result<Subject<'a>, Status> {
         let (reader, deadline) = reads::admit(port, CallCategory::Selling, request)?;
-        if port.router().log_level() < LEVEL {
-            return Err(status::upgrade_unfinished(LEVEL));
-        }
         let tickets = tickets.ok_or_else(|| status::bad_field("tickets", "is missing"))?;
         let (old_event, new_event) = (SaleId(tickets.event_id), SaleId(event_id));
         let find = |id| {
@@ -279,9 +275,7 @@ impl<'a> Subject<'a> {
         let mut holders = Vec::new();
         for person in people {
             holders.push(match person {
-                Some(person) => {
-                    Some(seal_person(self.port, call, new.event_id, &person, LEVEL).await?)
-                }
+                Some(person) => Some(seal_person(self.port, call, new.event_id, &person).await?),
                 None => None,
             });
         }

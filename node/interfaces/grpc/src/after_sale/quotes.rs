@@ -71,7 +71,7 @@ fn deal(
     let (mut deal, hold, buyer) = violations.deal(requested.as_ref(), message.event_id, hold_field);
     let mut voucher_balance = 0;
     if let Some(Made::Voucher(code)) = &requested {
-        let key = voucher::key_in(sale, code, sale.level());
+        let key = voucher::key_in(sale, code);
         let balance = sale.voucher(key).filter(|balance| *balance > 0);
         voucher_balance = balance.ok_or_else(|| to_status(Rejection::UnknownVoucher))?;
         // Without a hold, the caller only wants to know the voucher's balance.

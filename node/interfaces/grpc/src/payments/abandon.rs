@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use onsale_actors::codec::record;
+use onsale_domain::PaymentNote;
 use onsale_domain::command::{Command, Service};
 use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
 use onsale_domain::price::ShortString;
-use onsale_domain::{Feature, PaymentNote};
 use onsale_proto::channel::v1::{AbandonPaymentRequest, GetPaymentRequest, Payment, PaymentState};
 use tokio::time::Instant;
 use tonic::{Request, Status};
@@ -53,7 +53,7 @@ impl Page {
         let is_refused = payment.state() == PaymentState::Awaiting
             && payment.url.is_empty()
             && !payment.refusal.is_empty();
-        if is_refused && Feature::PaymentRefusals.is_active_at(partners.router.log_level()) {
+        if is_refused {
             let (order, provider) = order_and_provider(&payment)?;
             let deadline = Instant::now() + REFUSAL_TIMEOUT;
             let add_note = Service::NotePayment {

@@ -10,7 +10,6 @@ use futures::future::try_join_all;
 use onsale_cluster::Cluster;
 use onsale_cluster::map::{Map, SaleState};
 use onsale_cluster::types::{GroupId, NodeId, ROOT_GROUP};
-use onsale_domain::Feature;
 use onsale_domain::ids::SaleId;
 use onsale_engine::gateway::boxed;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
@@ -67,11 +66,6 @@ pub async fn run(
             return Err(no_leader());
         }
         return reads::await_peer(deadline, search.in_groups(&map, named_groups(request))).await;
-    }
-    if !Feature::PartnerReferences.is_active_at(router.log_level()) {
-        return Err(status::upgrade_unfinished(
-            Feature::PartnerReferences.level(),
-        ));
     }
     loop {
         match reads::await_peer(deadline, search.everywhere()).await {

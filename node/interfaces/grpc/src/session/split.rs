@@ -15,8 +15,6 @@ use onsale_actors::codec::command::{OPTIONS_LEVEL, Scratch, decode_body, may_be_
 use onsale_actors::codec::record;
 use onsale_auth::enqueue::JoinPolicy;
 use onsale_auth::pass::PassKeys;
-use onsale_cluster::level::{self, Level};
-use onsale_domain::Feature;
 use onsale_domain::command::CommandKind;
 use onsale_domain::ids::SaleId;
 use onsale_domain::rejection::{PassFault, Rejection};
@@ -66,8 +64,6 @@ pub struct TruncatedCall;
 pub struct Splitter {
     caller: CallerIdentity,
     keys: Arc<dyn PassKeys>,
-    /// The cluster's log level, which determines the features that calls may use.
-    level: Level,
     /// Set while the node sheds calls.
     shedder: Option<Arc<Shedder>>,
     /// The event of this message's last join, and whether joining it needs a token.
@@ -92,7 +88,6 @@ impl Splitter {
         Splitter {
             caller,
             keys,
-            level: level::FIRST,
             shedder: None,
             last_join: None,
             is_visible: None,
@@ -110,11 +105,6 @@ impl Splitter {
     /// Refuses later packed calls with UNKNOWN_EVENT unless their event is visible.
     pub(crate) fn restrict(&mut self, is_visible: impl Fn(SaleId) -> bool + Send + Sync + 'static) {
         self.is_visible = Some(Box::new(is_visible));
-    }
-
-    /// Allows later calls to use the features of this log level.
-    pub fn set_log_level(&mut self, level: Level) {
-        self.level = level;
     }
 
     /// Applies load shedding to the next message, if the node is shedding.
@@ -309,12 +299,7 @@ impl Splitter {
             Some(_) => CommandKind::PlaceHold,
             None => kind,
         };
-        let allowed_flags = if Feature::PurchaseOptions.is_active_at(self.level) {
-            OPTIONS_LEVEL
-        } else {
-            0
-        };
-        let Ok(command) = decode_body(kind, allowed_flags, body, &mut self.scratch) else {
+        let Ok(command) = decode_body(kind, OPTIONS_LEVEL, body, &mut self.scratch) else {
             self.refuse(call_id, FailureReason::BadRequest, 0);
             return false;
         };

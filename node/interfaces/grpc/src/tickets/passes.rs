@@ -211,8 +211,7 @@ fn pass_content(
         city: event.translate(city, tag).into(),
         starts_at: time(visit.starts_ms),
         ends_at: time(visit.ends_ms),
-        // A leader of an older version does not supply the typed number.
-        number: non_empty_or(&ticket.typed_number, &ticket.number).into(),
+        number: ticket.typed_number,
         ticket_type: event.type_name(&style.language, tag, &ticket.ticket_type, &names),
         holder: ticket.holder,
         seats: seats.collect(),

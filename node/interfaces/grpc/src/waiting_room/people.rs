@@ -1,6 +1,6 @@
 //! Encrypts the ticket holders of a join and the contacts of the waiting list, and builds their commands.
 
-use onsale_domain::command::{CommandKind, Service};
+use onsale_domain::command::Service;
 use onsale_domain::ids::{BuyerId, HoldId};
 use onsale_domain::price::ShortString;
 use onsale_domain::waitlist::Wanted;
@@ -11,8 +11,6 @@ use tonic::Status;
 use crate::call::Call;
 use crate::privacy::seal_person;
 use crate::{Port, status};
-
-const LEVEL: u32 = CommandKind::JoinWithNames.about().level;
 
 /// Returns the command for a join that has holders.
 pub async fn named_join(
@@ -29,7 +27,7 @@ pub async fn named_join(
     }
     let mut holders = Vec::new();
     for (_, person) in violations.finish(people).map_err(status::bad_request)? {
-        holders.push(seal_person(port, call, join.event_id, &person, LEVEL).await?);
+        holders.push(seal_person(port, call, join.event_id, &person).await?);
     }
     Ok(EncryptedCommand {
         event_id: join.event_id,
@@ -55,7 +53,7 @@ pub async fn waitlist_entry(
         (!join.hold_id.is_empty()).then(|| reservation(&join, party, &mut violations));
     let person = violations.notification_contact("contact", &join.contact.unwrap_or_default());
     let person = violations.finish(person).map_err(status::bad_request)?;
-    let contact = seal_person(port, call, join.event_id, &person, LEVEL).await?;
+    let contact = seal_person(port, call, join.event_id, &person).await?;
     Ok(EncryptedCommand {
         event_id: join.event_id,
         key: None,

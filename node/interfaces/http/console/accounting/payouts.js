@@ -22,7 +22,6 @@ const result = (payout) =>
  * @param {(payout: Api["Payout"]) => Child} [action]
  */
 function payoutsTable(settlements, action) {
-  if (settlements.some((it) => !it.unknown_holders)) return mutedText(t("payouts.unavailable"));
   /** @type {Map<string, Api["Payout"]>} */
   const sums = new Map();
   for (const payout of settlements.flatMap(({ payouts }) => payouts)) {
@@ -89,8 +88,7 @@ export async function eventPayouts(page) {
   /** @param {Api["PartnerAmounts"]} partner */
   const recordButton = (partner) =>
     mayRecord(partner) && button(t("payouts.record"), () => recordPartnerPayment(page, partner, isAgent(partner)));
-  // A node of an earlier release reports no partners.
-  const partners = settlement.partners ?? [];
+  const { partners } = settlement;
   return [
     partnersCard(partners, page.event.test_mode, partners.some(mayRecord) ? recordButton : undefined),
     payoutsCard(page, settlement),

@@ -4,10 +4,9 @@ import { get } from "../api.js";
 import { panel } from "../components.js";
 import { bar, h, link, mutedText } from "../dom.js";
 import { seatName, t } from "../text.js";
-import { orIfOlder } from "./answers.js";
 
 /** @param {OrderView} view */
-export const orderProducts = ({ page, path }) => get(`${path}/products`, page.signal).catch(orIfOlder(null));
+export const orderProducts = ({ page, path }) => get(`${path}/products`, page.signal);
 
 /** @param {OrderView} view */
 export async function addOnsPanel(view) {

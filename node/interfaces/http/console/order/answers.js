@@ -74,7 +74,7 @@ export function answerFields({ questions, add_on_sections }, tariff, tickets, { 
 /** @param {OrderView} view */
 export async function answersPanel({ page, path, tariff }) {
   const asked = await eventQuestions(page);
-  const { answers, tickets } = await get(`${path}/answers`, page.signal).catch(orIfOlder({ answers: [], tickets: [] }));
+  const { answers, tickets } = await get(`${path}/answers`, page.signal);
   /** @type {(id: string, place: number) => string | undefined} */
   const valueOf = (id, place) => answers.find((one) => one.question_id === id && one.place === place)?.value;
   const build = () => answerFields(asked, tariff, tickets, { valueOf, insists: false });
@@ -105,13 +105,4 @@ export async function answersPanel({ page, path, tariff }) {
 }
 
 /** @param {Page} page */
-export const eventQuestions = (page) =>
-  get(`${page.path}/questions`, page.signal).catch(orIfOlder({ questions: [], add_on_sections: [] }));
-
-/**
- * During an upgrade, the event's leader may run a release without the route.
- * @template T
- * @param {T} fallback
- * @returns {(error: {reason: string}) => T | Promise<never>}
- */
-export const orIfOlder = (fallback) => (error) => (error.reason === "UNKNOWN_PATH" ? fallback : Promise.reject(error));
+export const eventQuestions = (page) => get(`${page.path}/questions`, page.signal);

@@ -29,8 +29,6 @@ export async function openContactDialog(page, eventId, orderId) {
     linkedEventIds.length === 1
       ? ((await get(contactPath(linkedEventIds[0])).catch(ignoreIfGone))?.season_event_ids ?? [])
       : linkedEventIds;
-  // The field is missing until the cluster's upgrade is finished.
-  const canReplaceCodes = "keep_codes" in details;
   const { available } = await languagesOf();
   const languages = {
     [details.language ?? ""]: languageName(details.language ?? "", details.language ?? ""),
@@ -50,9 +48,9 @@ export async function openContactDialog(page, eventId, orderId) {
         t("column.mail"),
         "email",
         { value: details.email, inputmode: "email", autocapitalize: "off", autofocus: true },
-        details.email && canReplaceCodes ? t("buyer.email.hint") : "",
+        details.email ? t("buyer.email.hint") : "",
       ),
-      details.email && canReplaceCodes && check(t("buyer.keep_codes"), "keep_codes", false),
+      details.email && check(t("buyer.keep_codes"), "keep_codes", false),
       h(
         "div",
         { class: "pair" },
@@ -90,7 +88,7 @@ export async function openContactDialog(page, eventId, orderId) {
             postal_address,
             billing_address,
             vat_number,
-            keep_codes: canReplaceCodes ? Boolean(keep_codes) : undefined,
+            keep_codes: Boolean(keep_codes),
           },
           key,
         );

@@ -1,6 +1,6 @@
 // The orders that wait for somebody: awaited payments, and orders that were reported as having a wrong email address.
 
-import { getUnless, withQuery } from "../api.js";
+import { get, withQuery } from "../api.js";
 import { action } from "../ask.js";
 import { bar, card, h, link, mutedText } from "../dom.js";
 import { table } from "../table.js";
@@ -15,9 +15,8 @@ const SHOWN_MAX = 10;
  */
 export async function openOrders({ event, signal, may }, q) {
   if (!may("orders:read") || !may("staff")) return [];
-  // During an upgrade, the request may be forwarded to a node without the route.
-  const found = await getUnless("UNKNOWN_PATH", withQuery("/v1/open-orders", { event: event?.event_id, q }), signal);
-  return found?.orders ?? [];
+  const { orders } = await get(withQuery("/v1/open-orders", { event: event?.event_id, q }), signal);
+  return orders;
 }
 
 /** @param {Api["OpenOrder"]} order */

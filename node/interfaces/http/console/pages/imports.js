@@ -24,14 +24,14 @@ const KINDS = {
 
 /** @param {Page} page */
 export async function open(page) {
-  const { imports, has_gift_cards } = await get(`${page.path}/imports`, page.signal);
+  const { imports } = await get(`${page.path}/imports`, page.signal);
   /** @param {string[]} entry */
   const tile = ([kind, name]) =>
     h(
       "button",
       {
         type: "button",
-        onclick: () => importDialog(page, kind, kind === "vouchers" && has_gift_cards ? { gift_cards: true } : {}),
+        onclick: () => importDialog(page, kind, kind === "vouchers" ? { gift_cards: true } : {}),
       },
       h("span", { class: "emblem" }, icon(name)),
       h("span", {}, h("strong", {}, t(`import.${kind}`)), h("small", {}, t(`import.${kind}.hint`))),

@@ -81,10 +81,7 @@ async function create(sold, given, [first, ...others], key) {
     async (path, nextKey) => {
       await send("PUT", `${path}/listing`, { kind: given.kind, zone: given.zone, draft: true }, nextKey());
       const policy = { base: "", values: { waiting_list: { reserve_for: "12 hours" } } };
-      await send("PATCH", `${path}/terms`, { policy }, nextKey()).catch((error) => {
-        // Until an upgrade is finished, the waiting list only notifies.
-        if (!error.conflict?.needs_log_level) throw error;
-      });
+      await send("PATCH", `${path}/terms`, { policy }, nextKey());
       if (others.length) await addDates(event, others);
       await sold.finish?.(event, nextKey, given);
     },

@@ -11,8 +11,7 @@ const SHOWN_MAX = 50;
 /** @param {Page} page */
 export async function undelivered({ path, signal, href, may, reload }) {
   if (!may("events:manage")) return false;
-  // `undelivered` is missing if the node that leads this event runs an older version.
-  const { destinations, undelivered: messages = [] } = await get(`${path}/notifications`, signal);
+  const { destinations, undelivered: messages } = await get(`${path}/notifications`, signal);
   /**
    * @param {string} destination
    * @param {"resend" | "dismiss"} verb

@@ -31,9 +31,7 @@ function capacityDialog(page, areas) {
 export async function placesPanel(page) {
   const { event, href } = page;
   if (!page.may("events:manage") || event.cancelled) return null;
-  // During an upgrade, the event's leader may lack this route.
-  const { products } = await get(`${page.path}/products`, page.signal).catch(() => ({ products: null }));
-  if (!products) return null;
+  const { products } = await get(`${page.path}/products`, page.signal);
   const isHall = products.every(({ kind, slots }) => kind !== "trip" && !slots);
   const areas = products.filter(({ seated }) => !seated);
   return panel(

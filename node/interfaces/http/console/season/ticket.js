@@ -1,6 +1,6 @@
 // Recognises season tickets, and says how they are shown and printed.
 
-import { getUnless } from "../api.js";
+import { get } from "../api.js";
 import { t } from "../text.js";
 
 /** Begins the ID of each ticket type that the Season tickets page creates. */
@@ -13,13 +13,13 @@ export const isSeasonType = ({ ticket_type, restricted }) => restricted && ticke
 export const hasSeasonCode = ({ code }) => /^S[0-9A-F]{56}$/.test(code ?? "");
 
 /**
- * Returns an order's dates if it is a season ticket. During an upgrade, its event's node may lack the route.
+ * Returns an order's dates if it is a season ticket.
  * @param {`${Http.EventPath}/orders/${string}`} path
  * @param {AbortSignal} [signal]
  */
 export async function seasonOf(path, signal) {
-  const season = await getUnless("UNKNOWN_PATH", `${path}/season`, signal);
-  return season?.parts.length ? season : undefined;
+  const season = await get(`${path}/season`, signal);
+  return season.parts.length ? season : undefined;
 }
 
 /**

@@ -6,7 +6,6 @@
 
 import { get, now } from "../api.js";
 import { button, field, fill, h, select } from "../dom.js";
-import { orIfOlder } from "../order/answers.js";
 import { byPrice, legend, seatMap } from "../seat-map.js";
 import { slotPicker } from "../slots/picker.js";
 import { money, t, toLocalTime } from "../text.js";
@@ -73,10 +72,10 @@ function describe({ product, category, left }, tariff) {
  */
 export async function loadProducts(page, eventId, tariff, options) {
   const { allowed, onarea } = options;
-  const listing = await get(`${page.path}/products`, page.signal).catch(orIfOlder(null));
-  const all = listing?.products ?? [];
+  const listing = await get(`${page.path}/products`, page.signal);
+  const all = listing.products;
   const timed = all.filter(({ slots }) => slots > 0);
-  const trip = listing?.stops.length && !allowed ? tripChoice(listing.stops, options) : null;
+  const trip = listing.stops.length && !allowed ? tripChoice(listing.stops, options) : null;
   const hasSeats = !allowed && all.some(({ seated }) => seated);
   const isHall = !allowed && !timed.length && !trip && (hasSeats || all.length < 2);
   const [map, picker] = await Promise.all([

@@ -4,7 +4,6 @@ import { get, withQuery } from "../api.js";
 import { action, dialog, problemBox } from "../ask.js";
 import { iconButton, panel } from "../components.js";
 import { bar, button, fill, h, mutedText, refill } from "../dom.js";
-import { orIfOlder } from "../order/answers.js";
 import { changeSections } from "../section-status.js";
 import { number, t, time } from "../text.js";
 import { WEEKDAYS, addDays, dayName, weekdayName, weekdayOf } from "./days.js";
@@ -20,8 +19,8 @@ const shownDays = new Map();
 export async function slotCalendar(page) {
   const read = () =>
     get(withQuery(`${page.path}/slots`, { day: shownDays.get(page.path), calendar: true }), page.signal);
-  const first = await read().catch(orIfOlder(null));
-  if (!first?.day) return null;
+  const first = await read();
+  if (!first.day) return null;
   const [body, problem] = [h("div", { class: "slot-calendar" }), h("div")];
   const show = (/** @type {Api["SlotList"]} */ list) =>
     refill(body, list, () => [month(page, list, go), daySlots(page, list)]);

@@ -52,7 +52,7 @@ const UNRECORDED_POSTS: [&str; 18] = [
     "/v1/prices/explain",
 ];
 
-/// Routes that must keep working while the root Raft group is unavailable, as they did in the first release.
+/// Routes that must keep working while the root Raft group is unavailable.
 const WITHOUT_ROOT: [&str; 1] = ["/v1/events/{event_id}/price-decisions"];
 
 /// Permissions whose GET requests are not recorded. All others are, so a new permission is audited by default.

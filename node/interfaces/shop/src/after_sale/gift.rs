@@ -1,7 +1,5 @@
 //! Offers a ticket as a gift, and recalls it. The giver enters the recipient, reviews the details, and confirms. The link
 //! to the gift goes only into the recipient's email. A ticket's `place` is its position in the order.
-//!
-//! Until the cluster's upgrade is finished, a gift is transferred at once.
 
 use super::{OrderChange, Person};
 use crate::order_link::GiftLink;
@@ -34,10 +32,9 @@ pub async fn page(cx: Context) -> Reply {
             .show(title, ui::notice(Tone::Info, cx.t("after.give.no_email")))
             .await;
     }
-    let is_offer = sale.offer.has_gift_offers;
     // Recipients enter their own document when they accept.
     let offer = api::SaleOffer {
-        real_names: sale.offer.real_names && !is_offer,
+        real_names: false,
         ..api::SaleOffer::clone(&sale.offer)
     };
     let person = Person {
@@ -57,15 +54,10 @@ pub async fn page(cx: Context) -> Reply {
         if cx.value("step") == "give" {
             let result = give(&change, place, recipient).await;
             if change.ok_or_show_error(result)?.is_some() {
-                let done = if is_offer {
-                    "?done=gift_offered"
-                } else {
-                    "?done=given"
-                };
-                return cx.redirect(change.path(done));
+                return cx.redirect(change.path("?done=gift_offered"));
             }
         } else {
-            form = review(&cx, &recipient, is_offer);
+            form = review(&cx, &recipient);
         }
     }
     let action = format!("{}?place={place}", cx.path());
@@ -105,16 +97,15 @@ pub async fn recall(cx: Context) -> Reply {
     cx.redirect(change.path("?done=gift_recalled"))
 }
 
-fn review(cx: &Context, recipient: &api::Contact, is_offer: bool) -> Markup {
+fn review(cx: &Context, recipient: &api::Contact) -> Markup {
     html! {
         h2 { (cx.t("after.give.check")) }
         ul.facts {
             li { (ui::icon("user")) span { (recipient.name) } }
             li { (ui::icon("mail")) span { b { (recipient.mail) } } }
-            @if !cx.value("document").is_empty() { li { (ui::icon("lock")) span { (cx.value("document")) } } }
         }
-        (ui::notice(Tone::Info, if is_offer { cx.t("gift.review") } else { cx.t("after.give.final") }))
-        @for name in ["name", "email", "document"] { input type="hidden" name=(name) value=(cx.value(name)); }
+        (ui::notice(Tone::Info, cx.t("gift.review")))
+        @for name in ["name", "email"] { input type="hidden" name=(name) value=(cx.value(name)); }
         button.button.primary.wide id="confirm" name="step" value="give" { (ui::icon("gift")) (cx.t("after.give.confirm")) }
         button.button.wide id="edit" name="step" value="edit" { (cx.t("after.give.edit")) }
     }
@@ -127,38 +118,21 @@ async fn give(
 ) -> Result<(), Error> {
     let (cx, order) = (change.cx, &change.order);
     sign_in::limit_emails(cx, &recipient.mail)?;
-    if change.sale.offer.has_gift_offers {
-        let (event_id, order_id, idempotency_key) =
-            (change.event_id, order.link.id(), cx.idempotency_key("give"));
-        // Each invitation has its own link, which never opens the ticket of a later recipient.
-        let unique = format!("{idempotency_key:x}");
-        let link = GiftLink::new(event_id, &order_id, place, &unique);
-        recipient.order_url = cx.absolute_url(link.path(cx, ""));
-        let recipient = Some(recipient);
-        cx.call(api::OfferGiftRequest {
-            event_id,
-            idempotency_key,
-            order_id,
-            place,
-            recipient,
-            ..Default::default()
-        })
-        .await?;
-        return Ok(());
-    }
-    recipient.order_url =
-        cx.absolute_url(order.gift_path(cx, order.ticket(place).ok_or(Error::NotFound)?));
-    let request = api::GiveTicketRequest {
-        event_id: change.event_id,
-        idempotency_key: cx.idempotency_key("give"),
-        order_id: order.link.id(),
+    let (event_id, order_id, idempotency_key) =
+        (change.event_id, order.link.id(), cx.idempotency_key("give"));
+    // Each invitation has its own link, which never opens the ticket of a later recipient.
+    let unique = format!("{idempotency_key:x}");
+    let link = GiftLink::new(event_id, &order_id, place, &unique);
+    recipient.order_url = cx.absolute_url(link.path(cx, ""));
+    let recipient = Some(recipient);
+    cx.call(api::OfferGiftRequest {
+        event_id,
+        idempotency_key,
+        order_id,
         place,
-        holder: recipient.name.clone(),
-        document: cx.value("document").into(),
-        subject: recipient.subject.clone(),
-        recipient: Some(recipient),
+        recipient,
         ..Default::default()
-    };
-    cx.call(request).await?;
+    })
+    .await?;
     Ok(())
 }

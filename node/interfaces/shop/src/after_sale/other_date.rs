@@ -83,7 +83,7 @@ impl HeldChoice {
 /// Returns the date of the order's series that the request names, or else the order's own.
 pub async fn requested(change: &OrderChange<'_>) -> Result<Arc<Sale>, Error> {
     let event_id = change.cx.value("date").parse().unwrap_or(change.event_id);
-    if event_id == change.event_id || !change.order.details.has_date_exchanges {
+    if event_id == change.event_id {
         return Ok(Arc::clone(&change.sale));
     }
     let sale = offer::load_complete(change.cx, event_id).await?;
@@ -126,9 +126,7 @@ pub async fn selector(change: &OrderChange<'_>, places: &[u32], chosen: u64) -> 
     html! {
         section.card id="dates" {
             h2 { (cx.t("after.exchange.other_date")) }
-            @if !change.order.details.has_date_exchanges {
-                p { (cx.t("after.exchange.other_date_hint")) " " a href=(cx.url(change.path("/return"))) { (cx.t("after.return.quote")) } }
-            } @else if dates.len() > CHIPS_MAX {
+            @if dates.len() > CHIPS_MAX {
                 @let options = Vec::from_iter(dates.iter().map(|(id, label)| (id.to_string(), label.clone())));
                 form action=(cx.path()) data-auto-submit {
                     (ui::select(cx, "date", cx.t("after.exchange.date"), &options, &chosen.to_string()))

@@ -28,7 +28,7 @@ async fn event_calendar(cx: &Context, event_id: u64, tickets: &[api::Ticket]) ->
     };
     let response = cx.cached(request, 1).await?;
     let event = response.event.as_ref().ok_or(Error::NotFound)?;
-    // An archived event and a node of release 0.3 report no ID.
+    // An archived event reports no ID.
     let id = response
         .offer
         .as_ref()

@@ -32,7 +32,7 @@ pub fn read(cx: &Context) -> Vec<Basket> {
                 }),
         );
     }
-    // Release 0.3 stored only the ID. `overview` rebuilds a part that has no browser.
+    // A cookie may have only the ID. `overview` rebuilds a part that has no browser.
     Vec::from_iter(cx.unseal(PURPOSE, token).ok().map(|id| Basket {
         id,
         ..Basket::default()
@@ -81,7 +81,6 @@ pub fn write_with_details(cx: &Context, mut parts: Vec<Basket>) {
         let parts = Vec::from_iter(
             parts.map(|it| (it, &it.answers, &it.details.billing, &it.details.opt_in)),
         );
-        // An instance of release 0.3 reads the ID, and ignores the rest.
         token = cx.seal(PURPOSE, &(&latest, &parts), u64::MAX);
         if token.len() <= BYTES_MAX {
             break;

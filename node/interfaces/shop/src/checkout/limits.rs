@@ -96,7 +96,7 @@ impl UnpaidHolds {
             .clamp(ALLOWANCE_MIN, 200)
             .saturating_mul(cx.config().limit_factor);
         if self.would_exceed(id, tickets, allowed) {
-            self.refresh(cx, sale.offer.checks_buyers).await?;
+            self.refresh(cx).await?;
             if self.would_exceed(id, tickets, allowed) {
                 let error = Error::Invalid(cx.t("checkout.too_many_baskets").into());
                 return Err(sign_in::prompt_or(cx, error));
@@ -125,7 +125,7 @@ impl UnpaidHolds {
     }
 
     /// Reads the holds from the engine, and forgets those that are paid or have ended.
-    async fn refresh(&mut self, cx: &Context, caps_transfers: bool) -> Result<(), Error> {
+    async fn refresh(&mut self, cx: &Context) -> Result<(), Error> {
         let calls: Vec<_> = self
             .0
             .iter()
@@ -134,14 +134,8 @@ impl UnpaidHolds {
         let holds = join_all(calls).await;
         for (entry, hold) in self.0.iter_mut().zip(holds) {
             entry.tickets = match hold {
-                // A pending debit counts as paid, and so does a bank transfer once the engine caps those.
-                Ok(hold)
-                    if is_pending(&hold)
-                        && (caps_transfers
-                            || hold.open_payment.iter().all(|it| it.transfer.is_none())) =>
-                {
-                    0
-                }
+                // A pending debit counts as paid, and so does a bank transfer, because the engine caps those.
+                Ok(hold) if is_pending(&hold) => 0,
                 Ok(hold) => hold.tickets.len() as u32,
                 Err(refusal) if is_hold_gone(&refusal) => 0,
                 Err(refusal) => return Err(refusal.into()),

@@ -161,7 +161,7 @@ impl HeldBasket {
         }
         Ok(HeldBasket {
             price_list,
-            dated_event: timetable::at_held_time(cx, &sale, &hold).await,
+            dated_event: timetable::at_held_time(&sale, &hold),
             hold,
             price,
             totals,
@@ -181,7 +181,7 @@ impl HeldBasket {
         let has_moved = matches!(&self.terms, Some(Ok(it)) if it.full_refund_until_ms.is_some());
         if self.hold.open_payment.is_none() && (has_moved || cx.value("note") == "conditions") {
             self.sale = Box::pin(offer::reload(cx, &self.sale)).await?;
-            self.dated_event = timetable::at_held_time(cx, &self.sale, &self.hold).await;
+            self.dated_event = timetable::at_held_time(&self.sale, &self.hold);
         }
         Ok(())
     }

@@ -4,7 +4,7 @@
 //! `subject` identifies the person for data export and erasure.
 
 use super::{back_to_order, invoice, recent};
-use crate::order_link::{Order, OrderLink, is_unsupported, ticket_position, tickets};
+use crate::order_link::{Order, OrderLink, ticket_position, tickets};
 use crate::prelude::*;
 use crate::sign_in;
 
@@ -161,10 +161,7 @@ async fn change_address(cx: &Context, order: &Order) -> Result<OrderLink, Error>
     let has_new_codes = match cx.call(request).await {
         Ok(_) => link != order.link,
         // An order whose contact was erased has nothing to correct.
-        Err(refusal)
-            if is_unsupported(&refusal)
-                || order.details.contact.is_none() && refusal.is("UNKNOWN_ORDER") =>
-        {
+        Err(refusal) if order.details.contact.is_none() && refusal.is("UNKNOWN_ORDER") => {
             save(cx, order, contact).await?;
             false
         }

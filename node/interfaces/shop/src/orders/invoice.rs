@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use super::{back_to_order, event, ticket_card};
-use crate::order_link::{Order, OrderLink, is_unsupported, tickets};
+use super::back_to_order;
+use crate::order_link::{Order, OrderLink};
 use crate::prelude::*;
 
 /// The tickets of an order do not wait longer for its invoices.
@@ -38,46 +38,7 @@ pub async fn documents(
         pdf_of: 0,
         replaces_receipt,
     };
-    match cx.call(request).await {
-        Err(refusal) if is_unsupported(&refusal) => unnumbered(cx, link).await,
-        response => Ok(response?.invoices),
-    }
-}
-
-/// Until the cluster has finished its upgrade, it stores only the amounts. The rest comes from the present settings.
-async fn unnumbered(cx: &Context, link: OrderLink) -> Result<Vec<api::Invoice>, Error> {
-    let request = api::GetOrderDetailsRequest {
-        event_id: link.event_id,
-        order_id: link.id(),
-        with_actions: false,
-    };
-    let mut details = cx.call(request).await?;
-    let price = details.order.and_then(|it| it.price).unwrap_or_default();
-    let event = event(cx, link.event_id).await;
-    let seller = cx.profile(link.event_id, cx.language()).await;
-    let tickets = tickets(cx, link.event_id, link.id(), Vec::new()).await?;
-    for document in &mut details.invoices {
-        document.heading = Some(api::InvoiceHeading {
-            seller_name: seller.name.clone(),
-            seller_address: seller.address.clone(),
-            seller_vat_number: seller.vat_number.clone(),
-            event_name: cx.title(&event).into(),
-            time_zone: event.time_zone.clone(),
-            currency: price.currency.clone(),
-            decimals: price.decimals,
-            zero_rate_reason: String::new(),
-            is_test: event.test_mode,
-        });
-        for line in &mut document.lines {
-            let unlisted = api::Ticket {
-                ticket_type: line.name.clone(),
-                ..Default::default()
-            };
-            let ticket = tickets.iter().find(|it| it.ticket_type == line.name);
-            line.description = ticket_card::type_name(cx, &event, ticket.unwrap_or(&unlisted));
-        }
-    }
-    Ok(details.invoices)
+    Ok(cx.call(request).await?.invoices)
 }
 
 /// Links to the documents of an order in these events.

@@ -45,7 +45,7 @@ pub async fn page(cx: Context) -> Reply {
                 name_seats: true,
             };
             let hold = cx.call(request).await?;
-            event = timetable::at_held_time(&cx, &sale, &hold).await;
+            event = timetable::at_held_time(&sale, &hold);
             (cx.t("waitlist.reserved"), reserved(&cx, &sale, &hold))
         }
         Some(place) if !Status::from_event(&event).is_over() => {

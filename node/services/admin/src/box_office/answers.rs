@@ -14,7 +14,7 @@ use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::stored::Stored as _;
 use onsale_domain::vault::{DisclosureKind, Envelope};
-use onsale_domain::{Feature, Sale, Ticket};
+use onsale_domain::{Sale, Ticket};
 use onsale_engine::privacy::Decryptor;
 use onsale_tickets::TicketId;
 use schemars::JsonSchema;
@@ -163,7 +163,6 @@ pub(super) async fn command(
     (order, partner): (OrderId, PartnerId),
     changes: &[NewAnswer],
 ) -> Answer<Service> {
-    admin.require_feature(Feature::EventOptions)?;
     let questions = admin
         .query(event_id, |sale, _| sale.options().questions.clone())
         .await?;

@@ -7,7 +7,6 @@ use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
 use onsale_api::responses::Applied;
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, OrderId};
 use onsale_domain::rejection::Rejection;
@@ -73,9 +72,7 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<OrderC
         let events = season.flat_map(|it| std::iter::once(&it.terms.first).chain(&it.others));
         Vec::from_iter(events.map(|event| event.0))
     });
-    let keep_codes = admin
-        .has_feature(Feature::ContactCorrections)
-        .then(|| !is_from_shop(&person));
+    let keep_codes = Some(!is_from_shop(&person));
     let contact = OrderContact {
         season_event_ids: season_event_ids.await?,
         is_sending: admin.message_channels(event_id).await?.has_email(),
@@ -104,7 +101,6 @@ pub async fn correct(
     order: OrderId,
     details: ContactDetails,
 ) -> Answer<Applied> {
-    admin.require_feature(Feature::EmailChanges)?;
     let (encrypted, has_tickets) = stored_contact(admin, event_id, order).await?;
     let current =
         (admin.decryptor(event_id).decrypt(encrypted.as_ref())).map_err(Problem::rejected)?;
@@ -113,10 +109,7 @@ pub async fn correct(
         .unwrap_or_else(|| !is_from_shop(&current));
     let person = details.apply_to(current.clone())?;
     let is_moved = !has_same_mail(&current, &person);
-    if encrypted.is_some()
-        && (is_moved || !has_tickets)
-        && admin.has_feature(Feature::ContactCorrections)
-    {
+    if encrypted.is_some() && (is_moved || !has_tickets) {
         let purchase = admin.purchase_contacts(event_id, order).await?;
         let commands = purchase
             .corrections(&person, true, keeps_codes)

@@ -11,13 +11,13 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{self, CounterHold, CounterOrder};
 use onsale_api::responses::{Cart, CartPlace, PrintedOrder, VoucherBalance};
 use onsale_api::text::{id_text, time_text};
-use onsale_domain::command::{Command, CommandKind, CounterCart, Service};
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, CounterCart, Service};
 use onsale_domain::hold::Hold;
 use onsale_domain::ids::{HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::sale::{HoldLookup, PriceWithList};
 use onsale_domain::till::{Method, Tender};
-use onsale_domain::{Feature, Sale};
 use onsale_engine::input::{CallerIdentity, ToRecord as _};
 use onsale_engine::seat_names::ticket_seat_name;
 use onsale_proto::channel::v1::SeatMap;
@@ -26,13 +26,6 @@ use super::order_products::stops_of;
 use crate::money::till::{self, PaymentMethod};
 use crate::refusals::internal;
 use crate::{Admin, Subject, retry_unless_gone, retry_with_same_key, seller, step, with_seat_name};
-
-/// Returns whether the cluster has upgraded to the version (`level`) of the replicated log's rules that added the
-/// counter commands. Until then, the counter sends the same commands as an online sales partner.
-fn has_counter_commands(admin: &Admin) -> bool {
-    let level = CommandKind::SellAtCounter.about().level;
-    admin.require_level(level).is_ok()
-}
 
 /// Returns whether the caller works for the venue, and not for an outside point of sale.
 pub(crate) async fn is_in_house(admin: &Admin, caller: &Operator, event_id: u64) -> Answer<bool> {
@@ -100,7 +93,6 @@ pub async fn hold(
 
     // Check that this clerk may sell the cart.
     let replica = admin.leading_replica(event_id)?;
-    admin.require_feature(Feature::Prices)?;
     let has_waiting_room = admin
         .read(&replica, move |sale, _| {
             check_printable(sale, partner).map(|()| sale.room().is_some())
@@ -135,7 +127,6 @@ pub async fn hold(
             .await?;
     }
     if let Some(order) = for_order {
-        admin.require_level(CommandKind::HoldForOrder.about().level)?;
         admin
             .check_in_scope(caller, event_id, Subject::Order(order))
             .await?;
@@ -148,11 +139,7 @@ pub async fn hold(
     // Only the counter command can take house seats, give free tickets, sell without a waiting-room pass or change an
     // existing hold. An ordinary `PlaceHold` serves all other carts.
     let cart = decode_cart(&record)?;
-    let is_supported = has_counter_commands(admin)
-        && (cart.sections.is_empty() || admin.require_feature(Feature::CounterSections).is_ok());
-    let result = if needs_in_house
-        || for_order.is_some()
-        || (is_supported && (has_waiting_room || replaces.is_some()))
+    let result = if needs_in_house || for_order.is_some() || has_waiting_room || replaces.is_some()
     {
         let cart = Box::new(CounterCart {
             replaces,
@@ -169,13 +156,6 @@ pub async fn hold(
             .command_as(seller(caller), event_id, key, command)
             .await
     } else {
-        if let Some(hold) = replaces {
-            // `step` derives a second idempotency key. A failure is harmless, because the old hold will expire.
-            let (key, release) = (step(key, 1), Command::ReleaseHold { hold });
-            let _refusal = admin
-                .command_as(seller(caller), event_id, key, release)
-                .await;
-        }
         admin
             .run_encoded(event_id, key, record.into())
             .await
@@ -241,7 +221,6 @@ pub async fn sell(
         return Err(Problem::bad_request("tendered: applies only to cash. Leave it out").into());
     }
     // Check first that the tickets can be issued, so that no order is sold without them.
-    admin.require_feature(Feature::Prices)?;
     let replica = admin.leading_replica(event_id)?;
     admin.venue(&replica, key).await?;
     admin
@@ -256,7 +235,9 @@ pub async fn sell(
         }
         (Some(code), Some(left_to_pay)) => {
             gift_card = Box::pin(admin.gift_card_for(event_id, &code)).await?;
-            let voucher = admin.read(&replica, move |sale, _| voucher_key(sale, &code));
+            let voucher = admin.read(&replica, move |sale, _| {
+                onsale_api::voucher::key_in(sale, &code)
+            });
             Some((voucher.await?, left_to_pay))
         }
     };
@@ -308,44 +289,21 @@ pub async fn sell(
         };
         Box::pin(admin.command_as(seller(caller), event_id, key, reserve.into())).await?;
     }
-    if voucher.is_some() || has_counter_commands(admin) {
-        let tender = Tender {
-            tendered: tendered.unwrap_or(0),
-            ..till::current_tender(admin, caller, event_id, method).await
-        };
-        let sell = Service::SellAtCounter {
-            hold,
-            order,
-            payment,
-            contact,
-            tender,
-            voucher,
-        };
-        admin
-            .command_as(seller(caller), event_id, key, sell.into())
-            .await?;
-    } else {
-        // Without the counter command, confirm the hold and then attach the contact.
-        let confirm = Command::ConfirmHold {
-            hold,
-            order,
-            payment,
-        };
-        admin
-            .command_as(seller(caller), event_id, key, confirm)
-            .await?;
-        if contact.is_some() {
-            let describe = Service::DescribeOrder {
-                order,
-                contact,
-                referral: String::new(),
-            };
-            admin
-                .command_as(seller(caller), event_id, step(key, 4), describe.into())
-                .await
-                .map_err(retry_unless_gone(key))?;
-        }
-    }
+    let tender = Tender {
+        tendered: tendered.unwrap_or(0),
+        ..till::current_tender(admin, caller, event_id, method).await
+    };
+    let sell = Service::SellAtCounter {
+        hold,
+        order,
+        payment,
+        contact,
+        tender,
+        voucher,
+    };
+    admin
+        .command_as(seller(caller), event_id, key, sell.into())
+        .await?;
     if let Some(command) = set_answers {
         let stored = admin.command_as(seller(caller), event_id, step(key, 0x40), command.into());
         match stored.await {
@@ -360,18 +318,12 @@ pub async fn sell(
 
 /// Refuses group-buying tickets that would never admit anyone.
 fn check_group(sale: &Sale, hold: &Hold) -> Result<(), Problem> {
-    let reason = match sale.group_in_cart(hold) {
-        Some(_) if !Feature::CounterGroups.is_active_at(sale.level()) => {
-            onsale_units::message!("sell.group_online").to_string()
-        }
-        Some((people, needed)) if people < needed => onsale_units::message!("sell.group", needed),
-        _ => return Ok(()),
-    };
-    Err(Problem::bad_request(reason))
-}
-
-fn voucher_key(sale: &Sale, code: &str) -> u128 {
-    onsale_api::voucher::key_in(sale, code, CommandKind::SellAtCounter.about().level)
+    match sale.group_in_cart(hold) {
+        Some((people, needed)) if people < needed => Err(Problem::bad_request(
+            onsale_units::message!("sell.group", needed),
+        )),
+        _ => Ok(()),
+    }
 }
 
 /// Returns the most that a gift card can pay, rounded down like a voucher's balance.
@@ -391,7 +343,7 @@ pub async fn voucher_balance(admin: &Admin, event_id: u64, code: String) -> Answ
         .query(event_id, move |sale, _| VoucherBalance {
             balance: match &gift_card {
                 Some((_, card)) => card_balance(sale, event_id, card, None),
-                None => sale.spendable(voucher_key(sale, &code)),
+                None => sale.spendable(onsale_api::voucher::key_in(sale, &code)),
             },
         })
         .await

@@ -9,7 +9,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{self, CounterTrip, Span};
 use onsale_api::text::id_text;
 use onsale_domain::after_sale::{Rebooking, TradeIn};
-use onsale_domain::command::{self, PaymentReference, RebookStep, Service};
+use onsale_domain::command::{self, PaymentReference, Service};
 use onsale_domain::exchange::Exchange;
 use onsale_domain::exchange::queries::GetCost;
 use onsale_domain::ids::{HoldId, IdempotencyKey, OrderId, SaleId};
@@ -18,15 +18,13 @@ use onsale_domain::price::{AMOUNT_MAX, ShortString, TICKETS_MAX};
 use onsale_domain::protocol::Status;
 use onsale_domain::rejection::Rejection;
 use onsale_domain::vault::Envelope;
-use onsale_domain::{Feature, Money, Sale};
+use onsale_domain::{Money, Sale};
 use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::box_office::counter::is_in_house;
-use crate::money::refunds::counter::{
-    CounterQuote, check_override, require_upgraded, reword, tender,
-};
+use crate::money::refunds::counter::{CounterQuote, check_override, reword, tender};
 use crate::money::refunds::notes;
 use crate::money::till::PaymentMethod;
 use crate::{Admin, retry_with_same_key, seller, with_seat_name};
@@ -79,7 +77,6 @@ pub struct Exchanged {
 
 impl CounterExchange {
     fn check(&self, admin: &Admin, caller: &Operator, event_id: u64) -> Result<(), Problem> {
-        require_upgraded(admin)?;
         // The two sides are equal if the request has neither field, or both.
         if self.seats.is_empty() == self.other_event.is_none() {
             return Err(Problem::bad_request("specify either seats or other_event"));
@@ -200,10 +197,9 @@ async fn cart_cost(
 ) -> Answer<i64> {
     let (order, places) = (command.order, command.places.clone());
     let basis = admin.query(event_id, move |sale, _| sale.exchange_basis(order, &places));
-    let (Ok(basis), Ok(hold), Ok(())) = (
+    let (Ok(basis), Ok(hold)) = (
         basis.await?,
         requests::id("hold_id", &other.hold_id).map(HoldId),
-        admin.require_feature(Feature::Protocol),
     ) else {
         return Ok(other.total);
     };
@@ -328,20 +324,11 @@ async fn rebook(
         });
         let (transaction, decision) = read.await.map_err(retry_with_same_key(key))?;
         let Some(transaction) = transaction else {
-            let Some(decision) = decision else {
-                begun?;
-                break;
-            };
-            // An exchange from before log level 4 still needs its last step.
-            let (new_event, is_agreed) = (decision.event.0, decision.reversal.is_some());
-            admin
-                .finish_rebooking(new_event, new_order, is_agreed)
-                .await
-                .map_err(retry_with_same_key(key))?;
-            return if is_agreed {
-                Ok(new_event)
-            } else {
-                Err(not_exchanged(true))
+            // Only an exchange that was made without a transaction has a decision instead.
+            return match decision {
+                Some(decision) if decision.reversal.is_some() => Ok(decision.event.0),
+                Some(_) => Err(not_exchanged(true)),
+                None => begun.and_then(|()| Err(retry_with_same_key(key)(()).into())),
             };
         };
         // Wait for the new event too, so that the clerk finds the new order there, or has the cart back.
@@ -366,7 +353,7 @@ fn not_exchanged(has_old_event_refused: bool) -> Refusal {
     Problem::new(Reason::Conflict, reason).into()
 }
 
-/// Begins the transaction. Before log level 4, sells the new tickets and has the old event decide.
+/// Stages the exchange in the new event, and begins the transaction in the old one.
 async fn begin(
     admin: &Admin,
     caller: &Operator,
@@ -379,7 +366,10 @@ async fn begin(
     let events = (event_id, other.event_id);
     let cost = cart_cost(admin, caller, event_id, other, &command).await?;
     let read = admin.query(event_id, move |sale, now_ms| {
-        let owner = sale.order(command.order).map(|it| it.partner);
+        let owner = sale
+            .order(command.order)
+            .ok_or(Rejection::UnknownOrder)?
+            .partner;
         let answers = sale.answers_for_exchange(command.order, &command.places);
         prepare_rebooking(sale, events, cost, command, now_ms).map(|it| (it, owner, answers))
     });
@@ -390,55 +380,28 @@ async fn begin(
         return Err(Problem::bad_request(reason).into());
     }
     // The buyer's and holders' details are encrypted for the old event, so encrypt them again for the new one.
-    // Before log level 4, the counter becomes the seller.
-    let owner = owner.filter(|_| admin.require_feature(Feature::Protocol).is_ok());
     for envelope in personal_data(&mut rebooking).chain(answers.iter_mut().flatten()) {
-        *envelope = match owner {
-            Some(partner) => admin.reseal_with(envelope, events, partner, |it| it)?,
-            None => admin.reseal(envelope, events, seller(caller).0)?,
-        };
+        *envelope = admin.reseal(envelope, events, owner)?;
     }
-    let trade_in = rebooking.trade_in.clone();
-    let (key, seller) = (IdempotencyKey(trade_in.new_order.0), seller(caller));
-    if owner.is_some() {
-        let holders = rebooking.holders.iter().map(|it| it.1.clone());
-        let exchange = Box::new(Exchange::new(
-            &rebooking,
-            hold,
-            seller.0,
-            price,
-            payment.clone(),
-        ));
-        let stage = Service::StageExchange {
-            exchange: exchange.clone(),
-            contact: rebooking.contact.clone(),
-            holders: holders.chain(answers).collect(),
-        };
-        let staged = admin.command_as(seller, other.event_id, key, stage.into());
-        // Without seats, this retries an exchange that began before the upgrade.
-        if staged.await?.seats.seats() > 0 {
-            let note = trade_in.note;
-            let begin = Service::BeginExchange { exchange, note }.into();
-            return admin
-                .command_as(seller, event_id, key, begin)
-                .await
-                .map(drop);
-        }
+    let (key, seller) = (
+        IdempotencyKey(rebooking.trade_in.new_order.0),
+        seller(caller),
+    );
+    let holders = rebooking.holders.iter().map(|it| it.1.clone());
+    let exchange = Box::new(Exchange::new(&rebooking, hold, seller.0, price, payment));
+    let stage = Service::StageExchange {
+        exchange: exchange.clone(),
+        contact: rebooking.contact.clone(),
+        holders: holders.chain(answers).collect(),
+    };
+    let staged = admin.command_as(seller, other.event_id, key, stage.into());
+    // Without seats, the new order exists already, and the old event has the outcome or soon will.
+    if staged.await?.seats.seats() > 0 {
+        let note = rebooking.trade_in.note;
+        let begin = Service::BeginExchange { exchange, note }.into();
+        admin.command_as(seller, event_id, key, begin).await?;
     }
-    let step = Box::new(RebookStep::Begin {
-        hold,
-        price,
-        payment,
-        rebooking: Box::new(rebooking),
-    });
-    let begin = Service::Rebook { step }.into();
-    admin.command_as(seller, other.event_id, key, begin).await?;
-    let decision = admin.decide_rebooking(event_id, trade_in).await;
-    if decision.map_err(retry_with_same_key(key))? {
-        Ok(())
-    } else {
-        Err(not_exchanged(true))
-    }
+    Ok(())
 }
 
 fn personal_data(rebooking: &mut Rebooking) -> impl Iterator<Item = &mut Arc<Envelope>> {

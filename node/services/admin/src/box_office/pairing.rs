@@ -17,7 +17,6 @@ use onsale_auth::key;
 use onsale_auth::role::{Right, Role};
 use onsale_auth::secret::random;
 use onsale_cluster::map::{ApiKey, SaleEntry};
-use onsale_domain::Feature;
 use onsale_proto::log::v1::map_change::Change;
 use onsale_proto::log::v1::{Access, PairingLimits, PutKey, RevokeKey};
 use onsale_units::message;
@@ -68,7 +67,6 @@ pub async fn create(
     caller: &Operator,
     request: CreatePairing,
 ) -> Answer<NewPairing> {
-    admin.require_feature(Feature::PairedPhones)?;
     let request = request.checked()?;
     let mut events = Vec::new();
     for event_id in &request.events {

@@ -50,7 +50,7 @@ impl Admin {
         let router = Arc::clone(self.router());
         let search = Search::new(router, |_| true, None, Instant::now() + INTERVAL);
         let (entry, _) = search.part(from.0, old).await.ok()??.contact?;
-        let contact = self.reseal_with(&entry.envelope, (from.0, to), partner, |it| it);
+        let contact = self.reseal(&entry.envelope, (from.0, to), partner);
         let describe = Service::DescribeOrder {
             order,
             contact: Some(contact.ok()?),

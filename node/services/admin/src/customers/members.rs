@@ -11,13 +11,13 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::reports::Format;
 use onsale_api::responses::Applied;
 use onsale_api::text::id_text;
+use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
 use onsale_domain::memberships::{Card, CardChange, CardSelection, MembershipChange};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::vault::DisclosureKind;
 use onsale_domain::venue::SectionPlan;
-use onsale_domain::{Feature, Sale};
 use onsale_engine::customers::events_by_organiser;
 use onsale_engine::privacy::Decryptor;
 use onsale_reports::export::Export;
@@ -37,9 +37,6 @@ const PAGE_SIZE: usize = 50;
 impl Admin {
     pub async fn membership_plans(&self, caller: &Operator) -> Answer<MembershipPlans> {
         let mut plans = Vec::new();
-        if self.require_feature(Feature::Customers).is_err() {
-            return Ok(MembershipPlans { plans });
-        }
         let (client, mut organisers) = (self.customer_client()?, events_by_organiser(&self.map()));
         organisers.retain(|name, _| caller.can_access(name));
         for organiser in organisers.into_keys() {
@@ -71,7 +68,6 @@ impl Admin {
         event_id: u64,
         terms: MembershipTerms,
     ) -> Answer<Applied> {
-        self.require_feature(Feature::Customers)?;
         let plan = Arc::new(terms.into_plan(&self.zone(event_id), self.now_ms())?);
         let entry = self.event_entry(event_id)?;
         let is_undated = entry.starts_at_ms == 0;

@@ -6,7 +6,6 @@ use onsale_api::problem::Problem;
 use onsale_api::responses::{CataloguePage, PlanFile};
 use onsale_api::time_zone::Zone;
 use onsale_cluster::map::SaleEntry;
-use onsale_domain::Feature;
 use onsale_domain::venue::SectionPlan;
 use onsale_engine::catalogue::{self, InvalidField, Viewer};
 use onsale_engine::performance::Performance;
@@ -63,10 +62,6 @@ impl Admin {
 
     pub async fn put_listing(&self, mut put: PutListing) -> Answer<Listing> {
         let entry = self.event_entry(put.sale_id)?;
-        self.require_feature(Feature::Listings)?;
-        if put.texts.iter().any(|text| !text.names.is_empty()) {
-            self.require_feature(Feature::Branding)?;
-        }
         self.check_pictures(&put, &entry.organiser)?;
         // `read_listing` fills in the event's effective time zone. If the client just sends that back, it has not
         // chosen one. Then keep the listing's stored zone, unless that is UTC or the event's details have their own.

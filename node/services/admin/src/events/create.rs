@@ -17,7 +17,6 @@ use onsale_cluster::group::ProposalOutcome;
 use onsale_cluster::map::{MapRejection, SaleEntry, SaleState};
 use onsale_cluster::node::MapFailure;
 use onsale_cluster::types::GroupId;
-use onsale_domain::Feature;
 use onsale_domain::command::Command;
 use onsale_domain::ids::{IdempotencyKey, SaleId, SeatRef};
 use onsale_engine::timeline::View;
@@ -41,16 +40,8 @@ const ELECTION_WAIT: Duration = Duration::from_secs(3);
 const ELECTION_POLL: Duration = Duration::from_millis(50);
 
 impl Admin {
-    pub async fn create(&self, mut event: NewEvent) -> Answer<responses::EventSummary> {
-        // A cluster that is not yet upgraded cannot store details. Drop the implied UTC offset, and refuse any others.
-        if let Err(problem) = self.require_feature(Feature::Schedules) {
-            event.details.offset.clear();
-            if event.details != log::SaleDetails::default() {
-                return Err(problem.into());
-            }
-        }
+    pub async fn create(&self, event: NewEvent) -> Answer<responses::EventSummary> {
         let sale_id = sale_id(event.key);
-        self.require_rule_support(&event.rules)?;
         let blueprint = self.build_blueprint(&event).await?;
         let bytes_max = self.parts.cluster.entry_bytes_max();
         if blueprint.entry_bytes > bytes_max {
@@ -174,11 +165,10 @@ impl Admin {
     async fn build_blueprint(&self, event: &NewEvent) -> Result<Blueprint, Problem> {
         let _permit = self.plan_import_permits.acquire().await;
         let event = event.clone();
-        let level = self.map().log_level();
         let (sender, receiver) = oneshot::channel();
         let task = async move {
             // The request may have been cancelled.
-            let _ = sender.send(Blueprint::build(&event, level));
+            let _ = sender.send(Blueprint::build(&event));
         };
         self.parts.components.lanes.run("plan", Box::pin(task));
         let failure = |_| internal("the seating plan could not be read");

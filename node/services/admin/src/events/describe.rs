@@ -7,7 +7,6 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
 use onsale_cluster::group::ProposalOutcome;
 use onsale_cluster::map::SaleEntry;
-use onsale_domain::Feature;
 use onsale_domain::ids::SaleId;
 use onsale_domain::rejection::Phase;
 use onsale_proto::log::v1::RemoveSale;
@@ -38,7 +37,6 @@ impl Admin {
 
     /// Deletes the sale from its group, and then from the cluster map. A retry completes an interrupted deletion.
     pub async fn delete(&self, event_id: u64) -> Answer<()> {
-        self.require_feature(Feature::EventEditing)?;
         let (cluster, sales) = (&self.parts.cluster, &self.router().sales);
         let entry = self.event_entry(event_id)?;
         let assignment = cluster.map().assignment(event_id);
@@ -59,8 +57,7 @@ impl Admin {
             {
                 sleep(DELIVERY_WAIT / 100).await;
             }
-            // The sale refuses this too, but only from `Feature::PastPeriods` on, and it does not know its organisers,
-            // whose balances can add up to zero.
+            // The sale refuses this too, but it does not know its organisers, whose balances can add up to zero.
             let was_moved = entry
                 .details
                 .past

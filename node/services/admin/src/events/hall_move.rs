@@ -14,7 +14,7 @@ use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::rejection::Rejection;
 use onsale_domain::reseating::{Obstacle, Party, TicketMoves};
 use onsale_domain::season::renewal;
-use onsale_domain::{Feature, Purpose, Sale};
+use onsale_domain::{Purpose, Sale};
 use onsale_engine::seat_names::place_name;
 use onsale_plan::revision::Wanted;
 use onsale_proto::channel::v1::SeatMap;
@@ -36,7 +36,6 @@ impl Admin {
         key: IdempotencyKey,
         mut request: MoveToHall,
     ) -> Answer<HallMove> {
-        self.require_feature(Feature::PlanRevisions)?;
         self.leading_replica(event_id)?;
         let (change, assigned) = (request.change()?, request.assignments()?);
         let mut hall = self

@@ -5,15 +5,12 @@ use onsale_api::halls::{ConvertedPlan, HallList, HallSummary, SaveHall, SavedHal
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_cluster::map::{Halls, MapRejection};
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::organiser::halls::{self, GetHall, ListHalls};
 use onsale_engine::organisers::Freshness;
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{PutHall, RemoveHall};
+use onsale_proto::log::v1::PutHall;
 
 use crate::records::legacy::{hall_from_proto, hall_to_proto};
-use crate::refusals::rejected;
 use crate::{Admin, organiser};
 
 impl Admin {
@@ -24,10 +21,7 @@ impl Admin {
         let quota = halls::QUOTA_BYTES as usize;
         let quota_bytes = match only {
             Some(_) => quota,
-            None if self.has_feature(Feature::Organisers) => {
-                Halls::CLUSTER_BYTES_MAX.max(owners.len() * quota)
-            }
-            None => Halls::CLUSTER_BYTES_MAX,
+            None => Halls::CLUSTER_BYTES_MAX.max(owners.len() * quota),
         };
         let (mut halls, mut used_bytes) = (Vec::new(), 0);
         for (_, listed) in self
@@ -71,17 +65,13 @@ impl Admin {
         let (put, warnings) = self
             .parse_for(&owner, move || hall.into_stored(id, organiser, now_ms))
             .await??;
-        if !self.has_feature(Feature::Organisers) {
-            // The map enforces the quota, but checking it here keeps an oversized hall out of every node's log.
-            self.map().halls.check(&put).map_err(rejected)?;
-        }
         let (summary, hall) = (HallSummary::from(&put), hall_from_proto(&put).into());
         let errors = [
             (halls::CHANGED, MapRejection::HallChanged),
             (halls::QUOTA_EXCEEDED, MapRejection::HallQuotaExceeded),
         ];
-        let (command, change) = (Service::PutHall { hall }, Change::PutHall(put));
-        self.write_record(&owner, command, change, &errors).await?;
+        self.write_record(&owner, Service::PutHall { hall }, &errors)
+            .await?;
         Ok(SavedHall { summary, warnings })
     }
 
@@ -99,10 +89,8 @@ impl Admin {
 
     pub async fn remove_hall(&self, id: String, caller: &Operator) -> Answer<()> {
         let owner = self.hall(&id, caller).await?.organiser;
-        let command = Service::RemoveHall { id: id.clone() };
-        let organiser = owner.clone();
-        let remove = Change::RemoveHall(RemoveHall { id, organiser });
-        self.write_record(&owner, command, remove, &[]).await
+        self.write_record(&owner, Service::RemoveHall { id }, &[])
+            .await
     }
 
     pub async fn convert_plan(

@@ -11,11 +11,11 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::promo_codes::CodeFile;
 use onsale_api::text::id_text;
 use onsale_cluster::map::{SaleEntry, SaleState};
+use onsale_domain::Sale;
 use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
 use onsale_domain::organiser::customers::NodeCall;
 use onsale_domain::rejection::Rejection;
 use onsale_domain::stored::Stored;
-use onsale_domain::{Feature, Sale};
 use onsale_engine::privacy_search::verified_master_keys;
 use onsale_engine::season::{OtherEvents, SaleAccess};
 use onsale_imports::{
@@ -57,7 +57,6 @@ impl Admin {
         query: ImportQuery,
         bytes: Bytes,
     ) -> Answer<ImportReport> {
-        self.require_feature(Feature::Imports)?;
         // Check this before parsing, because a client waits for a long import by repeating its request.
         let no_import = self.query(event_id, |sale, _| sale.check_no_import());
         no_import.await?.map_err(Problem::rejected)?;
@@ -103,7 +102,7 @@ impl Admin {
             events.push(event);
         }
         // A season code is derived from the ticket secret of the season ticket's first event.
-        let has_cards = kind == ImportKind::SeasonTickets && self.has_feature(Feature::SeasonCards);
+        let has_cards = kind == ImportKind::SeasonTickets;
         let without_secret = (events.iter())
             .filter(|it| has_cards && it.sale.ticket_secret().is_none())
             .map(|it| it.performance.event_id);
@@ -128,7 +127,7 @@ impl Admin {
             }
             if report.added > 0 {
                 self.add_shop_partner().await.map_err(map_change_failed)?;
-                report.import_id = self.commit_import(changes).await?;
+                report.import_id = Some(self.commit_import(changes).await?);
                 if options.gift_cards {
                     self.await_delivery(event_id).await;
                 }
@@ -184,7 +183,7 @@ impl Admin {
             self.change_cards(event_id, &import.cards).await?;
             if import.has_orders() {
                 self.add_shop_partner().await.map_err(map_change_failed)?;
-                import.report.import_id = self.commit_import(import.changes).await?;
+                import.report.import_id = Some(self.commit_import(import.changes).await?);
             }
         }
         Ok(import.report)
@@ -220,35 +219,25 @@ impl Admin {
             if !is_related && has_ended(&other, self.now_ms()) {
                 continue;
             }
-            // A node of release 0.3 cannot be asked.
-            let keys: Vec<u128> = if self.has_feature(Feature::Customers) {
-                self.ask_other_event(other.sale_id, NodeCall::Vouchers)
-                    .await?
-            } else if let Ok(replica) = self.replica(other.sale_id) {
-                self.read(&replica, |sale, _| sale.issued_vouchers())
-                    .await?
-            } else {
-                Vec::new()
-            };
+            let keys: Vec<u128> = self
+                .ask_other_event(other.sale_id, NodeCall::Vouchers)
+                .await?;
             if !keys.is_empty() {
                 let other = self.import_performance(&other);
                 let check = move || onsale_imports::refuse_voucher_keys(file, &other, keys);
                 file = self.parse(event_id, check).await?;
             }
         }
-        if as_cards || self.has_feature(Feature::Organisers) {
-            self.require_feature(Feature::Organisers)?;
-            let cards = self.find_gift_cards(event_id, file.card_keys()).await?;
-            let issued = cards
-                .into_iter()
-                .flatten()
-                .filter(|it| it.issued > 0)
-                .map(|it| it.key);
-            file.set_gift_cards(
-                as_cards.then(|| SaleId::of_organiser(&own.organiser, 0)),
-                issued.collect(),
-            );
-        }
+        let cards = self.find_gift_cards(event_id, file.card_keys()).await?;
+        let issued = cards
+            .into_iter()
+            .flatten()
+            .filter(|it| it.issued > 0)
+            .map(|it| it.key);
+        file.set_gift_cards(
+            as_cards.then(|| SaleId::of_organiser(&own.organiser, 0)),
+            issued.collect(),
+        );
         Ok(file)
     }
 
@@ -367,8 +356,8 @@ impl Admin {
         })
     }
 
-    /// Returns once this node's replicas have applied or aborted the import, with its ID if it can be undone.
-    async fn commit_import(&self, changes: Changes) -> Answer<Option<String>> {
+    /// Returns once this node's replicas have applied or aborted the import, with its ID.
+    async fn commit_import(&self, changes: Changes) -> Answer<String> {
         let id = onsale_auth::secret::random().map_err(internal)?;
         let id = u128::from_le_bytes(id);
         let access = Arc::new(SaleAccess {
@@ -376,21 +365,11 @@ impl Admin {
             cluster: self.parts.cluster.clone(),
         });
         let mut event_ids = Vec::new();
-        let is_transaction = self.require_feature(Feature::Protocol).is_ok();
-        let commands = if is_transaction {
-            changes.begin_commands(id)
-        } else {
-            changes.start_commands(id)
-        };
-        for (event_id, begin) in commands {
+        for (event_id, begin) in changes.begin_commands(id) {
             // Only this step carries the caller's name, so each event gets one audit record.
             if let Err(refusal) = self.run_service(event_id, IdempotencyKey(0), begin).await {
                 let events = OtherEvents::through(&access);
-                if is_transaction {
-                    changes.withdraw(&events, id).await;
-                } else {
-                    changes.abort(&events, id).await;
-                }
+                changes.withdraw(&events, id).await;
                 return Err(refusal);
             }
             event_ids.push(event_id);
@@ -398,15 +377,11 @@ impl Admin {
         // A separate task continues even if the request times out.
         let committing = tokio::spawn(Collector::current().scope(async move {
             let events = OtherEvents::through(&access);
-            if is_transaction {
-                changes.submit(&events, id).await
-            } else {
-                changes.commit(&events, id).await
-            }
+            changes.submit(&events, id).await
         }));
         let result = committing.await.map_err(|_| Problem::unknown_outcome())?;
         // Wait until each local replica has recorded the import's outcome, so that the caller's next read sees it.
-        let mut is_committed = (!is_transaction).then_some(true);
+        let mut is_committed = None;
         for event_id in event_ids {
             while let Ok(replica) = self.replica(event_id)
                 && let Ok(outcome) = self
@@ -424,7 +399,7 @@ impl Admin {
         }
         result?;
         match is_committed {
-            Some(true) => Ok(is_transaction.then(|| id_text(id))),
+            Some(true) => Ok(id_text(id)),
             Some(false) => Err(Problem::rejected(Rejection::ImportAborted).into()),
             None => Err(Problem::unknown_outcome().into()),
         }

@@ -6,7 +6,6 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
 use onsale_cluster::map::{Move, MoveStage};
 use onsale_cluster::types::{GroupId, ROOT_GROUP};
-use onsale_domain::Feature;
 use onsale_domain::ids::SaleId;
 
 use crate::Admin;
@@ -15,7 +14,6 @@ use crate::refusals::map_change_failed;
 impl Admin {
     /// Moves an event. This is idempotent: an event that is already in the group stays there.
     pub async fn move_event(&self, event_id: u64, to: GroupId) -> Answer<responses::Moved> {
-        self.require_feature(Feature::Moves)?;
         self.check_target(to)?;
         self.require_created(event_id).await?;
         self.move_actor(&self.leading_replica(event_id)?, to).await

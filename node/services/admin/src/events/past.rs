@@ -13,8 +13,8 @@ use onsale_api::responses::Settlement;
 use onsale_api::time_zone::Zone;
 use onsale_api::timestamp;
 use onsale_cluster::map::SaleEntry;
+use onsale_domain::Sale;
 use onsale_domain::till::counter_of;
-use onsale_domain::{Feature, Sale};
 use onsale_proto::log::v1::PastPeriod;
 use onsale_proto::log::v1::map_change::Change;
 
@@ -55,7 +55,7 @@ impl Admin {
     pub(super) async fn add_past_period(&self, new: &mut SaleEntry) -> Answer<()> {
         let old = self.event_entry(new.sale_id)?;
         let is_move = old.organiser != new.organiser;
-        if !self.has_feature(Feature::PastPeriods) || !is_move && self.has_same_zone(new) {
+        if !is_move && self.has_same_zone(new) {
             return Ok(());
         }
         // An event's first organiser takes over its open period.
@@ -92,9 +92,6 @@ impl Admin {
 
     /// Fixes the time zone of the closed periods. Call it before the zone changes other than through a description.
     pub(super) async fn fix_closed_periods(&self, event_id: u64) -> Answer<()> {
-        if !self.has_feature(Feature::PastPeriods) {
-            return Ok(());
-        }
         let until_ms = self
             .query(event_id, |sale, _| closed_until_ms(sale))
             .await?;

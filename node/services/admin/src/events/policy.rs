@@ -8,7 +8,6 @@ use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::{price_list, responses, timestamp};
 use onsale_cluster::map::SaleEntry;
-use onsale_domain::Feature;
 use onsale_domain::after_sale::EventStatus;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, PartnerId};
@@ -71,13 +70,8 @@ impl Admin {
         let list = prices.as_ref().map(|(_, prices)| &prices.list);
         let compiled = self.compile_policy(caller, &replica, &venue.map, list, source);
         let (policy, options, warnings) = compiled.await?;
-        // Only the newer command leaves unpaid orders the terms of their checkout.
-        let command = if self.require_feature(Feature::AwaitedBuyers).is_ok() {
-            let options = Arc::new(options);
-            Service::SetPolicyWithOptions { policy, options }
-        } else {
-            Service::SetPolicy { policy }
-        };
+        let options = Arc::new(options);
+        let command = Service::SetPolicyWithOptions { policy, options };
         let mut applied = self.run_service(event_id, key, command).await?;
         // A further IBAN may have another holder than the first, so its money must be kept apart from the start.
         let has_iban = self.read(&replica, |sale, _| {
@@ -113,15 +107,6 @@ impl Admin {
         let parsed = self.parse(event_id, parse).await?;
         let (mut policy, options, warnings) = parsed
             .map_err(|errors| Problem::bad_request(errors.to_string().replace('\n', "; ")))?;
-        if policy.inventory.slots.len() > onsale_domain::inventory::SLOTS_MAX {
-            self.require_feature(Feature::LongCalendars)?;
-        }
-        if options != Default::default() {
-            self.require_feature(Feature::EventOptions)?;
-        }
-        if policy.slow_payment_ms > 0 || policy.bank_transfer.is_some() {
-            self.require_feature(Feature::SlowPayments)?;
-        }
         // A policy that already has such an account can still be edited.
         let qr_iban = crate::money::bank_transfers::qr_iban_problem(&policy);
         if let Some(problem) = &qr_iban
@@ -129,20 +114,13 @@ impl Admin {
         {
             return Err(Problem::bad_request(problem.clone()).into());
         }
-        if policy.is_rotating_only || !policy.statement_descriptor.is_empty() {
-            self.require_feature(Feature::ExtendedPolicies)?;
-        }
-        // `is_silent` turns off the default email, which only events created from log level 3 on have.
+        // `is_silent` turns off the default email, which the oldest events lack.
         let has_default = self
             .read(replica, |sale, _| {
                 !sale.after_sale_header().default_email.is_empty()
             })
             .await?;
         policy.is_silent &= has_default;
-        let line = policy.inventory.line.as_ref();
-        if line.is_some_and(|line| line.has_added_fields()) {
-            self.require_feature(Feature::ExtendedPolicies)?;
-        }
         let no_email = self.default_email_warning(&event.organiser, &policy.destinations);
         let policy = Arc::new(policy);
         if let Some(funding) = self.funding(caller, event_id).await? {

@@ -48,9 +48,7 @@ impl Admin {
         let map = self.read_layout(event_id).await?.map;
         let starts_at_ms = self.event_entry(event_id)?.starts_at_ms;
         let now_ms = self.now_ms() as i64;
-        let mut list = self.parse_price_list(caller, file).await?;
-        // Use the same version of the pricing arithmetic as the cluster's sales.
-        list.allow_corrected(self.uses_corrected_pricing());
+        let list = self.parse_price_list(caller, file).await?;
         let prepare = move || {
             price_preview::with_event(&map, starts_at_ms, |event| {
                 price_preview::preview(&list, Some(event), question, now_ms)

@@ -12,7 +12,7 @@ use onsale_domain::directory::RuleSlots;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::price::List;
 use onsale_domain::rejection::Rejection;
-use onsale_domain::{Earnings, EarningsLine, Feature, PriceList};
+use onsale_domain::{Earnings, EarningsLine, PriceList};
 use onsale_prices::Event;
 
 use crate::Admin;
@@ -41,10 +41,9 @@ impl Admin {
         source: String,
     ) -> Answer<responses::Applied> {
         reject_redacted(&source)?;
-        let is_corrected = self.uses_corrected_pricing();
         self.flush_schedule(event_id).await?;
         let (text, start_ms) = (source.clone(), self.event_entry(event_id)?.starts_at_ms);
-        let list = self.compile_prices(event_id, start_ms, text, price_list::read, is_corrected);
+        let list = self.compile_prices(event_id, start_ms, text, price_list::read, true);
         let list = list.await?;
         self.check_list(caller, event_id, &list).await?;
         if list.code_targets().next().is_some() {
@@ -68,11 +67,6 @@ impl Admin {
             funding.check_prices(list)?;
         }
         Ok(())
-    }
-
-    /// Returns whether new lists use the corrected price calculation, which requires all nodes to be upgraded.
-    pub(crate) fn uses_corrected_pricing(&self) -> bool {
-        self.has_feature(Feature::CorrectedPrices)
     }
 
     /// Compiles a price list for the event's seating plan and a start time.
@@ -144,7 +138,7 @@ impl Admin {
         })?;
         let map = self.read_layout(event_id).await?.map;
         // A list is outdated if setting its file again would switch it to the corrected price calculation.
-        let outdated = self.uses_corrected_pricing() && !stored.list.terms.is_corrected();
+        let outdated = !stored.list.terms.is_corrected();
         let reads_codes = caller.reads_codes();
         let view = self.parse(event_id, move || {
             let names = map.categories.iter().map(|category| category.name.as_str());

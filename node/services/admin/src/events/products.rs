@@ -93,11 +93,6 @@ impl Admin {
             policy,
             ..
         } = edited;
-        if map.sections.iter().filter(|it| it.slot.is_some()).count()
-            > onsale_domain::inventory::SLOTS_MAX
-        {
-            self.require_feature(onsale_domain::Feature::LongCalendars)?;
-        }
         let saved = Saved {
             known: self.policy_names(&entry(event_id, 0, &event), &map, None, &Policy::default()),
             map: Arc::new(map),

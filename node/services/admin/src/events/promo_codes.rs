@@ -17,7 +17,7 @@ use onsale_domain::organiser::offers::CODES_MAX;
 use onsale_domain::price::List;
 use onsale_domain::promo_codes::{ADDED_MAX, AddedCodes, Target, TargetKind};
 use onsale_domain::rejection::Rejection;
-use onsale_domain::{Feature, PriceList, Sale};
+use onsale_domain::{PriceList, Sale};
 use onsale_engine::shared_codes::allowances;
 use onsale_reports::Table;
 use onsale_reports::promo_codes::{COLUMNS, CodeReport};
@@ -220,7 +220,6 @@ impl Admin {
         event_id: u64,
         (kind, typed): (TargetKind, &str),
     ) -> Answer<LockedCodes> {
-        self.require_feature(Feature::PromoCodeUses)?;
         let (prices, added) = self.query(event_id, read_codes).await??;
         let mut ids: Vec<&str> = match kind {
             TargetKind::Rule => prices.list.limits.iter().map(|it| &*it.id).collect(),

@@ -17,10 +17,10 @@ use onsale_api::responses::{self, Feed};
 use onsale_api::text::time_text;
 use onsale_api::timestamp;
 use onsale_cluster::map::{SaleEntry, SaleState};
+use onsale_domain::Purpose;
 use onsale_domain::change::SeatState;
 use onsale_domain::ids::{Revision, SaleId};
 use onsale_domain::rules::SaleRules;
-use onsale_domain::{Feature, Purpose};
 use onsale_engine::routing::Router as _;
 use onsale_engine::timeline::{EventIndex, View};
 use onsale_proto::channel::v1::SeatMap;
@@ -135,8 +135,6 @@ impl Admin {
         // `stays` holds each event's group assignment, including any move in progress.
         let moving = self.map().stays.get(&sale.sale_id).and_then(|it| it.moving);
         let (zone, details) = (self.zone_of(sale), &sale.details);
-        // An unset zone is reported as the default one, but only once the cluster has upgraded to support time zones.
-        let has_zone = zone.is_some() || self.has_feature(Feature::Schedules);
         let zone = zone.unwrap_or_default();
         let local = |at_ms: i64| (at_ms != 0).then(|| zone.local(at_ms).to_string());
         responses::EventEntry {
@@ -147,7 +145,7 @@ impl Admin {
             organiser: sale.organiser.clone(),
             starts_at: (sale.starts_at_ms != 0).then(|| timestamp::format(sale.starts_at_ms)),
             starts_at_local: local(sale.starts_at_ms),
-            time_zone: has_zone.then(|| zone.name().to_owned()),
+            time_zone: Some(zone.name().to_owned()),
             address: Some(details.address.clone()).filter(|address| !address.is_empty()),
             season: Some(details.season.clone()).filter(|season| !season.is_empty()),
             ends_at: local(details.ends_at_ms),

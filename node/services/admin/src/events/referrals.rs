@@ -8,7 +8,6 @@ use onsale_api::promotion::ReferralEdit;
 use onsale_api::terms::{ChangeTerms, FileEdit, Saved};
 use onsale_cluster::map::MapRejection;
 use onsale_cluster::node::MapFailure;
-use onsale_domain::Feature;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::price::ShortString;
 use onsale_units::message;
@@ -25,7 +24,6 @@ impl Admin {
         key: IdempotencyKey,
         edit: ReferralEdit,
     ) -> Answer<()> {
-        self.require_feature(Feature::ReferralLinks)?;
         let organiser = self.event_entry(event_id)?.organiser;
         let dates = self.dates_in_scope(event_id, &organiser, is_series);
         if dates.len() > 1 {

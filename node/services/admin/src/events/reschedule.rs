@@ -12,14 +12,14 @@ use onsale_api::requests::Postpone;
 use onsale_api::responses::{ChangedEvent, Returns};
 use onsale_api::time_zone::Zone;
 use onsale_cluster::map::SaleEntry;
+use onsale_domain::Sale;
 use onsale_domain::after_sale::EventStatus;
 use onsale_domain::command::Service;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::policy::Policy;
 use onsale_domain::rejection::Rejection;
-use onsale_domain::{Feature, Sale};
 use onsale_prices::policy::missed_rules;
-use onsale_proto::log::v1::{Rescheduling, SaleDetails};
+use onsale_proto::log::v1::Rescheduling;
 use onsale_units::text::same_in_order;
 
 use crate::Admin;
@@ -66,17 +66,11 @@ impl Admin {
         key: IdempotencyKey,
         change: EventChange,
     ) -> Answer<ChangedEvent> {
-        let has_details = change.details != Details::default();
-        self.require_feature(if has_details {
-            Feature::Schedules
-        } else {
-            Feature::EventEditing
-        })?;
         // An unfinished creation can only be retried while the details are unchanged.
         self.require_created(event_id).await?;
         self.leading_replica(event_id)?;
         let _guard = self.event_locks.lock(event_id).await;
-        let sets_owner = change.organiser.is_some() && self.has_feature(Feature::Organisers);
+        let sets_owner = change.organiser.is_some();
         let owner = self.event_entry(event_id)?.organiser;
         let is_transfer = sets_owner && change.organiser != Some(owner);
         let mut warnings = Vec::new();
@@ -102,7 +96,7 @@ impl Admin {
         Ok(changed)
     }
 
-    /// Does the work of `change`. The caller has checked that the cluster supports it, and holds the event's lock.
+    /// Does the work of `change`. The caller holds the event's lock.
     pub(crate) async fn change_locked(
         &self,
         caller: &Operator,
@@ -190,12 +184,8 @@ impl Admin {
                     .into(),
             );
         }
-        // Number the announcement, so that the sale makes it only once. A cluster that is not yet upgraded cannot store
-        // it, and sends `PostponeEvent` below instead.
-        let has_schedules = self.has_feature(Feature::Schedules);
-        if !has_schedules {
-            new.details = SaleDetails::default();
-        } else if let Some(announcement) = announcement {
+        // Number the announcement, so that the sale makes it only once.
+        if let Some(announcement) = announcement {
             let last = old.details.last_move.as_ref().map_or(0, |last| last.number);
             new.details.last_move = Some(Rescheduling {
                 number: last.max(sale.moves) + 1,
@@ -205,26 +195,20 @@ impl Admin {
         }
 
         let sets_zone = change.details.time_zone.is_some();
-        if self.has_feature(Feature::Protocol) {
-            let mut renamed = SaleEntry {
-                name: new.name.clone(),
-                organiser: new.organiser.clone(),
-                ..old.clone()
-            };
-            renamed.details.zone.clone_from(&new.details.zone);
-            if renamed != old {
-                self.store_description(renamed, sets_zone).await?;
-            }
-            let moved = (sale.has_policy && policy != sale.policy).then(|| Arc::clone(&policy));
-            Box::pin(self.store_schedule(&new, moved, key)).await?;
-        } else {
-            self.store_description(new, sets_zone).await?;
-            self.sync_files(event_id).await?;
-            self.sync_schedule(event_id).await?;
+        let mut renamed = SaleEntry {
+            name: new.name.clone(),
+            organiser: new.organiser.clone(),
+            ..old.clone()
+        };
+        renamed.details.zone.clone_from(&new.details.zone);
+        if renamed != old {
+            self.store_description(renamed, sets_zone).await?;
         }
-        // Offer refunds if the caller set a deadline, or if there is no schedule to announce the change. This has no
-        // effect if the schedule has already made the same offer. `step` derives the command's idempotency key.
-        if deadline_ms.is_some() || notifies && !has_schedules {
+        let moved = (sale.has_policy && policy != sale.policy).then(|| Arc::clone(&policy));
+        Box::pin(self.store_schedule(&new, moved, key)).await?;
+        // Offer refunds if the caller set a deadline. This has no effect if the schedule has already made the same
+        // offer. `step` derives the command's idempotency key.
+        if deadline_ms.is_some() {
             let postpone = Service::PostponeEvent {
                 starts_at_ms,
                 answer_until_ms: until_ms,

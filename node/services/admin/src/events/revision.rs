@@ -14,13 +14,13 @@ use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::revision::{CategoryPrice, PlanConflict, Revised};
 use onsale_api::text::id_text;
+use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, SeatRef};
 use onsale_domain::outcome::SeatRun;
 use onsale_domain::plan::PlanRevision;
 use onsale_domain::rejection::Rejection;
 use onsale_domain::season::renewal;
-use onsale_domain::{Feature, Sale};
 use onsale_engine::seat_names::place_name;
 use onsale_plan::revision::{Hints, Merged, Wanted, capacity};
 use onsale_plan::slots::product_name;
@@ -86,7 +86,6 @@ impl Admin {
         event_id: u64,
         mut revision: Revision,
     ) -> Answer<Prepared> {
-        self.require_feature(Feature::PlanRevisions)?;
         self.require_created(event_id).await?;
         let replica = self.fresh_replica(event_id).await?;
         self.flush_schedule(event_id).await?;

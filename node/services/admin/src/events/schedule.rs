@@ -10,7 +10,6 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::time_zone::Zone;
 use onsale_api::timestamp;
 use onsale_cluster::map::SaleEntry;
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::directory::{DirectoryEntry, NewSchedule};
 use onsale_domain::ids::IdempotencyKey;
@@ -66,9 +65,7 @@ impl Admin {
     /// Gives a new sale the schedule of its reservation. The caller must prevent concurrent changes to it.
     pub(crate) async fn sync_schedule(&self, event_id: u64) -> Answer<()> {
         let schedule = schedule_of(&self.event_entry(event_id)?);
-        if self.has_feature(Feature::Schedules)
-            && self.stored_schedule(event_id).await? != Some(schedule)
-        {
+        if self.stored_schedule(event_id).await? != Some(schedule) {
             let set = Service::SetSchedule { schedule };
             self.run_service(event_id, IdempotencyKey(0), set).await?;
         }
@@ -168,7 +165,7 @@ impl Admin {
             |_: &ArchiveSummary| Some(None),
         );
         let files = files.await.map_err(|failure| self.read_failed(failure))?;
-        let Some((policy, list)) = files.filter(|_| self.has_feature(Feature::Schedules)) else {
+        let Some((policy, list)) = files else {
             return Ok(Vec::new());
         };
         let list = list.map(|(_, list)| ("price list", list.source.clone()));

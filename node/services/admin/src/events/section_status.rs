@@ -3,7 +3,6 @@
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::section_status::{SectionStatusChange, SectionStatuses, SetSectionStatus};
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::plan::SectionStatus;
@@ -31,7 +30,6 @@ impl Admin {
         request: SetSectionStatus,
     ) -> Answer<SectionStatusChange> {
         let replica = self.fresh_replica(event_id).await?;
-        self.require_feature(Feature::PlanRevisions)?;
         let map = self.seat_names(&replica).await?;
         let sections = request.indices(&map)?;
         let (status, keeps_passes, named) = (

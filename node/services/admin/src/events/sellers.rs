@@ -10,7 +10,6 @@ use onsale_api::series::PerformanceOutcome::{Changed, Unchanged};
 use onsale_api::terms::{ChangeTerms, FileEdit, Saved};
 use onsale_cluster::map::{MapRejection, Partner};
 use onsale_cluster::node::MapFailure;
-use onsale_domain::Feature;
 use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
 use onsale_domain::rules::{ChannelRules, SaleRules};
 use onsale_engine::sellers::SellerRule;
@@ -93,11 +92,8 @@ impl Admin {
         .await
     }
 
-    /// Admits only invited partners to a new event, unless the cluster's upgrade is unfinished.
+    /// Admits only invited partners to a new event.
     pub async fn restrict_new_event(&self, event_id: u64) -> Answer<()> {
-        if !self.has_feature(Feature::Agents) {
-            return Ok(());
-        }
         // The creation has its own audit record.
         onsale_cluster::author::scope(None, Box::pin(self.restrict_sellers(event_id, false, true)))
             .await
@@ -111,7 +107,6 @@ impl Admin {
         key: IdempotencyKey,
         edit: SellerEdit,
     ) -> Answer<()> {
-        self.require_feature(Feature::Agents)?;
         // A partner collects buyers' money, even without a commission.
         self.require_owner()?;
         let (organiser, partner) = (self.event_entry(event_id)?.organiser, edit.partner_id);

@@ -116,20 +116,6 @@ impl Admin {
         ))
     }
 
-    /// Applies a change at the performance's leader, and returns its outcome and notes. The times in the change's files
-    /// refer to the event `written_for`.
-    pub async fn change_performance(
-        &self,
-        caller: &Operator,
-        event_id: u64,
-        key: IdempotencyKey,
-        written_for: u64,
-        change: &ChangeSeries,
-    ) -> Answer<(PerformanceOutcome, Vec<String>)> {
-        let written_for = self.performance(written_for)?;
-        Box::pin(self.apply_change(caller, event_id, key, &written_for, change)).await
-    }
-
     async fn apply_change(
         &self,
         caller: &Operator,

@@ -9,7 +9,6 @@ use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::code_target;
 use onsale_api::shared_codes::{CodeScope, ShareCodes, SharedOffer, SharedOfferUse, SharedOffers};
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::organiser::offers::{CODES_MAX, GetOfferCodes, ListOffers, OfferSummary};
@@ -49,7 +48,6 @@ impl Admin {
         key: IdempotencyKey,
         request: ShareCodes,
     ) -> Answer<SharedOffers> {
-        self.require_feature(Feature::Organisers)?;
         let warnings = if request.scope == CodeScope::Event {
             self.stop_sharing(caller, event_id, key, &request).await?;
             Vec::new()

@@ -8,7 +8,6 @@ use onsale_api::problem::Problem;
 use onsale_api::terms::{
     ChangeTerms, OnConflict, Saved, Terms, TermsCheck, TermsPreview, TermsSaved,
 };
-use onsale_domain::Feature;
 use onsale_domain::after_sale::EventStatus;
 use onsale_domain::ids::IdempotencyKey;
 
@@ -74,7 +73,6 @@ impl Admin {
         draft.check()?;
         let sets_window = draft.window != Details::default();
         if sets_window {
-            self.require_feature(Feature::Schedules)?;
             self.require_created(event_id).await?;
         }
         if draft.sets_prices && draft.sets_policy {
@@ -129,7 +127,6 @@ impl Admin {
             details: event.details,
             code_targets,
             is_cancelled: status == EventStatus::Cancelled,
-            is_corrected: self.uses_corrected_pricing(),
             shop_channel: shop::ID,
         })
     }

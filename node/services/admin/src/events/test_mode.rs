@@ -3,7 +3,6 @@
 use onsale_api::checklist::LeftTestMode;
 use onsale_api::operation::Answer;
 use onsale_auth::secret::random;
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_engine::archive::ArchiveSummary;
@@ -16,7 +15,6 @@ use crate::refusals::internal;
 impl Admin {
     /// Deletes everything that was sold in test mode, and leaves the event off sale. A real event is left alone.
     pub async fn leave_test_mode(&self, event_id: u64) -> Answer<LeftTestMode> {
-        self.require_feature(Feature::LeavingTestMode)?;
         self.require_created(event_id).await?;
         let _guard = self.event_locks.lock(event_id).await;
         let read = self.query(event_id, |sale, _| {

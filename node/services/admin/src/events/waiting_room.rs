@@ -16,7 +16,7 @@ use onsale_audit::waiting_room::Evidence;
 use onsale_auth::pass::{PassKey, PassKeys as _, Purpose, Trust};
 use onsale_auth::secret::random;
 use onsale_cluster::map::{PassKey as StoredKey, TrustPurpose, TrustedKey as StoredTrust};
-use onsale_domain::command::{Command, CommandKind, SetRoom};
+use onsale_domain::command::{Command, SetRoom};
 use onsale_domain::ids::{IdempotencyKey, SaleId};
 use onsale_domain::waiting_room::options::RoomOptions;
 use onsale_domain::waiting_room::pace::AdmissionLimits;
@@ -80,7 +80,6 @@ impl Admin {
         key: IdempotencyKey,
         room: NewRoom,
     ) -> Answer<responses::Applied> {
-        self.require_level(CommandKind::SetRoomOptions.about().level)?;
         self.open_room(event_id, key, room).await?;
         let switch = QueueOptions {
             high_demand: Some(true),

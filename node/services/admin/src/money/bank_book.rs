@@ -16,7 +16,7 @@ use onsale_domain::organiser::bank::{
 };
 use onsale_domain::price::ShortString;
 use onsale_domain::vault::{Envelope, Tags};
-use onsale_domain::{ChargeName, Feature, Money, Payment, Sale};
+use onsale_domain::{ChargeName, Money, Payment, Sale};
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::customers::events_by_organiser;
 use onsale_statements::transfers::book::{Draft, Transfers};
@@ -40,7 +40,7 @@ pub(super) type Edit =
 pub(super) struct Book<'a> {
     pub admin: &'a Admin,
     pub organiser: String,
-    /// False in test mode and during an upgrade. The book then starts empty, and only the event records its money.
+    /// False in test mode. The book then starts empty, and only the event records its money.
     pub is_stored: bool,
 }
 
@@ -63,7 +63,7 @@ impl<'a> Book<'a> {
         Ok(Book {
             admin,
             organiser: admin.event_entry(event_id)?.organiser,
-            is_stored: !is_test && admin.has_feature(Feature::Organisers),
+            is_stored: !is_test,
         })
     }
 
@@ -74,7 +74,6 @@ impl<'a> Book<'a> {
             Some(name) => all.take(&name),
             None => all.pop_first().filter(|it| it.is_empty() || all.is_empty()),
         };
-        admin.require_feature(Feature::Organisers)?;
         let reason = "organiser: name the organiser whose events use this bank account";
         Ok(Book {
             admin,

@@ -11,7 +11,6 @@ use onsale_api::problem::{self, Problem};
 use onsale_api::responses::Matter;
 use onsale_api::text::id_text;
 use onsale_auth::role::Right;
-use onsale_domain::Feature;
 use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
 use onsale_domain::organiser::bank::{Booking, Key, ReadBook, Reason, Status, Texts};
 use onsale_engine::organisers::Freshness;
@@ -117,7 +116,7 @@ pub async fn list(admin: &Admin, caller: &Operator, query: BookingQuery) -> Answ
     let book = Book {
         admin,
         organiser: organiser.unwrap_or_default(),
-        is_stored: admin.has_feature(Feature::Organisers),
+        is_stored: true,
     };
     let (skip, limit) = (query.page.saturating_mul(PAGE_SIZE), PAGE_SIZE);
     let read = if query.all {

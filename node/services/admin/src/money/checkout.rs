@@ -8,7 +8,7 @@ use onsale_domain::exchange::queries::EventQuery as _;
 use onsale_domain::ids::{OrderId, SaleId};
 use onsale_domain::ledger::fee_query::{Fee, GetFee};
 use onsale_domain::rejection::Rejection;
-use onsale_domain::{Feature, Payment, Stage};
+use onsale_domain::{Payment, Stage};
 use onsale_engine::providers::unsettled::Work;
 use onsale_engine::providers::{self, LiveAccount, Provider, Providers};
 use onsale_payments::PaymentId;
@@ -114,7 +114,7 @@ impl Admin {
         checkout: &Checkout,
         terms: &PaymentTerms,
     ) -> Result<Option<i64>, Problem> {
-        if checkout.real.connect().is_none() || !self.has_feature(Feature::AccountHolders) {
+        if checkout.real.connect().is_none() {
             return Ok(None);
         }
         // An account in the configuration file has no time of change, and may differ between nodes.

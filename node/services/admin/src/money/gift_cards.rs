@@ -9,7 +9,6 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::Applied;
 use onsale_api::text::{id_text, time_text};
 use onsale_api::voucher;
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::gift_cards::{CardView, EntryKind, FindCards, Issue, ListCards};
 use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
@@ -29,9 +28,6 @@ impl Admin {
         query: GiftCardQuery,
     ) -> Answer<GiftCardList> {
         let organiser = organiser(caller, &query)?;
-        if self.require_feature(Feature::Organisers).is_err() {
-            return Ok(GiftCardList::default());
-        }
         let list = ListCards {
             is_test: query.test_mode,
             up_to: query.page.unwrap_or(u32::MAX),
@@ -111,7 +107,6 @@ impl Admin {
     }
 
     pub async fn convert_vouchers(&self, event_id: u64) -> Answer<ConvertedVouchers> {
-        self.require_feature(Feature::Organisers)?;
         let all = self
             .query(event_id, |sale, _| sale.convertible_vouchers())
             .await?;
@@ -163,9 +158,6 @@ impl Admin {
         event_id: u64,
         keys: Vec<u128>,
     ) -> Answer<Vec<Option<CardView>>> {
-        if self.require_feature(Feature::Organisers).is_err() {
-            return Ok(vec![None; keys.len()]);
-        }
         let (entry, mut cards) = (self.event_entry(event_id)?, Vec::new());
         self.ensure_organiser(&entry.organiser).await?;
         for keys in keys.chunks(CARDS_PER_CALL) {
@@ -203,9 +195,6 @@ impl Admin {
         is_test: bool,
         code: &str,
     ) -> Answer<Option<CardView>> {
-        if self.require_feature(Feature::Organisers).is_err() {
-            return Ok(None);
-        }
         let query = FindCards {
             is_test,
             keys: voucher::keys(code),

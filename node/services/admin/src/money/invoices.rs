@@ -12,7 +12,6 @@ use onsale_api::responses::Applied;
 use onsale_api::text::{id_text, time_text};
 use onsale_api::time_zone::Zone;
 use onsale_auth::role::Right;
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
 use onsale_domain::invoicing::Source;
@@ -172,7 +171,6 @@ impl InvoiceQuery {
 
 /// Returns the organiser that a request names, or else the caller's, or else the only one.
 fn owner(admin: &Admin, caller: &Operator, named: Option<String>) -> Answer<String> {
-    admin.require_feature(Feature::InvoiceDocuments)?;
     let only = || {
         <[String; 1]>::try_from(organisers(admin, caller))
             .ok()
@@ -412,17 +410,14 @@ pub async fn of_order(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Or
     })
 }
 
-/// Before the upgrade has finished, no order has numbered documents.
 async fn read_order(admin: &Admin, event_id: u64, order: OrderId) -> Answer<(SaleId, Vec<Record>)> {
     admin.event_entry(event_id)?;
-    let (event, mut found) = (SaleId(event_id), Vec::new());
-    if let Some(customers) = Customers::of(&**admin.router()) {
-        let reason = "the event or its organiser is unavailable. Try again shortly";
-        found = customers
-            .invoices_of(event, vec![order], false)
-            .await
-            .map_err(|_| Problem::new(Reason::NoLeader, reason))?;
-    }
+    let event = SaleId(event_id);
+    let reason = "the event or its organiser is unavailable. Try again shortly";
+    let unavailable = || Problem::new(Reason::NoLeader, reason);
+    let customers = Customers::of(&**admin.router()).ok_or_else(unavailable)?;
+    let found = customers.invoices_of(event, vec![order], false).await;
+    let mut found = found.map_err(|_| unavailable())?;
     let (actor, records) = found.pop().unwrap_or((event, Vec::new()));
     Ok((
         actor,
@@ -478,7 +473,6 @@ pub async fn missing_particulars(admin: &Admin, event_id: u64) -> Answer<Vec<&'s
     });
     let mut missing = seller(&admin.map(), &organiser).missing();
     if has_zero_rate.await?
-        && admin.has_feature(Feature::InvoiceDocuments)
         && zero_rate_reason(admin, &organiser)
             .await
             .is_ok_and(|it| it.is_empty())

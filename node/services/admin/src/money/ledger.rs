@@ -135,9 +135,7 @@ impl Admin {
             partners,
             payouts: settled.payouts,
             debts,
-            unknown_holders: self
-                .has_feature(onsale_domain::Feature::AccountHolders)
-                .then_some(unknown_holders),
+            unknown_holders: Some(unknown_holders),
         })
     }
 
@@ -277,13 +275,6 @@ impl Admin {
             self.direct_payout(event_id, &mut service, organiser.trim())
                 .await?;
         }
-        if let Service::RecordTransfer {
-            transfer: Transfer::TaxPassedOn { .. },
-            ..
-        } = service
-        {
-            self.require_feature(onsale_domain::Feature::AccountHolders)?;
-        }
         // A voucher is identified by a key that is derived from its code, which needs the sale's state.
         if let Service::RecordTransfer {
             transfer: Transfer::VoucherSold { key: voucher, .. },
@@ -291,9 +282,8 @@ impl Admin {
             ..
         } = &mut service
         {
-            let level = self.map().log_level();
             let lookup = self.query(event_id, move |sale, _| {
-                onsale_api::voucher::key_in(sale, &code, level)
+                onsale_api::voucher::key_in(sale, &code)
             });
             *voucher = lookup.await?;
             let amount = *amount;
@@ -320,7 +310,6 @@ impl Admin {
         key: IdempotencyKey,
         request: AgentPayment,
     ) -> Answer<responses::Applied> {
-        self.require_feature(onsale_domain::Feature::Agents)?;
         validate_text("reference", &request.reference, true)?;
         let (map, event, id) = (self.map(), self.event_entry(event_id)?, request.partner_id);
         let is_own = map

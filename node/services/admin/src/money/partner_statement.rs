@@ -5,7 +5,6 @@ use std::time::Duration;
 use onsale_api::accounting::LocalPeriod;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
-use onsale_domain::Feature;
 use onsale_domain::ids::PartnerId;
 use onsale_engine::account::{Account, AccountError};
 use onsale_proto::channel::v1::StatementLine;
@@ -46,7 +45,6 @@ impl Admin {
         period: &LocalPeriod,
         test_mode: bool,
     ) -> Answer<Table> {
-        self.require_feature(Feature::PartnerFeed)?;
         // The organiser's own clerks may not read its revenue.
         let own = caller
             .sells_as

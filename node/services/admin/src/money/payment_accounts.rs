@@ -108,9 +108,7 @@ pub async fn save(caller: &Caller, name: &str, form: PaymentAccountForm) -> Answ
     let admin = &*caller.admin;
     let mut account = validate(admin, name, form, &caller.by).await?;
     let old = admin.map().payment_accounts.get(&account.name).cloned();
-    // Nothing is recorded, and no change has a time, until the cluster's upgrade is finished.
-    let changes_fee =
-        account.changed_at_ms != 0 && old.is_some_and(|old| fee(&old) != fee(&account));
+    let changes_fee = old.is_some_and(|old| fee(&old) != fee(&account));
     if changes_fee {
         // Only the events remember former fees. Each records the current one when it reports its usage.
         let usage = events::usage(caller, &account).await?;

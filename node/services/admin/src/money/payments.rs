@@ -7,7 +7,6 @@ use onsale_actors::codec::record;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
-use onsale_domain::Feature;
 use onsale_domain::command::{Command, PaymentReference, Request};
 use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
 use onsale_domain::rejection::Rejection;
@@ -95,10 +94,7 @@ impl Admin {
         if !self.has_event(payment.event) {
             return Box::pin(self.store_unmatched(payment, &commands)).await;
         }
-        // During an upgrade, skip the commands that the older release does not know.
-        let current = self.map().log_level();
-        let level = current.max(Feature::Payments.level());
-        for command in commands.into_iter().filter(|it| it.level() <= level) {
+        for command in commands {
             self.record_update(payment.event, command)
                 .await
                 .inspect_err(|problem| {

@@ -4,11 +4,11 @@ use std::cmp::Reverse;
 
 use onsale_api::operation::Answer;
 use onsale_api::text::id_text;
+use onsale_domain::Sale;
 use onsale_domain::after_sale::GroupStage;
 use onsale_domain::ids::{OrderId, PartnerId, SaleId};
 use onsale_domain::order::OrderState;
 use onsale_domain::organiser::visits::{GetVisits, Visits};
-use onsale_domain::{Feature, Sale};
 use onsale_reports::Kind::{Count, Moment, Text};
 use onsale_reports::tallies::{Funnel, Tally as _};
 use onsale_reports::{Cell, Column, Table};
@@ -123,11 +123,7 @@ impl Admin {
                 event: SaleId(event_id),
             },
         );
-        let mut shops = if self.has_feature(Feature::ReferralLinks) {
-            self.query_organiser(&entry.organiser, &query).await?
-        } else {
-            Default::default()
-        };
+        let mut shops = self.query_organiser(&entry.organiser, &query).await?;
         shops.retain(|_, (_, visits)| visits.is_test == entry.test_mode);
         let (header, columns) = (
             self.report_header("shop-funnel", Some(&event)),

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
-use onsale_domain::Feature;
 use onsale_domain::exchange::queries::EventQuery;
 use onsale_domain::ids::{PartnerId, SaleId};
 use onsale_domain::policy::query::GetPolicy;
@@ -47,7 +46,6 @@ impl Admin {
         event_id: u64,
         is_series: bool,
     ) -> Answer<Table> {
-        self.require_feature(Feature::ReferralLinks)?;
         let event = self.event_entry(event_id)?;
         let mut links = BTreeMap::new();
         for date in self.dates_in_scope(event_id, &event.organiser, is_series) {

@@ -16,7 +16,7 @@ use onsale_domain::ids::{OrderId, SaleId};
 use onsale_domain::price::ShortString;
 use onsale_domain::rejection::Rejection;
 use onsale_domain::sale::PaymentTask;
-use onsale_domain::{ChargeName, Feature, Money};
+use onsale_domain::{ChargeName, Money};
 use onsale_payments::PaymentId;
 use onsale_proto::log::v1::PutStray;
 use onsale_proto::log::v1::map_change::Change;
@@ -32,7 +32,6 @@ impl Admin {
         payment: PaymentId,
         commands: &[Command<'_>],
     ) -> Result<(), Problem> {
-        self.require_feature(Feature::Payments)?;
         for entry in map_entries(payment, commands) {
             let put = self.parts.cluster.change_map(Change::PutStray(entry));
             match put.await {

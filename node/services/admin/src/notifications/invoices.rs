@@ -43,7 +43,7 @@ pub struct EventFacts<'a> {
     pub event_id: u64,
     pub map: &'a SeatMap,
     pub performance: &'a Performance,
-    /// For the documents that are not filed, because the cluster's upgrade is unfinished.
+    /// For a document that is not filed yet.
     pub seller: Seller,
 }
 

@@ -82,9 +82,6 @@ impl Admin {
         caller: &Operator,
     ) -> Result<PutMailServer, Problem> {
         let (mut put, secret) = server.to_stored(organiser(owner, caller)?.unwrap_or_default())?;
-        if put.oauth.is_some() {
-            self.require_level(onsale_cluster::level::MAIL_OAUTH)?;
-        }
         // A mail server's owner can read password-reset links, and could use them to keep access after their key has
         // expired. So only a key that never expires (0) may set one.
         self.must_not_outlive(caller, 0)

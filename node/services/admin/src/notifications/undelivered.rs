@@ -2,7 +2,6 @@
 //! destination of an event's default email.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use onsale_api::operation::Answer;
 use onsale_api::privacy::Person;
@@ -10,8 +9,6 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{self, Applied};
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
-use onsale_cluster::level::FIRST;
-use onsale_domain::Feature;
 use onsale_domain::after_sale::{OutboxTopic, RETRYING_MAX, SlowPaymentStage, UndeliveredMessage};
 use onsale_domain::command::{Resolution, Service};
 use onsale_domain::ids::IdempotencyKey;
@@ -23,23 +20,11 @@ use super::dispatcher::NO_SERVER;
 use crate::Admin;
 use crate::box_office::contact;
 
-/// How long a new cluster may serve requests before it raises its log level, the version of the replicated log's rules
-/// that decides which features are enabled.
-const FOUNDING_MAX: Duration = Duration::from_secs(2);
-
 impl Admin {
     /// Enables emails to buyers for a new event. Its policy can turn them off.
     pub(crate) async fn start_default_email(&self, event_id: u64) -> Answer<()> {
-        let cluster = &self.parts.cluster;
-        // The first event of a new cluster may be created before its features are enabled, so wait briefly for them.
-        let is_founding = || cluster.map().log_level() == FIRST && cluster.map().sales.len() == 1;
-        let mut version = cluster.map_version();
-        let founded = async { while is_founding() && version.changed().await.is_ok() {} };
-        let _is_older_cluster = tokio::time::timeout(FOUNDING_MAX, founded).await;
-        if self.has_feature(Feature::DefaultEmails) {
-            self.set_default_email(event_id, self.default_email(event_id, NO_SERVER)?)
-                .await?;
-        }
+        self.set_default_email(event_id, self.default_email(event_id, NO_SERVER)?)
+            .await?;
         Ok(())
     }
 
@@ -168,7 +153,6 @@ impl Admin {
         mut resolution: Resolution,
         to: Option<String>,
     ) -> Answer<Applied> {
-        self.require_feature(Feature::RetryLists)?;
         self.sync_default_email(event_id).await?;
         let (name, sequence) = (resolution.destination.clone(), resolution.sequence);
         let read = self.query(event_id, move |sale, _| {
@@ -269,7 +253,7 @@ impl Admin {
         if let Some((_, reason)) = candidate.errors().first() {
             return Err(Problem::bad_request(format!("to: {reason}")).into());
         }
-        if !candidate.mail.is_empty() && self.has_feature(Feature::ContactCorrections) {
+        if !candidate.mail.is_empty() {
             self.move_purchase_of(event_id, &message, to).await?;
         }
         let replica = self.fresh_replica(event_id).await?;

@@ -26,7 +26,6 @@ use onsale_cluster::author;
 use onsale_cluster::map::Map;
 use onsale_cluster::node::MapFailure;
 use onsale_cluster::types::{GroupId, ROOT_GROUP};
-use onsale_domain::Feature;
 use onsale_engine::forward::ForwardedRequest;
 use onsale_proto::log::v1::map_change::Change;
 use onsale_proto::log::v1::{ExtendTrail, PutAuditKey};
@@ -100,11 +99,8 @@ impl Admin {
 
     /// Records the current request in the audit log, with an otherwise empty change.
     pub async fn record_call(&self) -> Result<(), MapFailure> {
-        let cluster = &self.parts.cluster;
-        if Feature::AuditLog.is_active_at(cluster.map().log_level()) {
-            let empty = Change::ExtendTrail(ExtendTrail::default());
-            cluster.change_map(empty).await?;
-        }
+        let empty = Change::ExtendTrail(ExtendTrail::default());
+        self.parts.cluster.change_map(empty).await?;
         Ok(())
     }
 
@@ -112,16 +108,9 @@ impl Admin {
         &self,
         caller: &Operator,
         credentials: &(String, String),
-        mut query: Query,
+        query: Query,
     ) -> Answer<Page> {
-        self.require_feature(Feature::AuditLog)?;
         let map = self.map();
-        // A node of an earlier release would refuse the newer parameters.
-        if query.destinations {
-            self.require_level(onsale_cluster::level::AUDITED_VALUES)?;
-        } else if map.log_level() < onsale_cluster::level::AUDITED_VALUES {
-            query.max_scan = None;
-        }
         if let (Some(event_id), Some(organiser)) = (query.event_id, &caller.organiser) {
             self.check_event_owner(event_id, organiser)?;
         }
@@ -189,7 +178,6 @@ impl Admin {
 
     /// Signs the head of the cluster's audit log, once it covers everything that was acknowledged before this request.
     pub async fn checkpoint(&self, credentials: &(String, String)) -> Answer<SignedCheckpoint> {
-        self.require_feature(Feature::AuditLog)?;
         let signer = self.audit_signer().await?;
         let map = self.map();
         // Find the length at which the cluster's log contains every group's tree heads. This node's copy may lag, and
@@ -213,7 +201,6 @@ impl Admin {
 
     /// Records the tree head of each of a group's audit logs that has grown. A frozen sale keeps its earlier heads.
     pub async fn record_tree_heads(&self, group: GroupId) -> Answer<RecordedTreeHeads> {
-        self.require_feature(Feature::AuditLog)?;
         let cluster = &self.parts.cluster;
         let logs = self
             .audit_logs(group, AuditScope::Unfrozen, |_| true)
@@ -235,7 +222,6 @@ impl Admin {
 
     /// Exports a page of one audit log, with one record on each line.
     pub async fn audit_lines(&self, request: Lines) -> Answer<String> {
-        self.require_feature(Feature::AuditLog)?;
         let name = request.trail.as_deref().unwrap_or(CLUSTER);
         let log = match event_of(name) {
             Some(event_id) => {

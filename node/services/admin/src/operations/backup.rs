@@ -14,7 +14,6 @@ use onsale_backup::ProbeFailure;
 use onsale_backup::service::{BackupService, Destination};
 use onsale_cluster::map::MapRejection;
 use onsale_cluster::node::MapFailure;
-use onsale_domain::Feature;
 use onsale_proto::log::v1::PutBackup;
 use onsale_proto::log::v1::map_change::Change;
 use onsale_units::message;
@@ -190,7 +189,6 @@ impl Admin {
     }
 
     fn changeable_backup(&self) -> Answer<&Arc<BackupService>> {
-        self.require_feature(Feature::StoredBackup)?;
         self.require_owner()?;
         let service = self.backup.service.get().filter(|it| !it.config.is_on());
         service.ok_or_else(|| conflict(message!("backup.from_file")))

@@ -9,7 +9,6 @@ use onsale_api::requests::SetRelease;
 use onsale_api::responses::{ReleaseList, ReleaseView};
 use onsale_cluster::map::{FEATURE_FLAGS_MAX, Map, MapRejection};
 use onsale_cluster::node::MapFailure;
-use onsale_domain::Feature;
 use onsale_proto::log::v1::PutRelease;
 use onsale_proto::log::v1::map_change::Change;
 use ring::rand::{SecureRandom as _, SystemRandom};
@@ -55,7 +54,6 @@ impl Admin {
     }
 
     pub async fn set_feature_flag(&self, request: SetRelease) -> Answer<ReleaseList> {
-        self.require_feature(Feature::FeatureFlags)?;
         let cluster = &self.parts.cluster;
         for _ in 0..ATTEMPTS {
             let map = cluster.map();

@@ -2,7 +2,6 @@
 
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
-use onsale_domain::Feature;
 use onsale_proto::log::v1::map_change::Change;
 use onsale_proto::log::v1::{PutInvitation, TakeInvitation};
 
@@ -12,7 +11,6 @@ const LIFETIME_MS: u64 = 3_600_000;
 
 impl Admin {
     pub async fn keep_invitation(&self, (id, encrypted): (String, Vec<u8>)) -> Answer<()> {
-        self.require_feature(Feature::Invitations)?;
         let made_at_ms = self.now_ms();
         let put = PutInvitation {
             id,

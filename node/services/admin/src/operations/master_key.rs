@@ -15,7 +15,6 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_cluster::map::MapRejection;
 use onsale_cluster::node::MapFailure;
 use onsale_cluster::types::ROOT_GROUP;
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_engine::master_key::{envelope_keys, status, status_of, stored_secrets};
@@ -102,7 +101,6 @@ impl Admin {
     }
 
     pub async fn rotate_master_key(&self, request: RotateMasterKey) -> Answer<MasterKey> {
-        self.require_feature(Feature::KeyRotation)?;
         let key_id = u64::from_str_radix(&request.key_id, 16).map_err(|_| {
             Problem::bad_request("key_id: must be the 16-digit ID of a key, not the key itself")
         })?;
@@ -137,7 +135,6 @@ impl Admin {
     }
 
     pub async fn revoke_links(&self) -> Answer<MasterKey> {
-        self.require_feature(Feature::KeyRotation)?;
         let master = self.shop_master().await.map_err(conflict)?;
         // A node with the wrong key must not write a keyring, because the first one fixes the cluster's key for good.
         if self.master_key().await.key_id != Some(key_name(master.key_id())) {

@@ -17,7 +17,6 @@ use onsale_api::requests::{ChangePrivacy, SubjectQuery};
 use onsale_api::responses;
 use onsale_api::text::{id_text, time_text};
 use onsale_cluster::node::Indexes;
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId};
 use onsale_domain::organiser::customers::consents::Reach;
@@ -78,7 +77,6 @@ impl Admin {
         partner: PartnerId,
         person: &Person,
     ) -> Answer<Arc<Envelope>> {
-        self.require_feature(Feature::PersonalData)?;
         self.event_master_key(&self.leading_replica(event_id)?)
             .await?;
         let router = Arc::clone(self.router());
@@ -288,13 +286,10 @@ impl Admin {
         caller: &Operator,
         query: &SubjectQuery,
     ) -> Answer<Findings> {
-        self.require_feature(Feature::PersonalData)?;
         let search = self.personal_search(|it| caller.can_access(it), query.partner());
         let criterion = query.criterion()?;
         let findings = match &criterion {
-            Criterion::Text(Field::Mail, mail) if self.has_feature(Feature::ContactCorrections) => {
-                search.find_owned(mail, true).await
-            }
+            Criterion::Text(Field::Mail, mail) => search.find_owned(mail, true).await,
             criterion => search.find(criterion).await,
         };
         let mut findings = findings.map_err(problem)?;

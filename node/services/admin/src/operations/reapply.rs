@@ -14,8 +14,8 @@ use onsale_api::text::id_text;
 use onsale_backup::reapply::Report;
 use onsale_cluster::map::Map;
 use onsale_cluster::types::GroupId;
+use onsale_domain::SaleImage;
 use onsale_domain::ids::SaleId;
-use onsale_domain::{Feature, SaleImage};
 use tokio::sync::oneshot;
 
 use crate::Admin;
@@ -23,7 +23,6 @@ use crate::refusals::{internal, no_leader};
 
 impl Admin {
     pub async fn reapply(&self, event_id: u64, request: Reapply) -> Answer<Reapplied> {
-        self.require_feature(Feature::Moves)?;
         self.leading_replica(event_id)?;
         let image = self.query(event_id, |sale, _| sale.image()).await?;
         let (is_dry_run, now_ms) = (request.dry_run, self.confirmed_ms());

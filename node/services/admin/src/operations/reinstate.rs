@@ -18,7 +18,7 @@ use onsale_domain::order::{Order, OrderState};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::venue::SectionPlan;
 use onsale_domain::waiting_room::Token;
-use onsale_domain::{ChargeName, Feature, Money};
+use onsale_domain::{ChargeName, Money};
 
 use self::blocks::{Block, encode};
 use crate::Admin;
@@ -145,10 +145,6 @@ impl Admin {
         blocks: &[Block],
     ) -> Answer<()> {
         let (hold, order) = (lost.hold, lost.order);
-        // Purchase options (`wishes`) and long payment references need an upgraded cluster.
-        if lost.wishes.is_some() || lost.payment.is_long() {
-            self.require_feature(Feature::PurchaseOptions)?;
-        }
         let payment_exists = self.query(event_id, move |sale, _| sale.payment(order).is_some());
         let has_pending_payment = payment_exists.await? && lost.provider.is_some();
         // A pending payment still has its hold, which the restore has extended. Any other order needs a matching hold.

@@ -7,7 +7,6 @@ use onsale_api::responses::{BreakerList, BreakerView, Shedding};
 use onsale_api::shedding::Class;
 use onsale_api::timestamp;
 use onsale_auth::breaker::BreakerState;
-use onsale_domain::Feature;
 use onsale_proto::log::v1::PutBrake;
 use onsale_proto::log::v1::map_change::Change;
 
@@ -80,7 +79,6 @@ impl Admin {
 
     /// Overrides a breaker, or load shedding if the name is empty. Without a duration, it ends the override.
     async fn put_override(&self, breaker: String, classes: u8, for_s: Option<u32>) -> Answer<()> {
-        self.require_feature(Feature::LoadShedding)?;
         let set_at_ms = self.confirmed_ms();
         let change = Change::PutBrake(PutBrake {
             breaker,

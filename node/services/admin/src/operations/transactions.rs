@@ -8,9 +8,9 @@ use onsale_api::problem::Problem;
 use onsale_api::transactions::{
     DiscrepancyView, ITEMS_MAX, PendingWork, ResolverStarted, TransactionList,
 };
+use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, SaleId};
-use onsale_domain::{Feature, Sale};
 use onsale_engine::archive::ArchiveSummary;
 use tokio::time::{sleep, timeout};
 
@@ -60,7 +60,6 @@ impl Admin {
 
     /// Starts the resolver in one actor, or in all. Their leaders carry it out.
     pub async fn start_resolver(&self, only: Option<u64>) -> Answer<ResolverStarted> {
-        self.require_feature(Feature::Protocol)?;
         let mut actors = self.created_actors();
         if let Some(only) = only {
             actors.retain(|actor| *actor == only);

@@ -91,32 +91,6 @@ pub(super) fn sessions<'a>(
     own.map(session).map(Arc::new).collect()
 }
 
-pub(crate) fn session_to_proto(owner: &str, session: &Session) -> Till {
-    let step = |step: &Step| TillStep {
-        action: i32::from(match step.action {
-            Action::Open => TillAction::Open,
-            Action::Join => TillAction::Join,
-            Action::MoveCash => TillAction::MoveCash,
-            Action::Close => TillAction::Close,
-        }),
-        call: id_text(step.call),
-        clerk: step.clerk.clone(),
-        at_ms: step.at_ms,
-        amount: step.amount,
-        expected: step.expected,
-        note: step.note.clone(),
-    };
-    Till {
-        id: id_text(session.id),
-        organiser: owner.to_owned(),
-        name: session.name.clone(),
-        partner_id: session.partner.0,
-        currency: session.currency.clone(),
-        test_mode: session.test_mode,
-        steps: session.steps.iter().map(step).collect(),
-    }
-}
-
 /// Converts those of the map's halls that belong to `owner`.
 pub(super) fn halls<'a>(owner: &str, halls: impl IntoIterator<Item = &'a PutHall>) -> Vec<Hall> {
     let own = halls.into_iter().filter(|hall| hall.organiser == owner);

@@ -11,7 +11,6 @@ use onsale_api::operation::{Answer, Refusal};
 use onsale_cluster::author;
 use onsale_cluster::map::SaleState;
 use onsale_cluster::types::ROOT_GROUP;
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::organiser::IsMigrated;
@@ -37,9 +36,7 @@ impl Admin {
         let mut migrated_at = BTreeMap::new();
         loop {
             sleep(INTERVAL).await;
-            if cluster.leader(ROOT_GROUP) != Some(cluster.node_id())
-                || !self.has_feature(Feature::Organisers)
-            {
+            if cluster.leader(ROOT_GROUP) != Some(cluster.node_id()) {
                 continue;
             }
             for organiser in self.unfinished_organisers() {

@@ -9,7 +9,6 @@ use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::rehearsal::{RehearsalReport, StartRehearsal};
 use onsale_auth::username;
-use onsale_cluster::level;
 use onsale_cluster::map::SaleEntry;
 use onsale_domain::ids::SaleId;
 use onsale_engine::offer::opens_at_ms;
@@ -96,9 +95,6 @@ impl Admin {
     }
 
     pub(super) async fn store_rehearsal(&self, mut result: PutRehearsal) -> Answer<()> {
-        if self.map().log_level() < level::REHEARSALS {
-            return Ok(());
-        }
         while result.encoded_len() > STEPS_BYTES_MAX {
             let least = result.steps.iter().rposition(|it| !has_failed(it));
             result.steps.remove(least.unwrap_or(result.steps.len() - 1));

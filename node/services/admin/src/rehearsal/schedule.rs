@@ -8,7 +8,6 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use onsale_api::operation::Answer;
 use onsale_api::rehearsal::{RehearsalVerdict, StartRehearsal};
-use onsale_cluster::level;
 use onsale_domain::rejection::Phase;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::offer;
@@ -101,8 +100,7 @@ impl Admin {
         let map = self.map();
         let series = |id: u64| map.series.get(&id).map_or(id, |it| it.series_id);
         let mut stored = map.rehearsals.values();
-        map.log_level() >= level::REHEARSALS
-            && LEAD_MS.contains(&(opens_at_ms - self.now_ms() as i64))
+        LEAD_MS.contains(&(opens_at_ms - self.now_ms() as i64))
             && !stored
                 .any(|it| it.opens_at_ms == opens_at_ms && series(it.sale_id) == series(event_id))
     }

@@ -1,6 +1,6 @@
 //! Stores the owners' emails in the cluster map before their change is made, and sends them at least once.
 //!
-//! The root group's leader sends them. Emails that the map cannot take, because it is full or an upgrade is unfinished,
+//! The root group's leader sends them. Emails that the map cannot take, because it is full,
 //! wait in the memory of the node that made the change.
 
 use std::collections::BTreeMap;
@@ -9,10 +9,10 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use onsale_api::operation::Answer;
+use onsale_cluster::author;
 use onsale_cluster::map::Map;
 use onsale_cluster::node::MapFailure;
 use onsale_cluster::types::ROOT_GROUP;
-use onsale_cluster::{author, level};
 use onsale_proto::log::v1::change_owner_emails::Step;
 use onsale_proto::log::v1::map_change::Change;
 use onsale_proto::log::v1::{ChangeOwnerEmails, OwnerEmail, OwnerEmails};
@@ -74,9 +74,7 @@ impl Admin {
             undecided: 1,
             unsent,
         });
-        let replicated =
-            (self.map().log_level() >= level::OWNER_EMAILS).then_some(Outbox::Replicated);
-        for outbox in replicated.into_iter().chain([Outbox::Local]) {
+        for outbox in [Outbox::Replicated, Outbox::Local] {
             match self.change_outbox(outbox, step.clone()).await {
                 Ok(()) => return Ok(Some((outbox, id))),
                 Err(MapFailure::Rejected(_)) => {}

@@ -15,7 +15,6 @@ use onsale_auth::role::Role;
 use onsale_cluster::author;
 use onsale_cluster::map::{Map, MapRejection, Partner};
 use onsale_cluster::node::MapFailure;
-use onsale_domain::Feature;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_engine::sellers::SellerRule;
 use onsale_proto::log::v1::ChangeSellers;
@@ -86,7 +85,6 @@ impl Admin {
         organiser: String,
         request: InviteAgent,
     ) -> Answer<InvitedAgent> {
-        self.require_feature(Feature::Agents)?;
         self.require_owner()?;
         if organiser.is_empty() {
             return Err(Problem::bad_request(message!("agents.organiser")).into());
@@ -187,7 +185,6 @@ impl Admin {
         partner_id: u32,
         action: Action,
     ) -> Answer<()> {
-        self.require_feature(Feature::Agents)?;
         let change = Change::ChangeSellers(ChangeSellers {
             organiser: organiser.into(),
             partner_id,

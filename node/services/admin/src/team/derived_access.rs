@@ -10,7 +10,6 @@ use onsale_api::text::time_text;
 use onsale_api::{requests, team};
 use onsale_auth::{Identity, Refused, username};
 use onsale_cluster::map::{ApiKey, Map};
-use onsale_domain::Feature;
 use onsale_proto::log::v1::map_change::Change;
 use onsale_proto::log::v1::{ReplaceKey, RevokeKey};
 
@@ -20,12 +19,9 @@ use crate::team::partners::roles_of;
 use crate::{Admin, auth_problem};
 
 impl Admin {
-    /// Returns the caller's stored key, if sources are recorded and the caller has one.
+    /// Returns the caller's stored key, if it has one.
     fn creator(&self, caller: &Operator) -> Result<Option<ApiKey>, Problem> {
         let map = self.map();
-        if !Feature::DerivedAccess.is_active_at(map.log_level()) {
-            return Ok(None);
-        }
         // The configured key and the people of a configured issuer (`SUBJECT at ISSUER`) are not stored.
         let id = caller.key_id.as_str();
         let is_configured = id == &*Identity::first_operator().key_id || id.contains(" at ");

@@ -16,7 +16,6 @@ use onsale_auth::role::{Role, Roles};
 use onsale_auth::secret::random;
 use onsale_auth::{password, password_link, username};
 use onsale_cluster::map::{ApiKey, Map};
-use onsale_domain::Feature;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::rejection::Rejection;
 use onsale_proto::log::v1::map_change::Change;
@@ -136,7 +135,6 @@ impl Admin {
         request: InviteMember,
         as_agent: bool,
     ) -> Answer<(u32, MemberLink)> {
-        self.require_feature(Feature::Team)?;
         let owner = request.organiser.map(|name| name.trim().to_owned());
         let organiser = crate::organiser(owner, caller)?.unwrap_or_default();
         let name = team::username(&request.email)?;
@@ -146,13 +144,11 @@ impl Admin {
             console_url: console_url(&request.console_url)?.into(),
             invited_until_ms: self.now_ms() + INVITATION_MS,
             link_source: self.link_source(caller)?,
+            language: request.language.chars().take(LANGUAGE_CHARS_MAX).collect(),
             is_agent: as_agent,
             all_orders: as_agent.then_some(false),
             ..Access::default()
         };
-        if self.require_feature(Feature::SecondFactors).is_ok() {
-            access.language = request.language.chars().take(LANGUAGE_CHARS_MAX).collect();
-        }
         let settings = EditMember {
             name: request.name,
             roles: request.roles,

@@ -15,7 +15,6 @@ use onsale_cluster::author;
 use onsale_cluster::map::{ApiKey, MapRejection, Partner, RootAuditLog};
 use onsale_cluster::node::MapFailure;
 use onsale_cluster::types::ROOT_GROUP;
-use onsale_domain::Feature;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::rejection::Rejection;
 use onsale_proto::log::v1 as log;
@@ -166,9 +165,6 @@ impl Admin {
             return Err(Problem::bad_request(reason).into());
         }
         self.must_not_outlive(caller, until_ms)?;
-        if all_orders.is_some() {
-            self.require_feature(Feature::OrderScope)?;
-        }
         self.require_confirmation()?;
         let source = self.key_source(caller)?;
         // A partner's or operator's key without restrictions needs no `Access` record.
@@ -199,7 +195,6 @@ impl Admin {
         // Build the map entry, and the secret to return: a person's password, or else the API key.
         let (put, secret) = match (person, access) {
             (Some(person), Some(access)) => {
-                self.require_feature(Feature::Roles)?;
                 let key_id = match &earlier {
                     Some(key_id) if username::without_suffix(key_id) == person.name => {
                         key_id.clone()
@@ -225,9 +220,6 @@ impl Admin {
                 (put, password)
             }
             (_, access) => {
-                if access.is_some() {
-                    self.require_feature(Feature::Roles)?;
-                }
                 let put = PutKey {
                     key_id: new_key.key_id,
                     partner_id: partner_id.unwrap_or(0),

@@ -11,7 +11,6 @@ use onsale_auth::role::Right;
 use onsale_auth::{password, password_link};
 use onsale_cluster::author::{self, Author};
 use onsale_cluster::map::ApiKey;
-use onsale_domain::Feature;
 use onsale_proto::log::v1::Byline;
 use onsale_units::message;
 
@@ -50,7 +49,6 @@ impl Admin {
         lifetime: Duration,
     ) -> Result<Token, Problem> {
         let code = request.code.as_deref();
-        self.require_feature(Feature::Team)?;
         if !password::LEN.contains(&request.new_password.chars().count()) {
             let (min, max) = password::LEN.into_inner();
             return Err(Problem::bad_request(message!("team.length", min, max)));
@@ -146,7 +144,6 @@ impl Admin {
 
     /// Emails a link to each account with this address. It does not wait, so its timing reveals no account.
     pub fn forgot_password(self: Arc<Self>, request: ForgotPassword) -> Result<(), Problem> {
-        self.require_feature(Feature::Team)?;
         let map = self.map();
         for key_id in usernames::candidates(&map, &request.email) {
             let may_reset = |key: &&ApiKey| match member(key) {

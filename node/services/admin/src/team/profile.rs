@@ -3,7 +3,6 @@
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::profile::{AvailableLanguage, LanguageChoice, OfferedLanguages, Profile};
-use onsale_domain::Feature;
 use onsale_proto::log::v1::OfferLanguages;
 use onsale_proto::log::v1::map_change::Change;
 use onsale_tickets::pdf::Logo;
@@ -56,7 +55,6 @@ impl Admin {
         caller: &Operator,
     ) -> Answer<OfferedLanguages> {
         let organiser = organiser(owner, caller)?.unwrap_or_default();
-        self.require_feature(Feature::OfferedLanguages)?;
         let (known, mut languages) = (self.languages(), Vec::<String>::new());
         for typed in choice
             .offered

@@ -20,7 +20,6 @@ use onsale_auth::secret::random;
 use onsale_auth::username;
 use onsale_cluster::author;
 use onsale_cluster::map::ApiKey;
-use onsale_domain::Feature;
 use onsale_engine::master_key::second_factor_context;
 use onsale_proto::log::v1::map_change::Change;
 use onsale_proto::log::v1::{RequireSecondFactor, SecondFactor};
@@ -177,7 +176,6 @@ impl Admin {
 
     fn confirmed_account(&self, token: &str) -> Result<(ApiKey, AccessClaims), Problem> {
         let (user, session) = self.own_account(token)?;
-        self.require_feature(Feature::SecondFactors)?;
         require_recent(&session, self.router().latest_ms())?;
         Ok((user, session))
     }
@@ -312,7 +310,6 @@ impl Admin {
         requested: Option<String>,
         is_required: bool,
     ) -> Answer<()> {
-        self.require_feature(Feature::SecondFactors)?;
         let team = organiser(requested, caller)?.unwrap_or_default();
         self.must_not_outlive(caller, 0)
             .map_err(|problem| problem.with_explanation(message!("team.factor.temporary")))?;

@@ -18,7 +18,6 @@ use onsale_auth::issuer::{Claims, IssuerConfig};
 use onsale_auth::pass::PassKeys as _;
 use onsale_auth::password;
 use onsale_auth::role::Right;
-use onsale_domain::Feature;
 use onsale_engine::master_key::sign_on_context;
 use onsale_proto::log::v1::PutIdentityProvider;
 use onsale_proto::log::v1::map_change::Change;
@@ -65,7 +64,6 @@ impl Admin {
         requested: Option<String>,
         request: Option<SetIdentityProvider>,
     ) -> Answer<()> {
-        self.require_feature(Feature::Team)?;
         let owner = organiser(requested, caller)?.unwrap_or_default();
         // The provider can sign in as any member for as long as it is set up, so the caller's own access must have no
         // end (0).
@@ -218,7 +216,6 @@ impl Admin {
         request: &StartSignOn,
         secret: String,
     ) -> Result<(Client, Attempt), Problem> {
-        self.require_feature(Feature::Team)?;
         let base = self.console_url(console_url(&request.console_url)?);
         let redirect_uri = format!("{base}/sso/callback");
         let unknown = || Problem::bad_request("provider: is not set up. Reload the sign-in page");

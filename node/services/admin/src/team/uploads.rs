@@ -10,7 +10,6 @@ use onsale_api::{requests, timestamp};
 use onsale_cluster::author;
 use onsale_cluster::map::{Map, MapRejection, SaleEntry};
 use onsale_cluster::uploads::UploadFailure;
-use onsale_domain::Feature;
 use onsale_proto::log::v1::map_change::Change;
 use onsale_proto::log::v1::{self as log, PutUpload, RemoveUpload};
 use onsale_tickets::picture::Picture;
@@ -31,7 +30,6 @@ impl Admin {
         let put = self
             .parse_for(&owner, move || upload_record(organiser, name, content))
             .await??;
-        self.require_feature(Feature::Branding)?;
         let uploaded = UploadedPicture::from(self.map().upload_entry(&put.id).unwrap_or(&put));
         match author::with_organiser(&owner, self.parts.cluster.put_upload(put)).await {
             Ok(()) => Ok(uploaded),
@@ -89,7 +87,6 @@ impl Admin {
     }
 
     pub async fn change_upload_settings(&self, change: UploadSettings) -> Answer<UploadSettings> {
-        self.require_feature(Feature::UploadFiles)?;
         if change.keep_unused_hours == Some(0) {
             return Err(Problem::bad_request("keep_unused_hours: must be at least 1").into());
         }
@@ -146,7 +143,6 @@ impl Admin {
 
     /// Changes the cluster map, with an audit record that the organiser can read.
     pub async fn change_for_organiser(&self, organiser: &str, change: Change) -> Answer<()> {
-        self.require_feature(Feature::Branding)?;
         author::with_organiser(organiser, self.change_map(change)).await
     }
 }

@@ -42,8 +42,6 @@ pub struct Saved {
     /// The rules and ticket types that have generated or imported codes.
     pub code_targets: Vec<Target>,
     pub is_cancelled: bool,
-    /// Whether new price lists use the current price calculation, instead of that of version 0.2.
-    pub is_corrected: bool,
     pub shop_channel: u16,
 }
 

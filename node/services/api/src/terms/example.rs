@@ -143,8 +143,7 @@ impl Draft {
                     .map(format_time),
                 ..Examples::default()
             },
-            order: list.map(|mut list| {
-                list.allow_corrected(saved.is_corrected);
+            order: list.map(|list| {
                 with_event(&saved.map, saved.starts_at_ms, |event| {
                     list.preview(&request, Some(event))
                         .map(|it| it.with_fare(fare))

@@ -32,7 +32,6 @@ fn saved(prices: &str, policy: &str) -> Saved {
         map: Arc::new(map),
         zone: Zone::find("Europe/Berlin").unwrap(),
         starts_at_ms,
-        is_corrected: true,
         ..Saved::default()
     }
 }

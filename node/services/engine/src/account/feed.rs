@@ -13,7 +13,7 @@ use prost::Message as _;
 use tokio::time::{Instant, sleep};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use super::{Account, AccountError, PATIENCE, RETRY_DELAY, ask_leader, upgraded_cluster};
+use super::{Account, AccountError, PATIENCE, RETRY_DELAY, ask_leader, started_cluster};
 use crate::routing::Router;
 
 const PAGE_MAX: u32 = 500;
@@ -32,7 +32,7 @@ impl Account {
         let skips_past = position.trim().eq_ignore_ascii_case("now");
         let stored = self.parse_position(if skips_past { "" } else { position.trim() })?;
         let (mut groups, mut turn) = (Vec::new(), stored.turn);
-        for &group_id in upgraded_cluster(router)?.map().groups.keys() {
+        for &group_id in started_cluster(router)?.map().groups.keys() {
             let known = stored.groups.iter().find(|it| it.group_id == group_id);
             groups.push(known.copied().unwrap_or(GroupPosition {
                 group_id,

@@ -19,7 +19,7 @@ use onsale_proto::channel::v1::{StatementAmounts, StatementLine};
 use onsale_proto::cluster::v1::{AccountPart, AccountQuery, EventPeriod};
 use tokio::time::{Instant, sleep};
 
-use super::{Account, AccountError, PATIENCE, RETRY_DELAY, ask_leader, upgraded_cluster};
+use super::{Account, AccountError, PATIENCE, RETRY_DELAY, ask_leader, started_cluster};
 use crate::routing::Router;
 
 const EVENTS_PER_CALL: usize = 200;
@@ -36,7 +36,7 @@ impl Account {
         deadline: Instant,
     ) -> Result<Vec<StatementLine>, AccountError> {
         let period_ms = crate::timeline::in_any_zone(in_zone(period, &Zone::default())?);
-        let cluster = upgraded_cluster(router)?;
+        let cluster = started_cluster(router)?;
         let (map, mut pending) = (cluster.map(), Vec::new());
         if cluster.is_stale(onsale_cluster::types::ROOT_GROUP) {
             return Err(AccountError::Failed(NoLeader));

@@ -100,7 +100,6 @@ async fn long_downtime_is_confirmed_by_a_second_source() {
     for source in ["operator", "kernel", "standby"] {
         let mut node = Node::start(CHECKPOINT, &[gap]).await;
         assert!(!node.clock.confirm(node.at(gap - HOUR)));
-        node.clock.observe_caller_time(node.at(gap + HOUR));
         assert_eq!(node.run(5, &[gap]).await, (Provisional, 0));
         match source {
             "operator" => assert!(node.clock.confirm(node.at(gap - 50_000))),
@@ -125,7 +124,6 @@ async fn correction_in_either_direction_needs_no_restart() {
             .update_events_ahead(&[(1, node.at(0)), (2, node.at(-HOUR / 6))]);
         assert_eq!(node.clock.events_ahead(), [1]);
         node.run(0, &[jump]).await;
-        node.clock.observe_caller_time(node.at(jump));
         assert_eq!(node.run(100, &[jump]).await, (Provisional, -HOUR / 6));
         node.readings.is_synchronised = true;
         assert_eq!(node.run(0, &[jump]).await, (Confirmed, jump));
@@ -167,21 +165,6 @@ async fn log_that_is_ahead_does_not_advance_the_clock() {
     assert_eq!(node.run(30, &[-9 * DAY]).await, (Provisional, -9 * DAY));
     assert_eq!(node.clock.checkpoint(), None);
     assert_eq!(node.run(0, &[DAY]).await, (Provisional, -30_000));
-    assert_eq!(node.run(0, &[0]).await, (Confirmed, 0));
-}
-
-#[tokio::test(start_paused = true)]
-async fn caller_moves_the_time_without_confirming_it() {
-    let mut node = Node::start(CHECKPOINT, &[DAY]).await;
-    // A caller is ignored while an event is scheduled within the gap.
-    node.readings.schedule_ms = vec![node.at(HOUR)];
-    node.run(0, &[DAY]).await;
-    node.clock.observe_caller_time(node.at(DAY));
-    node.readings.schedule_ms = vec![node.at(-HOUR), node.at(2 * DAY)];
-    assert_eq!(node.run(0, &[DAY]).await, (Provisional, 0));
-    node.clock.observe_caller_time(node.at(DAY));
-    assert_eq!(node.run(99, &[DAY]).await, (Provisional, DAY));
-    assert_eq!(node.clock.checkpoint().unwrap().confirmed_ms, node.at(0));
     assert_eq!(node.run(0, &[0]).await, (Confirmed, 0));
 }
 

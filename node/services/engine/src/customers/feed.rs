@@ -11,13 +11,13 @@ use futures::FutureExt as _;
 use onsale_actors::SaleHandle;
 use onsale_actors::codec::answer::FailureReason;
 use onsale_cluster::types::GroupId;
+use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::ids::SaleId;
 use onsale_domain::organiser::customers::{
     BLOCK_BITS, Block, GetChecksums, GetMirrors, Mirror, Scanned, updates,
 };
 use onsale_domain::rejection::Rejection;
-use onsale_domain::{Feature, Sale};
 use tokio::task::yield_now;
 use tokio::time::sleep;
 
@@ -81,7 +81,7 @@ impl Customers {
         for round in 0..u64::MAX {
             sleep(INTERVAL).await;
             let map = self.cluster.map();
-            if !Feature::Customers.is_active_at(map.log_level()) || !self.cluster.ready() {
+            if !self.cluster.ready() {
                 continue;
             }
             let all = events_by_organiser(&map);

@@ -269,7 +269,7 @@ impl MasterKeys {
         terms.map(|term| self.hash(event_id, "word", term.as_bytes()))
     }
 
-    /// Adds the tags of the folded (normalised) name if they all fit. Older nodes still search by the other tags.
+    /// Adds the tags of the folded (normalised) name if they all fit.
     fn with_folded(&self, event_id: u64, person: &Person, words: Vec<Tag>) -> Vec<Tag> {
         let mut all = self.name_tags(event_id, &person.name);
         all.extend(self.term_tags(event_id, &person.terms()).into_all());

@@ -7,7 +7,6 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use onsale_auth::secret::random;
 use onsale_auth::{Caller, OverLimit};
-use onsale_cluster::level;
 use onsale_cluster::map::MapRejection;
 use onsale_cluster::node::MapFailure;
 use onsale_domain::ids::PartnerId;
@@ -35,7 +34,6 @@ pub enum WebhookError {
     NotFound,
     TooMany,
     KeyRevoked,
-    NeedsUpgrade,
     /// The node cannot generate, encrypt or decrypt a secret.
     NoSecret,
     OverLimit(OverLimit),
@@ -59,9 +57,6 @@ impl Requests {
         node.request_limit
             .check(caller.partner, 1)
             .map_err(WebhookError::OverLimit)?;
-        if node.router.log_level() < level::PARTNER_WEBHOOKS {
-            return Err(WebhookError::NeedsUpgrade);
-        }
         let map = node
             .cluster
             .change_map(Change::ExtendTrail(Default::default()))
@@ -323,7 +318,6 @@ impl Requests {
             Ok(page) if text.eq_ignore_ascii_case("now") => Ok(page.position),
             Ok(_) => Ok(text.to_owned()),
             Err(AccountError::Invalid { why, .. }) => Err(WebhookError::Invalid("position", why)),
-            Err(AccountError::NeedsUpgrade) => Err(WebhookError::NeedsUpgrade),
             Err(AccountError::Failed(reason)) => Err(WebhookError::Failed(reason)),
         }
     }

@@ -103,9 +103,7 @@ impl Received<'_> {
 
     /// A buyer who was erased could not receive the ticket.
     fn can_give_back(&self) -> bool {
-        self.gift.can_give_back
-            && self.sale.offer.has_gift_offers
-            && self.found.details.contact.is_some()
+        self.gift.can_give_back && self.found.details.contact.is_some()
     }
 
     fn invitation(&self) -> Markup {

@@ -5,11 +5,10 @@ use bytes::Bytes;
 use onsale_actors::codec::{rules, venue};
 use onsale_api::operation::NewEvent;
 use onsale_api::problem::{Problem, Reason};
-use onsale_cluster::level::Level;
+use onsale_domain::Sale;
 use onsale_domain::ids::{IdempotencyKey, SeatRef};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::venue::{SectionPlan, Venue, VenueError};
-use onsale_domain::{Feature, Sale};
 use onsale_plan::{Options, StageChoice};
 use prost::Message as _;
 use xxhash_rust::xxh3::Xxh3;
@@ -36,25 +35,20 @@ pub(super) struct Blueprint {
 
 impl Blueprint {
     /// This is slow for a large plan.
-    pub fn build(event: &NewEvent, level: Level) -> Result<Blueprint, Problem> {
+    pub fn build(event: &NewEvent) -> Result<Blueprint, Problem> {
         let options = Options {
             dedupe: event.dedupe,
             stage: event.stage.as_deref().map(StageChoice::from),
             ..Options::default()
         };
         let mut imported = onsale_plan::read(&event.plan, &options).map_err(invalid_plan)?;
-        let (_, with_drawing) = onsale_plan::layout_bytes(&imported.seat_map).map_err(internal)?;
+        let (_, layout) = onsale_plan::layout_bytes(&imported.seat_map).map_err(internal)?;
         // The seed ignores the drawing and the slots, so that a creation begun by an earlier release can be retried.
         (imported.seat_map.stage, imported.seat_map.shapes) = (None, Vec::new());
         for section in &mut imported.seat_map.sections {
             section.slot = None;
         }
-        let (etag, plain) = onsale_plan::layout_bytes(&imported.seat_map).map_err(internal)?;
-        let layout = if Feature::PlanDrawings.is_active_at(level) {
-            with_drawing
-        } else {
-            plain
-        };
+        let (etag, _) = onsale_plan::layout_bytes(&imported.seat_map).map_err(internal)?;
         if let Some(problem) = minimum_quotas_problem(&event.rules, capacity(&imported.venue)) {
             return Err(problem);
         }
@@ -166,15 +160,15 @@ mod tests {
     }
 
     #[test]
-    fn drawing_is_stored_from_log_level_3_and_keeps_the_seed() {
+    fn drawing_is_stored_but_does_not_change_the_seed() {
         let event = event(onsale_plan::theatre().to_json());
-        let [(has_stage_at_2, seed_at_2), (has_stage_at_3, seed_at_3)] = [2, 3].map(|level| {
-            let blueprint = Blueprint::build(&event, level).map_err(drop).unwrap();
-            let (_, map) = onsale_plan::layout_from_bytes(&blueprint.layout).unwrap();
-            (map.stage.is_some(), blueprint.hash_seed)
-        });
-        assert!(!has_stage_at_2 && has_stage_at_3);
-        assert_eq!(seed_at_2, seed_at_3);
+        let blueprint = Blueprint::build(&event).map_err(drop).unwrap();
+        let (_, mut map) = onsale_plan::layout_from_bytes(&blueprint.layout).unwrap();
+        assert!(map.stage.take().is_some());
+        map.shapes.clear();
+        let (etag, _) = onsale_plan::layout_bytes(&map).unwrap();
+        let seed = hash_seed(&event, &etag, &blueprint.venue, &blueprint.blocked);
+        assert_eq!(blueprint.hash_seed, seed);
     }
 
     #[test]

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, SaleId};
 use onsale_domain::import::Record;
@@ -40,12 +39,11 @@ impl Admin {
             .collect();
         Ok(ImportList {
             imports,
-            has_gift_cards: self.has_feature(Feature::Organisers),
+            has_gift_cards: true,
         })
     }
 
     pub async fn undo_import(&self, event_id: u64, id: u128) -> Answer<PastImport> {
-        self.require_feature(Feature::Protocol)?;
         let (record, organiser) = (
             self.import_record(event_id, id).await?,
             self.event_entry(event_id)?.organiser,

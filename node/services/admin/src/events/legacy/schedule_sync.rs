@@ -8,7 +8,6 @@ use std::time::Duration;
 use onsale_api::operation::Answer;
 use onsale_cluster::map::SaleState;
 use onsale_cluster::types::GroupId;
-use onsale_domain::Feature;
 use onsale_domain::command::{Command, Service};
 use onsale_domain::directory::RuleSlots;
 use onsale_domain::ids::IdempotencyKey;
@@ -92,7 +91,7 @@ impl Admin {
     /// Returns the groups that this node leads, or none while it cannot set schedules.
     fn scheduled_groups(&self) -> Vec<GroupId> {
         let cluster = &self.parts.cluster;
-        let is_able = cluster.ready() && self.has_feature(Feature::Schedules);
+        let is_able = cluster.ready();
         let leads = |group: &GroupId| is_able && cluster.leader(*group) == Some(cluster.node_id());
         cluster.map().groups.keys().copied().filter(leads).collect()
     }

@@ -20,7 +20,7 @@ use onsale_cluster::node::MapFailure;
 use onsale_domain::command::{Command, Service};
 use onsale_domain::ids::{IdempotencyKey, SeatRef};
 use onsale_domain::vault::Terms;
-use onsale_domain::{Feature, PriceList, Purpose};
+use onsale_domain::{PriceList, Purpose};
 use onsale_engine::performance::Performance;
 use onsale_prices::dates::MovedSlots;
 use onsale_proto::log::v1::map_change::Change;
@@ -244,7 +244,6 @@ impl Admin {
     }
 
     async fn read_source(&self, caller: &Operator, event_id: u64) -> Answer<SourceEvent> {
-        self.require_feature(Feature::Series)?;
         self.require_created(event_id).await?;
         self.require_set_up(event_id)?;
         let replica = self.fresh_replica(event_id).await?;

@@ -7,7 +7,6 @@ use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{self, ChangeEvent};
 use onsale_api::series::details::{DateOverride, DescribeSeries, SeriesDescription, SharedDetails};
-use onsale_domain::Feature;
 use onsale_domain::ids::SaleId;
 use onsale_domain::organiser::series::{GetSeries, SeriesChange, SeriesDetails, Values};
 use onsale_proto::log::v1::PutListing;
@@ -93,10 +92,9 @@ impl Admin {
             self.series_id(event_id)?,
             self.event_entry(event_id)?.organiser,
         );
-        if self.has_feature(Feature::Organisers)
-            && let Some(stored) = self
-                .query_organiser(&organiser, &GetSeries { series })
-                .await?
+        if let Some(stored) = self
+            .query_organiser(&organiser, &GetSeries { series })
+            .await?
         {
             return Ok(Arc::unwrap_or_clone(stored.details));
         }

@@ -9,7 +9,6 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::series::{PerformanceOutcome, PerformanceResult};
 use onsale_cluster::author::{self, Author};
 use onsale_cluster::types::ROOT_GROUP;
-use onsale_domain::Feature;
 use onsale_domain::after_sale::hash_key;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, SaleId};
@@ -160,7 +159,6 @@ impl Admin {
     }
 
     async fn register_series(&self, organiser: &str, series: u64) -> Answer<()> {
-        self.require_feature(Feature::Organisers)?;
         let stored = self
             .query_organiser(organiser, &GetSeries { series })
             .await?;
@@ -183,7 +181,6 @@ impl Admin {
         loop {
             if cluster.ready()
                 && cluster.leader(ROOT_GROUP) == Some(cluster.node_id())
-                && self.has_feature(Feature::Organisers)
                 && self.migrate_series().await.is_ok()
             {
                 return;

@@ -1,7 +1,6 @@
 //! Keeps the limits of promo codes in force when events are repeated, copied or handed over.
 
 use onsale_api::operation::Answer;
-use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::organiser::offers::{ListOffers, OfferSummary, Overview};
@@ -23,9 +22,7 @@ impl Admin {
             Vec::from_iter(targets.filter_map(|it| Terms::from_list(list, it, Some(series))));
         let mut warnings = Vec::new();
         for terms in wanted {
-            if !self.has_feature(Feature::Organisers) {
-                warnings.push(message!("shared.upgrade", terms.target.id));
-            } else if self.ensure_offer(&organiser, &terms).await? {
+            if self.ensure_offer(&organiser, &terms).await? {
                 warnings.push(message!("shared.dates", terms.target.id));
             }
         }
@@ -34,7 +31,7 @@ impl Admin {
 
     /// Shares the single-use codes that an event already has with its series, if it is in one. Returns warnings.
     pub(crate) async fn share_saved_codes(&self, event_id: u64) -> Answer<Vec<String>> {
-        if !self.has_feature(Feature::Organisers) || self.map().series_of(event_id).is_none() {
+        if self.map().series_of(event_id).is_none() {
             return Ok(Vec::new());
         }
         let prices = self.query(event_id, |sale, _| sale.price_list()).await?;

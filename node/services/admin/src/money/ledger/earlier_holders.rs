@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use onsale_actors::sales::sweep::{Scope, Sweep};
 use onsale_api::operation::Answer;
-use onsale_domain::{Feature, Sale};
+use onsale_domain::Sale;
 use onsale_engine::archive::ArchiveSummary;
 use tokio::time::{sleep, timeout};
 
@@ -21,7 +21,7 @@ impl Admin {
         let mut sweep = Sweep::<bool>::default();
         loop {
             sleep(INTERVAL).await;
-            if !self.has_feature(Feature::AccountHolders) || !cluster.ready() {
+            if !cluster.ready() {
                 continue;
             }
             let scope = Scope {

@@ -13,7 +13,7 @@ use onsale_domain::ids::{IdempotencyKey, SaleId};
 use onsale_domain::ledger::holders::{Holders, Holding};
 use onsale_domain::ledger::{Custodian, HolderId};
 use onsale_domain::price::ShortString;
-use onsale_domain::{Feature, Payment, Sale};
+use onsale_domain::{Payment, Sale};
 
 use crate::Admin;
 
@@ -78,9 +78,6 @@ pub(super) fn iban_holder<'a>(holders: &'a Holders, iban: &str) -> Option<&'a st
 impl Admin {
     /// Records the holders that an event lacks. Returns the payment accounts whose holder nobody knows any more.
     pub(crate) async fn record_holders(&self, event_id: u64) -> Answer<Vec<String>> {
-        if self.require_feature(Feature::AccountHolders).is_err() {
-            return Ok(Vec::new());
-        }
         let used = self.query(event_id, Accounts::read).await?;
         let organiser = self.event_entry(event_id)?.organiser;
         // An event without an organiser may have been prepared for one, with that organiser's IBAN.
@@ -131,7 +128,6 @@ impl Admin {
         key: IdempotencyKey,
         request: SetAccountHolder,
     ) -> Answer<HolderChange> {
-        self.require_feature(Feature::AccountHolders)?;
         let mut used = self.query(event_id, Accounts::read).await?;
         let offered = self.providers().of_event(SaleId(event_id));
         used.providers.extend(offered.iter().map(|it| it.name));

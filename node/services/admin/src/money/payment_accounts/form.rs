@@ -80,9 +80,7 @@ impl PaymentAccountForm {
         };
         check_can_manage(admin, &account.kind, caller)?;
         account.revision += 1;
-        if onsale_domain::Feature::AccountHolders.is_active_at(map.log_level()) {
-            account.changed_at_ms = admin.now_ms();
-        }
+        account.changed_at_ms = admin.now_ms();
         account.is_active = self.is_active.unwrap_or(account.is_active);
         account.requests_per_s = self.requests_per_s.or(account.requests_per_s);
         if let Some(label) = self.label {

@@ -6,7 +6,7 @@ use onsale_api::requests;
 use onsale_api::responses::Applied;
 use onsale_auth::role::Right;
 use onsale_domain::Sale;
-use onsale_domain::command::{self, CommandKind, Service};
+use onsale_domain::command::{self, Service};
 use onsale_domain::ids::{IdempotencyKey, OrderId};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::till::{Purpose, Tender};
@@ -93,10 +93,6 @@ impl CounterQuote {
     }
 }
 
-pub(crate) fn require_upgraded(admin: &Admin) -> Result<(), Problem> {
-    admin.require_level(CommandKind::RefundAtCounter.about().level)
-}
-
 pub(crate) fn check_override(
     caller: &Operator,
     is_overridden: bool,
@@ -178,7 +174,6 @@ pub async fn quote(
     order: OrderId,
     request: CounterRefund,
 ) -> Answer<CounterQuote> {
-    require_upgraded(admin)?;
     let places = requests::ticket_indexes("places", &request.places)?;
     let terms = request.terms;
     let others = request

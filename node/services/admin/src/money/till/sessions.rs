@@ -14,7 +14,6 @@ use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::organiser::tills::{self, Action, GetSession, ListSessions, Session, Step};
 use onsale_domain::rejection::Rejection;
 use onsale_engine::organisers::Freshness;
-use onsale_proto::log::v1::map_change::Change;
 use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -22,7 +21,6 @@ use serde::{Deserialize, Serialize};
 use super::events::{Caller, TillEvent};
 use super::takings::{self, EventTakings, TakingsQuery};
 use super::{PaymentMethod, Till, clerk_name, current, find, find_from, is_visible};
-use crate::records::legacy::session_to_proto;
 use crate::refusals::rejected;
 use crate::{Admin, seller};
 
@@ -305,7 +303,6 @@ async fn append(caller: &Caller, till: Till, step: Step) -> Answer<TillSession> 
         steps: vec![step],
         ..Session::clone(&till.session)
     });
-    let legacy = Change::AppendToTill(session_to_proto(owner, &change));
     let errors = [
         (tills::INVALID, MapRejection::BadValue),
         (tills::NAME_IN_USE, MapRejection::TillAlreadyOpen),
@@ -318,7 +315,7 @@ async fn append(caller: &Caller, till: Till, step: Step) -> Answer<TillSession> 
     // Colleagues who join the session handle money as its partner.
     admin.add_house_box_office(&caller.by).await?;
     let command = Service::AppendToTill { change };
-    admin.write_record(owner, command, legacy, &errors).await?;
+    admin.write_record(owner, command, &errors).await?;
     admin.known_tills.update(owner, appended.into());
     let stored = find_from(admin, &caller.by, owner, till.session.id).await;
     // The step has taken effect, so an error must not suggest otherwise.

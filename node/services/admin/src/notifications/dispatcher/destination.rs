@@ -81,9 +81,6 @@ pub fn is_webhook(config: &DestinationConfig) -> bool {
 impl EventState {
     /// Makes sure that the document of an outbox entry has its number.
     async fn file_invoice(&self, index: u32) -> anyhow::Result<()> {
-        if !onsale_domain::Feature::InvoiceDocuments.is_active_at(self.router.log_level()) {
-            return Ok(());
-        }
         let customers =
             Customers::of(&*self.router).ok_or_else(|| anyhow::anyhow!("the node is starting"))?;
         let due = self.sale.read(move |sale| {

@@ -2,7 +2,6 @@
 //!
 //! The request is added only on delivery, so staff cannot reach its link through a preview.
 
-use onsale_domain::Feature;
 use onsale_domain::ids::SaleId;
 use onsale_engine::customers::address_key;
 use onsale_engine::customers::marketing::{confirmation_token, origin_of};
@@ -19,10 +18,7 @@ pub fn section(
 ) -> Option<EmailSection> {
     let (opt_in, order) = (draft.to.opt_in.as_ref()?, draft.confirmed_order()?);
     let url = &draft.to.order_url;
-    if url.is_empty()
-        || router.event(event)?.organiser != opt_in.organiser
-        || !Feature::Customers.is_active_at(router.log_level())
-    {
+    if url.is_empty() || router.event(event)?.organiser != opt_in.organiser {
         return None;
     }
     let master = router.master_file().open().ok()?;

@@ -26,7 +26,7 @@ const PROBES_MAX: u32 = 4;
 /// How readily a message may overtake an earlier one of another order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reordering {
-    /// The receiver needs strict order, or the cluster has not yet upgraded to a version that stores retry lists.
+    /// The receiver needs strict order.
     Never,
     /// Only after repeated failures, because the receiver may rely on `previous`.
     LastResort,

@@ -9,10 +9,9 @@ use anyhow::{Context as _, ensure};
 use onsale_actors::SaleHandle;
 use onsale_actors::outbox_worker::{self, propose, propose_with_key};
 use onsale_auth::breaker::{BreakerState, Permit};
-use onsale_domain::Feature;
 use onsale_domain::Sale;
 use onsale_domain::after_sale::{OutboxCursor, OutboxTopic, UndeliveredMessage};
-use onsale_domain::command::{Attempts, Command, Delivery, Service};
+use onsale_domain::command::{Attempts, Command, Service};
 use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId};
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::Router as _;
@@ -45,10 +44,8 @@ pub struct Session<'a> {
     dispatcher: &'a Dispatcher,
     destination: &'a Arc<Destination>,
     sale: &'a SaleHandle,
-    /// How often the test sale has been reset, and the version of the replicated log's rules that it follows
-    /// (`log_level`). The session ends if either changes.
+    /// How often the test sale has been reset. The session ends if that changes.
     reset_count: u32,
-    log_level: u32,
     queue: Queue,
     attempts: JoinSet<Finished>,
     receipts: Vec<Service>,
@@ -81,19 +78,14 @@ impl<'a> Session<'a> {
             let has_secret = sale.ticket_secret().is_some();
             // Only events that were created by release 0.2 or earlier lack a default email.
             let is_legacy_event = sale.after_sale_header().default_email.is_empty();
-            (
-                sale.reset_count(),
-                sale.level(),
-                has_secret,
-                is_legacy_event,
-            )
+            (sale.reset_count(), has_secret, is_legacy_event)
         });
-        let (resets, level, has_secret, is_legacy_event) = read.await?;
+        let (resets, has_secret, is_legacy_event) = read.await?;
         if !has_secret {
             make_ticket_secret(sale).await?;
         }
         let connections = destination.config.connections();
-        let reordering = allowed_reordering(&destination.config, level, is_legacy_event);
+        let reordering = allowed_reordering(&destination.config, is_legacy_event);
         let mut session = Session {
             unrecorded: Unrecorded::default(),
             in_flight: None,
@@ -101,7 +93,6 @@ impl<'a> Session<'a> {
             destination,
             sale,
             reset_count: resets,
-            log_level: level,
             queue: Queue::new(from, reordering, connections),
             attempts: JoinSet::new(),
             receipts: Vec::new(),
@@ -132,7 +123,7 @@ impl<'a> Session<'a> {
         Ok(())
     }
 
-    /// Reads the outbox into the queue. Returns `None` if the sale was reset or upgraded, or its position was moved.
+    /// Reads the outbox into the queue. Returns `None` if the sale was reset, or its position was moved.
     async fn refill(&mut self) -> anyhow::Result<Option<Arc<EventState>>> {
         const STOPPING: &str = "the node is shutting down";
         const NO_EVENT: &str = "the event is not in the cluster map";
@@ -148,11 +139,11 @@ impl<'a> Session<'a> {
         let partner = super::partner_of(&map, config)?;
 
         let (name, payload_kind) = (config.name.clone(), config.carries);
-        let expected = (self.reset_count, self.log_level, self.queue.recorded());
+        let expected = (self.reset_count, self.queue.recorded());
         let (first, capacity) = (self.queue.scanned(), self.queue.capacity());
         let read = self.sale.read_now(move |sale, now_ms| {
             let position = sale.position(&name)?;
-            ((sale.reset_count(), sale.level(), position.next) == expected).then(|| {
+            ((sale.reset_count(), position.next) == expected).then(|| {
                 let scan = Scan::read(sale, position, payload_kind, partner, first, capacity);
                 let schedule = onsale_engine::directory::own_schedule(event_id, sale);
                 let hall_move = sale.extensions().moved.last_request;
@@ -307,30 +298,15 @@ impl<'a> Session<'a> {
     fn take_progress(&mut self) -> Option<Service> {
         let progress = self.queue.take_progress()?;
         let (destination, resets) = (self.destination.config.name.clone(), self.reset_count);
-        // Until the cluster's upgrade enables retry lists, use the older command, which records only the position and
-        // the messages that failed for good.
-        let service = if !Feature::RetryLists.is_active_at(self.log_level) {
-            let delivery = Delivery {
-                destination,
-                trials: resets,
-                from: progress.from,
-                next: progress.next,
-                previous: progress.previous,
-                set_aside: progress.failed.iter().map(|it| it.sequence).collect(),
-            };
-            Service::RecordDelivery { delivery }
-        } else {
-            let payload_kind = self.destination.config.carries;
-            let channel = CHANNELS.iter().find(|(kind, ..)| *kind == payload_kind);
-            let attempts = Attempts {
-                channel: channel.map_or(0, |(_, bit, _)| *bit),
-                destination,
-                trials: resets,
-                ..progress
-            };
-            Service::RecordAttempts { attempts }
+        let payload_kind = self.destination.config.carries;
+        let channel = CHANNELS.iter().find(|(kind, ..)| *kind == payload_kind);
+        let attempts = Attempts {
+            channel: channel.map_or(0, |(_, bit, _)| *bit),
+            destination,
+            trials: resets,
+            ..progress
         };
-        Some(service)
+        Some(Service::RecordAttempts { attempts })
     }
 
     fn is_settled(&self) -> bool {
@@ -423,12 +399,9 @@ impl Scan {
 /// for a destination that is set to one connection, and by default for *legacy* events, which that release created.
 fn allowed_reordering(
     config: &onsale_post::DestinationConfig,
-    level: u32,
     is_legacy_event: bool,
 ) -> Reordering {
-    if !Feature::RetryLists.is_active_at(level) {
-        Reordering::Never
-    } else if !is_webhook(config) {
+    if !is_webhook(config) {
         Reordering::Free
     } else if config.connections.map_or(is_legacy_event, |it| it == 1) {
         Reordering::Never
@@ -454,7 +427,7 @@ mod tests {
                 connections,
                 ..Default::default()
             };
-            let actual = allowed_reordering(&config, Feature::HIGHEST_LEVEL, is_legacy_event);
+            let actual = allowed_reordering(&config, is_legacy_event);
             assert_eq!(actual, expected);
         }
     }

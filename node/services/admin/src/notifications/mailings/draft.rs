@@ -4,7 +4,6 @@ use onsale_api::mailings::{MailingAudience, MailingText, NewMailing};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::time_zone::Zone;
-use onsale_domain::Feature;
 use onsale_domain::ids::SaleId;
 use onsale_domain::organiser::mailings::{Audience, Content, Filter, TEXT_BYTES_MAX, Text};
 
@@ -26,7 +25,6 @@ pub async fn check(
 ) -> Answer<(String, Content)> {
     let wanted = request.audience;
     let organiser = admin.mailing_owner(caller, wanted.organiser.clone(), wanted.event_id)?;
-    admin.require_feature(Feature::Customers)?;
     let zone = admin.mailing_zone(&organiser, wanted.event_id);
     let names = if wanted.subscribers {
         &NAMES[..2]

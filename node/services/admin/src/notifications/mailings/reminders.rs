@@ -8,12 +8,12 @@ use std::time::Duration;
 
 use onsale_actors::SaleHandle;
 use onsale_actors::sales::sweep::{Scope, Sweep};
+use onsale_domain::Sale;
 use onsale_domain::after_sale::hash_key;
 use onsale_domain::command::Service;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::organiser::mailings::{Audience, Content, Filter};
 use onsale_domain::stored::Stored as _;
-use onsale_domain::{Feature, Sale};
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::notifier::Notifications as _;
 use tokio::time::{sleep, timeout};
@@ -38,7 +38,7 @@ pub async fn run(admin: Arc<Admin>) {
     let mut sweep = Sweep::<Seen>::default();
     for round in 0..u64::MAX {
         sleep(INTERVAL).await;
-        if !admin.parts.cluster.ready() || !admin.has_feature(Feature::Customers) {
+        if !admin.parts.cluster.ready() {
             continue;
         }
         let (map, is_full_round) = (admin.map(), round.is_multiple_of(FULL_ROUND));

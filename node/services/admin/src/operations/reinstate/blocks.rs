@@ -19,7 +19,7 @@ use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SeatRef}
 use onsale_domain::outcome::SeatRun;
 use onsale_domain::rejection::Phase;
 use onsale_domain::venue::SectionPlan;
-use onsale_domain::{Feature, Sale, SectionPlanes};
+use onsale_domain::{Sale, SectionPlanes};
 
 use crate::Admin;
 use crate::commands::{NO_CHANNEL, OPERATOR, step, to_result, too_long};
@@ -73,7 +73,6 @@ impl Admin {
         if seats.is_empty() {
             return Ok(snapshot.report(false));
         }
-        self.require_feature(Feature::BlockPurposes)?;
         let (key, purpose) = (step(key, 9), purpose(lost.order));
         let mut records = Vec::new();
         if snapshot.may_end_hold {
@@ -152,11 +151,9 @@ impl Admin {
             let unblock = Command::UnblockSeats { seats: &seats };
             records.push(encode((OPERATOR, NO_CHANNEL), extra_key(key, 0), unblock)?);
         }
-        if self.has_feature(onsale_domain::Feature::Agents) {
-            let admit = onsale_domain::command::Service::AdmitLostHold { hold_key: key.0 };
-            let admit_key = extra_key(key, blocks.len() as u32 + 1);
-            records.push(encode((OPERATOR, NO_CHANNEL), admit_key, admit.into())?);
-        }
+        let admit = onsale_domain::command::Service::AdmitLostHold { hold_key: key.0 };
+        let admit_key = extra_key(key, blocks.len() as u32 + 1);
+        records.push(encode((OPERATOR, NO_CHANNEL), admit_key, admit.into())?);
         records.push(hold);
         self.submit_and_block(event_id, key, records, blocks).await
     }
