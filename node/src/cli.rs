@@ -52,9 +52,9 @@ pub enum Command {
     /// Run a sandbox CAPTCHA service. Each token determines its own result.
     SandboxCaptcha(onsale_tools::sandbox_captcha::Args),
     /// Test a payment provider account by making one payment and refunding it.
-    TryProvider(onsale_tools::try_provider::Args),
+    TryProvider(onsale_server::commands::try_provider::Args),
     /// Download a day's statement from a payment provider.
-    FetchStatement(onsale_tools::try_provider::StatementArgs),
+    FetchStatement(onsale_server::commands::try_provider::StatementArgs),
     /// Print a shell completion script, for example `source <(onsale completion bash)`.
     Completion {
         /// Shell to generate the script for.
@@ -182,8 +182,10 @@ impl Command {
             Command::Replay(args) => onsale_tools::replay::run(args),
             Command::SandboxPay(args) => onsale_tools::sandbox::run(args),
             Command::SandboxCaptcha(args) => onsale_tools::sandbox_captcha::run(args),
-            Command::TryProvider(args) => onsale_tools::try_provider::run(args),
-            Command::FetchStatement(args) => onsale_tools::try_provider::fetch_statement(args),
+            Command::TryProvider(args) => onsale_server::commands::try_provider::run(args),
+            Command::FetchStatement(args) => {
+                onsale_server::commands::try_provider::fetch_statement(args)
+            }
             Command::Completion { shell } => print_completion(shell),
         }
     }

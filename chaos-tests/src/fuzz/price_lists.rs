@@ -42,7 +42,7 @@ fn check_quotes(parsed: &PriceList) {
         sections: &names.iter().map(String::as_str).collect::<Vec<_>>(),
         starts_at_ms: None,
     };
-    let (bound, _) = parsed.for_event(&event);
+    let (bound, _) = parsed.for_event(&event, &onsale_prices::SlotStart::from_names(&names));
     assert_eq!(&bound, list, "a matching event must not alter the list");
     assert!(list.is_sound(), "a parsed price list must be valid");
     for category in categories {

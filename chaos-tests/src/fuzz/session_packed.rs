@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use onsale_actors::codec::command::OPTIONS_LEVEL;
 use onsale_actors::codec::record::{self, Records};
 use onsale_domain::command::CallerKind;
 use onsale_grpc::records::{NoPassKeys, Splitter, count};
@@ -36,8 +37,8 @@ fn check_message(splitter: &mut Splitter, packed: &[u8], capacity: usize) {
             assert_eq!(header.kind.about().asked_by, CallerKind::Partner);
             assert_eq!(header.partner, STAMP.partner);
             assert_eq!(header.channel, STAMP.channel);
-            // Byte 3 holds the record's flags and log level, which a partner must not be able to set.
-            assert_eq!(record[3], 0);
+            // Byte 3 holds the record's flags and log level. A partner can only raise the level, with options.
+            assert!([0, OPTIONS_LEVEL].contains(&record[3]));
         }
         assert!(records.rest().is_empty());
         assert_eq!(record_count, sale.call_ids.len());

@@ -282,7 +282,7 @@ pub async fn submit_record(handle: &NodeHandle, actor: SaleId, records: Bytes) -
         answers: Arc::new(ReplySink(sender)),
         trace: None,
     };
-    handle.gateway.submit(actor, calls);
+    handle.gateway.submit(actor, calls, None);
     let packed = receiver.recv().await?;
     match decode(&packed).next()?.1 {
         Answer::Done { log_index, .. } => Some(Decision::Done { log_index }),

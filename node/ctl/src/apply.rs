@@ -137,7 +137,7 @@ fn find(client: &Client, spec: &EventFile) -> anyhow::Result<(Option<EventSummar
     if let Some(event) = spec.event {
         return get(event);
     }
-    let EventList { events } = client.get("/v1/events")?;
+    let EventList { events, .. } = client.get("/v1/events")?;
     let is_named = |event: &&EventEntry| event.name.trim() == spec.name.trim();
     let named: Vec<&EventEntry> = events.iter().filter(is_named).collect();
     let unix_ms = |text: &Option<String>| timestamp::parse(text.as_deref()?);

@@ -31,7 +31,9 @@ pub struct ProblemEvent {
 }
 
 pub fn list(client: &Client) -> anyhow::Result<ProblemList> {
-    let EventList { events: mut open } = client.get("/v1/events")?;
+    let EventList {
+        events: mut open, ..
+    } = client.get("/v1/events")?;
     open.retain(|entry| entry.state == "opened");
     let check_all =
         |entries: &[EventEntry]| Vec::from_iter(entries.iter().filter_map(|it| check(client, it)));

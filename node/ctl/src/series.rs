@@ -119,6 +119,7 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> 
             }
             let list = EventList {
                 events: series.events.clone(),
+                next_page: None,
             };
             let catalogue = Catalogue::read_if(client, !json);
             Output::new(&series, tables::events(&list, &catalogue))

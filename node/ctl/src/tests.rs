@@ -154,6 +154,7 @@ fn invalid_arguments_are_rejected() {
 fn events_are_listed_in_a_table() {
     let list = EventList {
         events: vec![entry()],
+        next_page: None,
     };
     let lines: Vec<String> = tables::events(&list, &Catalogue::default())
         .lines()

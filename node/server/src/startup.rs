@@ -264,7 +264,7 @@ impl Running {
         tokio::spawn(Arc::clone(&admin).run_owner_emails());
         admin.start_mailings();
         let (running_shop, shop) = watch::channel(None);
-        let http = Http::start_with(
+        let http = Http::start(
             crate::https::start(
                 &config,
                 &added.https,

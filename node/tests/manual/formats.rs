@@ -68,8 +68,9 @@ fn policy_reference_has_every_key() {
         "organiser/refunds",
         "box-office/offline-box-office",
     ];
+    let starts = onsale_prices::SlotStart::from_names(&context.sections);
     assert_complete(&pages, |text| {
-        let policy = onsale_prices::policy::read(text, &context, timestamp::parse);
+        let policy = onsale_prices::policy::read(text, &context, &starts, timestamp::parse);
         policy.map(drop).map_err(|errors| errors.to_string())
     });
 }

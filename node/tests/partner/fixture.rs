@@ -570,7 +570,7 @@ pub async fn apply(gateway: &Gateway, event: u64, key: [u8; 16], command: Comman
         answers: Arc::new(Reply(sender)),
         trace: None,
     };
-    gateway.submit(SaleId(event), calls);
+    gateway.submit(SaleId(event), calls, None);
     let packed = receiver.recv().await.unwrap();
     let answer = decode(&packed).next().unwrap().1;
     assert!(matches!(answer, Answer::Done { .. }), "{answer:?}");

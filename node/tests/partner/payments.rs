@@ -109,8 +109,9 @@ async fn hold_can_be_paid_by_bank_transfer_after_an_abandoned_payment() {
         "BANK_TRANSFER_NOT_OFFERED"
     );
     let text = "bank_transfer = { account_holder = 'A', iban = 'GB82WEST12345698765432', pay_within = '1 h' }";
-    let policy = onsale_prices::policy::read(text, &Default::default(), |_| None)
+    let policy = onsale_prices::policy::read(text, &Default::default(), &[], |_| None)
         .unwrap()
+        .0
         .into();
     node.apply(onsale_domain::command::Service::SetPolicy { policy }.into())
         .await;

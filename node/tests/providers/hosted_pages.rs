@@ -34,7 +34,7 @@ fn concert() -> Purchase {
 /// Opens the page through a new client, like a node that has never seen the payment.
 fn visit(env: &TestEnv, terms: &PaymentTerms, purchase: &Purchase) -> NextAction {
     new_client(env, 0)
-        .begin_for(terms, now_s() + 600, purchase)
+        .begin(terms, now_s() + 600, purchase, None)
         .unwrap()
 }
 

@@ -284,7 +284,12 @@ pub fn new_client(env: &TestEnv, hours: u64) -> Arc<dyn Account> {
         news: format!("{PUBLIC_URL}/payments/{}/news", env.config.name),
         back: Box::new(|_| format!("{PUBLIC_URL}/back")),
     };
-    env.config.account.as_ref().unwrap().open(shop).unwrap()
+    env.config
+        .account
+        .as_ref()
+        .unwrap()
+        .open(shop, &onsale_payments::account::read_key_file)
+        .unwrap()
 }
 
 /// Makes a payment. Returns a function that sends its refund a given number of hours from now.

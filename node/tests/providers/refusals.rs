@@ -101,7 +101,7 @@ fn amount_below_stripes_minimum_is_refused_without_a_request() {
     let env = TestEnv::new("stripe");
     let terms = env.terms(49, "EUR");
     assert_eq!(env.link(&terms), None);
-    let result = new_client(&env, 0).begin(&terms, 0);
+    let result = new_client(&env, 0).begin(&terms, 0, &Default::default(), None);
     assert!(matches!(result, Err(Failure::Refused(error)) if error.contains("0.50 EUR")));
     assert_eq!(env.server.store().creations, 0);
     env.buy(&env.terms(50, "EUR"));
@@ -118,20 +118,26 @@ fn refused_paypal_capture_ends_the_payment_or_sends_the_buyer_back() {
         ("A_FUTURE_ISSUE", false),
     ] {
         let terms = env.terms(5_000, "EUR");
-        let page = account.begin(&terms, 0).unwrap();
+        let page = account.begin(&terms, 0, &Default::default(), None).unwrap();
         assert!(env.pay(&page));
         env.server.store().refusal = Some((422, issue));
         let status = account.ask(&terms).unwrap();
         assert_eq!(status.is_open, goes_back, "{issue}");
         if goes_back {
-            assert_eq!(account.begin(&terms, 0), Ok(page));
+            assert_eq!(
+                account.begin(&terms, 0, &Default::default(), None),
+                Ok(page)
+            );
             env.server.store().refusal = None;
             assert_eq!(account.ask(&terms).unwrap().charges.len(), 1);
         } else {
             assert!(status.refusal.unwrap().contains(issue));
         }
         assert_eq!(account.page_to_revisit(terms.id), None);
-        assert_eq!(account.begin(&terms, 0), Ok(NextAction::Ended));
+        assert_eq!(
+            account.begin(&terms, 0, &Default::default(), None),
+            Ok(NextAction::Ended)
+        );
     }
 }
 

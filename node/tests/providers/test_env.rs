@@ -103,7 +103,7 @@ impl TestEnv {
         match self.provider().live_account() {
             Some(real) => self
                 .runtime
-                .block_on(real.begin(terms.clone(), now_s() + 600))
+                .block_on(real.begin(terms.clone(), now_s() + 600, Default::default(), None))
                 .ok(),
             None => self.link(terms).map(NextAction::Address),
         }

@@ -68,8 +68,8 @@ pub struct Args {
     #[arg(long, value_enum, default_value_t = Workload::Hot)]
     workload: Workload,
     /// How requests are sent.
-    #[arg(long, value_enum, default_value_t = Driver::Stream)]
-    mode: Driver,
+    #[arg(long, value_enum, default_value_t = Mode::Stream)]
+    mode: Mode,
     /// Maximum number of requests per stream message.
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1000))]
     pack: u32,
@@ -157,16 +157,8 @@ pub struct Args {
 /// The smallest allowed capacity of a sale's command queue.
 const QUEUE_COMMANDS_MIN: usize = 1_000;
 
-/// The values of `--mode` in release 0.3, kept for compatibility.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum Mode {
-    Stream,
-    Unary,
-    UnaryMinimal,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-enum Driver {
+enum Mode {
     /// Packed requests in a session stream.
     Stream,
     /// One gRPC call per request.
@@ -177,13 +169,13 @@ enum Driver {
     Client,
 }
 
-impl Driver {
+impl Mode {
     fn name(self) -> &'static str {
         match self {
-            Driver::Stream => "stream",
-            Driver::Unary => "unary",
-            Driver::UnaryMinimal => "unary-minimal",
-            Driver::Client => "client",
+            Mode::Stream => "stream",
+            Mode::Unary => "unary",
+            Mode::UnaryMinimal => "unary-minimal",
+            Mode::Client => "client",
         }
     }
 }
@@ -199,11 +191,11 @@ impl Args {
 
     fn concurrency(&self) -> u32 {
         self.concurrency.unwrap_or(match self.mode {
-            Driver::Unary | Driver::UnaryMinimal | Driver::Client => 64,
-            Driver::Stream if self.workload == Workload::Shop => 64,
-            Driver::Stream if self.workload == Workload::Page => 256,
-            Driver::Stream if self.pack == 1 => 1024,
-            Driver::Stream => 4096,
+            Mode::Unary | Mode::UnaryMinimal | Mode::Client => 64,
+            Mode::Stream if self.workload == Workload::Shop => 64,
+            Mode::Stream if self.workload == Workload::Page => 256,
+            Mode::Stream if self.pack == 1 => 1024,
+            Mode::Stream => 4096,
         })
     }
 
@@ -247,7 +239,7 @@ impl Args {
         if self.tls && has_own_driver {
             bail!("--tls is not supported by the {workload} workload");
         }
-        if self.mode == Driver::Client && has_own_driver {
+        if self.mode == Mode::Client && has_own_driver {
             bail!("--mode client is not supported by the {workload} workload");
         }
         if self.shed && has_own_driver {
@@ -266,7 +258,7 @@ impl Args {
             );
         }
         let per_session = self.concurrency().div_ceil(self.sessions() as u32);
-        if self.mode == Driver::Stream && per_session > 16_384 {
+        if self.mode == Mode::Stream && per_session > 16_384 {
             bail!(
                 "--concurrency {} is too high: a session allows 16,384 requests in flight. \
                  Increase --sessions.",
@@ -274,7 +266,7 @@ impl Args {
             );
         }
         let has_refusals = self.overload.is_some() || self.workload == Workload::Soldout;
-        if self.mode == Driver::UnaryMinimal && (has_refusals || per_session > unary::CALLS_MAX) {
+        if self.mode == Mode::UnaryMinimal && (has_refusals || per_session > unary::CALLS_MAX) {
             bail!(
                 "--mode unary-minimal cannot measure refusals, or more than {} requests in flight \
                  per connection. Use --mode unary.",

@@ -7,7 +7,6 @@
 //! replay           replays a finished on-sale from a backup, optionally with other settings
 //! sandbox          a payment provider
 //! sandbox_captcha  a CAPTCHA service
-//! try_provider     one payment and its refund at a real provider; its statements
 //! ```
 
 pub mod bench;
@@ -18,4 +17,3 @@ pub mod local;
 pub mod replay;
 pub mod sandbox;
 pub mod sandbox_captcha;
-pub mod try_provider;

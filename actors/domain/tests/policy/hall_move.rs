@@ -258,7 +258,7 @@ fn discount_for_an_old_section_survives_a_later_return() {
     };
     let (list, _) = onsale_prices::PriceList::read(text, parse_time)
         .unwrap()
-        .for_event(&layout);
+        .for_event(&layout, &[None, None, None]);
     event.run(Command::SetPrices(Arc::new(onsale_domain::PriceList {
         list,
         source: String::new(),

@@ -125,8 +125,8 @@ fn empty_lists_and_impossible_periods_are_errors_only_in_strict_mode() {
         ("returns = []", "must be a table"),
     ] {
         let file = format!("\n{text}");
-        let (policy, warnings) =
-            onsale_prices::policy::read_with_warnings(&file, &context(), parse_time).expect(text);
+        let (policy, _, warnings) =
+            onsale_prices::policy::read(&file, &context(), &[], parse_time).expect(text);
         assert!(
             policy.is_sound() && warnings[0].contains(expected),
             "{text}: {warnings:?}"
@@ -182,7 +182,7 @@ fn unknown_names_do_not_scan_the_sections() {
     };
     let text = format!("entry.sections = [{}]", "'?',".repeat(25_000));
     let started = std::time::Instant::now();
-    let errors = onsale_prices::policy::read(&text, &known, |_| None).unwrap_err();
+    let errors = onsale_prices::policy::read(&text, &known, &[], |_| None).unwrap_err();
     assert_eq!(errors.0.len(), 25_000);
     assert!(started.elapsed().as_secs() < 30);
 }

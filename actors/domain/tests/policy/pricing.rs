@@ -124,7 +124,8 @@ fn exhibition(conditions: &str) -> (TestEvent, onsale_prices::PriceList) {
     let source = format!("currency = 'EUR'\nzone = 'UTC'\ntype.id = 'adult'\nprices = {{ Entry = 20, Card = 100, Audio = 4 }}
 rule = {{ id = 'half', kind = 'percent', off = 50, {conditions} }}");
     let parsed = onsale_prices::PriceList::read(&source, parse_time).unwrap();
-    let list = parsed.for_event(&EXHIBITION).0;
+    let slots = onsale_prices::SlotStart::from_names(EXHIBITION.sections);
+    let list = parsed.for_event(&EXHIBITION, &slots).0;
     event.run(Command::SetPrices(Arc::new(onsale_domain::PriceList {
         list,
         source,

@@ -39,7 +39,7 @@ rule = [
 pub fn parse_policy(
     policy: &str,
 ) -> Result<onsale_domain::policy::Policy, onsale_prices::ParseErrors> {
-    onsale_prices::policy::read(policy, &context(), parse_time)
+    onsale_prices::policy::read(policy, &context(), &[], parse_time).map(|(policy, ..)| policy)
 }
 
 /// Returns the facts about the event that a policy may refer to.
@@ -125,7 +125,7 @@ impl Shop {
 
     pub fn set_policy(&mut self, policy: &str) {
         let (policy, options, _) =
-            onsale_prices::policy::read_with_options(policy, &context(), parse_time).unwrap();
+            onsale_prices::policy::read(policy, &context(), &[], parse_time).unwrap();
         self.run(Service::for_policy(Arc::new(policy), options));
     }
 

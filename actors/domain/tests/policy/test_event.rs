@@ -84,7 +84,7 @@ impl TestEvent {
         };
         let (list, _) = onsale_prices::PriceList::read(&file("prices", name), parse_time)
             .unwrap()
-            .for_event(&layout);
+            .for_event(&layout, &onsale_plan::slots::starts(&map));
         let seats = map
             .sections
             .iter()
@@ -127,13 +127,16 @@ impl TestEvent {
     }
 
     pub fn parse_policy(&self, policy: &str) -> Result<Policy, String> {
-        onsale_prices::policy::read(policy, &self.context, parse_time)
+        let starts = onsale_prices::SlotStart::from_names(&self.context.sections);
+        onsale_prices::policy::read(policy, &self.context, &starts, parse_time)
+            .map(|(policy, ..)| policy)
             .map_err(|errors| errors.to_string())
     }
 
     pub fn set_policy(&mut self, policy: &str) -> Result<SeatRuns, Rejection> {
+        let starts = onsale_prices::SlotStart::from_names(&self.context.sections);
         let (policy, options, _) =
-            onsale_prices::policy::read_with_options(policy, &self.context, parse_time).unwrap();
+            onsale_prices::policy::read(policy, &self.context, &starts, parse_time).unwrap();
         self.apply(Service::for_policy(Arc::new(policy), options))
     }
 

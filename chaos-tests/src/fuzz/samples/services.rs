@@ -48,7 +48,8 @@ pub fn policy(text: &str) -> Result<Policy, onsale_prices::ParseErrors> {
         destinations: vec!["shop".into()],
         starts_at_ms: START_MS + 86_400_000,
     };
-    onsale_prices::policy::read(text, &context, onsale_api::timestamp::parse)
+    onsale_prices::policy::read(text, &context, &[], onsale_api::timestamp::parse)
+        .map(|(policy, ..)| policy)
 }
 
 #[rustfmt::skip] // One command a line.

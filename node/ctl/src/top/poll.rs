@@ -237,7 +237,15 @@ mod tests {
         let catalogue = Catalogue(sales.into());
         let chosen = |selected: &[u64]| {
             let events = (1..=20).map(entry).collect();
-            let (entries, others) = choose(EventList { events }, selected, &catalogue).ok()?;
+            let (entries, others) = choose(
+                EventList {
+                    events,
+                    next_page: None,
+                },
+                selected,
+                &catalogue,
+            )
+            .ok()?;
             Some((entries.iter().map(|entry| entry.event_id).collect(), others))
         };
         // Events 2 and 1 have demand. The newest of the rest follow, except 18 (announced) and 19 (cancelled).

@@ -13,18 +13,13 @@ use super::list::{Event, PriceList};
 impl PriceList {
     /// Returns the file's own warnings, followed by one for each rule that will hardly ever apply. Checks that depend
     /// on the event are skipped without one. Warnings never quote a promo code.
-    pub fn rule_warnings(&self, event: Option<&Event<'_>>) -> Vec<String> {
-        let slots = event.map(|event| SlotStart::from_names(event.sections));
-        self.warnings_for_plan(event, &slots.unwrap_or_default())
-    }
-
-    /// Works like `rule_warnings`, given the time slot of each section.
-    pub fn warnings_for_plan(
+    /// `slots` has the time slot of each section.
+    pub fn rule_warnings(
         &self,
         event: Option<&Event<'_>>,
         slots: &[Option<SlotStart>],
     ) -> Vec<String> {
-        let resolved = event.map(|event| self.for_plan(event, slots).0);
+        let resolved = event.map(|event| self.for_event(event, slots).0);
         let list = resolved.as_ref().unwrap_or(&self.list);
         let mut warnings = self.warnings.clone();
         for (rule, limits) in list.terms.rules().iter().zip(&list.limits) {

@@ -68,12 +68,8 @@ impl PriceList {
 
     /// Resolves the list into the form that the event's sale stores. Prices follow the plan's category order, rules use
     /// the plan's section indices, and each rule's `slot` is evaluated. Categories without a price are not sold.
-    pub fn for_event(&self, event: &Event<'_>) -> (List, Unmatched) {
-        self.for_plan(event, &SlotStart::from_names(event.sections))
-    }
-
-    /// Works like `for_event`, given the time slot of each section.
-    pub fn for_plan(&self, event: &Event<'_>, slots: &[Option<SlotStart>]) -> (List, Unmatched) {
+    /// `slots` has the time slot of each section.
+    pub fn for_event(&self, event: &Event<'_>, slots: &[Option<SlotStart>]) -> (List, Unmatched) {
         let mut unmatched = Unmatched::default();
         let mut list = self.list.clone();
         list.prices = self.resolve_prices(event, &mut unmatched);

@@ -52,31 +52,9 @@ struct Parser<'t> {
     partners: onsale_units::text::Names,
 }
 
-/// Parses a policy, or returns all of its errors.
-pub fn read(text: &str, cx: &PolicyContext, parse_time: TimeParser) -> Result<Policy, ParseErrors> {
-    read_with_warnings(text, cx, parse_time).map(|(policy, _)| policy)
-}
-
-/// Works like `read`, and also returns the likely mistakes, each with its line.
-pub fn read_with_warnings(
-    text: &str,
-    cx: &PolicyContext,
-    parse_time: TimeParser,
-) -> Result<(Policy, Vec<String>), ParseErrors> {
-    read_with_options(text, cx, parse_time).map(|(policy, _, warnings)| (policy, warnings))
-}
-
-/// Works like `read_with_warnings`, and also returns the settings that `Policy` has no fields for.
-pub fn read_with_options(
-    text: &str,
-    cx: &PolicyContext,
-    parse_time: TimeParser,
-) -> Result<(Policy, EventOptions, Vec<String>), ParseErrors> {
-    read_for_plan(text, cx, &SlotStart::from_names(&cx.sections), parse_time)
-}
-
-/// Works like `read_with_options`, given the time slot of each section.
-pub fn read_for_plan(
+/// Parses a policy, or returns all of its errors. `starts` has the time slot of each section. The last value lists the
+/// likely mistakes, each with its line.
+pub fn read(
     text: &str,
     cx: &PolicyContext,
     starts: &[Option<SlotStart>],
@@ -85,7 +63,7 @@ pub fn read_for_plan(
     read_with(text, cx, starts, |text| Reader::new(text, parse_time))
 }
 
-/// Works like `read_for_plan`, but also refuses likely mistakes. It is for forms.
+/// Parses a policy from a form, in which likely mistakes are errors.
 pub fn read_strictly(
     text: &str,
     cx: &PolicyContext,

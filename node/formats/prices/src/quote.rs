@@ -158,7 +158,9 @@ impl PriceList {
         let locations = request.tickets.iter().enumerate().map(locate);
         let kinds = request.tickets.iter().map(|it| it.kind.unwrap_or_default());
         Ok(Preview {
-            list: self.for_event(&event).0,
+            list: self
+                .for_event(&event, &crate::SlotStart::from_names(event.sections))
+                .0,
             categories: event.categories.iter().map(|it| (*it).to_owned()).collect(),
             options,
             locations: locations.collect::<Result<_, _>>()?,

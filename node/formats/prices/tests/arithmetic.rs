@@ -263,7 +263,7 @@ fn likely_mistakes_are_errors_in_forms_and_warnings_in_files() {
             error.starts_with("line 4,") && error.contains(cause),
             "{text}: {error}"
         );
-        let warnings = read(&text).expect(&text).rule_warnings(None);
+        let warnings = read(&text).expect(&text).rule_warnings(None, &[]);
         assert!(
             warnings[0].starts_with("line 4:") && warnings[0].contains(cause),
             "{warnings:?}"
@@ -346,7 +346,10 @@ fn rules_that_give_no_discount_get_a_warning() {
         let [useless, useful] = [useless, useful].map(|value| {
             read(&(rules(&[format!("{rule} {value}")]) + "zone = 'UTC'"))
                 .unwrap()
-                .rule_warnings(Some(&event))
+                .rule_warnings(
+                    Some(&event),
+                    &onsale_prices::SlotStart::from_names(event.sections),
+                )
                 .concat()
         });
         assert!(

@@ -313,15 +313,15 @@ fn section_names_resolve_against_the_event() {
         starts_at_ms: None,
     };
     let hall = event(&["STALLS", "Balcony", "Gallery", "Stalls"]);
-    let (resolved, unmatched) = list.for_event(&hall);
+    let (resolved, unmatched) = list.for_event(&hall, &[None, None, None, None]);
     assert_eq!(resolved.terms.rules()[0].sections, [0, 2, 3]);
     assert_eq!(unmatched, Default::default());
 
     let smaller = event(&["Balcony", "Stalls"]);
-    let (_, unmatched) = list.for_event(&smaller);
+    let (_, unmatched) = list.for_event(&smaller, &[None, None]);
     let error = "line 8, column 13: unknown section \"Gallery\", expected one of: Balcony, Stalls";
     assert_eq!(unmatched.section_errors(&smaller), [error]);
-    let (nowhere, _) = list.for_event(&event(&["Pit"]));
+    let (nowhere, _) = list.for_event(&event(&["Pit"]), &[None]);
     // An empty list would make the rule apply to all sections.
     assert_eq!(nowhere.terms.rules()[0].sections, [u16::MAX]);
 

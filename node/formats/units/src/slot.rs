@@ -15,7 +15,7 @@ pub struct SlotStart {
 
 impl SlotStart {
     /// Converts a name such as `Tour 2027-03-02 10:00`. It is for formats that have no field for a slot: plan files,
-    /// layouts stored before release 0.4, and released calls that carry only names.
+    /// old stored layouts, and price lists that are tried without a plan.
     pub fn from_name(name: &str) -> Option<SlotStart> {
         let (product, start) =
             name.split_at_checked(name.len().saturating_sub("2027-03-02 10:00".len()))?;

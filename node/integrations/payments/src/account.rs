@@ -19,7 +19,7 @@ mod unionpay;
 mod wechatpay;
 pub mod wire;
 
-pub use config::{AccountConfig, AccountContext, Secret};
+pub use config::{AccountConfig, AccountContext, Secret, read_key_file};
 pub use jiff::civil::Date;
 pub use purchase::Purchase;
 pub use stripe::{Connect, connected_account};
@@ -36,29 +36,15 @@ use wire::Message;
 const PROBE_ORDER_ID: &str = "OnsaleCredentialsTest";
 
 pub trait Account: Send + Sync {
-    /// Starts a payment and returns where the buyer pays. Calling it again never creates a second payment.
-    fn begin(&self, terms: &PaymentTerms, until_s: u64) -> Result<NextAction, Failure> {
-        self.begin_for(terms, until_s, &Purchase::default())
-    }
-
-    /// Like [`Account::begin`], but also describes the purchase to the provider.
-    fn begin_for(
+    /// Starts a payment and returns where the buyer pays. Calling it again never creates a second payment. A `fee`, in
+    /// minor units, replaces the platform's current fee for this account.
+    fn begin(
         &self,
         terms: &PaymentTerms,
         until_s: u64,
         purchase: &Purchase,
+        fee: Option<i64>,
     ) -> Result<NextAction, Failure>;
-
-    /// Like [`Account::begin_for`], but with the platform's fee in minor units instead of the account's current one.
-    fn begin_with_fee(
-        &self,
-        terms: &PaymentTerms,
-        until_s: u64,
-        purchase: &Purchase,
-        _fee: i64,
-    ) -> Result<NextAction, Failure> {
-        self.begin_for(terms, until_s, purchase)
-    }
 
     /// Checks the credentials, permissions and payee, and moves no money. The default fails: it has checked nothing.
     fn test(&self) -> Result<(), Failure> {

@@ -20,12 +20,8 @@ pub struct MailServer<'a> {
 
 impl MailServer<'_> {
     /// Checks the settings without connecting. An error message starts with the name of the field.
-    pub fn open(&self, name: &str, allow_private: &[String]) -> Result<Destination, String> {
-        self.open_with(name, allow_private, None)
-    }
-
-    /// Works like `open`. With OAuth settings, the password is not used.
-    pub fn open_with(
+    /// With OAuth settings, the password is not used.
+    pub fn open(
         &self,
         name: &str,
         allow_private: &[String],

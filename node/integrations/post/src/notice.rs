@@ -90,10 +90,17 @@ pub enum NoticeKind {
     SignIn {
         code: String,
     },
-    /// An email to staff: a table of the language files, and the values of its placeholders.
-    Staff {
+    /// An email that consists of one table of the language files, with the values of its placeholders.
+    Phrased {
         occasion: &'static str,
         values: Vec<(&'static str, String)>,
+    },
+    /// An email that staff have written. Its texts are shown as they are.
+    Mailing {
+        subject: String,
+        body: String,
+        /// Empty unless it is a campaign.
+        unsubscribe_url: String,
     },
     Test,
 }
@@ -159,8 +166,6 @@ pub enum TicketOutcome {
 pub struct NoticeTicket {
     pub place: String,
     pub code: String,
-    /// Not used: many email programs do not show SVG.
-    pub svg: String,
     /// The QR code, or empty.
     pub png: Vec<u8>,
     /// The number that staff can type at the entrance.
@@ -192,6 +197,8 @@ pub struct Details {
     pub link: String,
     /// Sentences that follow the occasion's text in an email.
     pub remarks: Vec<String>,
+    /// The entrance refuses the codes until the buyer's group is complete.
+    pub is_group_waiting: bool,
     pub price: Vec<PriceLine>,
     pub refund_terms: Vec<String>,
     /// Only for `NoticeKind::Moved`.
@@ -209,6 +216,7 @@ pub struct Organiser {
     pub email: String,
     pub phone: String,
     pub website: String,
+    pub brand: onsale_units::color::Brand,
     /// The picture, with its width and height in pixels.
     pub logo: Option<(Attachment, u32, u32)>,
     /// The organiser's custom text, shown above the tickets.

@@ -15,7 +15,7 @@ use prometheus::{
 };
 use tonic::Code;
 
-use crate::policy::{ALL_POLICIES, Policy};
+use crate::policy::{POLICIES, Policy};
 
 const HEALTH_PATH: &str = "/grpc.health.v1.Health/Check";
 /// The labels for health checks and unknown methods.
@@ -93,7 +93,7 @@ impl Method {
 
     /// Returns `None` for health, reflection and unknown methods, which need no key.
     pub fn policy(self) -> Option<Policy> {
-        ALL_POLICIES.get(self.0).copied()
+        POLICIES.get(self.0).copied()
     }
 
     /// Returns whether the method belongs to a partner service.

@@ -105,7 +105,7 @@ async fn read(
             let read = replica.read_or_cached(
                 move |sale, now_ms| {
                     let listed = day.and_then(|day| day.sections(sale, channel, now_ms));
-                    let tickets = Offer::of_sections(sale, listed.as_deref(), channel, now_ms);
+                    let tickets = Offer::of(sale, listed.as_deref(), channel, now_ms);
                     let mut offer = from_sale(sale, channel, now_ms);
                     if let Some(secret) = sale.ticket_secret().filter(|_| with_calendar_id) {
                         offer.calendar_id = calendar_id(id.0, secret);

@@ -44,7 +44,10 @@ impl PricesService for Prices {
                 }
             };
         let read = replica.read_now(move |sale, now_ms| {
-            (sale.price_list(), Offer::of(sale, reader.channel, now_ms))
+            (
+                sale.price_list(),
+                Offer::of(sale, None, reader.channel, now_ms),
+            )
         });
         let (price_list, offer) = reads::await_local(deadline, read).await?;
         let (version, price_list) =

@@ -514,7 +514,7 @@ impl Session {
         {
             let answers = (self.replies).register(call_ids.len(), nested, &additions, &self.span);
             calls += call_ids.len();
-            self.gateway.submit_traced(
+            self.gateway.submit(
                 sale,
                 Calls {
                     records,

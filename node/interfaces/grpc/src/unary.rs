@@ -36,7 +36,7 @@ pub async fn submit_detailed(
     span: Option<Arc<CallSpan>>,
 ) -> (Answer, Option<AnswerDetail>) {
     let (calls, reply) = Calls::one(record.into(), deadline);
-    gateway.submit_traced(sale, calls, span);
+    gateway.submit(sale, calls, span);
     reply.wait_detailed_until(deadline + GRACE).await
 }
 
@@ -91,7 +91,7 @@ pub async fn submit_all(
         answers: Arc::clone(&collector) as _,
         trace: None,
     };
-    gateway.submit_traced(sale, calls, span);
+    gateway.submit(sale, calls, span);
     let _ = tokio::time::timeout_at(deadline + GRACE, finished).await;
     let mut state = collector.0.lock().unwrap_or_else(PoisonError::into_inner);
     std::mem::take(&mut state.answers)

@@ -51,7 +51,7 @@ async fn event_revenue(call: Call) -> Response {
     let _permit = report_permit(&call)?;
     call.reply(move |admin| async move {
         admin
-            .daily_revenue_of(event_id, &period, organiser.as_deref())
+            .daily_revenue(event_id, &period, organiser.as_deref())
             .await
     })
     .await
@@ -84,11 +84,7 @@ async fn fetch_revenue(
     period: &LocalPeriod,
     organiser: Option<&str>,
 ) -> Result<DailyRevenue, Problem> {
-    let (node, address) = match app
-        .admin
-        .daily_revenue_of(event_id, period, organiser)
-        .await
-    {
+    let (node, address) = match app.admin.daily_revenue(event_id, period, organiser).await {
         Ok(revenue) => return Ok(revenue),
         Err(Refusal::Problem(problem)) => return Err(problem),
         Err(Refusal::Elsewhere { node, address }) => (node, address),

@@ -13,7 +13,7 @@ use onsale_auth::role::Right::*;
 use onsale_domain::command::Command;
 use onsale_domain::ids::IdempotencyKey;
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::call::{Call, Handled, Response};
 use crate::changes;
@@ -26,7 +26,7 @@ const PAGE_SIZE_MAX: usize = 1_000;
 #[rustfmt::skip] // A table.
 pub fn routes(routes: &mut RouteTable) {
     routes.get("/v1/events", needs(ReadEvents).organiser_scoped(), list)
-        .query::<ListQuery>().response::<EventList>()
+        .query::<ListQuery>().response::<responses::EventList>()
         .summary("Lists all events by ID, or one page of them.");
     routes.post("/v1/events", needs(ManageEvents).large_body().organiser_scoped(), create)
         .query::<CreateEventQuery>().body::<CreateEvent<'_>>().file_body("application/octet-stream").creates::<responses::EventSummary>()
@@ -137,15 +137,6 @@ struct ListQuery {
     newest: Option<usize>,
 }
 
-// A new field in the released `responses::EventList` would break the programs that construct it.
-#[derive(Serialize, JsonSchema)]
-struct EventList {
-    events: Vec<responses::EventEntry>,
-    /// Pass this as `page` to get the next page.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    next_page: Option<String>,
-}
-
 pub async fn list(call: Call) -> Response {
     let (operator, query) = (call.caller()?, call.query::<ListQuery>()?);
     let count = match query.page_size {
@@ -170,7 +161,7 @@ pub async fn list(call: Call) -> Response {
             None => admin.event_page(&operator, from, count),
         };
         let next_page = next.map(|id| format!("e{id}"));
-        Ok(EventList { events, next_page })
+        Ok(responses::EventList { events, next_page })
     })
     .await
 }

@@ -154,17 +154,8 @@ pub enum HttpFailure {
 
 impl Http {
     /// Binds the address and starts serving. Call it on the main runtime, which will run the handlers' work.
+    /// It also serves `decrypted`, a loopback listener for the requests of the built-in HTTPS, which never uses TLS.
     pub fn start(
-        settings: Settings,
-        admin: Arc<Admin>,
-        net: Arc<dyn Net>,
-        registry: prometheus::Registry,
-    ) -> Result<Http, HttpFailure> {
-        Http::start_with(None, settings, admin, net, registry)
-    }
-
-    /// Also serves `decrypted`, a loopback listener for the requests of the built-in HTTPS. It never uses TLS.
-    pub fn start_with(
         decrypted: Option<std::net::TcpListener>,
         settings: Settings,
         admin: Arc<Admin>,

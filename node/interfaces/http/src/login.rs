@@ -54,7 +54,7 @@ pub async fn log_in(app: Data<AppState>, Body(body): Body) -> Response {
     let admin = Arc::clone(&app.admin);
     let work = app.spawn(async move {
         admin
-            .log_in_with_code(&name, password, code.as_deref(), SESSION_TTL, false)
+            .log_in(&name, password, code.as_deref(), SESSION_TTL, false)
             .await
     });
     let (token, ends_ms) = work.await.map_err(task_failed)??;

@@ -58,7 +58,7 @@ async fn export(call: Call) -> Response {
 
 async fn erase(call: Call) -> Response {
     let (caller, query) = (call.caller()?, call.json()?);
-    call.reply(move |admin| async move { admin.erase_person(&caller, query).await })
+    call.reply(move |admin| async move { admin.erase_subject(&caller, query).await })
         .await
 }
 

@@ -95,7 +95,7 @@ async fn event_report(call: Call, report: Report) -> Response {
 async fn returning_buyers(call: Call) -> Response {
     let (admin, caller, ReturningBuyersQuery { format, names }) =
         (Arc::clone(&call.app.admin), call.caller()?, call.query()?);
-    let build = async move { Ok((admin.returning_customers(&caller, names).await?, None)) };
+    let build = async move { Ok((admin.returning_buyers(&caller, names).await?, None)) };
     reply_table(&call, format, build.boxed()).await
 }
 

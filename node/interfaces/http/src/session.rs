@@ -152,9 +152,7 @@ async fn sign_in(request: HttpRequest, app: Data<AppState>, Body(body): Body) ->
                 admin.session_by_key(key.trim(), SESSION_TTL).await
             }
             (None, Some(name), Some(password), None, None) => {
-                admin
-                    .log_in_with_code(&name, password, code, SESSION_TTL, true)
-                    .await
+                admin.log_in(&name, password, code, SESSION_TTL, true).await
             }
             (None, None, None, Some(link), None) => admin.session_by_link(&link, SESSION_TTL).await,
             (None, None, None, None, Some(challenge)) => {

@@ -87,7 +87,6 @@ async fn take_over_keys(call: Call) -> Response {
 async fn set_password(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let expected = "`new_password`, and either `token` or `name` with `password`";
     let body: SetPassword = secret_body(&request, &body, expected)?;
-
     let admin = app.admin.clone();
     let work = app.spawn(async move { admin.set_password(body, SESSION_TTL).await });
     let (token, _) = work.await.map_err(task_failed)??;

@@ -158,7 +158,10 @@ impl AccountTest {
     /// Starts a payment twice, to check that the request is idempotent.
     async fn begin(&self, terms: &PaymentTerms) -> anyhow::Result<NextAction> {
         let expires_s = terms.started_s + self.args.wait_s;
-        let begin = || self.client.begin(terms.clone(), expires_s);
+        let begin = || {
+            self.client
+                .begin(terms.clone(), expires_s, Default::default(), None)
+        };
         begin().await.context("cannot start a payment")?;
         begin().await.context("cannot start the same payment again")
     }

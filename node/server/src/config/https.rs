@@ -172,7 +172,7 @@ mod tests {
     fn errors_name_the_key() {
         let valid = "shop.public_url = 'a.example'\nhttp.public_url = 'https://b.example'\n[https]\nenabled = true\n#";
         let read = |text: &str| Config::validate(text, "node.toml".as_ref());
-        assert!(read(valid).unwrap().1.https.enabled);
+        assert!(read(valid).unwrap().https.enabled);
         for (from, to, expected) in [
             ("b.example", "A.example", "is used twice"),
             ("b.example", "b.example/office", "http.public_url"),

@@ -259,7 +259,7 @@ impl Admin {
         let deadline = Instant::now() + RETRY_TIMEOUT;
         let (calls, reply) = Calls::one(records, deadline);
         let (gateway, traced) = (&self.parts.gateway, trace::current());
-        gateway.submit_traced(SaleId(event_id), calls, traced);
+        gateway.submit(SaleId(event_id), calls, traced);
         let outcome = reply.wait_until(deadline + ANSWER_GRACE).await;
         to_result(event_id, key, outcome)
     }

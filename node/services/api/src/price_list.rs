@@ -19,7 +19,7 @@ pub fn for_event(source: &PriceList, map: &SeatMap, starts_at_ms: i64) -> Result
         sections: &sections.collect::<Vec<_>>(),
         starts_at_ms: (starts_at_ms != 0).then_some(starts_at_ms),
     };
-    let (list, unmatched) = source.for_plan(&event, &onsale_plan::slots::starts(map));
+    let (list, unmatched) = source.for_event(&event, &onsale_plan::slots::starts(map));
     let mut errors = unmatched.section_errors(&event);
     let mut unpriced = unmatched.without_price;
     let in_use = categories_in_use(map);

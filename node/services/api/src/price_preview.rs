@@ -42,9 +42,9 @@ pub fn report(list: PriceList, map: Option<&SeatMap>) -> Report {
     let (fee_descriptions, rule_descriptions) = (list.describe_fees(), list.describe_rules());
     let warnings = match map {
         Some(map) => with_event(map, 0, |event| {
-            list.warnings_for_plan(Some(event), &onsale_plan::slots::starts(map))
+            list.rule_warnings(Some(event), &onsale_plan::slots::starts(map))
         }),
-        None => list.rule_warnings(None),
+        None => list.rule_warnings(None, &[]),
     };
     let currency = list.currency();
     let show = |price: &Option<i64>| price.map(|price| currency.format_amount(price));
@@ -75,7 +75,7 @@ pub fn report(list: PriceList, map: Option<&SeatMap>) -> Report {
 /// Compares a price list with a seating plan. Also returns the messages about unknown sections.
 fn compare(list: &PriceList, map: &SeatMap) -> (Unmatched, Vec<String>) {
     with_event(map, 0, |event| {
-        let (_, unmatched) = list.for_event(event);
+        let (_, unmatched) = list.for_event(event, &onsale_plan::slots::starts(map));
         let unknown = unmatched.section_errors(event);
         (unmatched, unknown)
     })

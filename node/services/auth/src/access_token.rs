@@ -66,18 +66,8 @@ fn digest(fingerprint: &[u8]) -> String {
 }
 
 /// Returns a signed token and its expiry, or `None` if the cluster has no signing key yet.
+/// With the time at which a person proved who they are, the token is a console session.
 pub fn sign(
-    keys: &[PassKey],
-    key_id: &str,
-    fingerprint: &[u8],
-    ttl: Duration,
-    now_ms: u64,
-) -> Option<(String, u64)> {
-    sign_session(keys, key_id, fingerprint, ttl, now_ms, None)
-}
-
-/// Like [`sign`]. With the time at which a person proved who they are, the token is a console session.
-pub fn sign_session(
     keys: &[PassKey],
     key_id: &str,
     fingerprint: &[u8],
@@ -170,7 +160,7 @@ mod tests {
 
     #[test]
     fn token_is_valid_only_for_its_lifetime_and_key() {
-        let (token, ends_ms) = sign(&keys(), "00ab12cd", b"hash", TTL, NOW_MS).unwrap();
+        let (token, ends_ms) = sign(&keys(), "00ab12cd", b"hash", TTL, NOW_MS, None).unwrap();
         assert_eq!(issuer_of(&token).as_deref(), Some(ISSUER));
         let read = |now_ms| read(&keys(), &token, now_ms);
         let claims = read(NOW_MS).unwrap();
@@ -200,6 +190,6 @@ mod tests {
         let pass = pass::sign(&keys(), &claims, NOW_MS).unwrap();
         assert_eq!(issuer_of(&pass), None);
         assert_eq!(read(&keys(), &pass, NOW_MS), Err(Refused::Invalid));
-        assert!(sign(&[], "key", b"", TTL, NOW_MS).is_none());
+        assert!(sign(&[], "key", b"", TTL, NOW_MS, None).is_none());
     }
 }

@@ -239,7 +239,14 @@ impl Authenticator {
         let record = self.keys.find(key_id)?;
         let now_ms = self.keys.now_ms();
         let signing_keys = self.keys.signing_keys();
-        access_token::sign(&signing_keys, key_id, record.fingerprint(), ttl, now_ms)
+        access_token::sign(
+            &signing_keys,
+            key_id,
+            record.fingerprint(),
+            ttl,
+            now_ms,
+            None,
+        )
     }
 
     /// Returns a user's password hash, if one is set and the account is currently valid.

@@ -52,11 +52,12 @@ pub struct ArchiveSummary {
     pub revenue_period_ms: RangeInclusive<u64>,
     /// The times of the first and the last payment at a counter.
     pub till_period_ms: Option<(u64, u64)>,
+    business: Option<Arc<Business>>,
 }
 
 impl ArchiveSummary {
     pub fn business(&self) -> Option<&Arc<Business>> {
-        self.vault.business.as_ref()
+        self.business.as_ref()
     }
 
     /// Returns the sale's schedule, or an empty one if the event has no start. Returns `None` if the start is stored
@@ -101,7 +102,7 @@ impl Archive for DirectoryArchive {
             let orders = OrderFilter::of(id.0, sale, layout, master.as_deref());
             let business = Business::of(sale, orders);
             summary.revenue_period_ms = business.period_ms.clone();
-            summary.vault.business = Some(Arc::new(business));
+            summary.business = Some(Arc::new(business));
         }
         cached
     }
@@ -111,6 +112,7 @@ impl Archive for DirectoryArchive {
         let is_final = summary == SaleSummary::of(sale, now_ms + CENTURY_MS);
         let till_times = || sale.all_till_entries().map(|entry| entry.at_ms);
         let content = ArchiveSummary {
+            business: None,
             figures: summary,
             test_mode: sale.rules().test_mode,
             schedule: ArchiveSummary::schedule_of(sale),

@@ -128,12 +128,8 @@ impl Gateway {
     }
 
     /// Delivers calls to the sale's leader. Each is answered exactly once, by its deadline or soon after.
-    pub fn submit(&self, sale: SaleId, calls: Calls) {
-        self.submit_traced(sale, calls, None);
-    }
-
-    /// Like [`Gateway::submit`], with the trace span that the calls belong to.
-    pub fn submit_traced(&self, sale: SaleId, mut calls: Calls, span: Option<Arc<CallSpan>>) {
+    /// `span` is the trace span that they belong to.
+    pub fn submit(&self, sale: SaleId, mut calls: Calls, span: Option<Arc<CallSpan>>) {
         if self.inner.flags.is_any() && self.entry != EntryPoint::Operator {
             self.inner.flags.apply_to_holds(sale, &mut calls);
         }

@@ -58,17 +58,9 @@ pub fn opens_at_ms(sale: &Sale) -> u64 {
 }
 
 impl Offer {
-    pub fn of(sale: &Sale, channel: ChannelId, now_ms: u64) -> Offer {
-        Offer::of_sections(sale, None, channel, now_ms)
-    }
-
-    /// Works like `of`. Of a long calendar, it covers only the `listed` sections and the next slots with tickets.
-    pub fn of_sections(
-        sale: &Sale,
-        listed: Option<&[u16]>,
-        channel: ChannelId,
-        now_ms: u64,
-    ) -> Offer {
+    /// Copies a sale's offer. With `listed`, it covers only those sections of a long calendar, and the next slots with
+    /// tickets.
+    pub fn of(sale: &Sale, listed: Option<&[u16]>, channel: ChannelId, now_ms: u64) -> Offer {
         let phase = sale.phase_at(now_ms);
         // An announced sale is described as it will open, with its first batches.
         let now_ms = if phase == Phase::Announced {

@@ -118,7 +118,7 @@ impl Organisers {
         if let Some(record) = record {
             let deadline = Instant::now() + TIMEOUT;
             let (calls, reply) = Calls::one(record.into(), deadline);
-            self.gateway.submit(id, calls);
+            self.gateway.submit(id, calls, None);
             return reply.wait_until(deadline + ANSWER_GRACE).await;
         }
         let Ok(mut document) = document::to_proto(&request) else {

@@ -80,18 +80,8 @@ pub struct Answer {
 
 impl Recommendations {
     /// Recommends events, retraining first if the model is stale. Concurrent callers wait for the same training.
+    /// It learns only from the given events of one organiser.
     pub async fn of(
-        &self,
-        event: SaleId,
-        limit: usize,
-        index: &Index,
-        key: &[u8; 32],
-    ) -> Result<Answer, QueryError> {
-        self.within(("", None), event, limit, index, key).await
-    }
-
-    /// Works like `of`, but learns only from the given events of one organiser.
-    pub async fn within(
         &self,
         (organiser, events): (&str, Option<BTreeSet<SaleId>>),
         event: SaleId,

@@ -87,7 +87,7 @@ impl SaleClient for OtherEvents {
         };
         let deadline = Instant::now() + TIMEOUT;
         let (calls, reply) = Calls::one(records.into(), deadline);
-        access.gateway.submit(event, calls);
+        access.gateway.submit(event, calls, None);
         let reply = match reply.wait_until(deadline).await {
             Answer::Done { done, .. } => return (StepReply::Done, Some(done.seats.seats())),
             Answer::Rejected { rejection, .. } => StepReply::Refused(rejection),

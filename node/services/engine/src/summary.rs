@@ -36,7 +36,7 @@ impl SaleSummary {
         // Ignore the channel once the sale is closed, so that one archived summary can serve all channels.
         let is_closed = sale.phase_at(now_ms) == Phase::Closed;
         let channel = channel.filter(|_| !is_closed);
-        let offer = Offer::of_sections(sale, Some(&[]), channel.unwrap_or(ChannelId(0)), now_ms);
+        let offer = Offer::of(sale, Some(&[]), channel.unwrap_or(ChannelId(0)), now_ms);
         let (available_now, available_later) = channel.map_or_else(
             || crate::slots::tickets_left(sale, now_ms),
             |_| (offer.tickets, offer.later),

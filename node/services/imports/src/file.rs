@@ -57,25 +57,6 @@ impl File {
     pub fn read(
         bytes: &[u8],
         query: ImportQuery,
-        event_id: u64,
-        performances: Vec<Performance>,
-        zone: &Zone,
-        now_ms: u64,
-    ) -> Result<File, Problem> {
-        File::read_mapped(
-            bytes,
-            query,
-            &Mappings::default(),
-            event_id,
-            performances,
-            zone,
-            now_ms,
-        )
-    }
-
-    pub fn read_mapped(
-        bytes: &[u8],
-        query: ImportQuery,
         mappings: &Mappings,
         event_id: u64,
         mut performances: Vec<Performance>,

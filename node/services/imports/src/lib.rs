@@ -30,8 +30,7 @@ mod tests;
 
 pub use self::changes::{Changes, Event, Seller};
 pub use self::file::{File, Performance};
-pub use self::lists::{mapped_seat_list, refuse_voucher_keys, screen_codes};
-pub use self::lists::{promo_codes, refuse_vouchers_of, seat_list};
+pub use self::lists::{promo_codes, refuse_voucher_keys, screen_codes, seat_list};
 pub use self::report::ImportReport;
 pub use self::request::{ImportKind, ImportQuery, SeatListQuery};
 

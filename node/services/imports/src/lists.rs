@@ -34,11 +34,7 @@ const VOUCHER_CODE_MIN: usize = 6;
 const VOUCHER_CODE_SAFE: usize = 12;
 
 /// Generates a seating plan from a list of seats.
-pub fn seat_list(bytes: &[u8], query: SeatListQuery) -> Result<ImportReport, Problem> {
-    mapped_seat_list(bytes, query, &Mappings::default())
-}
-
-pub fn mapped_seat_list(
+pub fn seat_list(
     bytes: &[u8],
     query: SeatListQuery,
     mappings: &Mappings,
@@ -314,11 +310,7 @@ fn reason_index(row: &Row<'_>, reasons: &mut Vec<String>) -> Result<usize, RowEr
     Ok(reasons.len() - 1)
 }
 
-/// Reports an error for each voucher that `other` already has, because it could then be spent in both events.
-pub fn refuse_vouchers_of(file: File, other: &Performance, sale: &Sale) -> File {
-    refuse_voucher_keys(file, other, sale.issued_vouchers())
-}
-
+/// Reports an error for each of `other`'s voucher keys that the file has, because it could then be spent in both events.
 pub fn refuse_voucher_keys(mut file: File, other: &Performance, keys: Vec<u128>) -> File {
     let issued = BTreeSet::from_iter(keys);
     let mut report = std::mem::take(&mut file.report);

@@ -152,7 +152,10 @@ impl Theatre {
             name: "Hall".into(),
             ..Default::default()
         };
-        let json = seat_list(seats.as_bytes(), query).unwrap().plan.unwrap();
+        let json = seat_list(seats.as_bytes(), query, &Mappings::default())
+            .unwrap()
+            .plan
+            .unwrap();
         let hall = onsale_plan::read(
             json.to_string().as_bytes(),
             &onsale_plan::Options::default(),
@@ -229,7 +232,7 @@ impl Theatre {
         };
         let query = serde_json::from_value(query).unwrap();
         let (bytes, zone) = (file.as_ref(), Zone::find("Europe/Berlin").unwrap());
-        let file = File::read_mapped(
+        let file = File::read(
             bytes,
             query,
             &mappings,

@@ -3,7 +3,7 @@
 //! The matrix sends each sample with every credential. Its events belong to the organiser `OPERA`, so the credentials
 //! of `CIRCUS` must not see them.
 
-use onsale_grpc::policy::{ALL_POLICIES, Policy, Scope};
+use onsale_grpc::policy::{POLICIES, Policy, Scope};
 use onsale_proto::channel::v1 as pb;
 use tonic::Code;
 use tonic_types::StatusExt as _;
@@ -18,9 +18,7 @@ struct Rpc {
 }
 
 pub fn rows() -> impl Iterator<Item = Box<dyn Row>> {
-    let rpcs = onsale_proto::ALL_PARTNER_METHODS
-        .into_iter()
-        .zip(ALL_POLICIES);
+    let rpcs = onsale_proto::ALL_PARTNER_METHODS.into_iter().zip(POLICIES);
     rpcs.map(|(method, policy)| Box::new(Rpc { method, policy }) as _)
 }
 

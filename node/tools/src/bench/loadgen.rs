@@ -20,7 +20,7 @@ use super::setup::{Connection, Fixture};
 use super::stock::Stock;
 use super::tally::Tally;
 use super::workload::SeatRequest;
-use super::{Args, Driver, Workload, client, stream, unary};
+use super::{Args, Mode, Workload, client, stream, unary};
 use crate::local::LocalCluster;
 use crate::local::api::{self, Api};
 
@@ -207,13 +207,13 @@ async fn connect(
         slot += connection.calls;
         let key = fixture.key.clone();
         match args.mode {
-            Driver::Stream => tasks.spawn_local(stream::run(task, channel, key)),
-            Driver::Client => {
+            Mode::Stream => tasks.spawn_local(stream::run(task, channel, key)),
+            Mode::Client => {
                 let client = crate::load::connect::builder(vec![channel], &key).build()?;
                 tasks.spawn_local(client::run(task, client))
             }
-            Driver::Unary => tasks.spawn_local(unary::run(task, channel, key, None)),
-            Driver::UnaryMinimal => {
+            Mode::Unary => tasks.spawn_local(unary::run(task, channel, key, None)),
+            Mode::UnaryMinimal => {
                 let io = fixture.net.dial(&connection.address).await?;
                 let client = Rc::new(unary::MinimalClient::new(
                     &connection.address,

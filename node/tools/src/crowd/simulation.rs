@@ -109,7 +109,7 @@ pub fn run(
         shared_buyers: setting.shares_buyers,
         ..SaleRules::default()
     };
-    let mut sale = Sale::new(&Venue { sections }, rules, seed, Feature::HIGHEST_LEVEL)?;
+    let sale = Sale::new(&Venue { sections }, rules, seed, Feature::HIGHEST_LEVEL)?;
     let entrants = crowd.generate(setting, seed);
     for fan in entrants.iter().filter(|entrant| entrant.kind == Kind::Fan) {
         tally.fan_group(fan).total += 1;

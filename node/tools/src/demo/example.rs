@@ -92,7 +92,7 @@ fn rows<'a>(policy: &'a mut Table, key: &str) -> impl Iterator<Item = &'a mut Ta
 #[cfg(test)]
 mod tests {
     use onsale_api::timestamp;
-    use onsale_prices::policy::{PolicyContext, read_for_plan};
+    use onsale_prices::policy::{PolicyContext, read};
 
     use super::*;
 
@@ -115,7 +115,7 @@ mod tests {
             };
             let text = files.demo_policy(Duration::ZERO).replace(money::POLICY, "");
             let starts = onsale_plan::slots::starts(&map);
-            let (policy, ..) = read_for_plan(&text, &context, &starts, timestamp::parse).unwrap();
+            let (policy, ..) = read(&text, &context, &starts, timestamp::parse).unwrap();
             for rule in &policy.entry.ways {
                 let has_closed = (1..now_ms).contains(&rule.until_ms);
                 assert!(

@@ -204,9 +204,9 @@ mod tests {
         };
         let minutes = |times: &str| {
             let text = format!("line = {{ stops = ['A', 'B', 'C'], times = [{times}] }}");
-            let policy = read(&text, &cx, |_| None);
+            let policy = read(&text, &cx, &[], |_| None);
             policy
-                .map(|policy| policy.inventory.line.clone().unwrap().minutes)
+                .map(|(policy, ..)| policy.inventory.line.clone().unwrap().minutes)
                 .map_err(|errors| errors.to_string())
         };
         assert_eq!(minutes("'23:30', '0:15', '06:00'"), Ok(vec![0, 45, 390]));

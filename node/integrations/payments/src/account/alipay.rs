@@ -44,11 +44,12 @@ pub struct Alipay {
 }
 
 impl Account for Alipay {
-    fn begin_for(
+    fn begin(
         &self,
         terms: &PaymentTerms,
         until_s: u64,
         purchase: &Purchase,
+        _fee: Option<i64>,
     ) -> Result<NextAction, Failure> {
         let until_s = until_s.max(self.context.wire.now_s() + TTL_MIN_S);
         let mut content = json!({

@@ -236,13 +236,9 @@ impl AccountConfig {
             }
     }
 
-    /// Loads the key files and builds the account. The error names the file that cannot be used.
-    pub fn open(&self, context: AccountContext) -> Result<Arc<dyn Account>, String> {
-        self.open_with(context, &read)
-    }
-
-    /// Works like `open`, but gets the text of each key from `read`.
-    pub fn open_with(
+    /// Builds the account. `read` returns the text of each key, as [`read_key_file`] does. The error names the key that
+    /// cannot be used.
+    pub fn open(
         &self,
         context: AccountContext,
         read: &dyn Fn(&Path) -> Result<String, String>,
@@ -369,7 +365,7 @@ fn check_address(key: &'static str, url: &str) -> Result<(), (&'static str, &'st
     }
 }
 
-fn read(file: &Path) -> Result<String, String> {
+pub fn read_key_file(file: &Path) -> Result<String, String> {
     onsale_units::file::read_to_string(file, onsale_units::file::SETTINGS_BYTES_MAX)
         .map_err(|error| format!("{}: {error}", file.display()))
 }

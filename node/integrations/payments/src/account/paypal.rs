@@ -54,11 +54,12 @@ pub struct Paypal {
 }
 
 impl Account for Paypal {
-    fn begin_for(
+    fn begin(
         &self,
         terms: &PaymentTerms,
         _until_s: u64,
         purchase: &Purchase,
+        _fee: Option<i64>,
     ) -> Result<NextAction, Failure> {
         if self.is_untraceable(terms) {
             return Ok(NextAction::Ended);

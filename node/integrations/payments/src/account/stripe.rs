@@ -47,26 +47,18 @@ pub struct Stripe {
 }
 
 impl Account for Stripe {
-    fn begin_for(
-        &self,
-        terms: &PaymentTerms,
-        until_s: u64,
-        purchase: &Purchase,
-    ) -> Result<NextAction, Failure> {
-        self.begin_with_fee(terms, until_s, purchase, self.current_fee(terms))
-    }
-
-    fn begin_with_fee(
+    fn begin(
         &self,
         terms: &PaymentTerms,
         _until_s: u64,
         purchase: &Purchase,
-        fee: i64,
+        fee: Option<i64>,
     ) -> Result<NextAction, Failure> {
         // A session lasts at least 30 minutes, so we set no expiry and expire it explicitly when its hold ends.
         if self.is_key_expired(terms) {
             return Ok(NextAction::Ended);
         }
+        let fee = fee.unwrap_or_else(|| self.current_fee(terms));
         let session = match self.cached_session(terms)? {
             Some(session) => session,
             None => self

@@ -45,11 +45,12 @@ pub struct Unionpay {
 }
 
 impl Account for Unionpay {
-    fn begin_for(
+    fn begin(
         &self,
         terms: &PaymentTerms,
         until_s: u64,
         _: &Purchase,
+        _fee: Option<i64>,
     ) -> Result<NextAction, Failure> {
         let started = format_beijing_time(terms.started_s, TIME_FORMAT);
         let fields = self.sign(&[

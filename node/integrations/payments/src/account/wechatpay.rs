@@ -45,11 +45,12 @@ pub struct Wechatpay {
 }
 
 impl Account for Wechatpay {
-    fn begin_for(
+    fn begin(
         &self,
         terms: &PaymentTerms,
         until_s: u64,
         purchase: &Purchase,
+        _fee: Option<i64>,
     ) -> Result<NextAction, Failure> {
         let body = self.order(terms, until_s, purchase)?;
         // `phone` is the buyer's IP address, if they use a mobile browser.

@@ -61,12 +61,12 @@ pub(super) fn page(notice: &Notice, wording: &Wording, sections: &str) -> String
 
 /// Returns the rows of the card and of the footer.
 fn content(notice: &Notice, wording: &Wording, sections: &str) -> Markup {
-    let (organiser, brand) = (&notice.details.organiser, notice.details.languages.brand);
+    let (organiser, brand) = (&notice.details.organiser, notice.details.organiser.brand);
     let body = html! {
         @if !wording.title.is_empty() {
             h1 style="margin:0 0 16px;font-size:26px;line-height:1.25" { (safe_line(&wording.title)) } "\n"
         }
-        @if let Some(text) = notice.mailing_part("body") { (typed_text(text)) }
+        @if let Some(text) = notice.mailing_body() { (typed_text(text)) }
         @for text in [&wording.greeting, &wording.text, &wording.more] { (paragraph("margin:0 0 12px", text)) }
     };
     let rows = html! {
@@ -106,7 +106,7 @@ pub(super) fn request(
     let content = html! {
         (heading("margin:0 0 6px;font-size:17px", title))
         (paragraph("margin:0 0 12px;font-size:14px", text))
-        (button(label, address, notice.details.languages.brand))
+        (button(label, address, notice.details.organiser.brand))
     };
     let frame = format!("padding:16px;border:{RULE};border-radius:8px");
     row("padding-top:24px", table(row(&frame, content))).into_string()
@@ -125,7 +125,7 @@ fn order(notice: &Notice, wording: &Wording) -> Markup {
     };
     html! {
         (section(event(notice)))
-        @if let Some((label, address)) = &wording.link { (section(button(label, address, details.languages.brand))) }
+        @if let Some((label, address)) = &wording.link { (section(button(label, address, details.organiser.brand))) }
         (section(lines(&details.organiser.message)))
         @for (number, shown) in (1..).zip(notice.shown_tickets()) { (section(ticket(notice, number, shown))) }
         (section(div(MUTED, &wording.instructions)))

@@ -1,4 +1,4 @@
-//! The texts of emails, SMS and documents, under their released keys.
+//! The texts of emails, SMS and documents.
 
 use std::fmt;
 use std::sync::{Arc, LazyLock};
@@ -16,7 +16,6 @@ pub struct Languages {
     all: Arc<[Language]>,
     locales: onsale_locale::Languages,
     translations: Translations,
-    pub(crate) brand: onsale_units::color::Brand,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,15 +44,6 @@ impl Languages {
         Ok(Languages::new(translations))
     }
 
-    /// Returns a copy whose emails have an organiser's colour. It travels here because the released `Details` and
-    /// `Organiser` cannot get a field.
-    pub fn branded(&self, color: &str) -> Languages {
-        Languages {
-            brand: onsale_units::color::Brand::of(color),
-            ..self.clone()
-        }
-    }
-
     fn new(translations: Translations) -> Languages {
         let locales = onsale_locale::Languages::new(&CATALOGUE, &translations);
         let all = locales.all().iter().chain(locales.regions());
@@ -65,7 +55,6 @@ impl Languages {
             all,
             locales,
             translations,
-            brand: Default::default(),
         }
     }
 
@@ -184,11 +173,6 @@ mod tests {
     fn built_in_languages_are_complete() {
         assert_eq!(CATALOGUE.problems(), [""; 0]);
     }
-
-    // Released types hold `Languages`, and must keep these traits.
-    const _: fn(
-        &Languages,
-    ) -> &(dyn Send + Sync + std::panic::UnwindSafe + std::panic::RefUnwindSafe) = |it| it;
 
     #[test]
     fn released_toml_file_keeps_every_phrase() {

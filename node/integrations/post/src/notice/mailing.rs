@@ -1,39 +1,24 @@
-//! An email whose subject and body staff have written. The released `NoticeKind` cannot grow, so it is a `Staff` notice.
+//! The parts of an email that staff have written.
 
 use super::wording::is_web_address;
 use super::{Notice, NoticeKind};
 
-const OCCASION: &str = "mailing";
-
-impl NoticeKind {
-    /// The texts are shown as they are. Only a campaign has an `unsubscribe_url`.
-    pub fn mailing(subject: String, body: String, unsubscribe_url: String) -> NoticeKind {
-        NoticeKind::Staff {
-            occasion: OCCASION,
-            values: vec![
-                ("subject", subject),
-                ("body", body),
-                ("unsubscribe", unsubscribe_url),
-            ],
-        }
-    }
-}
-
 impl Notice {
-    pub(super) fn mailing_part(&self, name: &str) -> Option<&str> {
-        let NoticeKind::Staff {
-            occasion: OCCASION,
-            values,
-        } = &self.about
-        else {
-            return None;
-        };
-        Some(&values.iter().find(|it| it.0 == name)?.1)
+    pub(super) fn mailing_body(&self) -> Option<&str> {
+        match &self.about {
+            NoticeKind::Mailing { body, .. } => Some(body),
+            _ => None,
+        }
     }
 
     pub(crate) fn unsubscribe_url(&self) -> Option<&str> {
-        self.mailing_part("unsubscribe")
-            .filter(|url| is_web_address(url))
+        match &self.about {
+            NoticeKind::Mailing {
+                unsubscribe_url: url,
+                ..
+            } if is_web_address(url) => Some(url),
+            _ => None,
+        }
     }
 }
 
@@ -51,11 +36,11 @@ mod tests {
             language: "en".into(),
             event: String::new(),
             order: String::new(),
-            about: NoticeKind::mailing(
-                "<b>\nBcc: x".into(),
-                body.into(),
-                "https://shop.example/u".into(),
-            ),
+            about: NoticeKind::Mailing {
+                subject: "<b>\nBcc: x".into(),
+                body: body.into(),
+                unsubscribe_url: "https://shop.example/u".into(),
+            },
             details: Details::default(),
         };
         let email = notice.email();

@@ -30,7 +30,7 @@ pub(super) fn body(notice: &Notice, wording: &Wording, sections: &[EmailSection]
     let mut blocks = vec![
         block([&wording.greeting]),
         block([&wording.text]),
-        paragraphs(notice.mailing_part("body").unwrap_or_default()),
+        paragraphs(notice.mailing_body().unwrap_or_default()),
         order(notice, wording),
     ];
     blocks.extend(sections.iter().map(|section| section.text.clone()));

@@ -26,7 +26,8 @@ pub struct Wording {
 impl Wording {
     pub fn new(notice: &Notice) -> Wording {
         let (language, details) = (notice.phrases(), &notice.details);
-        if let Some(subject) = notice.mailing_part("subject").map(single_line) {
+        if let NoticeKind::Mailing { subject, .. } = &notice.about {
+            let subject = single_line(subject);
             let button = language.text("mailing.button").to_owned();
             return Wording {
                 title: subject.clone(),
@@ -124,14 +125,15 @@ fn occasion(notice: &Notice) -> &'static str {
         NoticeKind::WaitingList { .. } => "waiting_list",
         NoticeKind::Cancelled => "cancelled",
         NoticeKind::SignIn { .. } => "sign_in",
-        NoticeKind::Staff { occasion, .. } | NoticeKind::SlowPayment { occasion, .. } => occasion,
+        NoticeKind::Phrased { occasion, .. } | NoticeKind::SlowPayment { occasion, .. } => occasion,
+        NoticeKind::Mailing { .. } => "mailing",
         NoticeKind::Test => "test",
     }
 }
 
-/// Returns a phrase, which in an email to staff may use that email's values.
+/// Returns a phrase, which may use the values of a `Phrased` email.
 fn phrase(notice: &Notice, key: &str) -> String {
-    let NoticeKind::Staff { values, .. } = &notice.about else {
+    let NoticeKind::Phrased { values, .. } = &notice.about else {
         return notice.phrases().text(key).to_owned();
     };
     let values = values.iter().map(|(name, value)| (*name, value.as_str()));
@@ -151,7 +153,8 @@ fn text(notice: &Notice, occasion: &str) -> String {
         NoticeKind::Tickets { .. } | NoticeKind::Cancelled | NoticeKind::Test => fill(&key),
         NoticeKind::SignIn { code } if code.is_empty() => fill(&key),
         NoticeKind::SignIn { code } => fill_with("sign_in.with_code", "code", code),
-        NoticeKind::Staff { .. } => phrase(notice, &key),
+        NoticeKind::Phrased { .. } => phrase(notice, &key),
+        NoticeKind::Mailing { body, .. } => body.clone(),
         NoticeKind::SlowPayment { amount, until, .. } => {
             language.fill(&key, &[event, ("amount", amount), ("time", until)])
         }
@@ -231,9 +234,7 @@ fn instructions(notice: &Notice) -> String {
         0 => String::new(),
         count => language.fill("ticket.more", &[("count", &count.to_string())]),
     };
-    // The entrance refuses these codes for now. The released `Details` has no field for that.
-    let waiting = language.text("remark.group_waiting");
-    if notice.details.remarks.iter().any(|it| it == waiting) {
+    if notice.details.is_group_waiting {
         return more;
     }
     let attached = if is_gift_card(notice) {

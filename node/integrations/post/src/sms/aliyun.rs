@@ -91,9 +91,10 @@ impl TemplateKind {
             NoticeKind::Offered { .. } => TemplateKind::ResaleOffered,
             NoticeKind::YourTurn { .. } => TemplateKind::YourTurn,
             NoticeKind::WaitingList { .. } => TemplateKind::WaitingList,
-            NoticeKind::Test | NoticeKind::SignIn { .. } | NoticeKind::Staff { .. } => {
-                TemplateKind::Test
-            }
+            NoticeKind::Test
+            | NoticeKind::SignIn { .. }
+            | NoticeKind::Phrased { .. }
+            | NoticeKind::Mailing { .. } => TemplateKind::Test,
             NoticeKind::Moved { .. } if notice.details.change == EventChange::Venue => {
                 TemplateKind::NewVenue
             }
@@ -157,7 +158,8 @@ impl Variable {
             | NoticeKind::Cancelled
             | NoticeKind::SlowPayment { .. }
             | NoticeKind::SignIn { .. }
-            | NoticeKind::Staff { .. }
+            | NoticeKind::Phrased { .. }
+            | NoticeKind::Mailing { .. }
             | NoticeKind::Test => ("", "", ""),
         };
         // An order's id fits only without its hyphens.

@@ -82,8 +82,8 @@ impl Admin {
                 .await?
             {
                 let types = self.read(&replica, move |sale, now_ms| {
-                    let offer = Offer::of_sections(sale, Some(&[]), channel, now_ms)
-                        .for_member(member.class);
+                    let offer =
+                        Offer::of(sale, Some(&[]), channel, now_ms).for_member(member.class);
                     Vec::from_iter(
                         offer
                             .types()

@@ -41,11 +41,7 @@ fn counted_order(sale: &Sale, number: u32) -> Option<(OrderFacts, Option<u32>)> 
 }
 
 impl Admin {
-    pub async fn returning_buyers(&self, caller: &Operator) -> Answer<Table> {
-        self.returning_customers(caller, false).await
-    }
-
-    pub async fn returning_customers(&self, caller: &Operator, with_names: bool) -> Answer<Table> {
+    pub async fn returning_buyers(&self, caller: &Operator, with_names: bool) -> Answer<Table> {
         if with_names && !caller.role.may(Right::ReadPersonal) {
             return Err(Problem::new(
                 Reason::Forbidden,
@@ -128,7 +124,7 @@ impl Admin {
             buyers.rows(&facts);
         }
         let mut columns = buyers.columns().to_vec();
-        let mut rows = blocking(move || buyers.into_buyers()).await?;
+        let mut rows = blocking(move || buyers.into_rows()).await?;
         if with_names {
             columns.extend(
                 ["name", "email", "phone", "customer_id"].map(|name| Column::new(name, Kind::Text)),

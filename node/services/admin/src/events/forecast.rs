@@ -175,7 +175,7 @@ impl Admin {
         let scope = (caller.tenant(), self.visible_event_ids(caller));
         let found = self
             .recommendations
-            .within(scope, sale, usize::MAX, index, &pseudonym_key);
+            .of(scope, sale, usize::MAX, index, &pseudonym_key);
         let found = found
             .await
             .map_err(crate::box_office::search::query_problem)?;

@@ -44,7 +44,7 @@ impl Admin {
     ) -> Answer<ImportReport> {
         let organiser = caller.organiser.as_deref().unwrap_or_default();
         let mappings = self.mappings(organiser, query.mapping.as_deref()).await?;
-        let read = move || onsale_imports::mapped_seat_list(&bytes, query, &mappings);
+        let read = move || onsale_imports::seat_list(&bytes, query, &mappings);
         Ok(self.parse_for(organiser, read).await??)
     }
 
@@ -66,7 +66,7 @@ impl Admin {
         let mappings = Arc::new(self.mappings(&organiser, query.mapping.as_deref()).await?);
         let shared = Arc::clone(&mappings);
         let read = move || {
-            File::read_mapped(
+            File::read(
                 &bytes,
                 query,
                 &shared,
@@ -128,7 +128,7 @@ impl Admin {
             if report.added > 0 {
                 self.add_shop_partner().await.map_err(map_change_failed)?;
                 report.import_id = Some(self.commit_import(changes).await?);
-                if options.gift_cards {
+                if as_gift_cards {
                     self.await_delivery(event_id).await;
                 }
             }

@@ -101,9 +101,7 @@ impl Admin {
             .await?;
         let names = self.policy_names(&event, map, list, &before);
         let starts = onsale_plan::slots::starts(map);
-        let parse = move || {
-            onsale_prices::policy::read_for_plan(&source, &names, &starts, timestamp::parse)
-        };
+        let parse = move || onsale_prices::policy::read(&source, &names, &starts, timestamp::parse);
         let parsed = self.parse(event_id, parse).await?;
         let (mut policy, options, warnings) = parsed
             .map_err(|errors| Problem::bad_request(errors.to_string().replace('\n', "; ")))?;

@@ -73,7 +73,7 @@ impl Admin {
         let check = move || {
             price_list::read(&source).map(|list| {
                 price_preview::with_event(&map, starts_at_ms, |event| {
-                    list.warnings_for_plan(Some(event), &onsale_plan::slots::starts(&map))
+                    list.rule_warnings(Some(event), &onsale_plan::slots::starts(&map))
                 })
             })
         };

@@ -150,7 +150,7 @@ impl Admin {
             let parsed = price_list::read_stored(&stored.source);
             // That is not so for a file that only the earlier calculation supports.
             let outdated = outdated && parsed.iter().all(|it| it.list.terms.is_corrected());
-            let unmatched = parsed.map(|parsed| parsed.for_event(&event).1);
+            let unmatched = parsed.map(|parsed| parsed.for_event(&event, &[]).1);
             responses::Prices {
                 event_id,
                 version,

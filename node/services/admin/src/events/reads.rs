@@ -94,13 +94,6 @@ impl Admin {
         events.iter().rev().map(|it| self.view(it)).collect()
     }
 
-    pub fn list_events(&self) -> responses::EventList {
-        let map = self.map();
-        responses::EventList {
-            events: map.sales.values().map(|sale| self.view(sale)).collect(),
-        }
-    }
-
     /// Returns up to `count` of the caller's events, starting at the ID `from`, and the ID of the next one.
     pub fn event_page(
         &self,

@@ -96,12 +96,8 @@ impl Admin {
 
     /// Sums an event's revenue by day, a page at a time. An archived event stays archived: it is loaded for a single
     /// unpaged read, and only if it was active in the period.
-    pub async fn daily_revenue(&self, event_id: u64, period: &LocalPeriod) -> Answer<DailyRevenue> {
-        self.daily_revenue_of(event_id, period, None).await
-    }
-
-    /// Works like `daily_revenue`. With an `organiser`, it counts only the times at which the event was theirs.
-    pub async fn daily_revenue_of(
+    /// With an `organiser`, it counts only the times at which the event was theirs.
+    pub async fn daily_revenue(
         &self,
         event_id: u64,
         period: &LocalPeriod,

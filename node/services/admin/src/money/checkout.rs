@@ -69,7 +69,7 @@ impl Admin {
         let fee = self.recorded_fee(checkout, &link.terms).await?;
         let result = checkout
             .real
-            .begin_with_fee(link.terms.clone(), link.until_s, link.purchase.clone(), fee)
+            .begin(link.terms.clone(), link.until_s, link.purchase.clone(), fee)
             .await;
         // The link may be older than the account's key, and the response may be the first sign of test mode.
         if self
@@ -181,15 +181,7 @@ impl Admin {
     }
 
     /// Polls the provider when a buyer returns from its page, so that the shop sees the order as paid.
-    pub async fn handle_return(
-        &self,
-        checkout: &Checkout,
-        terms: PaymentTerms,
-    ) -> Result<(), Problem> {
-        self.record_return(checkout, terms).await.map(|_| ())
-    }
-
-    /// Like [`Admin::handle_return`], but returns whether the provider confirms that no money is paid or on its way.
+    /// Returns whether the provider confirms that no money is paid or on its way.
     pub async fn record_return(
         &self,
         checkout: &Checkout,
@@ -245,7 +237,7 @@ impl Admin {
                 if let LocalState::Awaited(terms) = self.payment_state(payment).await
                     && self.may_report(&checkout.provider, payment).await?
                 {
-                    self.handle_return(checkout, terms).await?;
+                    self.record_return(checkout, terms).await?;
                 }
             }
             WebhookEvent::Nothing => {}

@@ -204,7 +204,14 @@ pub(crate) async fn open_and_close(
     account: &LiveAccount,
     terms: PaymentTerms,
 ) -> Result<(), Failure> {
-    account.begin(terms.clone(), terms.started_s + 600).await?;
+    account
+        .begin(
+            terms.clone(),
+            terms.started_s + 600,
+            Default::default(),
+            None,
+        )
+        .await?;
     account.close(terms).await.map(drop)
 }
 

@@ -93,6 +93,7 @@ impl Resources {
             email: profile.email.clone(),
             phone: profile.phone.clone(),
             website: profile.website.clone(),
+            brand: onsale_units::color::Brand::of(&profile.color),
             logo,
             message: String::new(),
             footer: profile.footer(tag).to_owned(),

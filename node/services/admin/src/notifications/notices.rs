@@ -79,7 +79,7 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
     let (performance, purchase) = (&context.performance, facts.purchase.as_ref());
     let (about, refunds) = writer.with_cancelled_sections(writer.kind());
     let mut details = Details {
-        languages: languages.branded(&context.profile.color),
+        languages: languages.clone(),
         organiser: writer.organiser(),
         dates: writer.dates(),
         short_date: writer.short_date(),
@@ -89,6 +89,7 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
         order_number: writer.order_number(),
         link: to.order_url.clone(),
         remarks: [refunds, writer.remarks(&about)].concat(),
+        is_group_waiting: facts.occasion.has_codes() && facts.group == Some(GroupStage::Waiting),
         change: writer.change(),
         ..Details::default()
     };
@@ -211,14 +212,14 @@ impl Writer<'_> {
         }
     }
 
-    /// Returns an email that consists of one table of the language files. The released `NoticeKind` cannot grow.
+    /// Returns an email that consists of one table of the language files.
     fn phrased(&self, occasion: &'static str, values: &[(&'static str, &str)]) -> NoticeKind {
         let event = ("event", self.context.performance.title(self.tag));
         let values = values.iter().copied().chain([event]);
         let values = values
             .map(|(name, value)| (name, value.to_owned()))
             .collect();
-        NoticeKind::Staff { occasion, values }
+        NoticeKind::Phrased { occasion, values }
     }
 
     /// Rewords the email about a refund that cancelled sections have caused, and returns its sentences about money.

@@ -123,7 +123,7 @@ impl Admin {
                 language: email.language,
                 event: String::new(),
                 order: String::new(),
-                about: NoticeKind::Staff {
+                about: NoticeKind::Phrased {
                     occasion: email.occasion,
                     values: email.values,
                 },

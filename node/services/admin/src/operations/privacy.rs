@@ -149,7 +149,7 @@ impl Admin {
     }
 
     /// Erases a person's data, and reports the invoices that are kept.
-    pub async fn erase_person(
+    pub async fn erase_subject(
         &self,
         caller: &Operator,
         query: SubjectQuery,
@@ -239,7 +239,6 @@ impl Admin {
         Ok(responses::Erased {
             erased: findings.entries().len() as u32 + consents,
             erasure: self.scrub_report(&indexes),
-
             invoices_kept_until,
         })
     }

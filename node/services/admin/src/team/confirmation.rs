@@ -103,7 +103,7 @@ mod tests {
     fn only_a_console_session_is_asked_after_ten_minutes() {
         let (keys, hour) = ([PassKey::new([1; 32], 0)], Duration::from_secs(3600));
         let sign = |at_ms| {
-            access_token::sign_session(&keys, "user", b"", hour, 0, at_ms)
+            access_token::sign(&keys, "user", b"", hour, 0, at_ms)
                 .unwrap()
                 .0
         };

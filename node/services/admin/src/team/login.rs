@@ -36,19 +36,9 @@ pub(crate) fn throttled(error: Throttled) -> Problem {
 }
 
 impl Admin {
-    pub async fn log_in(
-        &self,
-        name: String,
-        password: String,
-        lifetime: Duration,
-    ) -> Result<Token, Problem> {
-        self.log_in_with_code(&name, password, None, lifetime, false)
-            .await
-    }
-
     /// Signs in with a password and, if the user has a second factor, its code. Only a console session is later asked
     /// for the password again.
-    pub async fn log_in_with_code(
+    pub async fn log_in(
         &self,
         name: &str,
         password: String,
@@ -72,7 +62,7 @@ impl Admin {
         self.ensure_signing_key().await?;
         let (keys, now_ms) = (self.router().pass_keys(), self.router().latest_ms());
         let (id, fingerprint) = (&user.key_id, user.fingerprint());
-        access_token::sign_session(&keys, id, &fingerprint, lifetime, now_ms, authenticated_ms)
+        access_token::sign(&keys, id, &fingerprint, lifetime, now_ms, authenticated_ms)
             .ok_or_else(no_signing_key)
     }
 

@@ -123,7 +123,8 @@ impl Admin {
         }
         let (keys, now_ms) = (self.router().pass_keys(), self.router().latest_ms());
         let fingerprint = challenge_fingerprint(&user);
-        let challenge = access_token::sign(&keys, key_id, &fingerprint, CHALLENGE_TTL, now_ms);
+        let challenge =
+            access_token::sign(&keys, key_id, &fingerprint, CHALLENGE_TTL, now_ms, None);
         Err(code_required().with("challenge", challenge.ok_or_else(no_signing_key)?.0))
     }
 

@@ -77,7 +77,7 @@ impl Admin {
         let configured = &self.parts.settings.operator_key;
         if bearer == configured {
             let (keys, secret) = (self.router().pass_keys(), configured.as_bytes());
-            let signed = access_token::sign(&keys, &caller.key_id, secret, lifetime, now_ms);
+            let signed = access_token::sign(&keys, &caller.key_id, secret, lifetime, now_ms, None);
             signed.ok_or_else(no_signing_key)
         } else if key::parse(bearer).is_some() {
             self.issue_token(&caller.key_id, lifetime).await

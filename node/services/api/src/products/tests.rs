@@ -18,12 +18,15 @@ fn pass(includes: &[&str]) -> Value {
 }
 
 fn parse(text: &str, sections: Vec<String>) -> (Policy, Vec<String>) {
+    let starts = onsale_units::slot::SlotStart::from_names(&sections);
     let names = PolicyContext {
         seats: vec![None; sections.len()],
         sections,
         ..PolicyContext::default()
     };
-    onsale_prices::policy::read_with_warnings(text, &names, timestamp::parse).unwrap()
+    let (policy, _, warnings) =
+        onsale_prices::policy::read(text, &names, &starts, timestamp::parse).unwrap();
+    (policy, warnings)
 }
 
 fn build(products: &[Value]) -> Result<Policy, String> {

@@ -84,6 +84,9 @@ pub struct ChangedEvent {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct EventList {
     pub events: Vec<EventEntry>,
+    /// Pass this as `page` to get the next page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next_page: Option<String>,
 }
 
 /// An event with the current state of its sale.

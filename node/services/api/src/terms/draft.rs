@@ -221,7 +221,7 @@ impl Editor<'_> {
         let parser = if is_edited {
             onsale_prices::policy::read_strictly
         } else {
-            onsale_prices::policy::read_for_plan
+            onsale_prices::policy::read
         };
         let starts = onsale_plan::slots::starts(&saved.map);
         let parse = |list: Option<&PriceList>| {

@@ -51,8 +51,7 @@ impl IssuerConfig {
         );
         let subject = format!("{PREFIX}{}", serde_json::to_string(&fields)?);
         let (fingerprint, at_ms) = (self.fingerprint(), Some(claims.authenticated_ms(now_ms)));
-        let token =
-            access_token::sign_session(keys, &subject, &fingerprint, lifetime, now_ms, at_ms);
+        let token = access_token::sign(keys, &subject, &fingerprint, lifetime, now_ms, at_ms);
         let token = token.context("the signing key is not available yet. Try again shortly")?;
         ensure!(
             token.0.len() <= PASS_LEN_MAX,

@@ -28,8 +28,6 @@ pub struct VaultSummary {
     /// What the organiser's customers must have of it.
     pub(crate) mirror: Mirror,
     pub(crate) has_unfiled_invoices: bool,
-    /// It is here because the released `ArchiveSummary` cannot gain a field.
-    pub(super) business: Option<std::sync::Arc<super::business::Business>>,
 }
 
 impl VaultSummary {
@@ -43,7 +41,6 @@ impl VaultSummary {
             tags: tags.into_iter().collect(),
             mirror: Mirror::default(),
             has_unfiled_invoices: false,
-            business: None,
         }
     }
 

@@ -228,8 +228,7 @@ impl Customers {
                 (left > 0 && classes.iter().any(|it| member.class.is(it))).then_some((member, left))
             }));
             usable.sort_by_cached_key(|(member, _)| {
-                let offer =
-                    Offer::of_sections(sale, Some(&[]), channel, now_ms).for_member(member.class);
+                let offer = Offer::of(sale, Some(&[]), channel, now_ms).for_member(member.class);
                 (
                     offer.types_open_at_ms(),
                     offer.range().map_or(i64::MAX, |it| it.0),

@@ -93,7 +93,7 @@ impl Gateway {
             answers: Arc::new(AnswerSink(sender)),
             trace: None,
         };
-        self.submit_traced(sale, calls, trace::current());
+        self.submit(sale, calls, trace::current());
         let mut answers = vec![Answer::Unknown; missing];
         while missing > 0
             && let Ok(Some(packed)) = timeout_at(deadline + GRACE, parts.recv()).await

@@ -142,7 +142,7 @@ fn batch(ids: &[u32], wait: Duration) -> (Calls, Inbox) {
 
 fn enqueue(gateway: &Gateway, ids: &[u32], wait: Duration) -> Inbox {
     let (calls, inbox) = batch(ids, wait);
-    gateway.submit(SALE, calls);
+    gateway.submit(SALE, calls, None);
     inbox
 }
 
@@ -400,7 +400,7 @@ async fn calls_are_counted_by_command_when_answered_out_of_order() {
     calls.records = records.into();
     gateway
         .with_entry_point(EntryPoint::Session)
-        .submit(SALE, calls);
+        .submit(SALE, calls, None);
     let calls = script.unanswered.lock().unwrap().pop().unwrap();
     let failed = Answer::Failed {
         reason: FailureReason::SaleFrozen,
@@ -452,7 +452,7 @@ async fn each_attempt_of_a_traced_call_is_a_span() {
     let (tracer, recorder) = tracer(1.0, 100);
     let call = tracer.start_call("place_hold", None, || None);
     let (calls, mut answers) = batch(&[1], WAIT);
-    gateway(&script).submit_traced(SALE, calls, call);
+    gateway(&script).submit(SALE, calls, call);
     assert_eq!(answers.recv().await, Some((1, done())));
     for _ in 0..100 {
         tokio::task::yield_now().await;

@@ -63,9 +63,9 @@ impl ProviderConfig {
     pub(super) fn open_account(&self, context: AccountContext) -> Result<Arc<dyn Account>, String> {
         let account = self.account.as_ref().ok_or("a sandbox has no account")?;
         let Some(stored) = &self.stored else {
-            return account.open(context);
+            return account.open(context, &onsale_payments::account::read_key_file);
         };
-        account.open_with(context, &|name| {
+        account.open(context, &|name| {
             let key = stored.keys.get(&*name.to_string_lossy());
             let key = key.map(|secret| secret.0.clone());
             key.ok_or_else(|| format!("{}: is required", name.display()))

@@ -143,32 +143,15 @@ impl LiveAccount {
     }
 
     /// Starts a payment that expires at the Unix time `until_s`, and returns what the buyer must do next.
-    pub async fn begin(&self, terms: PaymentTerms, until_s: u64) -> Result<NextAction, Failure> {
-        self.begin_for(terms, until_s, Purchase::default()).await
-    }
-
-    /// Like [`LiveAccount::begin`], but also describes the purchase to the provider.
-    pub async fn begin_for(
-        &self,
-        terms: PaymentTerms,
-        until_s: u64,
-        purchase: Purchase,
-    ) -> Result<NextAction, Failure> {
-        self.begin_with_fee(terms, until_s, purchase, None).await
-    }
-
-    /// Like [`LiveAccount::begin_for`]. A `fee` replaces the platform's current fee.
-    pub async fn begin_with_fee(
+    /// A `fee` replaces the platform's current fee.
+    pub async fn begin(
         &self,
         terms: PaymentTerms,
         until_s: u64,
         purchase: Purchase,
         fee: Option<i64>,
     ) -> Result<NextAction, Failure> {
-        let begin = move |account: &dyn Account| match fee {
-            Some(fee) => account.begin_with_fee(&terms, until_s, &purchase, fee),
-            None => account.begin_for(&terms, until_s, &purchase),
-        };
+        let begin = move |account: &dyn Account| account.begin(&terms, until_s, &purchase, fee);
         let result = self.step(Priority::Buyer, begin).await;
         let failure = result.as_ref().err();
         self.failed_starts.record(failure, Instant::now());

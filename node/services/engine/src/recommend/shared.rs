@@ -47,7 +47,7 @@ impl AlsoBought {
             let (_permit, (organiser, events)) = (permit, scope);
             let scope = (organiser.as_str(), events);
             self.recommendations
-                .within(scope, event, EVENTS_MAX, &self.index, &key)
+                .of(scope, event, EVENTS_MAX, &self.index, &key)
                 .await
                 .ok()
         });

@@ -201,11 +201,13 @@ async fn voucher_of_another_performance_is_refused() {
     let file = File::read(
         b"Code,Balance\nGIFT-0002,5\ngift 0001,5\n",
         serde_json::from_value(kind("vouchers")).unwrap(),
+        &Mappings::default(),
         2,
         vec![second],
         &Zone::find("Europe/Berlin").unwrap(),
         START_MS,
     );
-    let report = refuse_vouchers_of(file.unwrap(), &first, &theatre.sale(0)).report;
+    let report =
+        refuse_voucher_keys(file.unwrap(), &first, theatre.sale(0).issued_vouchers()).report;
     assert_eq!(Vec::from_iter(report.errors.iter().map(|it| it.row)), [3]);
 }

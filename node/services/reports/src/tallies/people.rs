@@ -151,11 +151,7 @@ impl ReturningBuyers {
     }
 
     /// Returns the rows after all events have been added. Buyers with the most events come first.
-    pub fn into_rows(self) -> Vec<Row> {
-        self.into_buyers().into_iter().map(|(_, row)| row).collect()
-    }
-
-    pub fn into_buyers(self) -> Vec<(Pseudonym, Row)> {
+    pub fn into_rows(self) -> Vec<(Pseudonym, Row)> {
         let buyers = self.buyers.into_iter();
         let mut returning = Vec::from_iter(buyers.filter(|(_, it)| it.events > 1));
         returning.sort_by_key(|(buyer, it)| (Reverse((it.events, it.tickets)), buyer.0));

@@ -112,7 +112,7 @@ fn same_customer_number_at_two_shops_is_two_buyers() {
     report(&mut buyers, &first_event.map(purchase), &[]);
     let second_event = [(1, 1001), (2, 1002), (1, 1001), (1, 0)];
     report(&mut buyers, &second_event.map(purchase), &[]);
-    let rows = buyers.into_rows();
+    let rows = Vec::from_iter(buyers.into_rows().into_iter().map(|(_, row)| row));
     assert_eq!(rows.len(), 1);
     // Only customer 1001 came back, with two events, three orders and six tickets.
     assert_eq!(rows[0][1..], [2, 3, 6].map(Cell::Count));

@@ -135,7 +135,7 @@ mod tests {
     }
 
     fn seed(event: &NewEvent) -> u64 {
-        Blueprint::build(event, 3).unwrap().hash_seed
+        Blueprint::build(event).unwrap().hash_seed
     }
 
     #[test]
@@ -174,7 +174,7 @@ mod tests {
     #[test]
     fn floors_that_the_venue_cannot_hold_are_refused_with_both_numbers() {
         let mut event = event(onsale_plan::bowl(500).to_json());
-        let seats = capacity(&Blueprint::build(&event, 3).unwrap().venue);
+        let seats = capacity(&Blueprint::build(&event).unwrap().venue);
         let floor = |channel, floor| ChannelRules {
             channel: onsale_domain::ids::ChannelId(channel),
             floor,
@@ -182,11 +182,11 @@ mod tests {
             hold_ttl_ms: 0,
         };
         event.rules.channels = vec![floor(1, seats as u32), floor(2, 1)];
-        let problem = Blueprint::build(&event, 3).map(drop).expect_err("too many");
+        let problem = Blueprint::build(&event).map(drop).expect_err("too many");
         assert_eq!((problem.status, &*problem.reason), (422, "RULES_INVALID"));
         assert_eq!(problem.in_the_way["floors"], (seats + 1).to_string());
         assert_eq!(problem.in_the_way["seats"], seats.to_string());
         event.rules.channels.pop();
-        assert!(Blueprint::build(&event, 3).is_ok());
+        assert!(Blueprint::build(&event).is_ok());
     }
 }

@@ -19,7 +19,7 @@ fn list(source: &str) -> List {
         categories: &["Hall"],
         ..onsale_prices::Event::default()
     };
-    price_list::read(source).unwrap().for_event(&event).0
+    price_list::read(source).unwrap().for_event(&event, &[]).0
 }
 
 fn is_allowed(old: &str, new: &str) -> bool {

@@ -162,7 +162,10 @@ fn compile_prices(
         ..onsale_prices::Event::default()
     };
     let (in_use, mut unpriced) = (price_list::categories_in_use(map), Vec::new());
-    let missing = read(&source, is_edited)?.for_event(&event).1.without_price;
+    let missing = read(&source, is_edited)?
+        .for_event(&event, &[])
+        .1
+        .without_price;
     for name in missing
         .into_iter()
         .filter(|it| in_use.contains(it.as_str()))

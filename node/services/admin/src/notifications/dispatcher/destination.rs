@@ -13,7 +13,7 @@ use onsale_domain::command::Service;
 use onsale_domain::ids::PartnerId;
 use onsale_engine::customers::Customers;
 use onsale_engine::privacy::Decryptor;
-use onsale_engine::routing::{ClusterRouter, Router as _};
+use onsale_engine::routing::ClusterRouter;
 use onsale_post::{
     Adapter, Cause, DeliveryError, DestinationConfig, EmailSection, Notification, PayloadKind,
 };

@@ -194,7 +194,7 @@ impl Dispatcher {
             refresh_token: refresh_token.into(),
             token_file: String::new(),
         });
-        settings.open_with(STORED_SERVER, &allow_private, oauth)
+        settings.open(STORED_SERVER, &allow_private, oauth)
     }
 
     fn password(&self, server: &PutMailServer) -> Option<String> {

@@ -126,11 +126,12 @@ impl Dispatcher {
         let minutes = email.valid_minutes.to_string();
         let language = languages.find(&to.language);
         let details = Details {
-            languages: languages.branded(&profile.color),
+            languages: languages.clone(),
             link: to.order_url.clone(),
             remarks: vec![language.fill("sign_in.expiry", &[("count", &minutes)])],
             organiser: Organiser {
                 footer: profile.footer(&to.language).to_owned(),
+                brand: onsale_units::color::Brand::of(&profile.color),
                 name: profile.name,
                 address: profile.address,
                 email: profile.email,

@@ -110,7 +110,11 @@ impl<'a> Composer<'a> {
                 link.push_str("?lang=");
                 link.push_str(notice.details.languages.find(tag).tag());
             }
-            notice.about = NoticeKind::mailing(subject, body, link);
+            notice.about = NoticeKind::Mailing {
+                subject,
+                body,
+                unsubscribe_url: link,
+            };
         }
         notice
     }
@@ -135,7 +139,7 @@ fn layout(admin: &Admin, profile: &Profile, tag: &str, visit: Visit) -> Notice {
     let tag = if tag.is_empty() { language.tag() } else { tag };
     let mut event = String::new();
     let mut details = Details {
-        languages: languages.branded(&profile.color),
+        languages: languages.clone(),
         organiser: admin.dispatcher().resources().organiser(profile, tag, true),
         ..Details::default()
     };
@@ -161,7 +165,7 @@ fn layout(admin: &Admin, profile: &Profile, tag: &str, visit: Visit) -> Notice {
         name: String::new(),
         language: tag.to_owned(),
         order: String::new(),
-        about: NoticeKind::Staff {
+        about: NoticeKind::Phrased {
             occasion: "event_reminder",
             values: vec![("event", event.clone())],
         },
