@@ -17,6 +17,8 @@ OMITTED = {
     "order.email": {"why"},
     "payments.wait": {"key"},
 }
+# No code uses these. They stay because a node refuses an operator's language file that has an unknown ID.
+RETIRED = {"sell.group_online", "shared.upgrade"}
 
 
 def read(*patterns: str) -> str:
@@ -53,7 +55,7 @@ def violations() -> Iterator[str]:
 
     yield from (f"{id} has no translation" for id in english.keys() - chinese.keys())
     yield from (f"{id} is translated, but is not in messages.ftl" for id in chinese.keys() - english.keys())
-    yield from (f"{id} is not used" for id in english.keys() - used)
+    yield from (f"{id} is not used" for id in english.keys() - used - RETIRED)
     for id in english.keys() & chinese.keys():
         if set(placeholders(english[id])) - OMITTED.get(id, set()) != set(placeholders(chinese[id])):
             yield f"the translation of {id} has different arguments"

@@ -8,10 +8,9 @@ use bytes::Bytes;
 use futures::{FutureExt as _, stream};
 use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary};
 use onsale_actors::codec::answer::Answer;
-use onsale_actors::faults::Faults;
 use onsale_actors::sales::sweep::{Scope, Sweep};
 use onsale_actors::{Config, SaleHandle};
-use onsale_cluster::level::{FIRST, HIGHEST};
+use onsale_cluster::level::{FIRST, HIGHEST, Level};
 use onsale_domain::command::Command;
 use onsale_domain::ids::{OrderId, SaleId};
 use onsale_domain::rules::SaleRules;
@@ -55,7 +54,11 @@ impl ArchivedBytes for MockBytes {
 }
 
 async fn start() -> (TestNode, Arc<MockArchive>) {
-    let node = TestNode::start(Config::default(), Faults::default()).await;
+    start_at(HIGHEST).await
+}
+
+async fn start_at(level: Level) -> (TestNode, Arc<MockArchive>) {
+    let node = TestNode::at_level(level, Config::default()).await;
     let archive = Arc::<MockArchive>::default();
     node.sales.set_archive(archive.clone());
     (node, archive)
@@ -105,9 +108,7 @@ async fn only_finished_idle_sales_are_archived() {
 #[tokio::test(start_paused = true)]
 async fn archived_sale_gives_the_same_snapshot_digest_and_stats_without_loading() {
     for level in FIRST..=HIGHEST {
-        let (node, _archive) = start().await;
-        node.sales.set_cluster_level(level);
-        tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+        let (node, _archive) = start_at(level).await;
         let sale = sale_with_order(&node, 1, true).await;
         let _open = sale_with_order(&node, 2, false).await;
         node.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
@@ -125,7 +126,7 @@ async fn archived_sale_gives_the_same_snapshot_digest_and_stats_without_loading(
         assert_eq!(node.metric("onsale_sale_loads_total"), 0.0);
 
         // A node that restores the snapshot archives the sale at once, and reaches the same state.
-        let (restarted, _archive) = start().await;
+        let (restarted, _archive) = start_at(FIRST).await;
         restarted.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
         let ((snapshot, digest), _views) = before;
         restarted.machine.restore(snapshot.clone()).await.unwrap();
@@ -138,7 +139,7 @@ async fn archived_sale_gives_the_same_snapshot_digest_and_stats_without_loading(
 
 #[tokio::test(start_paused = true)]
 async fn sale_archived_during_an_upgrade_agrees_with_replayed_and_restored_replicas() {
-    let (node, _archive) = start().await;
+    let (node, _archive) = start_at(FIRST).await;
     let raise = async |level| {
         node.sales.set_cluster_level(level);
         tokio::time::sleep(std::time::Duration::from_secs(1)).await;
@@ -160,7 +161,7 @@ async fn sale_archived_during_an_upgrade_agrees_with_replayed_and_restored_repli
 
     // Rebuild from the log alone, and from snapshots taken before and after the upgrade.
     for (snapshot, applied) in [(None, 0), before, after] {
-        let (replica, _archive) = start().await;
+        let (replica, _archive) = start_at(FIRST).await;
         if let Some(snapshot) = snapshot {
             replica.machine.restore(snapshot).await.unwrap();
         }

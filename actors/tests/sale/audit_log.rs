@@ -1,10 +1,10 @@
 //! Tests that each command with a *principal* (its author, stored as `byline`) leaves one audit record, which survives
-//! snapshots, freezing and deletion. Principals need version 2 of the log format, which `raise_log_level` enables.
+//! snapshots, freezing and deletion.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use onsale_actors::codec::answer::{Answer, FailureReason};
+use onsale_actors::codec::answer::Answer;
 use onsale_actors::codec::{document, record};
 use onsale_actors::faults::Faults;
 use onsale_actors::sales::AuditScope;
@@ -18,7 +18,6 @@ use onsale_proto::log::v1::Byline;
 use prost::Message as _;
 use tokio::time::Instant;
 
-use crate::levels::raise_log_level;
 use crate::solo::*;
 
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -62,13 +61,6 @@ async fn restored(node: &TestNode) -> TestNode {
 async fn a_command_and_its_record_are_one_entry_and_a_retry_adds_none() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    // Before the upgrade, a command with a principal fails with a retryable error.
-    let early = call_as(&node, &sale, node.key(), Command::PauseSale, "anna").await;
-    let is_refused =
-        matches!(early, Answer::Failed { reason, .. } if reason == FailureReason::NoLeader);
-    assert!(is_refused, "the first release could not read it: {early:?}");
-
-    raise_log_level(&node).await;
     node.execute(&sale, hold_one(1)).await;
     node.execute(&sale, confirm(1)).await;
     assert_eq!(records(&node).await, [], "partner calls are not audited");
@@ -107,7 +99,6 @@ async fn a_deleted_sale_leaves_its_records_in_the_group() {
     let node = TestNode::start(Config::default(), Faults::default()).await;
     let empty = node.digest().await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    raise_log_level(&node).await;
     call_as(&node, &sale, node.key(), Command::CloseSale, "anna").await;
     let bo = Byline {
         actor: "bo".into(),
@@ -141,7 +132,6 @@ async fn audit_records_survive_freezing() {
     };
     let node = TestNode::start(Config::default(), faults).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    raise_log_level(&node).await;
     call_as(&node, &sale, node.key(), hold_one(1), "anna").await;
     call_as(&node, &sale, poison, hold_one(2), "bo").await;
     let all = node.sales.audit_logs(1, AuditScope::All, |_| true).await;

@@ -93,9 +93,9 @@ async fn frozen_replicas_agree_with_each_other_but_not_with_a_healthy_one() {
     assert_eq!(left.digest().await, right.digest().await);
 }
 
-/// Returns a node and a snapshot in which every field is populated.
+/// Returns a node and a snapshot in the first format, in which every field is populated.
 async fn populated() -> (TestNode, log::GroupSnapshot) {
-    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let node = TestNode::at_level(onsale_cluster::level::FIRST, Config::default()).await;
     let sale = node.open_sale(1, 3, &SaleRules::default()).await;
     for hold in 1..=6 {
         node.execute(&sale, hold_one(hold)).await;

@@ -145,7 +145,6 @@ async fn freezing_right_after_an_erasure_retains_no_erased_data() {
     };
     let node = TestNode::start(Config::default(), faults).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    crate::levels::raise_log_level(&node).await;
     // An envelope is a buyer's encrypted personal data. Only its key matters here.
     let envelope = Envelope {
         master: 1,

@@ -11,7 +11,6 @@ use onsale_domain::command::Command;
 use onsale_domain::rules::SaleRules;
 use tokio::time::sleep;
 
-use crate::levels::raise_log_level;
 use crate::solo::*;
 
 #[tokio::test(start_paused = true)]
@@ -58,7 +57,6 @@ async fn sweep_visits_only_new_changed_and_unfinished_sales() {
     let third = node.open_sale(3, 1, &SaleRules::default()).await;
     assert_eq!(visit(&node, sweep, all, &[]).await, [(1, 2), (3, 1)]);
 
-    raise_log_level(&node).await;
     node.execute(&third, Command::CloseSale).await;
     node.sales.delete(&third).await;
     assert_eq!(visit(&node, sweep, all, &[]).await, []);

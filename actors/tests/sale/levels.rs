@@ -10,7 +10,7 @@ use bytes::Bytes;
 use onsale_actors::Config;
 use onsale_actors::codec::answer::{Answer, FailureReason};
 use onsale_actors::codec::document;
-use onsale_actors::faults::Faults;
+use onsale_cluster::level::FIRST;
 use onsale_cluster::machine::MachineError;
 use onsale_domain::PriceList;
 use onsale_domain::command::{Command, Request};
@@ -33,7 +33,7 @@ fn has_raised(node: &TestNode) -> bool {
 }
 
 /// Raises the cluster to level 2, and waits until the group has logged that.
-pub async fn raise_log_level(node: &TestNode) {
+async fn raise_log_level(node: &TestNode) {
     node.sales.set_cluster_level(2);
     while !has_raised(node) {
         tokio::time::sleep(Duration::from_millis(5)).await;
@@ -48,7 +48,7 @@ fn seats(count: u32) -> Vec<SeatRef> {
 
 #[tokio::test]
 async fn command_is_not_proposed_before_the_group_reaches_its_level() {
-    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let node = TestNode::at_level(FIRST, Config::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     let note = Command::SetNote {
         note: "Doors at 18:30",
@@ -69,7 +69,7 @@ async fn command_is_not_proposed_before_the_group_reaches_its_level() {
 
 #[tokio::test]
 async fn only_an_unused_sale_can_be_deleted() {
-    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let node = TestNode::at_level(FIRST, Config::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     raise_log_level(&node).await;
     let try_delete = async || {
@@ -97,7 +97,7 @@ async fn only_an_unused_sale_can_be_deleted() {
     assert!(node.sales.get(SaleId(2)).is_some(), "a refund may be owed");
 
     // Replaying the log gives the same result.
-    let replica = TestNode::start(Config::default(), Faults::default()).await;
+    let replica = TestNode::at_level(FIRST, Config::default()).await;
     let log = node.group.log().clone();
     for committed in log {
         replica.machine.deliver(committed).await.unwrap();
@@ -109,7 +109,7 @@ async fn only_an_unused_sale_can_be_deleted() {
 /// A buyer may have paid even though the hold was released.
 #[tokio::test]
 async fn open_payment_prevents_deletion() {
-    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let node = TestNode::at_level(FIRST, Config::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     raise_log_level(&node).await;
     let prices = PriceList {
@@ -143,7 +143,7 @@ async fn open_payment_prevents_deletion() {
 
 #[tokio::test]
 async fn snapshot_uses_the_legacy_format_until_the_level_rises() {
-    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let node = TestNode::at_level(FIRST, Config::default()).await;
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
     node.execute(&sale, hold_one(1)).await;
     let before = log::GroupSnapshot::decode(node.snapshot().await).expect("decodes");
@@ -167,7 +167,7 @@ async fn snapshot_uses_the_legacy_format_until_the_level_rises() {
         (Bytes::from(before.encode_to_vec()), None),
         (bytes, Some(2)),
     ] {
-        let replica = TestNode::start(Config::default(), Faults::default()).await;
+        let replica = TestNode::at_level(FIRST, Config::default()).await;
         replica.machine.restore(from).await.unwrap();
         let restored = log::GroupSnapshot::decode(replica.snapshot().await).expect("decodes");
         assert_eq!(restored.log_level.map(|stored| stored.level), level);
@@ -179,7 +179,7 @@ async fn snapshot_uses_the_legacy_format_until_the_level_rises() {
 
 #[tokio::test]
 async fn a_chapter_or_a_level_of_a_later_version_stops_the_restore() {
-    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let node = TestNode::at_level(FIRST, Config::default()).await;
     node.open_sale(1, 1, &SaleRules::default()).await;
     raise_log_level(&node).await;
     node.announce_sale(2, 1, &SaleRules::default()).await;
@@ -202,7 +202,7 @@ async fn a_chapter_or_a_level_of_a_later_version_stops_the_restore() {
         (later, "start onsale 9.8.7 or later"),
         (damaged, "chapter 2 is damaged"),
     ] {
-        let replica = TestNode::start(Config::default(), Faults::default()).await;
+        let replica = TestNode::at_level(FIRST, Config::default()).await;
         let bytes = Bytes::from(snapshot.encode_to_vec());
         let error = replica.machine.restore(bytes).await;
         let error = error.expect_err(expected).to_string();
@@ -212,7 +212,7 @@ async fn a_chapter_or_a_level_of_a_later_version_stops_the_restore() {
 
 #[tokio::test]
 async fn a_level_of_a_later_version_stops_the_replica() {
-    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let node = TestNode::at_level(FIRST, Config::default()).await;
     node.open_sale(1, 1, &SaleRules::default()).await;
     let raise = log::LogLevel {
         level: 77,
@@ -240,7 +240,7 @@ const STADIUM_ROWS: usize = 3_000;
 
 #[tokio::test]
 async fn a_stadium_is_blocked_in_one_call_and_a_retry_gets_the_same_answer() {
-    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let node = TestNode::at_level(FIRST, Config::default()).await;
     let sale = node.open_sale(1, STADIUM_ROWS, &SaleRules::default()).await;
     raise_log_level(&node).await;
     let all = seats(STADIUM_ROWS as u32 * 10);
@@ -281,7 +281,7 @@ async fn a_stadium_is_blocked_in_one_call_and_a_retry_gets_the_same_answer() {
 
     // A replica that replays the log reaches the same digest.
     let log = node.group.log().clone();
-    let replica = TestNode::start(Config::default(), Faults::default()).await;
+    let replica = TestNode::at_level(FIRST, Config::default()).await;
     for committed in log {
         replica.machine.deliver(committed).await.unwrap();
     }
@@ -291,7 +291,7 @@ async fn a_stadium_is_blocked_in_one_call_and_a_retry_gets_the_same_answer() {
 #[tokio::test]
 async fn voucher_with_a_balance_prevents_deletion() {
     use onsale_domain::command::{Service, Transfer};
-    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let node = TestNode::at_level(FIRST, Config::default()).await;
     let sale = node.announce_sale(1, 1, &SaleRules::default()).await;
     raise_log_level(&node).await;
     let prices = PriceList {

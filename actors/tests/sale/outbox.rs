@@ -54,7 +54,6 @@ async fn destination_that_is_down_gets_backoff_delays_no_other_and_catches_up() 
     });
     node.sales.set_destinations(Arc::clone(&receivers) as _);
     let sale = node.open_sale(1, 1, &SaleRules::default()).await;
-    crate::levels::raise_log_level(&node).await;
     let policy = Arc::new(Policy {
         destinations: vec!["down".into(), "up".into()],
         ..Policy::default()

@@ -15,6 +15,7 @@ use onsale_actors::faults::Faults;
 use onsale_actors::metrics::SaleMetrics;
 use onsale_actors::{Config, SaleHandle, SaleMachines, Sales};
 use onsale_cluster::group::{BarrierFailure, Group, Leadership, ProposalOutcome, ProposeReply};
+use onsale_cluster::level::{self, Level};
 use onsale_cluster::machine::{Committed, Machine, Machines};
 use onsale_cluster::types::{GroupId, Term};
 use onsale_domain::command::{
@@ -24,6 +25,8 @@ use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, Pa
 use onsale_domain::rejection::Rejection;
 use onsale_domain::rules::SaleRules;
 use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_proto::log::v1::GroupSnapshot;
+use prost::Message as _;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
@@ -152,24 +155,41 @@ impl TestNode {
         TestNode::start_in(1, config, faults).await
     }
 
+    /// Starts a node whose group is at a log level, for tests of old logs and of upgrades.
+    pub async fn at_level(level: Level, config: Config) -> TestNode {
+        TestNode::launch(1, level, config, Faults::default()).await
+    }
+
     pub async fn start_in(group: GroupId, config: Config, faults: Faults) -> TestNode {
+        TestNode::launch(group, level::HIGHEST, config, faults).await
+    }
+
+    async fn launch(group: GroupId, level: Level, config: Config, faults: Faults) -> TestNode {
         let clock = Arc::new(ManualClock(AtomicU64::new(NOW_MS)));
         let registry = prometheus::Registry::new();
         let metrics = SaleMetrics::new(&registry).expect("registers");
         let sales = Sales::start(config, clock.clone(), metrics, faults, 77)
             .await
             .expect("starts");
-        TestNode::lead_group(group, sales, clock, registry).await
+        TestNode::lead_group(group, level, sales, clock, registry).await
     }
 
     /// Starts another group on the same node.
     pub async fn add_group(&self) -> TestNode {
         let (sales, clock) = (self.sales.clone(), self.clock.clone());
-        TestNode::lead_group(self.group.id + 1, sales, clock, self.registry.clone()).await
+        TestNode::lead_group(
+            self.group.id + 1,
+            level::HIGHEST,
+            sales,
+            clock,
+            self.registry.clone(),
+        )
+        .await
     }
 
     async fn lead_group(
         id: GroupId,
+        level: Level,
         sales: Arc<Sales>,
         clock: Arc<ManualClock>,
         registry: prometheus::Registry,
@@ -190,6 +210,15 @@ impl TestNode {
             stopped: watch::Sender::new(false),
         });
         let machine = SaleMachines(Arc::clone(&sales)).machine(id, group.clone());
+        // A snapshot sets the level without an entry, so the log has only what the test proposes.
+        let empty = GroupSnapshot {
+            log_level: level::to_proto(level),
+            ..GroupSnapshot::default()
+        };
+        machine
+            .restore(empty.encode_to_vec().into())
+            .await
+            .expect("restores");
         machine.lead(Some(1)).await;
         tokio::spawn(commit(group.clone(), machine.clone(), queue, enabled));
         TestNode {

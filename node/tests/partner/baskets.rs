@@ -87,7 +87,6 @@ async fn changed_hold_shows_watchers_only_the_seats_that_differ() {
 #[tokio::test]
 async fn node_without_a_provider_sells_only_free_tickets() {
     let node = TestNode::open(2, 50).await;
-    node.finish_upgrade();
     let mut sales = SalesServiceClient::new(node.channel.clone());
     let mut payments = PaymentsServiceClient::new(node.channel.clone());
     for (price, expected) in [

@@ -87,6 +87,7 @@ impl Node {
         let waits = Arc::new(WaitTimes::new(&registry).unwrap());
         let reads = onsale_grpc::for_peers(router.clone(), Arc::clone(&waits));
         let services = reads.add_service(forwarding);
+        sales.set_cluster_level(onsale_cluster::level::HIGHEST);
         let machines = Arc::new(SaleMachines(sales.clone()));
         let cluster = Cluster::start(config, components, machines, services, &registry)
             .await

@@ -3,7 +3,7 @@
 //! Raft is replaced by a fake group with one replica. Entries commit in memory and in order, and a test can pause them.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
@@ -137,8 +137,6 @@ struct FakeRouter {
     group: Arc<FakeGroup>,
     ready: AtomicBool,
     caught_up: AtomicBool,
-    /// The version of the replicated log's commands, which rises when an upgrade is finished.
-    level: AtomicU32,
 }
 
 impl Directory for FakeRouter {
@@ -206,7 +204,7 @@ impl Router for FakeRouter {
     }
 
     fn log_level(&self) -> Level {
-        self.level.load(Ordering::SeqCst)
+        level::HIGHEST
     }
 }
 
@@ -335,6 +333,12 @@ impl TestNode {
             entries: AtomicU64::new(0),
         });
         let machine = SaleMachines(sales.clone()).machine(1, group.clone());
+        // A snapshot sets the level without an entry, so the log has only what the test proposes.
+        let empty = onsale_proto::log::v1::GroupSnapshot {
+            log_level: level::to_proto(level::HIGHEST),
+            ..Default::default()
+        };
+        machine.restore(empty.encode_to_vec().into()).await.unwrap();
         machine.lead(Some(1)).await;
         tokio::spawn(run_log(group.clone(), machine.clone(), queue, enabled));
         let router = Arc::new(FakeRouter {
@@ -342,7 +346,6 @@ impl TestNode {
             group: group.clone(),
             ready: AtomicBool::new(false),
             caught_up: AtomicBool::new(true),
-            level: AtomicU32::new(level::FIRST),
         });
         // Give each of the two partners an API key and its own channel.
         let keys = Arc::new(KeyTable::default());
@@ -518,12 +521,6 @@ impl TestNode {
 
     pub fn set_ready(&self) {
         self.router.ready.store(true, Ordering::SeqCst);
-    }
-
-    /// Finishes the cluster's upgrade to this version.
-    pub fn finish_upgrade(&self) {
-        self.router.level.store(level::HIGHEST, Ordering::SeqCst);
-        self.router.sales.set_cluster_level(level::HIGHEST);
     }
 
     /// Revokes the first partner's API key.

@@ -66,7 +66,6 @@ pub async fn priced_node() -> TestNode {
 }
 
 pub async fn with_prices(node: TestNode) -> TestNode {
-    node.finish_upgrade();
     let source = String::new();
     let command = Command::SetPrices(Arc::new(PriceList {
         list: list(),
@@ -193,16 +192,9 @@ async fn session_returns_the_prices_of_holds() {
 }
 
 #[tokio::test]
-async fn ticket_types_need_a_finished_upgrade_and_a_price_list() {
+async fn ticket_types_need_a_price_list() {
     let node = TestNode::open(2, 50).await;
     let mut sales = SalesServiceClient::new(node.channel.clone());
-    let early = sales.place_hold(node.auth(family_hold(&node))).await;
-    assert_eq!(
-        status_reason(&early.expect_err("the upgrade is unfinished")),
-        "UPGRADE_UNFINISHED"
-    );
-
-    node.finish_upgrade();
     let refused = sales.place_hold(node.auth(family_hold(&node))).await;
     let refused = refused.unwrap_err();
     assert_eq!(

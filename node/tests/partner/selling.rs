@@ -77,12 +77,6 @@ async fn a_buyer_takes_a_ticket_out_of_the_basket() {
         ..Default::default()
     };
     let SeatRun { section, first, .. } = held.seats[0];
-    let early = sales.release_seats(node.auth(seat(section, first))).await;
-    let early = early.expect_err("older nodes may still be running");
-    assert_eq!(early.code(), Code::FailedPrecondition);
-    assert_eq!(status_reason(&early), "UPGRADE_UNFINISHED");
-
-    node.finish_upgrade();
     let freed = sales.release_seats(node.auth(seat(section, first))).await;
     let freed = freed.unwrap().into_inner().seats;
     assert_eq!(freed, seat(section, first).seats);

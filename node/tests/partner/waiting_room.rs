@@ -42,13 +42,7 @@ async fn open_lobby() -> (TestNode, AdmissionServiceClient<Channel>) {
 
 async fn open_lobby_with(rules: SaleRules) -> (TestNode, AdmissionServiceClient<Channel>) {
     let node = TestNode::open(4, 5).await;
-    node.finish_upgrade();
     node.add_event(EVENT).await;
-    // This command succeeds only once the upgrade has reached the sale.
-    let note = Command::SetNote {
-        note: "sold by two",
-    };
-    node.apply_to(EVENT, note).await;
     node.apply_to(EVENT, Command::SetRules(Box::new(rules)))
         .await;
     node.apply_to(EVENT, open_room(NOW_MS)).await;

@@ -77,10 +77,6 @@ impl MoveFixture {
 
     pub async fn selling_with(is_one_node: bool, rules: &SaleRules) -> Arc<MoveFixture> {
         let fixture = MoveFixture::empty(is_one_node, Arc::new(first_map())).await;
-        for group in &fixture.groups {
-            group.sales.set_cluster_level(level::HIGHEST);
-        }
-        sleep(Duration::from_secs(1)).await;
         fixture.groups[0].open_sale(SALE.0, 10, rules).await;
         assert!(fixture.buy().await);
         fixture.is_buying.store(true, Ordering::SeqCst);

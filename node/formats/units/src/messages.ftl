@@ -460,6 +460,7 @@ console-detail-seats-held = no matching seats are available; { $count } are held
 console-detail-sell-changed = the amount to pay has changed. Clear the cart and start again
 console-detail-sell-free_gift_card = only staff who may refund can give a gift card away. Ask a manager
 console-detail-sell-group = the counter sells group tickets only to at least { $needed } people together. Add tickets, or choose another ticket type
+console-detail-sell-group_online = the counter cannot sell group tickets until the upgrade is finished. Choose another ticket type
 console-detail-sell-outside = only the venue's own box office can sell house seats, issue complimentary tickets and make reservations. Sell available seats instead
 console-detail-sell-phone = phone: must be a phone number such as +44 7700 900123, but { $why }
 console-detail-sell-until = the time for collection must be in the future, and no later than { $time }
@@ -493,6 +494,7 @@ console-detail-shared-organiser = cannot change the organiser: used promo codes 
 # $name is quoted.
 console-detail-shared-overlap = another series already shares { $name }. Stop sharing it there, or use another name
 # $name is quoted.
+console-detail-shared-upgrade = the single-use codes of { $name } work once on each date. Share them when the upgrade is finished
 # $name is quoted.
 console-detail-shared-used = used promo codes of { $name } would work again. Keep the sharing, or allow their reuse (`allow_reuse`, `--allow-reuse`)
 console-detail-shared-waiting = event { $event } has not confirmed the latest change to its shared promo codes yet. Try again shortly

@@ -80,8 +80,6 @@ pub(crate) struct Readings {
     pub others_ms: Vec<u64>,
     /// The last timestamp in the log, or 0 if there is none. It is read only if the clock cannot be set without it.
     pub log_ms: Option<u64>,
-    /// The times at which events open, close, start or end. They are read only while the time is unconfirmed.
-    pub schedule_ms: Vec<u64>,
 }
 
 #[derive(Default)]
@@ -98,8 +96,6 @@ struct Inner {
     was_witnessed: bool,
     /// Whether the previous run ended in provisional time.
     was_provisional: bool,
-    /// Whether an event opens, closes, starts or ends in the gap.
-    gap_affects_events: bool,
     events_ahead: Vec<u64>,
     disagrees: bool,
     /// The proposed time minus the confirmed one.
@@ -268,8 +264,6 @@ impl NodeClock {
             self.confirmed.steer_towards(proposed_ms);
             self.leave_provisional(inner, "the last confirmed time");
         } else {
-            let gap = expected_ms..=proposed_ms;
-            inner.gap_affects_events = readings.schedule_ms.iter().any(|ms| gap.contains(ms));
             self.enter_provisional(inner, expected_ms, proposed_ms);
         }
         inner.offset_ms = difference(proposed_ms, self.confirmed_ms());

@@ -77,15 +77,12 @@ async fn observe(clock: Arc<NodeClock>, sales: Weak<Sales>, cluster: Cluster) {
     loop {
         let is_set = clock.is_set();
         sleep(if is_set { PERIOD } else { PERIOD_UNTIL_SET }).await;
-        let Some(mut readings) = read_clocks(clock.system_ms(), &cluster) else {
+        let Some(readings) = read_clocks(clock.system_ms(), &cluster) else {
             continue;
         };
         let has_majority = readings.voters_ms.len() * 2 > readings.voters;
         // A single node first waits until it is ready, and thus has replayed its whole log.
         let may_read_log = readings.voters > 1 || started.elapsed() > REPLAY_LIMIT;
-        if !clock.is_confirmed() {
-            readings.schedule_ms = schedule_ms(&cluster);
-        }
         clock.observe(&Readings { log_ms, ..readings });
         // The readings alone did not set the clock, so the next round also gets the log's last timestamp.
         if !clock.is_set() && has_majority && (may_read_log || cluster.ready()) {
@@ -121,23 +118,6 @@ fn read_clocks(own_ms: u64, cluster: &Cluster) -> Option<Readings> {
         }
     }
     Some(readings)
-}
-
-/// Returns every time at which an event starts or ends (by default after a day), or its sale opens or closes.
-fn schedule_ms(cluster: &Cluster) -> Vec<u64> {
-    let map = cluster.map();
-    let times = map.sales.values().flat_map(|sale| {
-        let (details, default_end_ms) =
-            (&sale.details, sale.starts_at_ms.saturating_add(86_400_000));
-        [
-            details.sale_opens_at_ms,
-            details.sale_closes_at_ms,
-            sale.starts_at_ms,
-            details.ends_at_ms,
-            default_end_ms,
-        ]
-    });
-    times.filter_map(|ms| u64::try_from(ms).ok()).collect()
 }
 
 /// Returns the ID and last timestamp of each local event. An archived event reports 0.

@@ -147,45 +147,27 @@ fn organiser_cannot_be_seen_or_addressed_as_an_event() {
 }
 
 #[test]
-fn open_till_keeps_working_through_the_migration() {
+fn tills_and_halls_of_the_cluster_map_stay_with_their_organiser() {
     let mut cluster = Fixture::start(D47903F1, "one-node");
     let staff = operator(cluster.local(), 0);
-    let (event, till) = (event_on_sale(&staff), staff.open_till(open_request()));
-    let hall = format!("/v1/halls/{}", id_text(&id()));
-    staff.call_ok("PUT", &hall, &large_hall(0).to_string());
     let records = || {
         (
             staff.get("/v1/tills")["closed"].take(),
-            staff.get("/v1/halls"),
-            staff.get(&hall),
+            staff.get("/v1/halls")["halls"].take(),
         )
     };
     let before = records();
-    assert_ne!(before.0, json!([]));
-    assert!(list(&staff, "/v1/organiser-actors", "organisers").is_empty());
+    assert!(before.0 != json!([]) && before.1 != json!([]));
+    let (event, till) = (event_on_sale(&staff), staff.open_till(open_request()));
     let work = || {
         staff.sell(event, "cash", "");
         let movement = json!({ "amount": 1, "note": "Change" });
         staff.post(&format!("{till}/movements"), movement);
     };
-    work();
-    scope(|threads| {
-        threads.spawn(|| (0..8).for_each(|_| work()));
-        staff.post("/v1/upgrade/finish", json!({}));
-    });
-    // The other organisers are migrated without being used, whether or not this crash interrupts that.
+    (0..9).for_each(|_| work());
     cluster.restart();
     work();
-    let path = "/v1/organiser-actors";
-    until("the hall's organiser has an actor", || {
-        list(&staff, path, "organisers")
-            .into_iter()
-            .find(|it| it["organiser"] == OPERA && it["state"] == "active")
-    });
-    cluster.finish_upgrade();
-    cluster.restart();
     assert!(records() == before);
-    staff.call_ok("PUT", &hall, &large_hall(1).to_string());
     let closed = staff.post(&format!("{till}/close"), json!({ "counted": 30_510 }));
     assert_eq!(closed["difference"], 0);
 }

@@ -6,12 +6,10 @@ use onsale_server::config::Config;
 use serde_json::Value::Null;
 use serde_json::{Value, json};
 
-use super::site::{Organiser, Site};
+use super::site::Site;
 use super::{SAVE_ACCOUNT, TEST_ACCOUNT, form};
 use crate::providers::mock_apis::PUBLIC_URL;
 use crate::providers::test_env::{TIMEOUT, TestEnv, wait_for};
-use crate::released::fixture::Fixture;
-use crate::released::release::D47903F1;
 
 /// Stores a Stripe Connect platform whose mock has one connected account.
 fn add_platform(site: &Site) -> TestEnv {
@@ -229,68 +227,5 @@ fn fee_cannot_change_while_an_event_is_unavailable() {
     site.local.restart(host).unwrap();
     wait_for("the fee changes", || {
         (site.call(&site.operator, SAVE_ACCOUNT, change.clone()).0 == 200).then_some(())
-    });
-}
-
-#[test]
-fn first_payment_of_an_event_keeps_its_fee_while_it_is_open_through_the_upgrade() {
-    let fixture = Fixture::start(D47903F1, "one-node");
-    let (site, opera, _) = Site::on(fixture.player.local, TestEnv::new("sandbox"));
-    let env = add_platform(&site);
-    site.ok(&site.operator, SAVE_ACCOUNT, connected("Opera"));
-    let payment = site.start_payment(opera.event, "opera").unwrap();
-    site.local.api().finish_upgrade().unwrap();
-    let change = json!({ "settings": { "fee_percent": 8 } });
-    site.ok(&site.operator, SAVE_ACCOUNT, change);
-    site.pay(&env, &payment);
-    site.deliver(&env, &["platform"]);
-    assert_eq!(fees_sent(&env), ["90"]);
-    let settlement = format!("GET /v1/events/{}/ledger/settlement", opera.event);
-    let settlement = site.ok(&opera.key, &settlement, Null);
-    assert_eq!(settlement["payouts"][0]["owed"], 2_500 - 90);
-}
-
-/// Sells a ticket for 25.00 under the rules of release 0.3, which records no fee. Finishes the upgrade when the event is
-/// archived, and then runs the test.
-fn after_upgrade(test: impl FnOnce(&Site, &Organiser)) {
-    let mut fixture = Fixture::start(D47903F1, "one-node");
-    let archive_soon = |config: &mut Config| config.sale.rest_after_s = 1;
-    fixture.local().reconfigure(0, archive_soon).unwrap();
-    fixture.restart();
-    let (site, opera, _) = Site::on(fixture.player.local, TestEnv::new("sandbox"));
-    let env = add_platform(&site);
-    site.ok(&site.operator, SAVE_ACCOUNT, connected("Opera"));
-    site.pay(&env, &site.start_payment(opera.event, "opera").unwrap());
-    site.deliver(&env, &["platform"]);
-    site.local.api().command(opera.event, "close").unwrap();
-    let accounts = format!("GET /v1/events/{}/payment-accounts", opera.event);
-    // A read would keep the event in memory, but this one does not.
-    wait_for("the event is archived", || {
-        (site.ok(&opera.key, &accounts, Null)["usage"] == json!({})).then_some(())
-    });
-    site.local.api().finish_upgrade().unwrap();
-    test(&site, &opera);
-}
-
-#[test]
-fn archived_event_keeps_its_fee_through_a_change_right_after_the_upgrade() {
-    after_upgrade(|site, opera| {
-        let change = json!({ "settings": { "fee_percent": 8 } });
-        site.ok(&site.operator, SAVE_ACCOUNT, change);
-        let settlement = format!("GET /v1/events/{}/ledger/settlement", opera.event);
-        let settlement = site.ok(&opera.key, &settlement, Null);
-        assert_eq!(settlement["payouts"][0]["owed"], 2_500 - 90);
-    });
-}
-
-/// An operator can change the fee of an account in the configuration file at any time, without an API call.
-#[test]
-fn archived_event_records_its_fee_after_the_upgrade_without_being_asked() {
-    after_upgrade(|site, opera| {
-        let postings = format!("GET /v1/events/{}/ledger/postings", opera.event);
-        wait_for("the fee is posted", || {
-            let postings = site.ok(&opera.key, &postings, Null).to_string();
-            postings.contains("fee_income").then_some(())
-        });
     });
 }

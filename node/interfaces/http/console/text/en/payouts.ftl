@@ -23,4 +23,5 @@ console-payouts-settled = Settled
 console-payouts-shared = This event shares payments with others, through baskets, season tickets or exchanges. Settle them together: Accounting shows their total.
 console-payouts-show = Show open payouts
 console-payouts-to = Platform pays { $amount }
+console-payouts-unavailable = Payouts appear once the operator has finished the upgrade.
 console-payouts-unknown = These removed payment accounts count as the platform's: { $accounts }. Ask the operator to confirm that.

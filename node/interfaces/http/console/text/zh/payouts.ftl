@@ -23,4 +23,5 @@ console-payouts-settled = 已结清
 console-payouts-shared = 本场次因合并购票、套票或改签与其他场次共用付款，请一并结算。合计金额见“财务”页面。
 console-payouts-show = 显示待结算款项
 console-payouts-to = 平台应付 { $amount }
+console-payouts-unavailable = 运营方完成升级后即可查看结算付款。
 console-payouts-unknown = 以下已删除的收款账户按平台账户计算：{ $accounts }。请运营方确认。
