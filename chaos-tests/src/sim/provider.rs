@@ -113,6 +113,7 @@ pub fn config() -> PaymentConfig {
     };
     PaymentConfig {
         providers: vec![provider],
+        ..PaymentConfig::default()
     }
 }
 

@@ -18,7 +18,7 @@ use onsale_engine::shedding::SheddingConfig;
 use onsale_engine::wallets::WalletConfig;
 use serde::{Deserialize, Serialize};
 
-use self::https::HttpsConfig;
+pub use self::https::HttpsConfig;
 
 pub use onsale_auth::issuer::IssuerConfig;
 pub use onsale_engine::providers::{PaymentConfig, ProviderConfig};
@@ -39,6 +39,7 @@ pub struct Config {
     pub shedding: SheddingConfig,
     pub http: HttpConfig,
     pub shop: ShopConfig,
+    pub https: HttpsConfig,
     pub index: IndexConfig,
     pub trace: TraceConfig,
     pub payment: PaymentConfig,
@@ -47,14 +48,6 @@ pub struct Config {
     pub privacy: PrivacyConfig,
     pub tls: TlsConfig,
     pub access: AccessConfig,
-}
-
-/// The settings that are newer than [`Config`] and its sections, which were released and cannot grow.
-#[derive(Debug, Default)]
-pub(crate) struct AddedConfig {
-    pub https: HttpsConfig,
-    /// `payment.allow_test_payments`.
-    pub allow_test_payments: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -348,7 +341,7 @@ fn key_prefix(key: &str) -> String {
 impl Config {
     /// Reads and validates a file. Missing keys get their defaults, and unknown keys are rejected.
     pub fn read(path: &Path) -> Result<Config, ConfigError> {
-        Ok(Config::validate(&Config::read_text(path)?, path)?.0)
+        Config::validate(&Config::read_text(path)?, path)
     }
 
     pub(crate) fn read_text(path: &Path) -> Result<String, ConfigError> {
@@ -361,23 +354,19 @@ impl Config {
     }
 
     /// Parses and validates a file's text.
-    pub(crate) fn validate(text: &str, path: &Path) -> Result<(Config, AddedConfig), ConfigError> {
-        let (config, added) = Config::parse_all(text, path)?;
-        let checked = config.check().and_then(|()| added.https.hosts(&config));
+    pub(crate) fn validate(text: &str, path: &Path) -> Result<Config, ConfigError> {
+        let config = Config::parse(text, path)?;
+        let checked = config.check().and_then(|()| config.https.hosts(&config));
         checked.map_err(|fault| ConfigError::Invalid {
             file: path.into(),
             fault,
         })?;
-        Ok((config, added))
+        Ok(config)
     }
 
     /// Parses a file's text, and uses `path` only for errors. Unlike `toml::from_str`, this accepts both the current
     /// and the older names of keys.
     pub fn parse(text: &str, path: &Path) -> Result<Config, ConfigError> {
-        Ok(Config::parse_all(text, path)?.0)
-    }
-
-    pub(crate) fn parse_all(text: &str, path: &Path) -> Result<(Config, AddedConfig), ConfigError> {
         let malformed = |offset: usize, reason: String| {
             let (line, key) = locate(text, offset);
             ConfigError::Malformed {
@@ -395,23 +384,7 @@ impl Config {
         let mut document = toml::de::DeTable::parse(text).map_err(from_toml)?;
         aliases::resolve(document.get_mut())
             .map_err(|conflict| malformed(conflict.span().start, conflict.into_inner()))?;
-        let https = document.get_mut().remove("https");
-        let https = https.map(|it| HttpsConfig::deserialize(toml::de::ValueDeserializer::from(it)));
-        let https = https.transpose().map_err(from_toml)?.unwrap_or_default();
-        let allowed = match document.get_mut().get_mut("payment").map(|it| it.get_mut()) {
-            Some(toml::de::DeValue::Table(payment)) => payment.remove("allow_test_payments"),
-            _ => None,
-        };
-        let allowed = allowed.map(|it| bool::deserialize(toml::de::ValueDeserializer::from(it)));
-        let allow_test_payments = allowed.transpose().map_err(from_toml)?.unwrap_or_default();
-        let config = Config::deserialize(toml::Deserializer::from(document)).map_err(from_toml)?;
-        Ok((
-            config,
-            AddedConfig {
-                https,
-                allow_test_payments,
-            },
-        ))
+        Config::deserialize(toml::Deserializer::from(document)).map_err(from_toml)
     }
 }
 

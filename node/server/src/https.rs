@@ -30,7 +30,7 @@ use self::acme::Acme;
 use self::sites::Sites;
 use self::store::{Certificate, Store};
 use crate::config::Config;
-use crate::config::https::{HttpsConfig, Site};
+use crate::config::https::Site;
 
 /// A domain that this node serves.
 #[derive(Debug)]
@@ -75,11 +75,11 @@ impl ResolvesServerCert for Hosts {
 /// Serves both ports if HTTPS is enabled. Returns the listener on which the console's server gets its requests.
 pub fn start(
     config: &Config,
-    https: &HttpsConfig,
     admin: &Arc<Admin>,
     shop: watch::Receiver<Option<onsale_shop::Server>>,
     stopping: watch::Receiver<bool>,
 ) -> anyhow::Result<Option<TcpListener>> {
+    let https = &config.https;
     if !https.enabled {
         return Ok(None);
     }

@@ -35,7 +35,7 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use self::settings::{admin_settings, engine_settings, founders, problem_settings};
-use crate::config::{AddedConfig, Config, TlsConfig};
+use crate::config::{Config, TlsConfig};
 use crate::joining;
 use crate::services::Engine;
 use crate::shop::embedded;
@@ -60,10 +60,10 @@ const KEYS_BYTES_MAX: u64 = 1 << 20;
 const FEED_MAX: usize = 4096;
 
 /// Runs a node until a signal arrives, the partner API fails, or the cluster refuses to let the node join.
-pub(crate) async fn run(config: Config, added: AddedConfig, logs: Logs) -> anyhow::Result<()> {
+pub(crate) async fn run(config: Config, logs: Logs) -> anyhow::Result<()> {
     let mut signals = Signals::listen().context("cannot listen for signals")?;
     let running = tokio::select! {
-        running = Running::start(config, added, logs) => running?,
+        running = Running::start(config, logs) => running?,
         () = signals.next() => return Ok(()),
     };
     let Running {
@@ -144,7 +144,7 @@ struct Running {
 }
 
 impl Running {
-    async fn start(config: Config, added: AddedConfig, logs: Logs) -> anyhow::Result<Running> {
+    async fn start(config: Config, logs: Logs) -> anyhow::Result<Running> {
         // Open the data directory, and start the engine: the sales, the cluster and the partner API.
         let dir = config.node.data_dir.display();
         let components = onsale_backup::open_directory(&config.node.data_dir)
@@ -157,7 +157,7 @@ impl Running {
         let issuers = Issuers::new(&config.access.issuers);
         issuers.spawn_key_refresh(fetch_issuer_keys);
         let breakers = Breakers::default();
-        let mut settings = engine_settings(&config, &added, components.seed, &breakers)?;
+        let mut settings = engine_settings(&config, components.seed, &breakers)?;
         settings.tls.clone_from(&tls);
         settings.issuers = issuers;
         let notifier = settings.partners.notifier.clone();
@@ -265,13 +265,7 @@ impl Running {
         admin.start_mailings();
         let (running_shop, shop) = watch::channel(None);
         let http = Http::start(
-            crate::https::start(
-                &config,
-                &added.https,
-                &admin,
-                shop.clone(),
-                stopping.subscribe(),
-            )?,
+            crate::https::start(&config, &admin, shop.clone(), stopping.subscribe())?,
             onsale_http::Settings {
                 address: config.node.http_address.clone(),
                 workers: config.http.workers,

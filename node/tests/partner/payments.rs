@@ -33,6 +33,7 @@ async fn start_node() -> TestNode {
     };
     let payment = PaymentConfig {
         providers: vec![provider],
+        ..PaymentConfig::default()
     };
     let config = onsale_grpc::Config {
         providers: Providers::from(&payment),

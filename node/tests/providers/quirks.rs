@@ -373,6 +373,7 @@ fn invalid_account_setting_is_named_and_secrets_are_not_printed() {
     let env = TestEnv::new("wechatpay");
     let payment = PaymentConfig {
         providers: vec![env.config.clone()],
+        ..PaymentConfig::default()
     };
     let text = toml::to_string(&Config {
         payment,

@@ -223,6 +223,7 @@ impl TestEnv {
 fn new_client(config: &ProviderConfig) -> ProviderClient {
     let providers = Providers::from(&PaymentConfig {
         providers: vec![config.clone()],
+        ..PaymentConfig::default()
     });
     providers.open().unwrap();
     ProviderClient {

@@ -16,13 +16,13 @@ pub struct Args {
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
-    let (mut config, added) = match &args.config {
-        Some(file) => Config::validate(&Config::read_text(file)?, file)?,
-        None => Default::default(),
+    let mut config = match &args.config {
+        Some(file) => Config::read(file)?,
+        None => Config::default(),
     };
     onsale_shop::install_translations(&super::languages::load(&config.post.languages_dir)?);
     // The metrics include sales, and the built-in HTTPS makes them reachable by everyone.
-    config.http.metrics_need_key |= added.https.enabled;
+    config.http.metrics_need_key |= config.https.enabled;
     let logs = Logs::start(&logging::Settings {
         filter: config.node.log_filter.clone(),
         format: config.node.log_format.clone(),
@@ -40,7 +40,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         .enable_all()
         .build()
         .context("cannot start the runtime")?;
-    let result = runtime.block_on(crate::startup::run(config, added, logs));
+    let result = runtime.block_on(crate::startup::run(config, logs));
     // Other threads still use the runtime's timers, and would panic if it were dropped. The process exits next anyway.
     std::mem::forget(runtime);
     result

@@ -14,8 +14,8 @@ use anyhow::{Context as _, bail, ensure};
 use onsale_api::text::time_text;
 
 use self::owner::Node;
-use crate::config::https::{HttpsConfig, Site, domain};
-use crate::config::{AddedConfig, Config};
+use crate::config::Config;
+use crate::config::https::{Site, domain};
 use crate::https::store::{Failures, Store, now_s};
 
 /// The paths of the package and its systemd unit.
@@ -86,26 +86,20 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     );
     let file = Path::new(CONFIG_FILE);
     let old_text = file.exists().then(|| Config::read_text(file)).transpose()?;
-    let (
-        old,
-        AddedConfig {
-            https: old_https, ..
-        },
-    ) = Config::parse_all(old_text.as_deref().unwrap_or_default(), file)?;
+    let old = Config::parse(old_text.as_deref().unwrap_or_default(), file)?;
     // Without the built-in HTTPS, a proxy has served the public URLs.
-    let was_served =
-        |host: &str| !old_https.enabled || store(&old, &old_https).certificate(host).is_some();
+    let was_served = |host: &str| !old.https.enabled || store(&old).certificate(host).is_some();
     let plan = plan::make(old_text.as_deref(), &args, &was_served)?;
-    let (config, AddedConfig { https, .. }) = Config::validate(&plan.text, file)?;
+    let config = Config::validate(&plan.text, file)?;
     let is_running = systemctl(&["is-active", "--quiet", "onsale"]).is_ok();
-    check_network(&config, &https, is_running, old_https.enabled)?;
+    check_network(&config, is_running, old.https.enabled)?;
 
     let has_new_roots = args
         .acme_ca_cert
         .as_deref()
         .map(files::copy_roots)
         .transpose()?;
-    let is_live = old_https.enabled && domain(&old.shop.public_url).is_ok_and(|it| was_served(&it));
+    let is_live = old.https.enabled && domain(&old.shop.public_url).is_ok_and(|it| was_served(&it));
     if is_live
         && !plan.changes.is_empty()
         && let Some(old_text) = &old_text
@@ -117,7 +111,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         &plan.text,
         !plan.changes.is_empty() || has_new_roots == Some(true),
     )?;
-    let main = main_hosts(&config, &https)?;
+    let main = main_hosts(&config)?;
     ensure!(
         !missing.iter().any(|host| main.contains(host)),
         "a certificate is missing. Onsale keeps trying. Fix the cause, and run this command again"
@@ -127,8 +121,8 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         config.shop.public_url, config.http.public_url
     );
     let node = Node::new(&config)?;
-    node.admit_owner(args.email.as_deref(), &https.email)?;
-    node.withdraw_invitation(&old_https.email, &https.email)?;
+    node.admit_owner(args.email.as_deref(), &config.https.email)?;
+    node.withdraw_invitation(&old.https.email, &config.https.email)?;
     if let Some(alias) = missing.first() {
         bail!(
             "{alias} has no current certificate. If you no longer need it, run `onsale setup --remove-domain {alias}`"
@@ -140,13 +134,13 @@ pub fn run(args: Args) -> anyhow::Result<()> {
 /// Obtains the certificates that a working shop will need, before its URLs change. Otherwise, a mistyped domain would
 /// send buyers, with the links to their orders, to a stranger.
 fn try_first(old_text: &str, new_text: &str) -> anyhow::Result<()> {
-    let (config, AddedConfig { https, .. }) = Config::validate(new_text, CONFIG_FILE.as_ref())?;
-    let mut needed = main_hosts(&config, &https)?;
-    needed.retain(|host| !is_current(&store(&config, &https), host));
+    let config = Config::validate(new_text, CONFIG_FILE.as_ref())?;
+    let mut needed = main_hosts(&config)?;
+    needed.retain(|host| !is_current(&store(&config), host));
     if needed.is_empty() {
         return Ok(());
     }
-    let trial = plan::trial(old_text, &https, &needed)?;
+    let trial = plan::trial(old_text, &config.https, &needed)?;
     files::write_config(&trial)?;
     let result = start(&trial, true);
     if result
@@ -165,9 +159,10 @@ fn try_first(old_text: &str, new_text: &str) -> anyhow::Result<()> {
 
 /// Runs the service, whose configuration is `text`. Returns the hosts that get no certificate, and prints why.
 fn start(text: &str, has_changed: bool) -> anyhow::Result<Vec<String>> {
-    let (config, AddedConfig { https, .. }) = Config::validate(text, CONFIG_FILE.as_ref())?;
-    let store = store(&config, &https);
-    let due = https
+    let config = Config::validate(text, CONFIG_FILE.as_ref())?;
+    let store = store(&config);
+    let due = config
+        .https
         .hosts(&config)?
         .into_keys()
         .filter(|host| !is_current(&store, host));
@@ -175,7 +170,7 @@ fn start(text: &str, has_changed: bool) -> anyhow::Result<Vec<String>> {
     if !due.is_empty() {
         println!(
             "Requesting certificates from {}, whose terms apply.",
-            https.acme_directory
+            config.https.acme_directory
         );
     }
     // A node that starts tries again at once.
@@ -206,28 +201,24 @@ fn start(text: &str, has_changed: bool) -> anyhow::Result<Vec<String>> {
 }
 
 /// Returns the hosts that are not aliases.
-fn main_hosts(config: &Config, https: &HttpsConfig) -> anyhow::Result<Vec<String>> {
-    let mut hosts = https.hosts(config)?;
+fn main_hosts(config: &Config) -> anyhow::Result<Vec<String>> {
+    let mut hosts = config.https.hosts(config)?;
     hosts.retain(|_, site| matches!(site, Site::Shop | Site::Console));
     Ok(hosts.into_keys().collect())
 }
 
-fn store(config: &Config, https: &HttpsConfig) -> Store {
+fn store(config: &Config) -> Store {
     // A relative path begins in the unit's working directory.
     Store::new(
         &Path::new(DATA_DIR).join(&config.node.data_dir),
-        &https.acme_directory,
+        &config.https.acme_directory,
     )
 }
 
 /// Finds the usual mistakes before anything is written, and before they count against the CA's limits.
-fn check_network(
-    config: &Config,
-    https: &HttpsConfig,
-    is_running: bool,
-    had_https: bool,
-) -> anyhow::Result<()> {
-    let mut unknown = main_hosts(config, https)?;
+fn check_network(config: &Config, is_running: bool, had_https: bool) -> anyhow::Result<()> {
+    let https = &config.https;
+    let mut unknown = main_hosts(config)?;
     unknown.retain(|host| (host.as_str(), 443).to_socket_addrs().is_err());
     ensure!(
         unknown.is_empty(),

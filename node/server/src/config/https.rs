@@ -5,12 +5,12 @@ use std::path::PathBuf;
 
 use hyper::Uri;
 use onsale_api::setting::{SettingError, check_address, invalid_setting};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::Config;
 
 /// `config/default.toml` describes the keys.
-#[derive(Clone, Debug, PartialEq, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct HttpsConfig {
     pub enabled: bool,
@@ -159,13 +159,6 @@ mod tests {
         ] {
             assert!(domain(input).is_err(), "{input}");
         }
-    }
-
-    #[test]
-    fn default_toml_has_the_defaults() {
-        let text = include_str!("../../../../config/default.toml");
-        let (_, added) = Config::validate(text, "node.toml".as_ref()).unwrap();
-        assert_eq!(added.https, HttpsConfig::default());
     }
 
     #[test]

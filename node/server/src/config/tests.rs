@@ -44,7 +44,7 @@ fn default_toml_lists_every_key_and_equals_the_default() {
 #[test]
 fn test_payments_are_allowed_only_explicitly() {
     let read = |text: &str| {
-        Config::validate(text, "node.toml".as_ref()).map(|it| it.1.allow_test_payments)
+        Config::validate(text, "node.toml".as_ref()).map(|it| it.payment.allow_test_payments)
     };
     assert!(!read("[payment]").unwrap());
     assert!(read("[payment]\nallow_test_payments = true").unwrap());

@@ -15,7 +15,7 @@ use onsale_engine::{gateway, trace};
 use prometheus::Registry;
 
 use super::DRAIN_TIMEOUT;
-use crate::config::{AddedConfig, Config, Founder};
+use crate::config::{Config, Founder};
 use crate::services::Settings;
 
 pub(super) fn admin_settings(config: &Config, providers: Providers) -> onsale_admin::Settings {
@@ -64,7 +64,6 @@ pub(super) fn founders(config: &Config) -> Vec<Founder> {
 
 pub(super) fn engine_settings(
     config: &Config,
-    added: &AddedConfig,
     seed: u64,
     breakers: &Breakers,
 ) -> anyhow::Result<Settings> {
@@ -86,7 +85,7 @@ pub(super) fn engine_settings(
             drain: DRAIN_TIMEOUT,
             providers: Providers::with_breakers(&config.payment, breakers)
                 .allowing(config.post.inside.clone())
-                .for_shop(&config.shop.public_url, added.allow_test_payments),
+                .for_shop(&config.shop.public_url, config.payment.allow_test_payments),
             captchas: Captchas::open(&config.access.captchas, breakers)?,
             wallets: Arc::new(Wallets::open(&config.wallet)?),
             ..onsale_grpc::Config::from(&config.partner)

@@ -19,7 +19,7 @@ const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Retries until the outcome is certain. The caller must apply a timeout.
 pub struct Adapter {
-    /// The released constructors cannot return this error, so each call does.
+    /// Without a valid address, each call returns this error.
     client: Result<Client, ConfigError>,
     is_batching: bool,
     pub stats: Arc<RetryStats>,

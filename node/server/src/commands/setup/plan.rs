@@ -4,8 +4,8 @@ use anyhow::{Context as _, ensure};
 use toml_edit::{DocumentMut, Item, Value};
 
 use super::{ACME_CA_CERT, Args, CONFIG_FILE, DATA_DIR, MASTER_KEY, random_key};
+use crate::config::Config;
 use crate::config::https::{HttpsConfig, domain};
-use crate::config::{AddedConfig, Config};
 
 pub struct Plan {
     pub text: String,
@@ -24,7 +24,8 @@ pub fn make(
          [node]\ndata_dir = {DATA_DIR:?}\n\n[privacy]\nmaster_key = {MASTER_KEY:?}\n"
     );
     let text = old_text.unwrap_or(&initial);
-    let (old, AddedConfig { https, .. }) = Config::parse_all(text, CONFIG_FILE.as_ref())?;
+    let old = Config::parse(text, CONFIG_FILE.as_ref())?;
+    let https = &old.https;
     let [old_shop, old_console] =
         [&old.shop.public_url, &old.http.public_url].map(|url| domain(url).ok());
     let shop = args.domain.as_ref().or(old_shop.as_ref());
@@ -93,7 +94,8 @@ pub fn make(
 
 /// Returns the old configuration with the `new` certificate authority, and with `hosts` among its aliases.
 pub fn trial(old_text: &str, new: &HttpsConfig, hosts: &[String]) -> anyhow::Result<String> {
-    let (config, AddedConfig { https, .. }) = Config::validate(old_text, CONFIG_FILE.as_ref())?;
+    let config = Config::validate(old_text, CONFIG_FILE.as_ref())?;
+    let https = &config.https;
     let known = https.hosts(&config)?;
     let added = hosts.iter().filter(|host| !known.contains_key(*host));
     let mut document = old_text.parse::<DocumentMut>()?;
@@ -148,9 +150,8 @@ mod tests {
     }
 
     fn hosts(plan: &Plan) -> String {
-        let (config, AddedConfig { https, .. }) =
-            Config::validate(&plan.text, CONFIG_FILE.as_ref()).unwrap();
-        let hosts = https.hosts(&config).unwrap().into_iter();
+        let config = Config::validate(&plan.text, CONFIG_FILE.as_ref()).unwrap();
+        let hosts = config.https.hosts(&config).unwrap().into_iter();
         Vec::from_iter(hosts.map(|(host, site)| format!("{host} {site:?}"))).join(", ")
     }
 

@@ -12,6 +12,8 @@ use serde::{Deserialize, Serialize};
 pub struct PaymentConfig {
     /// The providers through which buyers can pay. The first is the default.
     pub providers: Vec<ProviderConfig>,
+    /// Whether a provider's test money buys real tickets even if a shop's URL is public.
+    pub allow_test_payments: bool,
 }
 
 /// A real provider if `account` is set, and otherwise a sandbox such as `onsale sandbox-pay`.
