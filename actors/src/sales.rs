@@ -50,6 +50,8 @@ const TICK: std::time::Duration = std::time::Duration::from_millis(25);
 const FLUSH_TICKS: u32 = 4;
 /// The same under heavy load. It is longer, because a sale starts with cold caches each time it wakes.
 const PEAK_FLUSH_TICKS: u32 = 20;
+/// How long a creation waits for its group to reach the lowest served log level.
+const RAISE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(5);
 
 /// The sales of a node.
 pub struct Sales {
@@ -63,6 +65,8 @@ pub struct Sales {
     /// The version of the log format that the cluster uses (its *log level*). This node raises the groups that it leads
     /// to that level.
     cluster_level: level::GroupLevel,
+    /// The sales of a group below this level act as followers.
+    served_level: level::GroupLevel,
     groups: std::sync::Mutex<Vec<Weak<GroupSales>>>,
     weights: tokio::sync::Mutex<budget::Weights>,
 }
@@ -135,6 +139,7 @@ impl Sales {
             creating: Default::default(),
             next_creation: Default::default(),
             cluster_level: Default::default(),
+            served_level: Default::default(),
             groups: Default::default(),
             weights: Default::default(),
         });
@@ -337,11 +342,6 @@ impl Sales {
         id: SaleId,
         name: &str,
     ) -> Result<(), CreateFailure> {
-        // A group reaches the cluster's log level shortly after an upgrade.
-        let level = self.machine(group.id()).map(|machine| machine.level());
-        if level < Some(onsale_cluster::level::ORGANISERS) {
-            return Err(CreateFailure::Busy);
-        }
         // An organiser has no seats, so the layout's field carries its name.
         let create = log::CreateSale {
             layout: name.to_owned().into(),
@@ -359,6 +359,14 @@ impl Sales {
     ) -> Result<(), CreateFailure> {
         if self.actor(sale).is_some() {
             return Ok(());
+        }
+        // A new group reaches the cluster's log level a few ticks after its first election.
+        let deadline = Instant::now() + RAISE_TIMEOUT;
+        while self.machine(group.id()).is_some_and(|it| !it.is_served()) {
+            if Instant::now() > deadline {
+                return Err(CreateFailure::Busy);
+            }
+            tokio::time::sleep(TICK).await;
         }
         let proposal = self
             .next_creation
@@ -423,6 +431,17 @@ impl Sales {
         } else {
             u64::MAX
         }
+    }
+
+    /// Keeps calls, timers and leader tasks away from groups below a log level, which then only replay. Call it before
+    /// any group starts.
+    pub fn serve_from(&self, level: Level) {
+        self.served_level.raise(level);
+    }
+
+    /// Returns whether every group on this node has reached the level of `serve_from`.
+    pub fn serves_all_groups(&self) -> bool {
+        self.machines().iter().all(|machine| machine.is_served())
     }
 
     /// Records the cluster's new log level. The groups that this node leads are raised to it shortly afterwards.

@@ -56,6 +56,9 @@ pub struct Config {
     pub digest_entries: u64,
     /// Paces followers as if under heavy load. The simulation needs this, because it has few buyers.
     pub is_always_busy: bool,
+    /// Whether this node's data is being migrated from a lower log level. The application then calls
+    /// `Cluster::allow_migration` and `Cluster::end_migration`.
+    pub migrates: bool,
     pub log: crate::log::Config,
 }
 
@@ -84,6 +87,7 @@ impl Default for Config {
             entry_bytes_max: 256 << 10,
             digest_entries: 256,
             is_always_busy: false,
+            migrates: false,
             log: crate::log::Config::default(),
         }
     }

@@ -16,6 +16,9 @@ pub type Level = u32;
 /// The level of the first release.
 pub const FIRST: Level = 1;
 
+/// The lowest level at which a cluster serves. Lower levels are only replayed: see `crate::migration`.
+pub const SERVED: Level = 4;
+
 /// The highest level that this version supports.
 pub const HIGHEST: Level = 4;
 

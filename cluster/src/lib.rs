@@ -10,6 +10,7 @@
 //!    │     └── log       one write-ahead log for all groups
 //!    └── components, production, runtime, seeded   injected dependencies
 //!  restore  builds a data directory from a backup
+//!  migration  finds data whose log level is too low to serve
 //!  author   attributes log entries to a person
 //!  machine, group   the two interfaces to the application
 //! ```
@@ -31,6 +32,7 @@ pub mod log;
 pub mod machine;
 pub mod map;
 mod metrics;
+pub mod migration;
 mod network;
 pub mod node;
 mod placement;

@@ -32,6 +32,7 @@ mod files;
 mod format;
 mod mark;
 mod metrics;
+pub(crate) mod peek;
 mod read;
 mod recover;
 mod replay;

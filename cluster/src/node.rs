@@ -20,6 +20,7 @@ mod leader_transfer;
 mod level;
 mod maintenance;
 mod members;
+mod migration;
 mod problem_reports;
 mod reachability;
 mod reconcile;
@@ -65,6 +66,7 @@ pub use erasures::{Indexes, ScrubReport};
 pub use handshake::Exclusion;
 pub use history::LogPiece;
 pub use level::{Levels, RaiseFailure};
+pub use migration::MigrationObstacle;
 pub use start::{StartCluster, StartFailure};
 pub use takeover::{
     AcceptedLoss, BestCopy as StandbyCopy, ForcedTakeover, SiteProgress, endangered,
@@ -99,6 +101,7 @@ pub(crate) struct Node {
     shared_map: Arc<SharedMap>,
     map_changer: Arc<MapChanger>,
     gossip: gossip::Gossip,
+    migration: migration::Progress,
     /// This node's use of the cluster-wide rate limits, which gossip shares with its peers.
     usage: Mutex<Vec<onsale_proto::cluster::v1::Usage>>,
     problems: Mutex<Option<onsale_proto::cluster::v1::ProblemReport>>,
@@ -273,8 +276,13 @@ impl Cluster {
         self.inner.gossip.unrecognised()
     }
 
-    /// Returns whether the node has recovered, and has applied everything that was committed when it started.
+    /// Returns whether the node has caught up and may serve.
     pub fn ready(&self) -> bool {
+        self.is_caught_up() && !self.is_migrating()
+    }
+
+    /// Returns whether the node has recovered, and has applied everything that was committed when it started.
+    pub fn is_caught_up(&self) -> bool {
         let inner = &self.inner;
         let ready = |group| {
             let replica = inner.replicas.get(group);

@@ -8,7 +8,7 @@ mod receiving;
 mod store;
 
 pub(crate) use receiving::IncomingSnapshot;
-pub(crate) use store::{SnapshotFile, SnapshotStore};
+pub(crate) use store::{SnapshotFile, SnapshotStore, stored_level};
 
 #[cfg(test)]
 mod tests;

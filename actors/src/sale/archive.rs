@@ -37,6 +37,7 @@ pub(crate) struct ArchivedSale {
     /// A `SaleSnapshot` with its layout and its state.
     stored: Box<dyn ArchivedBytes>,
     pub has_vault: bool,
+    level: Level,
     pub(super) summary: Summary,
     pub(super) stats: SaleStats,
     pub(super) references: Fingerprints,
@@ -49,6 +50,7 @@ pub(crate) struct ArchivedSale {
 /// The summaries that stay in memory after a sale is archived.
 struct Resident {
     has_vault: bool,
+    level: Level,
     summary: Summary,
     stats: SaleStats,
     references: Fingerprints,
@@ -111,6 +113,7 @@ impl Resident {
         let (archive, now_ms) = (context.archive.get()?, context.clock.now_ms());
         Some(Resident {
             has_vault: sale.image().has_vault(),
+            level: sale.level(),
             summary: Summary::new(sale, now_ms),
             stats: SaleStats::new(sale, 0, now_ms),
             references: Fingerprints::new(sale.extensions()),
@@ -135,6 +138,7 @@ impl Resident {
         Some(Arc::new(ArchivedSale {
             stored: stored.ok()?,
             has_vault: self.has_vault,
+            level: self.level,
             summary: self.summary,
             stats: self.stats,
             references: self.references,
@@ -282,6 +286,15 @@ impl SaleHandle {
         };
         let value = background.run_blocking_serially("load", load).await;
         value.flatten().ok_or(ReadFailure::Stopped)
+    }
+
+    /// Returns the log level of the sale's last entry, without loading an archived sale.
+    pub async fn level(&self) -> Result<Level, ReadFailure> {
+        let level = |owner: &mut Owner| match owner.archived() {
+            Some(archived) => Ok(archived.level),
+            None => owner.live().map(Sale::level),
+        };
+        self.inspect(level).await?
     }
 
     /// Returns whether the sale is archived, and has no unmatched money.

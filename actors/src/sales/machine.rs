@@ -141,8 +141,27 @@ impl GroupSales {
         }
     }
 
-    pub(super) fn level(&self) -> Level {
-        self.level.get()
+    /// Returns whether the group's level lets its sales propose.
+    pub(super) fn is_served(&self) -> bool {
+        self.level.get() >= self.sales.served_level.get()
+    }
+
+    /// Returns the term in which the group's sales lead, if they do.
+    fn sales_term(&self, registry: &Registry) -> Option<Term> {
+        registry.term.filter(|_| self.is_served())
+    }
+
+    async fn publish_term(&self, registry: &Registry) {
+        let term = self.sales_term(registry);
+        for sale in registry.sales.values() {
+            if sale.set_leader_term(term).await.is_err() {
+                tracing::error!(
+                    group = self.group,
+                    sale = sale.id().0,
+                    "a sale actor has stopped"
+                );
+            }
+        }
     }
 
     pub(crate) fn group(&self) -> GroupId {
@@ -206,7 +225,11 @@ impl GroupSales {
                         index,
                         why: error.to_string(),
                     })?;
+                let was_served = self.is_served();
                 self.level.raise(raised);
+                if !was_served && self.sales_term(registry).is_some() {
+                    self.publish_term(registry).await;
+                }
                 return Ok(());
             }
             Some(log::part::Body::CreateSale(create)) => {
@@ -481,8 +504,8 @@ impl GroupSales {
         let handle = spawn(args, context, Arc::clone(&self.handle), supervisor)
             .await
             .map_err(|_| MachineError::Stopped)?;
-        if registry.term.is_some() {
-            let result = handle.set_leader_term(registry.term).await;
+        if let Some(term) = self.sales_term(registry) {
+            let result = handle.set_leader_term(Some(term)).await;
             result.map_err(|_| MachineError::Stopped)?;
         }
         registry.sales.insert(handle.id(), handle.clone());
@@ -659,15 +682,7 @@ impl Machine for GroupSales {
         let mut registry = self.registry.lock().await;
         registry.term = term;
         self.is_leader.store(term.is_some(), Ordering::Release);
-        for sale in registry.sales.values() {
-            if sale.set_leader_term(term).await.is_err() {
-                tracing::error!(
-                    group = self.group,
-                    sale = sale.id().0,
-                    "a sale actor has stopped"
-                );
-            }
-        }
+        self.publish_term(&registry).await;
     }
 }
 

@@ -285,7 +285,7 @@ async fn read_segments(
 
 /// Reads a segment up to one sector after its data. No written sector is empty, so a file system that reports the end
 /// too early cannot hide a batch.
-async fn read_written(
+pub(super) async fn read_written(
     file: &dyn File,
     len: u64,
     data_end: Option<u64>,

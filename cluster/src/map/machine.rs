@@ -62,6 +62,11 @@ impl SharedMap {
         self.map.load_full()
     }
 
+    /// Returns the map's log level, more cheaply than `map`.
+    pub(crate) fn level(&self) -> level::Level {
+        self.level.get()
+    }
+
     pub(crate) fn changed_sales(&self) -> std::sync::MutexGuard<'_, ChangedIds> {
         self.changed_sales
             .lock()

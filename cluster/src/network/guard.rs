@@ -145,7 +145,8 @@ impl GuardLayer {
 
     fn check<B>(&self, request: &http::Request<B>) -> Result<(), Status> {
         let headers = request.headers();
-        if !self.secret.verify(headers) {
+        let is_handshake = request.uri().path() == MEET;
+        if !self.secret.verify(headers, is_handshake) {
             return Err(Status::unauthenticated(
                 "the caller is not authenticated as a peer",
             ));
@@ -160,7 +161,7 @@ impl GuardLayer {
                  another node"
             )));
         }
-        if request.uri().path() == MEET {
+        if is_handshake {
             return Ok(());
         }
         if identity(FROM_HEADER).is_some_and(|from| self.fence.is_expelled(from)) {
@@ -170,7 +171,7 @@ impl GuardLayer {
         if let Some((from, run)) = identity(FROM_HEADER).zip(run_id) {
             self.callers.record(from, run);
         }
-        // Versions without incarnation IDs do not send this header.
+        // A caller whose membership has no incarnation IDs does not send this header.
         let to = identity(TO_HEADER).unwrap_or(Identity {
             node: self.dir.id.node,
             incarnation: 0,

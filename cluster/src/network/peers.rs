@@ -9,9 +9,9 @@ use onsale_proto::cluster::v1 as pb;
 use onsale_proto::cluster::v1::peer_service_client::PeerServiceClient;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
+use tonic::Response;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
-use tonic::{Code, Response};
 
 use super::dialer::{Address, Dialer, MESSAGE_BYTES_MAX};
 use super::introduction::IdentityInterceptor;
@@ -52,12 +52,8 @@ pub(crate) struct PeerLink {
 
 /// The reason why the `Meet` handshake failed.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum HandshakeError {
-    #[error("{0}")]
-    Unreachable(String),
-    #[error("it runs an older version that cannot report its identity")]
-    Unsupported,
-}
+#[error("{0}")]
+pub(crate) struct HandshakeError(String);
 
 impl PeerLink {
     fn close(&self) {
@@ -208,8 +204,8 @@ impl Peers {
         let dialing = &self.dialing;
         let handshake = async {
             let channel = dialing.dialer.connect(address).await;
-            let channel = channel.map_err(HandshakeError::Unreachable)?;
-            let introduction = dialing.introduction.clone();
+            let channel = channel.map_err(HandshakeError)?;
+            let introduction = dialing.introduction.for_handshake();
             let mut client = PeerServiceClient::with_interceptor(channel, introduction);
             let request = pb::MeetRequest {
                 node_id: own_dir.id.node,
@@ -220,14 +216,11 @@ impl Peers {
             let result = client.meet(request).await;
             result
                 .map(Response::into_inner)
-                .map_err(|status| match status.code() {
-                    Code::Unimplemented => HandshakeError::Unsupported,
-                    _ => HandshakeError::Unreachable(status.message().into()),
-                })
+                .map_err(|status| HandshakeError(status.message().into()))
         };
         match tokio::time::timeout(dialing.timeout, handshake).await {
             Ok(result) => result,
-            Err(_) => Err(HandshakeError::Unreachable("the request timed out".into())),
+            Err(_) => Err(HandshakeError("the request timed out".into())),
         }
     }
 

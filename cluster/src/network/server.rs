@@ -117,6 +117,7 @@ impl PeerService for PeerServer {
             disk_full: self.log.is_full(),
             catching_up: electable.len() < self.replicas.all().len(),
             highest_log_level: crate::level::HIGHEST,
+            allows_migration: (self.node.upgrade()).is_some_and(|node| node.allows_migration()),
             able: Some(pb::Able {
                 groups: electable.into_iter().collect(),
             }),

@@ -91,8 +91,8 @@ impl Node {
         let Some(root) = self.replicas.get(ROOT_GROUP) else {
             return;
         };
-        // The log level is the version of the replicated log's rules. Older ones have no node descriptions.
-        if map.log_level() < NodeDescription::LEVEL {
+        // A node that still runs an earlier release is silent to this one, and must keep its replicas.
+        if self.is_below_served() {
             return;
         }
         let (now, alive) = (Instant::now(), self.alive());

@@ -21,6 +21,10 @@ pub enum MapFailure {
     Rejected(MapRejection),
     #[error("the root group has no reachable leader: check that a majority of nodes is running")]
     NoLeader,
+    #[error(
+        "data of an earlier release is being migrated: run `onsale ctl upgrade` to see the progress"
+    )]
+    Migrating,
     #[error("the outcome is unknown: the change may still take effect")]
     Unknown,
 }
@@ -216,6 +220,9 @@ impl Node {
     }
 
     pub(super) async fn change_map(&self, change: Change) -> Result<Arc<Map>, MapFailure> {
+        if self.awaits_migration(&change) {
+            return Err(MapFailure::Migrating);
+        }
         let deadline = Instant::now() + self.leader_timeout();
         let mut leader_hint: Option<NodeId> = None;
         let record = audit_log::draft(&change, self.shared_map.map().log_level());

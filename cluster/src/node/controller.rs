@@ -11,6 +11,8 @@ use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use super::Node;
 use super::absence::AbsenceTracker;
+use super::migration::raise_to_served;
+use crate::level;
 use crate::map::change::ChangeOutcome;
 use crate::map::{NodeEntry, NodeState};
 use crate::placement::{Step, plan};
@@ -25,7 +27,8 @@ const FOUNDERS_PERIODS: u32 = 40;
 #[derive(Default)]
 struct Controller {
     transfer: Option<Transfer>,
-    setup: Setup,
+    /// When this leader found that the cluster is new.
+    setup_since: Option<Instant>,
     absence: AbsenceTracker,
 }
 
@@ -35,17 +38,6 @@ struct Transfer {
     group: GroupId,
     to: NodeId,
     since: Instant,
-}
-
-/// The progress of the cluster's initial setup, as far as this leader knows.
-#[derive(Clone, Copy, Default)]
-enum Setup {
-    #[default]
-    Unknown,
-    /// The cluster had no groups at this time, and its log level has yet to be raised.
-    Pending(Instant),
-    /// The cluster already had groups, or its log level has been raised.
-    Done,
 }
 
 impl Node {
@@ -60,7 +52,8 @@ impl Node {
                 state = Controller::default();
                 continue;
             }
-            if self.set_up(&mut state.setup).await {
+            if self.set_up(&mut state.setup_since).await {
+                self.migrate_when_prepared().await;
                 self.describe_nodes(&mut state.absence).await;
                 self.take_steps(&mut state).await;
             }
@@ -69,31 +62,25 @@ impl Node {
 
     /// Writes the founders into the map and raises the log level before any group exists, so that the first event can
     /// use every feature that the nodes support. Returns whether groups may be placed.
-    async fn set_up(&self, setup: &mut Setup) -> bool {
+    async fn set_up(&self, since: &mut Option<Instant>) -> bool {
         let map = self.shared_map.map();
-        let since = match *setup {
-            Setup::Done => return true,
-            Setup::Unknown if !map.groups.is_empty() => {
-                *setup = Setup::Done;
-                return true;
-            }
-            Setup::Unknown => Instant::now(),
-            Setup::Pending(since) => since,
-        };
-        *setup = Setup::Pending(since);
+        if !map.groups.is_empty() || map.log_level() >= level::SERVED {
+            return true;
+        }
+        let since = *since.get_or_insert_with(Instant::now);
         let mut founders = self.config.founders.iter();
-        let all_written = founders.all(|founder| map.nodes.contains_key(&founder.id));
         // The first placement must see all founders.
-        if map.groups.is_empty() && !all_written {
+        if !founders.all(|founder| map.nodes.contains_key(&founder.id)) {
             self.write_founders().await;
             return false;
         }
         if self.raise_initial_level().await {
-            *setup = Setup::Done;
             return true;
         }
-        // Stop waiting for an unresponsive founder after a while, and place groups at the current log level.
+        // Stop waiting for an unresponsive founder after a while. Every version that can found a cluster with this one
+        // knows the lowest served level.
         since.elapsed() > self.gossip_period() * FOUNDERS_PERIODS
+            && self.propose_change(raise_to_served()).await
     }
 
     async fn write_founders(&self) {

@@ -286,39 +286,15 @@ impl Node {
         *before = now;
     }
 
-    /// Polls a peer for its gossip and digests. Older versions need a second call for the digests.
+    /// Polls a peer for its gossip and digests.
     pub(super) async fn poll_with_digests(&self, node: NodeId) {
         let request = pb::ListDigestsRequest {
             known: self.digest_check.latest_from(node),
         };
-        let response = match self.poll_peer(node, Some(request.clone())).await {
-            Some(response) => Some(response),
-            None => self.fetch_digests(node, request).await,
-        };
-        if let Some(response) = response {
+        if let Some(response) = self.poll_peer(node, Some(request)).await {
             self.digest_check
                 .record(node, response.groups, crate::replica::digests::RETAINED);
         }
-    }
-
-    async fn fetch_digests(
-        &self,
-        node: NodeId,
-        request: pb::ListDigestsRequest,
-    ) -> Option<pb::ListDigestsResponse> {
-        let mut client = self.link(node)?.client();
-        match timeout(self.config.request_timeout(), client.list_digests(request)).await {
-            Ok(Ok(response)) => return Some(response.into_inner()),
-            Ok(Err(status)) => {
-                tracing::debug!(
-                    node,
-                    why = status.message(),
-                    "cannot fetch digests from a peer"
-                );
-            }
-            Err(_) => tracing::debug!(node, "timed out while fetching digests from a peer"),
-        }
-        None
     }
 
     /// Stops the local replicas that differ from a majority.

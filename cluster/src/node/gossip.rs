@@ -14,7 +14,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
 
 use super::Node;
 use super::reachability::{Reachability, StepDown, View, lacks_majority};
-use crate::level::{self, Level};
+use crate::level::Level;
 use crate::map::NodeState;
 use crate::metrics::ClusterMetrics;
 use crate::network::fence::EXPELLED;
@@ -32,22 +32,6 @@ pub(super) struct Gossip {
     metrics: ClusterMetrics,
 }
 
-/// The groups that a peer would lead if asked now.
-enum Electable {
-    Groups(BTreeSet<GroupId>),
-    /// Older versions report only whether all their replicas have caught up.
-    AllOrNone(bool),
-}
-
-impl Electable {
-    fn would_lead(&self, group: GroupId) -> bool {
-        match self {
-            Electable::Groups(groups) => groups.contains(&group),
-            Electable::AllOrNone(all) => *all,
-        }
-    }
-}
-
 /// A peer's latest response.
 struct LastReport {
     /// When the request was sent. Nothing in the response is older.
@@ -57,10 +41,12 @@ struct LastReport {
     wall_ms: u64,
     leads: Vec<LeaderReport>,
     disk_full: bool,
-    electable: Electable,
+    /// The groups that the peer would lead if asked now.
+    electable: BTreeSet<GroupId>,
     /// The highest version of the replicated log's rules (log level) that the peer supports.
     max_level: Level,
-    /// The peer's location and view of the cluster. Older versions do not send it.
+    allows_migration: bool,
+    /// The peer's location and view of the cluster. It is missing while the peer stops.
     outlook: Option<pb::Outlook>,
 }
 
@@ -120,6 +106,15 @@ impl Gossip {
         let reports = self.lock();
         let fresh = reports.iter().filter(|(_, it)| it.polled_at >= since);
         fresh.map(|(node, it)| (*node, it.max_level)).collect()
+    }
+
+    /// Returns, for each peer that was polled after `since`, whether it lets a migration raise the log level.
+    pub(super) fn migration_consents(&self, since: Instant) -> BTreeMap<NodeId, bool> {
+        let reports = self.lock();
+        let fresh = reports.iter().filter(|(_, it)| it.polled_at >= since);
+        fresh
+            .map(|(node, it)| (*node, it.allows_migration))
+            .collect()
     }
 
     /// Returns a group's leader in the highest term and its report, ignoring polls before `since`.
@@ -255,7 +250,7 @@ impl Node {
                     electable.contains(&group)
                 } else {
                     reports.get(node).is_some_and(|it| {
-                        it.electable.would_lead(group)
+                        it.electable.contains(&group)
                             && !lacks_majority(it.silent(), &leadership.voters)
                     })
                 }
@@ -341,8 +336,7 @@ impl Node {
         };
         let mut views = BTreeMap::from([(own, local)]);
         for (node, report) in self.gossip.lock().iter() {
-            if let (Electable::Groups(electable), Some(outlook)) =
-                (&report.electable, &report.outlook)
+            if let Some(outlook) = &report.outlook
                 && report.polled_at >= since
                 && is_voter(node)
             {
@@ -350,7 +344,7 @@ impl Node {
                 let view = View {
                     silent: outlook.silent.iter().copied().filter(is_voter).collect(),
                     is_eligible: is_active && !report.disk_full,
-                    electable: electable.clone(),
+                    electable: report.electable.clone(),
                 };
                 views.insert(*node, view);
             }
@@ -377,17 +371,10 @@ impl Node {
         let call = async {
             let mut client = link.client();
             let polled_at = Instant::now();
-            let mut sent = polled_at;
             let request = pb::ListLedGroupsRequest { digests };
             let reply = client.list_led_groups(request).await?.into_inner();
-            let clock = match reply.clock {
-                Some(clock) => clock,
-                None => {
-                    // Older versions need a second call for the clock.
-                    sent = Instant::now();
-                    client.get_clock(pb::GetClockRequest {}).await?.into_inner()
-                }
-            };
+            let no_clock = || tonic::Status::unimplemented("it runs an older version of onsale");
+            let clock = reply.clock.ok_or_else(no_clock)?;
             let received_at = Instant::now();
             // Ignore the peer's personal-data erasures during a forced takeover, which may still discard the log
             // entries to which they refer.
@@ -397,16 +384,13 @@ impl Node {
             let report = LastReport {
                 polled_at,
                 received_at,
-                wall_ms: super::clocks::estimate_ms(clock.wall_ms, received_at - sent),
+                wall_ms: super::clocks::estimate_ms(clock.wall_ms, received_at - polled_at),
                 leads: reply.groups.into_iter().map(led_from_proto).collect(),
                 disk_full: reply.disk_full,
                 outlook: reply.outlook,
-                electable: match reply.able {
-                    Some(electable) => Electable::Groups(electable.groups.into_iter().collect()),
-                    None => Electable::AllOrNone(!reply.catching_up),
-                },
-                // A peer that omits this field reads as 0, and supports only the first level.
-                max_level: reply.highest_log_level.max(level::FIRST),
+                electable: reply.able.into_iter().flat_map(|it| it.groups).collect(),
+                max_level: reply.highest_log_level,
+                allows_migration: reply.allows_migration,
             };
             Ok::<_, tonic::Status>((report, reply.digests))
         };
@@ -451,8 +435,9 @@ mod tests {
             wall_ms: 0,
             leads: Vec::new(),
             disk_full: false,
-            electable: Electable::AllOrNone(true),
+            electable: BTreeSet::new(),
             max_level: 1,
+            allows_migration: true,
             outlook: None,
         };
         gossip.record(3, response(earlier));

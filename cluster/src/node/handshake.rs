@@ -18,7 +18,6 @@ use super::Node;
 use crate::bugs::{Bug, planted};
 use crate::config::Founder;
 use crate::data_dir::Identity;
-use crate::network::peers::HandshakeError;
 use crate::replica::MembersFailure;
 use crate::replica::registry::LeaderReport;
 use crate::types::{NodeId, Peer, ROOT_GROUP};
@@ -184,10 +183,7 @@ impl Node {
                     }
                     None => drop(incarnations.insert(*id, peer.life)),
                 },
-                Err(HandshakeError::Unreachable(_)) => {
-                    missing.push(format!("node {id} at {peer_address}"))
-                }
-                Err(error) => missing.push(format!("node {id} at {peer_address}: {error}")),
+                Err(_) => missing.push(format!("node {id} at {peer_address}")),
             }
         }
         // `planted` enables a deliberate bug in mutation tests.

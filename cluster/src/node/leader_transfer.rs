@@ -34,9 +34,8 @@ impl Node {
             let replica = self.replicas.get(group);
             let would_lose =
                 replica.is_some_and(|it| lacks_majority(&unreachable, &it.status().voters));
-            // `able` lists the groups that it is ready to lead. Older versions do not report it, and stand for election
-            // as soon as they run.
-            !would_lose && report.able.is_none_or(|it| it.groups.contains(&group))
+            // `able` lists the groups that it is ready to lead.
+            !would_lose && report.able.is_some_and(|it| it.groups.contains(&group))
         };
         is_ready.then_some(()).ok_or(TransferRefused::NotAble(node))
     }

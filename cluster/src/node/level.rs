@@ -10,6 +10,7 @@ use futures::future::join_all;
 use onsale_proto::log::v1::map_change::Change;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
+use super::migration::{self, MigrationObstacle};
 use super::{Cluster, MapFailure, Node};
 use crate::level::{self, Level};
 use crate::types::{NodeId, ROOT_GROUP};
@@ -32,6 +33,8 @@ pub enum RaiseFailure {
         /// The nodes that block the change, each with its highest level, or `None` if it does not respond.
         missing: BTreeMap<NodeId, Option<Level>>,
     },
+    #[error("cannot start the migration: {}", migration::describe(.0))]
+    Migration(BTreeMap<NodeId, MigrationObstacle>),
     #[error(transparent)]
     Map(#[from] MapFailure),
 }
@@ -74,7 +77,7 @@ impl Cluster {
     }
 
     /// Raises the log level to the highest that any node supports, provided that all do. Older versions can then no
-    /// longer start on these data directories.
+    /// longer start on these data directories. Below `level::SERVED`, call [`Cluster::migrate_without`] instead.
     pub async fn raise_level(&self) -> Result<Level, RaiseFailure> {
         let levels = self.ask_levels().await;
         let (wanted, missing) = (levels.highest(), levels.blocking_nodes());
@@ -103,11 +106,15 @@ impl Node {
         }
     }
 
-    fn recent_levels(&self) -> Levels {
+    /// Returns the time from which a peer's report counts as current.
+    pub(super) fn recently(&self) -> Instant {
         let now = Instant::now();
         // `Instant` cannot go back that far on a machine that has just booted.
-        let since = now.checked_sub(self.gossip_period() * 3);
-        self.levels(since.unwrap_or(now))
+        now.checked_sub(self.gossip_period() * 3).unwrap_or(now)
+    }
+
+    fn recent_levels(&self) -> Levels {
+        self.levels(self.recently())
     }
 
     async fn poll_levels(&self) -> Levels {

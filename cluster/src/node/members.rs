@@ -13,7 +13,6 @@ use tokio::time::{MissedTickBehavior, interval, timeout};
 
 use super::Node;
 use crate::map::{Map, NodeState};
-use crate::network::peers::HandshakeError;
 use crate::placement::{
     MemberStep, Members, lacks_founders, member_step, sale_members, spread_root_members,
 };
@@ -120,8 +119,8 @@ impl Node {
             });
             replacing.keys().copied().collect()
         };
-        // A leader of an older version adds learners without their incarnation ID. Such a learner rejects every call,
-        // and so has promised nothing.
+        // A membership from the first release may list a learner without its incarnation ID. On a new data directory,
+        // such a learner rejects every call, and so has promised nothing.
         for node in &status.learners {
             if replica.committed_incarnation(*node) == Some(0)
                 && !excluded.contains(node)
@@ -173,9 +172,7 @@ impl Node {
                      directory first"
             )),
             Ok(peer) => Ok(peer.life),
-            // The peer runs an older version, without handshakes or incarnation IDs.
-            Err(HandshakeError::Unsupported) => Ok(0),
-            Err(HandshakeError::Unreachable(reason)) => Err(format!(
+            Err(reason) => Err(format!(
                 "node {node} does not answer at {address}: {reason}"
             )),
         }

@@ -224,7 +224,7 @@ impl Node {
         let (leader, report) = self.gossip.leader_report(group, since)?;
         let is_member = report.voters.contains(&node) || report.learners.contains(&node);
         // The membership must be committed and not joint (`settled`). Its log index is needed too, for the replica to
-        // return safely later. A leader of an older version reports 0, so the replica stays until another node leads.
+        // return safely later.
         let is_final = report.settled && report.members_index > 0;
         (leader != node && !is_member && is_final).then_some(Removal {
             term: report.term,

@@ -16,7 +16,6 @@ use tokio::time::{Instant, sleep, timeout};
 use super::admin::AdminFailure;
 use super::{Cluster, Node};
 use crate::map::{Map, NodeEntry};
-use crate::network::peers::HandshakeError;
 use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
 impl Cluster {
@@ -74,11 +73,6 @@ impl Node {
                 Some(Outcome::Refused(reason)) => Err(AdminFailure::Refused(reason)),
                 Some(Outcome::NotLeader(_)) | None => Ok(false),
             },
-            Ok(Err(status)) if status.code() == tonic::Code::Unimplemented => {
-                let reason =
-                    format!("the leader, node {leader}, runs an older version: upgrade it first");
-                Err(AdminFailure::Refused(reason))
-            }
             Ok(Err(_)) | Err(_) => Ok(false),
         }
     }
@@ -114,13 +108,12 @@ impl Node {
         // Ask the process at that address for its identity. It must be the same node, with a new and empty directory.
         let peer = match self.peers.handshake(address, &self.dir).await {
             Ok(peer) => peer,
-            Err(HandshakeError::Unreachable(reason)) => {
+            Err(reason) => {
                 return Err(format!(
                     "no node answers at {address} ({reason}). Start node {node} there with an \
                      empty data directory, or give its address with --at"
                 ));
             }
-            Err(error) => return Err(format!("node {node}: {error}")),
         };
         if peer.node_id != node {
             return Err(format!(
@@ -142,7 +135,6 @@ impl Node {
                  restart the node"
             ));
         }
-        self.check_versions(&map, node).await?;
         let lost = sole_replicas(&map, node);
         if !lost.is_empty() {
             let lost = lost.iter().map(GroupId::to_string).collect::<Vec<_>>();
@@ -166,24 +158,6 @@ impl Node {
                  progress"
             )
         })
-    }
-
-    /// Fails if any node runs an older version, which would write memberships without incarnation IDs.
-    async fn check_versions(&self, map: &Map, node: NodeId) -> Result<(), String> {
-        let others = map.nodes.values();
-        let others = others.filter(|other| other.id != node && other.id != self.config.node_id);
-        let responses = join_all(others.map(|other| async {
-            let response = self.peers.handshake(&other.peer_address, &self.dir).await;
-            (other.id, response)
-        }));
-        for (other, response) in responses.await {
-            if let Err(HandshakeError::Unsupported) = response {
-                return Err(format!(
-                    "node {other} runs an older version: upgrade it first"
-                ));
-            }
-        }
-        Ok(())
     }
 
     /// Updates the node's addresses, and advances its groups past epoch 1. In that epoch, the first replica initialises

@@ -147,7 +147,8 @@ fn check_can_stand_by(map: &Map, node: NodeId) -> Result<(), String> {
     // The log level is the version of the replicated log's commands and rules that the cluster has agreed to use.
     if map.log_level() < NodeDescription::LEVEL {
         return Err(
-            "standbys need log level 2: run `onsale ctl upgrade finish` to raise it".into(),
+            "standbys need log level 2: wait for the migration, which `onsale ctl upgrade` shows"
+                .into(),
         );
     }
     let is_active = |node: &NodeId| map.nodes[node].state == NodeState::Active;

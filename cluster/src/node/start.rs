@@ -141,7 +141,9 @@ async fn start_inner<R: AsyncRuntime>(
     if config.secret.is_empty() {
         return Err(StartFailure::Config("cluster.secret must be set"));
     }
-    let secret = PeerSecret::new(&config.secret)?;
+    let level = SharedLevel::default();
+    let isolation = config.migrates.then(|| level.clone());
+    let secret = PeerSecret::new(&config.secret)?.with_isolation(isolation);
     let metrics = ClusterMetrics::new(registry)?;
     // Open the storage, and refuse to start if the root replica has diverged or the cluster has expelled this node.
     let inspection = Inspection::read(&components, config.node_id).await?;
@@ -153,7 +155,6 @@ async fn start_inner<R: AsyncRuntime>(
         LogMetrics::new(registry)?,
     )
     .await?;
-    let level = SharedLevel::default();
     let snapshots = SnapshotStore::open(&components, level.clone()).await;
     let snapshots = snapshots.map_err(StartFailure::Snapshots)?;
     let stopped_replicas = snapshots.stopped().await;
@@ -222,6 +223,7 @@ async fn start_inner<R: AsyncRuntime>(
             registry,
             &shared_map.file_reader,
         )?,
+        migration: super::migration::Progress::new(config.migrates),
         config,
         dir,
         is_restored,

@@ -29,7 +29,7 @@ pub(crate) struct LeaderReport {
     pub(crate) learners: BTreeSet<NodeId>,
     /// Whether the membership is committed and not joint.
     pub(crate) settled: bool,
-    /// The membership's log index, or 0 from an older version that does not report it.
+    /// The membership's log index.
     pub(crate) members_index: u64,
 }
 

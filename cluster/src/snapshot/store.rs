@@ -117,7 +117,7 @@ impl SnapshotStore {
         store
             .run(|disk| async move {
                 for name in disk.list().await? {
-                    if name.ends_with(TEMP_SUFFIX) {
+                    if is_incomplete(&name) {
                         disk.remove(&name).await?;
                     }
                 }
@@ -316,7 +316,7 @@ impl SnapshotStore {
                 }
             }
             let names = disk.list().await?;
-            Ok(!names.iter().any(|name| name.ends_with(TEMP_SUFFIX)))
+            Ok(!names.iter().any(|name| is_incomplete(name)))
         })
         .await
     }
@@ -413,6 +413,30 @@ impl SnapshotStore {
 /// The suffix of incomplete files.
 pub(super) const TEMP_SUFFIX: &str = ".tmp";
 const SUFFIX: &str = ".snap";
+
+fn is_incomplete(name: &str) -> bool {
+    name.ends_with(TEMP_SUFFIX) && name != crate::migration::MARKER_FILE
+}
+
+/// Returns the log level of a group's newest intact snapshot, without changing the directory. Fails with `InvalidData`
+/// if the group has snapshots, but this version can read none.
+pub(crate) async fn stored_level(
+    disk: &Arc<dyn Disk>,
+    group: GroupId,
+) -> io::Result<Option<Level>> {
+    let names = list_snapshots(disk, group).await?;
+    for name in names.iter().rev() {
+        let file = disk.open(name).await?;
+        if let Ok((head, ..)) = chunks::verify(group, file.as_ref()).await? {
+            return Ok(Some(head.level));
+        }
+    }
+    if names.is_empty() {
+        Ok(None)
+    } else {
+        Err(io::ErrorKind::InvalidData.into())
+    }
+}
 
 /// Names a snapshot file. If the first release cannot read it, the name includes the release that can. After a
 /// downgrade, the first release's error shows only the file name, which must therefore explain the problem.

@@ -331,7 +331,6 @@ fn finish(
     as_json: bool,
 ) -> anyhow::Result<Output> {
     let mut output = report(summary, "other_debits open", &[("lines", columns)]);
-    // An earlier release does not say how it read the file.
     for line in Reading::deserialize(&output.json)
         .iter()
         .flat_map(Reading::lines)

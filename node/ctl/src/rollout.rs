@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, anyhow, bail, ensure};
 use clap::value_parser;
 use health::{Health, Node, Version};
+use onsale_cluster::level;
 
 use self::alerts::Alerts;
 use super::Output;
@@ -119,8 +120,16 @@ impl Runner {
         if let Some(unknown) = nodes.iter().find(|id| health.node(**id).is_none()) {
             bail!("there is no node {unknown}. List nodes with `onsale ctl nodes list`");
         }
+        ensure!(
+            health.log_level >= level::SERVED,
+            "the cluster's log level is below {}, so an upgraded node would not serve. If every node runs {}, run \
+             `onsale ctl upgrade finish` first. Otherwise stop all nodes, install this version, and start them, which \
+             migrates the data",
+            level::SERVED,
+            level::first_release(level::SERVED)
+        );
         // The log level is the version of the replicated log's format, which older releases cannot read.
-        let oldest: Version = onsale_cluster::level::first_release(health.log_level).parse()?;
+        let oldest: Version = level::first_release(health.log_level).parse()?;
         ensure!(
             to.as_ref().is_none_or(|to| !to.is_older_than(&oldest)),
             "the upgrade was finished, and versions before {oldest} cannot read the cluster's log"

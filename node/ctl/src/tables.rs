@@ -307,6 +307,14 @@ pub fn upgrade(upgrade: &Upgrade) -> String {
     let is_ready = nodes.iter().all(|node| node.missing.is_empty());
     let next = match (finished, is_ready) {
         (true, _) => "the upgrade is finished".to_owned(),
+        (false, false) if *log_level < onsale_cluster::level::SERVED => {
+            "nothing is served until the data is migrated. Start the new version on the remaining nodes, or name lost \
+             ones in `onsale ctl upgrade finish --without`"
+                .to_owned()
+        }
+        (false, _) if *log_level < onsale_cluster::level::SERVED || log_level == highest_log_level => {
+            "the data is being migrated".to_owned()
+        }
         (false, true) => format!(
             "`onsale ctl upgrade finish` raises it to {highest_log_level}. You can \
              downgrade nodes until then, but not afterwards"

@@ -166,7 +166,7 @@ fn cluster_goal(noun: &Noun) -> Option<Goal> {
             "the breaker was already closed",
         ),
         Noun::Upgrade {
-            verb: Some(crate::args::Upgrade::Finish { dry_run: false }),
+            verb: Some(crate::args::Upgrade::Finish { dry_run: false, .. }),
         } => (
             "/v1/upgrade".to_owned(),
             json!({ "finished": true }),

@@ -1,4 +1,4 @@
-//! `onsale ctl upgrade`: the progress of an upgrade, and what finishing it changes.
+//! `onsale ctl upgrade`: the progress of an upgrade, what finishing it changes, and what a migration has changed.
 
 use std::collections::BTreeMap;
 
@@ -12,12 +12,15 @@ use crate::{Output, tables};
 pub fn run(client: &Client, verb: Option<Upgrade>) -> anyhow::Result<Output> {
     let report: responses::Upgrade = match &verb {
         None => client.get("/v1/upgrade")?,
-        Some(Upgrade::Finish { dry_run: false }) => {
-            client.post("/v1/upgrade/finish", &json!({}))?
+        Some(Upgrade::Finish { dry_run: true, .. }) => client.get("/v1/upgrade/preview")?,
+        Some(Upgrade::Finish { without, .. }) => {
+            let mut path = "/v1/upgrade/finish".to_owned();
+            if !without.is_empty() {
+                path += "?without=";
+                path += &Vec::from_iter(without.iter().map(u64::to_string)).join(",");
+            }
+            client.post(&path, &json!({}))?
         }
-        Some(Upgrade::Finish { dry_run: true }) => client.get("/v1/upgrade/preview").context(
-            "cannot preview the upgrade, which needs onsale 0.4.0 or later on the node at --url",
-        )?,
     };
     let mut text = tables::upgrade(&report) + &changes(&report.events);
     text.extend(report.migration.as_ref().map(migration));
@@ -28,6 +31,25 @@ pub fn run(client: &Client, verb: Option<Upgrade>) -> anyhow::Result<Output> {
         }
     }
     Output::new(&report, text)
+}
+
+fn migration(report: &MigrationReport) -> String {
+    let verb = if report.finished {
+        "has migrated"
+    } else {
+        "is migrating"
+    };
+    let mut text = format!(
+        "\n\nThis node {verb} its data from log level {}.",
+        report.from_log_level
+    );
+    if let Some(copy) = &report.copy {
+        text += &format!(" The copy for going back is in {copy}, and may hold personal data.");
+    }
+    if !report.events.is_empty() {
+        text += " The migration changes these events:";
+    }
+    text + &changes(&report.events)
 }
 
 /// Lists each change once, below the events that it affects. Rare changes come first, so that they are not overlooked.

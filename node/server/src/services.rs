@@ -134,6 +134,7 @@ impl Engine {
         )
         .await
         .context("cannot start the sale actors")?;
+        sales.serve_from(onsale_cluster::level::SERVED);
         sales.set_background_threads(Arc::clone(&components.lanes));
         if let Some(archive) = &archive {
             sales.set_archive(Arc::clone(archive));

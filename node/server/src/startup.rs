@@ -11,7 +11,7 @@ use onsale_actors::Sales;
 use onsale_actors::feed::FeedItem;
 use onsale_admin::logging::Logs;
 use onsale_admin::notifications::Dispatcher;
-use onsale_admin::{Admin, Parts};
+use onsale_admin::{Admin, Migration, Parts};
 use onsale_auth::breaker::Breakers;
 use onsale_auth::issuer::Issuers;
 use onsale_auth::risk::RiskScorer;
@@ -150,6 +150,9 @@ impl Running {
         let components = onsale_backup::open_directory(&config.node.data_dir)
             .await
             .with_context(|| format!("node.data_dir {dir}"))?;
+        let migration = Migration::prepare(&config.node.data_dir, &components)
+            .await
+            .with_context(|| format!("node.data_dir {dir}"))?;
         let store = Store::configured(&config.backup)?;
         let registry = Registry::new();
         tokio::spawn(logs.report_dropped_lines());
@@ -160,6 +163,7 @@ impl Running {
         let mut settings = engine_settings(&config, components.seed, &breakers)?;
         settings.tls.clone_from(&tls);
         settings.issuers = issuers;
+        settings.cluster.migrates = migration.as_ref().is_some_and(|it| !it.is_finished());
         let notifier = settings.partners.notifier.clone();
         let providers = settings.partners.providers.clone();
         // `Engine` and `Parts` have released field names: `place` is the router, `door` the authenticator, and
@@ -255,11 +259,9 @@ impl Running {
         admin.manage_backup(&shipping);
         tokio::spawn(Arc::clone(&admin).run_retention());
         tokio::spawn(Arc::clone(&admin).run_redone_exchanges());
-        tokio::spawn(Arc::clone(&admin).run_earlier_holders());
-        tokio::spawn(Arc::clone(&admin).maintain_organisers());
+        admin.start_migration(migration);
         Arc::clone(&admin).watch_master_key(&registry)?;
         tokio::spawn(Arc::clone(&admin).run_offer_sync());
-        tokio::spawn(Arc::clone(&admin).run_schedule_sync());
         tokio::spawn(Arc::clone(&admin).run_series());
         tokio::spawn(Arc::clone(&admin).run_owner_emails());
         admin.start_mailings();

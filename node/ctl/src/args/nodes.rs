@@ -109,6 +109,14 @@ pub enum Upgrade {
         /// List the events whose behaviour would change, and change nothing.
         #[arg(long)]
         dry_run: bool,
+        /// Migrate old data without waiting for these lost nodes, such as 2,3.
+        #[arg(
+            long,
+            value_name = "NODES",
+            value_delimiter = ',',
+            conflicts_with = "dry_run"
+        )]
+        without: Vec<u64>,
     },
 }
 

@@ -10,6 +10,7 @@ use std::task::{Context, Poll};
 use futures::future::Either;
 use onsale_auth::{Authenticator, Caller, Refused, Verified};
 use onsale_cluster::components::ClientIdentity;
+use onsale_engine::routing::Router;
 use onsale_engine::shedding::Shedder;
 use tonic::Status;
 use tonic::codegen::http;
@@ -34,7 +35,14 @@ fn admit<B>(
     request: &http::Request<B>,
     policy: Policy,
 ) -> Result<Caller, Status> {
-    let Guard { auth, shedder } = guard;
+    let Guard {
+        auth,
+        shedder,
+        router,
+    } = guard;
+    if let Some(notice) = router.cluster().and_then(|it| it.migration_notice()) {
+        return Err(status::migrating(&notice));
+    }
     let caller = match request.headers().get(http::header::AUTHORIZATION) {
         Some(header) => auth.partner_cached(header.as_bytes(), last_verified),
         None => identify(auth, request),
@@ -59,6 +67,7 @@ fn admit<B>(
 pub struct Guard {
     pub auth: Authenticator,
     pub shedder: Arc<Shedder>,
+    pub router: Arc<dyn Router>,
 }
 
 impl<S> Layer<S> for Guard {

@@ -156,6 +156,7 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
         .layer(Guard {
             auth: partners.auth.clone(),
             shedder: partners.shedder(),
+            router: Arc::clone(&partners.router),
         })
         .layer(ErrorDetailsLayer { bytes_max });
     let connect = Connect {

@@ -167,6 +167,12 @@ fn busy(message: String, metadata: &[(&str, &str)], retry_after_ms: u32) -> Stat
     status
 }
 
+/// Reports that this node does not serve until old data is migrated. Clients retry it like an election.
+pub(crate) fn migrating(notice: &str) -> Status {
+    let reason = failure_name(FailureReason::NoLeader);
+    status(Code::Unavailable, reason, notice, Some(DELAY))
+}
+
 /// Reports that this node cannot keep a stream up to date.
 pub(crate) fn stale() -> Status {
     status(

@@ -18,7 +18,12 @@ pub async fn alive() -> HttpResponse {
 }
 
 pub async fn ready(app: Data<AppState>) -> Response {
-    let mut body = readiness(app.admin.health())?;
+    let health = app.admin.health();
+    // A node that is excluded from the cluster reports that instead, because its migration cannot end.
+    if let (None, Some(notice)) = (&health.stranger, app.admin.migration_notice()) {
+        return Err(Problem::new(Reason::NotReady, notice));
+    }
+    let mut body = readiness(health)?;
     if let state @ (ClockState::Provisional | ClockState::Disagrees) = app.admin.clock_state() {
         body["clock"] = json!(state);
     }

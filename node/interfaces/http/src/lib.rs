@@ -50,6 +50,7 @@ mod master_key;
 mod members;
 mod message_ids;
 mod metrics;
+mod migration;
 mod moves;
 mod nodes;
 mod openapi;

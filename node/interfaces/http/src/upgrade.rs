@@ -1,5 +1,6 @@
 //! Handlers for `/v1/upgrade`, which raise the version of the replicated log once every node runs the new release.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -7,20 +8,28 @@ use futures::future::join_all;
 use onsale_api::problem::Problem;
 use onsale_api::responses::Upgrade;
 use onsale_auth::role::Right::*;
+use schemars::JsonSchema;
+use serde::Deserialize;
 
 use crate::call::{Call, Response};
 use crate::policy::needs;
 use crate::route_table::RouteTable;
+use crate::state::AppState;
 
 /// This is longer than the time that another node spends examining its events.
 const PEER_TIMEOUT: Duration = Duration::from_secs(9);
+
+#[derive(Deserialize, JsonSchema)]
+struct FinishQuery {
+    /// The IDs of lost nodes, separated by commas. A migration of old data does not wait for them.
+    without: Option<String>,
+}
 
 #[rustfmt::skip] // A table.
 pub fn routes(routes: &mut RouteTable) {
     routes.get("/v1/upgrade", needs(ReadNodes), show)
         .response::<Upgrade>()
         .summary("Returns the progress of the cluster upgrade.");
-    // This is not a parameter of the POST, because an older node would ignore it and finish the upgrade.
     routes.get("/v1/upgrade/preview", needs(ReadNodes), preview)
         .response::<Upgrade>()
         .summary("Lists the events whose behaviour would change if the upgrade were finished. It changes nothing.");
@@ -57,6 +66,10 @@ pub async fn show(call: Call) -> Response {
 
 /// Finishes the upgrade. This is idempotent.
 pub async fn finish(call: Call) -> Response {
+    let without = call.query::<FinishQuery>()?.without.unwrap_or_default();
+    let ids = without.split_terminator(',').map(|id| id.trim().parse());
+    let lost: Result<BTreeSet<u64>, _> = ids.collect();
+    let lost = lost.map_err(|_| Problem::bad_request("without: expected node IDs, such as 2,3"))?;
     let preview = examine(&call);
     call.reply(|admin| async move {
         let report = preview.await;

@@ -133,6 +133,8 @@ fn cluster_config(config: &Config, seed: u64) -> onsale_cluster::Config {
         election_max_ms: raft.election_max_ms,
         sync_max_ms: config.log.sync_max_ms,
         is_always_busy: false,
+        // The caller sets it after reading the data directory.
+        migrates: false,
         keep_entries: raft.keep_entries,
         purge_delay_ms: config.backup.purge_delay_ms(),
         snapshot_after_bytes: raft.snapshot_after_mib << 20,

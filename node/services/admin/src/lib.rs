@@ -7,6 +7,7 @@
 pub mod box_office;
 mod customers;
 mod events;
+mod migration;
 pub mod money;
 pub mod notifications;
 mod operations;
@@ -64,6 +65,7 @@ pub use self::commands::{Executed, retry_unless_gone, retry_with_same_key, selle
 pub use self::events::checklist::ShopLinks;
 pub use self::events::series::SourceEvent;
 pub use self::events::series::edits as series_edits;
+pub use self::migration::Migration;
 pub use self::money::checkout::Checkout;
 pub use self::money::payment_list;
 pub use self::operations::attention;
@@ -159,6 +161,7 @@ pub struct Admin {
     shop_links: std::sync::OnceLock<ShopLinks>,
     staff_emails: locks::Locks<String>,
     problems: problems::State,
+    migration: std::sync::OnceLock<Arc<Migration>>,
     backup: operations::backup::State,
     sale_rehearsals: rehearsal::State,
     owner_emails: safeguard::LocalOutbox,
@@ -225,6 +228,7 @@ impl Admin {
             shop_links: Default::default(),
             staff_emails: Default::default(),
             problems: Default::default(),
+            migration: Default::default(),
             backup: Default::default(),
             sale_rehearsals: Default::default(),
             owner_emails: Default::default(),

@@ -2,7 +2,6 @@
 //! they have been migrated, and then in the organiser's actor. The same queries run on both.
 
 pub(crate) mod legacy;
-mod migration;
 
 use std::collections::BTreeSet;
 

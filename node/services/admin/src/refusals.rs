@@ -189,6 +189,7 @@ pub(crate) fn times_error(
 pub(crate) fn map_change_failed(failure: MapFailure) -> Refusal {
     match failure {
         MapFailure::Rejected(rejection) => rejected(rejection).into(),
+        MapFailure::Migrating => Problem::new(Reason::NotReady, failure.to_string()).into(),
         MapFailure::NoLeader => Problem::new(
             Reason::NoLeader,
             "the root group has no leader, so no changes were made. Try again shortly",

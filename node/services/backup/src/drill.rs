@@ -119,7 +119,7 @@ async fn start_and_check(dir: &Path, restored: &Restored) -> anyhow::Result<()> 
         Cluster::start(config, components, machines, Default::default(), &registry).await?;
     let check = async {
         let deadline = Instant::now() + READY_TIMEOUT;
-        while !cluster.ready() {
+        while !cluster.is_caught_up() {
             ensure!(
                 Instant::now() < deadline,
                 "the node did not become ready in time"

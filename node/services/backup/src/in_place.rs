@@ -14,7 +14,7 @@ use onsale_cluster::map::{NodeEntry, NodeState};
 use onsale_cluster::types::NodeId;
 
 use crate::restore::{Options, Outcome, restore_into};
-pub use crate::target::DATA_FILES;
+pub use crate::target::{DATA_FILES, MIGRATION_COPY, MIGRATION_RECORD};
 use crate::target::{REJOINING, Target};
 use crate::{Backup, Store, claim, layout};
 

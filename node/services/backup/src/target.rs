@@ -28,6 +28,12 @@ pub const REJOINING: &str = "rejoining";
 /// The copy of the map's encrypted backup settings, for commands that cannot read the map.
 pub const SETTINGS_COPY: &str = "backup-settings";
 
+/// The copy of the data from before a migration, with which an operator can go back.
+pub const MIGRATION_COPY: &str = "before-migration";
+
+/// The progress and the report of that migration.
+pub const MIGRATION_RECORD: &str = "migration.json";
+
 /// Everything that a node keeps in its data directory. A restore carries none of it over.
 pub const DATA_FILES: &[&str] = &[
     // Written from the backup. `cluster::restore::Note` declares the small files beside the snapshots.
@@ -43,6 +49,9 @@ pub const DATA_FILES: &[&str] = &[
     SETTINGS_COPY,
     // Forgotten, so current problems are emailed again.
     "problem-emails",
+    // They describe the old data. Restored data that needs a migration gets its own.
+    MIGRATION_COPY,
+    MIGRATION_RECORD,
     // `https` is not listed, so it stays: certificates belong to the server, whatever data it has.
 ];
 

@@ -81,11 +81,11 @@ async fn observe(clock: Arc<NodeClock>, sales: Weak<Sales>, cluster: Cluster) {
             continue;
         };
         let has_majority = readings.voters_ms.len() * 2 > readings.voters;
-        // A single node first waits until it is ready, and thus has replayed its whole log.
+        // A single node first waits until it has caught up, and thus has replayed its whole log.
         let may_read_log = readings.voters > 1 || started.elapsed() > REPLAY_LIMIT;
         clock.observe(&Readings { log_ms, ..readings });
         // The readings alone did not set the clock, so the next round also gets the log's last timestamp.
-        if !clock.is_set() && has_majority && (may_read_log || cluster.ready()) {
+        if !clock.is_set() && has_majority && (may_read_log || cluster.is_caught_up()) {
             log_ms = Some(last_stamp_ms(&sales, &cluster).await);
         }
     }

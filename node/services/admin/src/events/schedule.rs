@@ -23,7 +23,7 @@ use prost::Message as _;
 
 use crate::Admin;
 
-pub(super) fn schedule_of(entry: &SaleEntry) -> Schedule {
+pub(crate) fn schedule_of(entry: &SaleEntry) -> Schedule {
     let time = |at_ms: i64| u64::try_from(at_ms).ok().filter(|at_ms| *at_ms > 0);
     let last_move = entry.details.last_move.as_ref();
     let is_open_ended = entry.details.open_ended && entry.starts_at_ms > 0;
@@ -73,7 +73,7 @@ impl Admin {
     }
 
     /// Reads the sale's schedule without loading an archived sale.
-    pub(super) async fn stored_schedule(&self, event_id: u64) -> Answer<Option<Schedule>> {
+    pub(crate) async fn stored_schedule(&self, event_id: u64) -> Answer<Option<Schedule>> {
         let replica = self.replica(event_id)?;
         let stored = replica.read_or_cached(
             |sale, _| ArchiveSummary::schedule_of(sale),

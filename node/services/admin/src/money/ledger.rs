@@ -2,8 +2,7 @@
 //! the sale's actor.
 
 mod debts;
-mod earlier_holders;
-mod holders;
+pub(crate) mod holders;
 mod movements;
 
 use std::sync::Arc;

@@ -3,8 +3,7 @@
 //!
 //! The *log level* is the version of the replicated log's commands and rules.
 
-mod effects;
-
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::StreamExt as _;
@@ -12,11 +11,12 @@ use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{AffectedEvent, Upgrade, UpgradedNode};
 use onsale_cluster::map::{SaleEntry, SaleState};
-use onsale_cluster::{Levels, RaiseFailure};
+use onsale_cluster::{Cluster, Levels, RaiseFailure, level};
 use onsale_engine::archive::ArchiveSummary;
 use tokio::time::{Instant, timeout_at};
 
 use crate::Admin;
+use crate::migration::effects;
 use crate::refusals::map_change_failed;
 
 /// This is short because one request examines events here, then on the other nodes, and then raises the level.
@@ -25,7 +25,8 @@ const EXAMINED_AT_ONCE: usize = 16;
 
 impl Admin {
     pub async fn read_upgrade(&self) -> Upgrade {
-        view(&self.parts.cluster.ask_levels().await)
+        let cluster = &self.parts.cluster;
+        view(cluster, &cluster.ask_levels().await)
     }
 
     /// Returns every event by ID, with what finishing the upgrade would change. Only local replicas are examined.
@@ -76,11 +77,18 @@ impl Admin {
             .collect()
     }
 
-    pub async fn raise_level(&self) -> Answer<Upgrade> {
-        match self.parts.cluster.raise_level().await {
+    /// Raises the log level. A migration, which otherwise starts by itself, does not wait for the `lost` nodes.
+    pub async fn raise_level(&self, lost: &BTreeSet<u64>) -> Answer<Upgrade> {
+        let cluster = &self.parts.cluster;
+        let raised = if self.map().log_level() < level::SERVED {
+            cluster.migrate_without(lost).await.map(|()| level::SERVED)
+        } else {
+            cluster.raise_level().await
+        };
+        match raised {
             Ok(level) => tracing::info!(level, "the upgrade is finished"),
             Err(RaiseFailure::Map(failure)) => return Err(map_change_failed(failure)),
-            Err(missing @ RaiseFailure::Missing { .. }) => {
+            Err(missing @ (RaiseFailure::Missing { .. } | RaiseFailure::Migration(_))) => {
                 return Err(Problem::new(Reason::Conflict, missing.to_string()).into());
             }
         }
@@ -88,21 +96,23 @@ impl Admin {
     }
 }
 
-fn view(levels: &Levels) -> Upgrade {
+fn view(cluster: &Cluster, levels: &Levels) -> Upgrade {
     let (highest, not_ready) = (levels.highest(), levels.blocking_nodes());
+    let obstacles = cluster.migration_obstacles();
     let nodes = levels.known.iter().map(|(node, level)| UpgradedNode {
         node_id: *node,
         knows_log_level: *level,
-        missing: match (not_ready.contains_key(node), level) {
-            (false, _) => String::new(),
-            (true, None) => "it does not answer".into(),
-            (true, Some(_)) => "it runs an older version of onsale".into(),
+        missing: match (obstacles.get(node), not_ready.contains_key(node), level) {
+            (Some(obstacle), ..) => format!("it {obstacle}"),
+            (None, false, _) => String::new(),
+            (None, true, None) => "it does not answer".into(),
+            (None, true, Some(_)) => "it runs an older version of onsale".into(),
         },
     });
     Upgrade {
         log_level: levels.reached,
         highest_log_level: highest,
-        finished: levels.reached == highest,
+        finished: levels.reached == highest && !cluster.is_migrating(),
         nodes: nodes.collect(),
         events: Vec::new(),
         migration: None,

@@ -57,7 +57,7 @@ impl RecordQuery for ListHalls {
 }
 
 /// Converts those of the sessions that belong to `owner`.
-pub(super) fn sessions<'a>(
+pub(crate) fn sessions<'a>(
     owner: &str,
     tills: impl IntoIterator<Item = &'a Till>,
 ) -> Vec<Arc<Session>> {
@@ -92,7 +92,7 @@ pub(super) fn sessions<'a>(
 }
 
 /// Converts those of the map's halls that belong to `owner`.
-pub(super) fn halls<'a>(owner: &str, halls: impl IntoIterator<Item = &'a PutHall>) -> Vec<Hall> {
+pub(crate) fn halls<'a>(owner: &str, halls: impl IntoIterator<Item = &'a PutHall>) -> Vec<Hall> {
     let own = halls.into_iter().filter(|hall| hall.organiser == owner);
     own.map(|put| Hall {
         is_adopted: true,

@@ -360,7 +360,9 @@ impl Requests {
             MapFailure::Rejected(MapRejection::TooLarge) => WebhookError::TooMany,
             MapFailure::Rejected(MapRejection::UnknownKey) => WebhookError::KeyRevoked,
             MapFailure::Rejected(_) => WebhookError::Failed(FailureReason::BadRequest),
-            MapFailure::NoLeader => WebhookError::Failed(FailureReason::NoLeader),
+            MapFailure::NoLeader | MapFailure::Migrating => {
+                WebhookError::Failed(FailureReason::NoLeader)
+            }
             MapFailure::Unknown => WebhookError::UnknownOutcome,
         })
     }

@@ -47,7 +47,7 @@ impl Accounts {
 }
 
 /// Returns the accounts that have open payments, but are not in the ledger yet.
-pub(super) fn accounts_awaiting_first_money(sale: &Sale) -> Vec<ShortString> {
+pub(crate) fn accounts_awaiting_first_money(sale: &Sale) -> Vec<ShortString> {
     let payments = (0..sale.payment_slot_count()).filter_map(|index| sale.payment_at(index));
     let (mut names, posted) = (Vec::new(), sale.ledger().providers());
     for name in payments.filter(|it| it.is_open).map(|it| it.provider) {

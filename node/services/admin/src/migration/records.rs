@@ -1,4 +1,4 @@
-//! Moves cash sessions and halls from the cluster map to their organisers, once the upgrade is finished.
+//! Moves cash sessions and halls from the cluster map to their organisers.
 //!
 //! The map refuses changes to an organiser's records as soon as it lists the organiser's actor. From then on any node
 //! may copy them, any number of times. Every write finishes the copy first, so none is lost or overwritten.
@@ -19,8 +19,8 @@ use onsale_proto::log::v1::DropMigrated;
 use onsale_proto::log::v1::map_change::Change;
 use tokio::time::{Instant, sleep};
 
-use super::legacy;
 use crate::Admin;
+use crate::records::legacy;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 /// How long the map keeps its copy. The groups' backups and standby replicas end at different times, and must not miss
@@ -31,12 +31,12 @@ const BATCH_BYTES: usize = 32 << 10;
 
 impl Admin {
     /// Finishes migrations and interrupted creations of organisers whenever this node leads the root group.
-    pub async fn maintain_organisers(self: Arc<Self>) {
+    pub(super) async fn maintain_organisers(self: Arc<Self>) {
         let cluster = &self.parts.cluster;
         let mut migrated_at = BTreeMap::new();
         loop {
             sleep(INTERVAL).await;
-            if cluster.leader(ROOT_GROUP) != Some(cluster.node_id()) {
+            if cluster.leader(ROOT_GROUP) != Some(cluster.node_id()) || cluster.is_migrating() {
                 continue;
             }
             for organiser in self.unfinished_organisers() {
@@ -82,7 +82,7 @@ impl Admin {
     }
 
     /// Makes sure that the organiser's actor exists and has its records. Returns whether they had to be copied.
-    pub(super) async fn migrate(&self, name: &str) -> Answer<bool> {
+    pub(crate) async fn migrate(&self, name: &str) -> Answer<bool> {
         let id = self.ensure_organiser(name).await?;
         let map = self.map();
         if !map.has_records_of(name) || self.query_organiser(name, &IsMigrated).await? {

@@ -1,6 +1,6 @@
-//! Rescheduling below log level 4: the cluster map decides, and a background task brings the sale into step.
+//! Brings each sale into step with its date in the cluster map, which decided it below log level 4.
 //!
-//! The task also finishes what was interrupted before an upgrade. It leaves alone an event that owns its date.
+//! This also finishes what was interrupted before an upgrade. It leaves alone an event that owns its date.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -58,7 +58,7 @@ impl Admin {
     }
 
     /// Keeps the sales that this node leads in step with the map. A failure is retried in the next round.
-    pub async fn run_schedule_sync(self: Arc<Self>) {
+    pub(super) async fn run_schedule_sync(self: Arc<Self>) {
         let cluster = &self.parts.cluster;
         let mut version = cluster.map_version();
         // `synced` has the schedule last given to each sale, sorted by ID. `complete_for` is the map version and the
@@ -107,8 +107,11 @@ impl Admin {
             .collect()
     }
 
-    async fn repair_schedule(&self, event_id: u64) -> Answer<()> {
-        let _guard = self.event_locks.lock(event_id).await;
+    /// Returns the sale's schedule and that of the map, unless the map must not be copied.
+    async fn schedules_to_sync(
+        &self,
+        event_id: u64,
+    ) -> Answer<Option<(Option<Schedule>, Schedule)>> {
         let (replica, version) = (
             self.replica(event_id)?,
             self.event_entry(event_id)?.details.version,
@@ -121,16 +124,27 @@ impl Admin {
             .await
             .map_err(|failure| self.read_failed(failure))?
         {
-            return Ok(());
+            return Ok(None);
         }
-        let stored = self.stored_schedule(event_id).await?.unwrap_or_default();
+        let stored = self.stored_schedule(event_id).await?;
         let wanted = schedule_of(&self.event_entry(event_id)?);
         // `moves` counts the announced changes of date or venue. If the sale has more than the map, this node is a new
         // leader whose map is behind, and copying it would undo a change.
-        if wanted.moves < stored.moves {
+        Ok((wanted.moves >= stored.unwrap_or_default().moves).then_some((stored, wanted)))
+    }
+
+    /// Returns whether this node's replica needs no schedule from the map.
+    pub(super) async fn has_schedule(&self, event_id: u64) -> Answer<bool> {
+        let schedules = self.schedules_to_sync(event_id).await?;
+        Ok(schedules.is_none_or(|(stored, wanted)| stored == Some(wanted)))
+    }
+
+    pub(super) async fn repair_schedule(&self, event_id: u64) -> Answer<()> {
+        let _guard = self.event_locks.lock(event_id).await;
+        let Some((stored, wanted)) = self.schedules_to_sync(event_id).await? else {
             return Ok(());
-        }
-        if wanted.moves > stored.moves {
+        };
+        if wanted.moves > stored.unwrap_or_default().moves {
             self.sync_files(event_id).await?;
         }
         self.sync_schedule(event_id).await?;

@@ -18,7 +18,7 @@ type Effect = (&'static str, Affects);
 pub fn changes(level: u32, event: Option<(&Sale, &SaleEntry)>) -> Vec<BehaviourChange> {
     let mut changes = Vec::new();
     for &feature in Feature::ALL.iter().filter(|it| !it.is_active_at(level)) {
-        for (description, affects) in effects(feature).unwrap_or_default() {
+        for (description, affects) in effects(feature) {
             if event.is_none_or(|(sale, entry)| affects(sale, entry)) {
                 changes.push(BehaviourChange {
                     feature: format!("{feature:?}"),
@@ -30,12 +30,12 @@ pub fn changes(level: u32, event: Option<(&Sale, &SaleEntry)>) -> Vec<BehaviourC
     changes
 }
 
-/// Returns `None` for a feature that is missing here, which fails this module's test.
+/// Returns how a feature changes existing events.
 #[rustfmt::skip] // A table.
-fn effects(feature: Feature) -> Option<Vec<Effect>> {
+fn effects(feature: Feature) -> Vec<Effect> {
     use Feature::*;
     let when = |affects: Affects| vec![(feature.description(), affects)];
-    Some(match feature {
+    match feature {
         KeyRotation => Vec::new(),
         // They make a difference only in a later move, deletion or dispute.
         PastPeriods | DisputeSequence | DisputedPremiums => vec![],
@@ -85,13 +85,18 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
             ("A new date or venue notifies the buyers and offers them a refund.", |sale, _| is_in_use(sale)),
         ],
         SalesGuard => vec![
-            ("Some tickets can no longer be sold, because no entry rule admits them. Add them to the policy.",
+            ("It sells tickets that no entry rule admits. So that they stay on sale, its policy has a new rule for the \
+              door `no-entry`. Replace that rule with the right one.",
              |sale, _| is_selling(sale) && !sale.tickets_without_entry().is_empty()),
             ("A ticket can no longer be sold once its time slot or entry rule has ended.",
              |sale, _| is_selling(sale) && sale.policy().entry.ways.iter().any(|rule| rule.until_ms > 0)),
             ("Resale needs an open sale.", |sale, _| resells(sale)),
         ],
-        MisdatedEntryStopsSales => when(|sale, entry| is_selling(sale) && is_misdated(sale, entry)),
+        MisdatedEntryStopsSales => vec![
+            ("Its entry rules end before the event. So that it stays on sale, its policy has a new rule for the door \
+              `no-entry`. Correct the dates, and remove that rule.",
+             |sale, entry| is_selling(sale) && is_misdated(sale, entry)),
+        ],
         BuyersPerPartner | OldKeysStayUsable | NoSuchSeats | LatestHoldEnding | HouseBoxOffice =>
             when(|sale, _| is_selling(sale)),
         NearbySplits => when(|sale, _| is_selling(sale) && has_seat(sale, |_| true)),
@@ -120,11 +125,10 @@ fn effects(feature: Feature) -> Option<Vec<Effect>> {
         ],
         OffStepAmounts =>
             when(|sale, _| sale.price_list().is_some_and(|(_, prices)| prices.list.has_off_step_amount())),
-        _ => return None,
-    })
+    }
 }
 
-fn is_selling(sale: &Sale) -> bool {
+pub(super) fn is_selling(sale: &Sale) -> bool {
     sale.phase() != Phase::Closed
 }
 
@@ -161,23 +165,11 @@ fn lacks_end(sale: &Sale, entry: &SaleEntry) -> bool {
 
 /// Returns whether all entry rules end more than a day before the event starts. This mirrors
 /// `Sale::entry_misses_event`, which works only at the new log level.
-fn is_misdated(sale: &Sale, entry: &SaleEntry) -> bool {
-    let day_before_ms = u64::try_from(entry.starts_at_ms - 86_400_000).unwrap_or(0);
+pub(super) fn is_misdated(sale: &Sale, entry: &SaleEntry) -> bool {
+    let starts_ms = u64::try_from(entry.starts_at_ms)
+        .ok()
+        .max(sale.event_starts_ms());
+    let day_before_ms = starts_ms.unwrap_or(0).saturating_sub(86_400_000);
     sale.policy().inventory.slots.is_empty()
         && entry_ends_ms(sale).is_some_and(|ends_ms| ends_ms < day_before_ms)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_feature_says_which_events_it_affects() {
-        for &feature in Feature::ALL {
-            assert!(
-                effects(feature).is_some(),
-                "add {feature:?} to `effects`, so that `upgrade finish` can name its events"
-            );
-        }
-    }
 }

@@ -1,0 +1,90 @@
+//! Runs the jobs of one event. A sale adopts its group's log level only with its next command, so the last job sends
+//! an idle one a command that changes nothing else.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use onsale_actors::SaleHandle;
+use onsale_actors::sale::ReadFailure;
+use onsale_actors::sales::sweep::{Scope, Sweep};
+use onsale_api::operation::Answer;
+use onsale_cluster::level;
+use onsale_domain::command::Command;
+use onsale_domain::ids::{IdempotencyKey, SaleId};
+use tokio::time::{sleep, timeout};
+
+use crate::Admin;
+
+const INTERVAL: Duration = Duration::from_secs(5);
+
+impl Admin {
+    /// Runs an event's jobs if this node leads it. Returns whether the local replica has their results.
+    pub(super) async fn migrate_event(&self, event_id: u64, lacks_entry: bool) -> Answer<bool> {
+        let cluster = &self.parts.cluster;
+        let Some(replica) = self.router().assigned_replica(SaleId(event_id)) else {
+            return Ok(true);
+        };
+        // The background jobs take care of it once it is unfrozen.
+        if matches!(replica.level().await, Err(ReadFailure::Frozen)) {
+            return Ok(true);
+        }
+        if cluster.leader(replica.group()) == Some(cluster.node_id()) {
+            if lacks_entry {
+                self.add_entry_rules(event_id).await?;
+            }
+            let synced = self.repair_schedule(event_id).await;
+            self.adopt_level(&replica).await?;
+            // Once the dates are stored, what remains is the time zone and the test mode, which the background retries.
+            if !self.has_schedule(event_id).await? {
+                synced?;
+            }
+            // It may need a payment account that is unavailable. Sales do not depend on it, and the background retries.
+            let _retried = self.record_earlier_holders(event_id).await;
+        }
+        if lacks_entry && self.lacks_entry_rules(event_id).await? {
+            return Ok(false);
+        }
+        Ok(self.has_served_level(&replica).await? && self.has_schedule(event_id).await?)
+    }
+
+    /// Visits each event that this node leads once, including the archived ones.
+    pub(super) async fn run_event_jobs(self: Arc<Self>) {
+        let (cluster, sales) = (&self.parts.cluster, &self.router().sales);
+        let mut sweep = Sweep::<bool>::default();
+        loop {
+            sleep(INTERVAL).await;
+            if !cluster.ready() {
+                continue;
+            }
+            let scope = Scope {
+                includes_archived: true,
+                ..Scope::led(cluster)
+            };
+            for (sale, mut is_done) in sweep.next_round(sales, scope) {
+                is_done |= sale.id().is_organiser();
+                // Loading archived events must not compete with an on-sale.
+                if !is_done && !sales.peak_load().is_on() {
+                    let jobs = async {
+                        self.adopt_level(&sale).await?;
+                        self.record_earlier_holders(sale.id().0).await
+                    };
+                    is_done = matches!(timeout(INTERVAL, jobs).await, Ok(Ok(())));
+                }
+                sweep.put(&sale, is_done, is_done);
+            }
+        }
+    }
+
+    async fn has_served_level(&self, replica: &SaleHandle) -> Answer<bool> {
+        let current = replica.level().await;
+        Ok(current.map_err(|failure| self.read_failed(failure))? >= level::SERVED)
+    }
+
+    async fn adopt_level(&self, replica: &SaleHandle) -> Answer<()> {
+        if !self.has_served_level(replica).await? {
+            self.command(replica.id().0, IdempotencyKey(0), Command::ExpireHolds)
+                .await?;
+        }
+        Ok(())
+    }
+}
