@@ -65,10 +65,7 @@ fn run_with_release(release: Option<&str>, name: &str) {
     match &report.outcome {
         Outcome::Passed => {
             assert!(report.acknowledged > 0, "{report}");
-            // The first two releases lack the returns that the check-in sale uses.
-            let has_check_in = !matches!(release, Some("de4af26" | "f52b6d6e"));
-            let saw_check_in = report.entered > 0 && report.returned > 0;
-            assert_eq!(saw_check_in, has_check_in, "{report}");
+            assert!(report.entered > 0 && report.returned > 0, "{report}");
         }
         Outcome::Skipped(missing) => panic!("{name} cannot run here: {missing}"),
         Outcome::Failed(reasons) => panic!("{reasons:#?}"),
@@ -117,28 +114,13 @@ fn busy_machine_and_slow_link_cause_no_election() {
 #[test]
 #[ignore = "upgrade: needs the programs of the releases"]
 fn the_released_version_serves_beside_this_one() {
-    for release in ["de4af26", "f52b6d6e"] {
-        run_with_release(Some(release), "two_versions");
-    }
+    run_with_release(Some("300094dd"), "two_versions");
 }
 
-/// New features must wait until the upgrade is finished, after which the old version must refuse to start.
 #[test]
 #[ignore = "upgrade: needs the programs of the releases"]
 fn a_released_cluster_is_upgraded_while_it_sells() {
-    run_with_release(Some("de4af26"), "upgrade");
-}
-
-#[test]
-#[ignore = "upgrade: needs the programs of the releases"]
-fn d47903f1_serves_beside_this_version() {
-    run_with_release(Some("d47903f1"), "two_versions");
-}
-
-#[test]
-#[ignore = "upgrade: needs the programs of the releases"]
-fn d47903f1_is_upgraded_while_it_sells() {
-    run_with_release(Some("d47903f1"), "upgrade");
+    run_with_release(Some("300094dd"), "upgrade");
 }
 
 /// The scenario `upgrade` needs a release with a lower log level than this version's.

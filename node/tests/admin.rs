@@ -44,7 +44,7 @@ mod refusals;
 mod replay;
 mod reports;
 mod revision;
-mod rollout;
+pub mod rollout;
 mod safeguard;
 mod seasons;
 mod second_factor;

@@ -23,7 +23,7 @@ struct Args {
     /// Program under test.
     #[arg(long, value_name = "BIN", default_value = "target/debug/onsale")]
     onsale: PathBuf,
-    /// Released program to upgrade from. `chaos-tests/released d47903f1` builds one and prints its path.
+    /// Released program to upgrade from. `chaos-tests/released` builds one and prints its path.
     #[arg(long, value_name = "BIN")]
     released: Option<PathBuf>,
     /// Choose only from these routines, separated by commas.

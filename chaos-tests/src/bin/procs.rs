@@ -55,7 +55,7 @@ struct Args {
     /// Program under test.
     #[arg(long, value_name = "FILE")]
     binary: Option<PathBuf>,
-    /// Older program for `two_versions`, `upgrade` and `mix`. Defaults to the first release.
+    /// Older program for `two_versions`, `upgrade` and `mix`. Defaults to the latest release.
     #[arg(long, value_name = "FILE")]
     second_binary: Option<PathBuf>,
     /// Keep the nodes' disks in this directory instead of in memory. A busy disk adds faults of its own.

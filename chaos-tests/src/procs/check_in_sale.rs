@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use futures::future::join;
-use onsale_domain::{Feature, TicketNumber};
+use onsale_domain::TicketNumber;
 use onsale_tools::load::counter::TicketClient;
 use onsale_tools::load::venue;
 use onsale_tools::local::api::{Api, NewEvent, run_blocking};
@@ -19,8 +19,6 @@ use super::harness::Harness;
 use super::shop::ShopContext;
 use crate::sim::verdict::tickets::{CENTS, PRICES, TicketHistory, TicketsView};
 
-/// The lowest log level that supports this workload.
-const LEVEL: u32 = Feature::Reversals.level();
 const SEATS: u32 = 3_000;
 /// Leaves enough adjacent seats for the final visit.
 const VISITS_MAX: u32 = SEATS / 4;
@@ -40,19 +38,9 @@ struct Redeemed {
 }
 
 impl CheckInSale {
-    /// Opens the sale and starts its customer. Returns `None` if the founders run a version that is too old.
-    pub fn open(
-        harness: &Harness,
-        key: &str,
-        seed: u64,
-    ) -> Result<Option<Arc<CheckInSale>>, BoxError> {
+    /// Opens the sale and starts its customer.
+    pub fn open(harness: &Harness, key: &str, seed: u64) -> Result<Arc<CheckInSale>, BoxError> {
         let (cluster, api) = (&harness.cluster, harness.cluster.api());
-        if !api.upgrade().is_ok_and(|it| it.highest_log_level >= LEVEL) {
-            return Ok(None);
-        }
-        harness.wait("the founders raise the log level", |_| {
-            Ok(api.upgrade()?.log_level >= LEVEL)
-        })?;
         let created = api.create_event(&NewEvent {
             name: "Third",
             venue: "Theatre",
@@ -80,7 +68,7 @@ impl CheckInSale {
         harness
             .shop
             .spawn(Arc::clone(&check_in_sale).run_visits(context));
-        Ok(Some(check_in_sale))
+        Ok(check_in_sale)
     }
 
     pub fn expected(&self) -> MutexGuard<'_, TicketHistory> {

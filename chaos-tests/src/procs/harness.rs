@@ -104,7 +104,7 @@ impl Harness {
         };
         // A run without buyers measures outages, which additional load would distort.
         if buyers > 0 {
-            harness.check_in_sale = CheckInSale::open(&harness, &partner.key, seed)?;
+            harness.check_in_sale = Some(CheckInSale::open(&harness, &partner.key, seed)?);
         }
         Ok(harness)
     }

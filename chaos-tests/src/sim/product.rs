@@ -7,8 +7,8 @@ mod restore;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use onsale_domain::Sale;
 use onsale_domain::ids::SaleId;
-use onsale_domain::{Feature, Sale};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
@@ -69,14 +69,9 @@ impl ProductClients {
             next_at: Duration::ZERO,
             starts_ms: Vec::new(),
         };
-        setup::retry(sim, "all actors have the protocol", |sim| {
+        setup::retry(sim, "all actors exist", |sim| {
             let actors = clients.read_all(sim)?;
-            for (id, _) in actors.iter().filter(|(_, it)| !it.has(Feature::Protocol)) {
-                setup::adopt_log_level(sim, id.0)?;
-            }
-            Ok(Some(fixture::actors().all(|id| {
-                actors.get(&id).is_some_and(|it| it.has(Feature::Protocol))
-            })))
+            Ok(Some(fixture::actors().all(|id| actors.contains_key(&id))))
         })?;
         clients.start(sim, |d| {
             generators::open_events(d).and(generators::share_offers(d))

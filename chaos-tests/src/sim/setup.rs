@@ -13,7 +13,6 @@ use onsale_actors::codec::answer::{Answer, decode};
 use onsale_actors::codec::record;
 use onsale_auth::key::{self, NewKey};
 use onsale_cluster::types::GroupId;
-use onsale_domain::Feature;
 use onsale_domain::command::{Command, Request, Service};
 use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
 use onsale_domain::rejection::Rejection;
@@ -39,7 +38,6 @@ const FIRST_NODE: u64 = 1;
 /// The first number of the setup's idempotency keys, distinct from those of the buyers.
 const KEYS: u64 = 1 << 40;
 const PRICES_KEYS: u64 = 3 << 39;
-const LEVEL_KEYS: u64 = 1 << 41;
 const THEATRE_ROWS: usize = 30;
 
 /// Starts the cluster and its sales, and returns the partners' API keys.
@@ -183,17 +181,12 @@ fn put_terms(
     retry(sim, "the sale has its prices or its policy", |sim| {
         let command = command();
         sim.run_on(FIRST_NODE, STEP_TIMEOUT, move |handle| async move {
-            // Prices need a newer log level, which the founders enable once they have heard from each other. Until
-            // then, the attempt fails and is retried.
-            let may_have_prices =
-                Feature::CorrectedPrices.is_active_at(handle.cluster.map().log_level());
             // Each pair of a command kind and a sale has its own idempotency key.
             let key = shop::key(0, PRICES_KEYS + ((command.kind() as u64) << 24) + sale);
-            may_have_prices
-                && matches!(
-                    submit(&handle, sale, key, command).await,
-                    Some(Decision::Done { .. })
-                )
+            matches!(
+                submit(&handle, sale, key, command).await,
+                Some(Decision::Done { .. })
+            )
         })
     })
 }
@@ -295,16 +288,6 @@ pub async fn submit_record(handle: &NodeHandle, actor: SaleId, records: Bytes) -
 async fn submit_opening(handle: &NodeHandle, sale: u64, command: Command<'_>) -> bool {
     let decision = submit(handle, sale, shop::key(0, KEYS + sale), command).await;
     matches!(decision, Some(Decision::Done { .. }))
-}
-
-/// Sends a command that changes nothing. A sale that was created before its group reached the cluster's log level adopts
-/// that level only with its next command.
-pub(super) fn adopt_log_level(sim: &mut Simulator, sale: u64) -> Result<(), String> {
-    let key = shop::key(sim.now.ms(), LEVEL_KEYS + sale);
-    sim.run_on(FIRST_NODE, STEP_TIMEOUT, move |handle| async move {
-        submit(&handle, sale, key, Command::ExpireHolds).await
-    })?;
-    Ok(())
 }
 
 pub(super) fn retry(

@@ -9,13 +9,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use onsale_backup::in_place::MIGRATION_COPY;
 use onsale_cluster::components::Net;
 use onsale_tools::load::connect::{Bearer, Tcp};
 use onsale_tools::load::{Answer, Client, Line, venue};
 use onsale_tools::local::{LocalCluster, ports};
 use tempfile::TempDir;
 
-use crate::admin::client::{ApiCall, until};
+use crate::admin::client::until;
 use crate::support::nodes::new_event;
 use crate::support::partner::{hold_call, new_keys};
 use crate::support::program::ONSALE;
@@ -92,6 +93,12 @@ impl Deployment {
             Ok(text(output.stdout))
         } else {
             Err(text(output.stderr))
+        }
+    }
+
+    fn wait_until_ready(&mut self) {
+        for index in 0..self.local.nodes().len() {
+            self.local.wait_ready(index, TIMEOUT).unwrap();
         }
     }
 
@@ -203,7 +210,7 @@ fn rollout_stops_at_a_node_that_stays_down_and_resumes_there() {
 }
 
 /// Returns the binary of an earlier release, which is named by its commit hash.
-fn released_program(release: &str) -> PathBuf {
+pub fn released_program(release: &str) -> PathBuf {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../chaos-tests/released");
     let output = Command::new(script)
         .args(["--if-built", release])
@@ -218,18 +225,8 @@ fn released_program(release: &str) -> PathBuf {
 
 #[test]
 #[ignore = "upgrade: needs the programs of the releases"]
-fn rollout_upgrades_f52b6d6e_and_rolls_back() {
-    upgrade_and_roll_back("f52b6d6e");
-}
-
-#[test]
-#[ignore = "upgrade: needs the programs of the releases"]
 fn rollout_upgrades_300094dd_and_rolls_back() {
-    upgrade_and_roll_back("300094dd");
-}
-
-fn upgrade_and_roll_back(commit: &str) {
-    let released = released_program(commit);
+    let released = released_program("300094dd");
     let mut cluster = Deployment::start(&released);
     let shop = Shop::open(&cluster.local);
     for program in [Path::new(ONSALE), &released, Path::new(ONSALE)] {
@@ -237,44 +234,39 @@ fn upgrade_and_roll_back(commit: &str) {
         // The output lists all three nodes as restarted.
         assert_eq!(output.split(',').count(), 3, "{output}");
     }
+    let finish = || cluster.local.api().finish_upgrade().ok();
+    assert!(until("the upgrade is finished", finish).finished);
+    for id in 1..=3 {
+        let copy = cluster.dir.path().join(id.to_string()).join(MIGRATION_COPY);
+        assert!(!copy.exists(), "node {id} needed no migration");
+    }
     shop.stop_and_verify(&cluster.local);
 }
 
 #[test]
 #[ignore = "upgrade: needs the programs of the releases"]
-fn rollout_upgrades_de4af26_and_rolls_back() {
-    upgrade_roll_back_and_finish("de4af26", "0.1.0");
+fn rollout_refuses_a_cluster_of_d47903f1() {
+    let mut cluster = Deployment::start(&released_program("d47903f1"));
+    let refused = cluster.roll_out(Some(Path::new(ONSALE)), &[]).unwrap_err();
+    assert!(refused.contains("log level is below 4"), "{refused}");
 }
 
+/// The nodes that are left keep selling, and the upgraded one takes no part until they follow.
 #[test]
 #[ignore = "upgrade: needs the programs of the releases"]
-fn rollout_upgrades_d47903f1_and_rolls_back_until_the_upgrade_is_finished() {
-    upgrade_roll_back_and_finish("d47903f1", "0.3.0");
-}
-
-fn upgrade_roll_back_and_finish(commit: &str, released_version: &str) {
-    let released = released_program(commit);
-    let mut cluster = Deployment::start(&released);
+fn node_that_is_upgraded_alone_waits_for_the_nodes_of_d47903f1() {
+    let mut cluster = Deployment::start(&released_program("d47903f1"));
     let shop = Shop::open(&cluster.local);
-    for (program, version) in [
-        (Path::new(ONSALE), VERSION),
-        (&released, released_version),
-        (Path::new(ONSALE), VERSION),
-    ] {
-        let output = cluster.roll_out(Some(program), &["--to", version]).unwrap();
-        assert_eq!(output.split(',').count(), 3, "{output}");
-    }
-    // Finishing raises the version of the replicated log (`log_level`), after which the old release cannot read it.
-    let finish = || cluster.local.api().finish_upgrade().ok();
-    assert!(until("the upgrade is finished", finish).finished);
-    until("the first node knows the new level", || {
-        let request = ApiCall::new(&cluster.local, "GET", "/v1/nodes");
-        let response = request.send_to(&cluster.local.nodes()[0].http_address);
-        (response.json()["log_level"] == onsale_domain::Feature::HIGHEST_LEVEL).then_some(())
+    cluster.reinstall(3, Some(Path::new(ONSALE)));
+    let log = &cluster.local.nodes()[2].log;
+    until("node 3 says what it waits for", || {
+        let text = std::fs::read_to_string(log).unwrap();
+        text.contains("node 1 does not answer, or runs an older version")
+            .then_some(())
     });
-    let refused = cluster
-        .roll_out(Some(&released), &["--to", released_version])
-        .unwrap_err();
-    assert!(refused.contains("the upgrade was finished"), "{refused}");
+    for id in [1, 2] {
+        cluster.reinstall(id, Some(Path::new(ONSALE)));
+    }
+    cluster.wait_until_ready();
     shop.stop_and_verify(&cluster.local);
 }

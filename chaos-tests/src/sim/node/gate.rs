@@ -8,7 +8,7 @@ use onsale_domain::check_in::Scan;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{OrderId, SaleId};
 use onsale_domain::rejection::Rejection;
-use onsale_domain::{Feature, Sale, TicketNumber};
+use onsale_domain::{Sale, TicketNumber};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -89,11 +89,6 @@ async fn execute(handle: &NodeHandle, body: &[u8]) -> Option<Value> {
             (NO_KEY, record)
         }
         GateCall::Cancel { key } => (key, Service::CancelEvent),
-        GateCall::Goodwill { .. }
-            if !Feature::GoodwillRefunds.is_active_at(handle.cluster.map().log_level()) =>
-        {
-            return None;
-        }
         GateCall::Goodwill { key, order, cents } => (
             key,
             Service::RefundAmount {

@@ -1,5 +1,5 @@
-//! Upgrades a theatre's three nodes from release 0.3 one by one, with an open till, a season ticket that awaits its
-//! payment, and exchanges that are half done. A shop buys and cancels season tickets all the while.
+//! Upgrades a theatre's three nodes with an open till, a season ticket that awaits its payment, and interrupted
+//! exchanges. A shop buys and cancels season tickets whenever the cluster serves.
 
 use std::io::Write as _;
 use std::net::TcpStream;
@@ -17,7 +17,7 @@ use onsale_tools::local::provider::{Provider, pay_on_page};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
-use super::{Deployment, TIMEOUT, VERSION, released_program};
+use super::{Deployment, TIMEOUT, released_program};
 use crate::admin::client::{ApiCall, Reply, until};
 use crate::admin::halls;
 use crate::admin::matrix::fixture::{OPERA, best_hold, id, id_text};
@@ -31,9 +31,26 @@ const PRICE: i64 = 3_000;
 const FEE: i64 = 200;
 const FLOAT: i64 = 10_000;
 
+#[derive(Clone, Copy, PartialEq)]
+enum Method {
+    Rollout,
+    /// All nodes are stopped, and the new version migrates their data.
+    Migration,
+}
+
 #[test]
 #[ignore = "upgrade: needs the programs of the releases"]
-fn upgrade_from_d47903f1_keeps_a_till_a_season_ticket_and_an_exchange_in_flight() {
+fn rollout_from_300094dd_keeps_a_till_a_season_ticket_and_an_exchange_in_flight() {
+    upgrade_with_work_in_flight("300094dd", Method::Rollout);
+}
+
+#[test]
+#[ignore = "upgrade: needs the programs of the releases"]
+fn migration_from_d47903f1_keeps_a_till_a_season_ticket_and_an_exchange_in_flight() {
+    upgrade_with_work_in_flight("d47903f1", Method::Migration);
+}
+
+fn upgrade_with_work_in_flight(release: &str, method: Method) {
     let (mut config, provider) = (Config::default(), Provider::new().unwrap());
     provider.configure(&mut config);
     // Release 0.3 resumes exchanges on this timer.
@@ -41,7 +58,7 @@ fn upgrade_from_d47903f1_keeps_a_till_a_season_ticket_and_an_exchange_in_flight(
     config.log.sync_max_ms = 20_000;
     let dir = tempfile::tempdir().unwrap();
     let installed = dir.path().join("onsale");
-    std::os::unix::fs::symlink(released_program("d47903f1"), &installed).unwrap();
+    std::os::unix::fs::symlink(released_program(release), &installed).unwrap();
     let local = start_program(&installed, 3, config);
     let provider = provider.start(Path::new(ONSALE), &local, 0.0).unwrap();
     let mut cluster = Deployment { local, dir };
@@ -53,8 +70,16 @@ fn upgrade_from_d47903f1_keeps_a_till_a_season_ticket_and_an_exchange_in_flight(
     [&early, &late, &kept]
         .into_iter()
         .for_each(|it| seasons.pay(it));
-    let is_half_done = (0..10).any(|_| theatre.interrupt_exchanges(&mut cluster.local));
-    assert!(is_half_done, "no crash has interrupted an exchange");
+    if method == Method::Migration {
+        let is_half_done = (0..10).any(|_| theatre.interrupt_exchanges(&mut cluster.local));
+        assert!(is_half_done, "no crash has interrupted an exchange");
+        (0..3).for_each(|index| cluster.local.kill(index));
+        (1..=3).for_each(|id| cluster.reinstall(id, Some(Path::new(ONSALE))));
+        cluster.wait_until_ready();
+    } else {
+        // Release 0.4 finishes an interrupted exchange at once, so none can be required to stay half done.
+        theatre.interrupt_exchanges(&mut cluster.local);
+    }
 
     let busy = SeasonShop::new(&cluster.local, "Agency", &theatre.dates[4..]);
     let (stop, stopped) = mpsc::channel::<()>();
@@ -66,11 +91,9 @@ fn upgrade_from_d47903f1_keeps_a_till_a_season_ticket_and_an_exchange_in_flight(
         }
         count
     });
-    let half_done = theatre.half_done();
-    assert!(half_done > 0, "release 0.3 has finished the exchanges");
-    cluster
-        .roll_out(Some(Path::new(ONSALE)), &["--to", VERSION])
-        .unwrap();
+    if method == Method::Rollout {
+        cluster.roll_out(Some(Path::new(ONSALE)), &[]).unwrap();
+    }
 
     // Staff refund one date of a season ticket, and its buyer then cancels the other.
     let unwind = |theatre: &Theatre, payment: &pb::Payment| {
@@ -115,9 +138,7 @@ fn upgrade_from_d47903f1_keeps_a_till_a_season_ticket_and_an_exchange_in_flight(
     drop(stop);
     let count = busy.join().expect("no season ticket has failed");
     assert!(count > 0);
-    println!(
-        "{half_done} exchanges were half done, and {count} season tickets were bought and cancelled"
-    );
+    println!("{count} season tickets were bought and cancelled");
 
     // What was migrated is on disk.
     cluster.roll_out(Some(Path::new(ONSALE)), &[]).unwrap();
