@@ -20,7 +20,7 @@ pub struct Config {
     /// of each other, one of them has a complete copy.
     pub move_keep_ms: u64,
     /// A finished sale is offloaded from memory after this long without a command, if the node has an archive.
-    pub rest_after_ms: u64,
+    pub archive_after_ms: u64,
 }
 
 impl Default for Config {
@@ -34,7 +34,7 @@ impl Default for Config {
             journal_bytes: 64 << 20,
             move_pause_max_ms: 2_000,
             move_keep_ms: 15_000,
-            rest_after_ms: 86_400_000,
+            archive_after_ms: 86_400_000,
         }
     }
 }

@@ -1,7 +1,8 @@
 //! Measures the memory of finished events: `cargo run --release -p onsale --example finished [events [seats]]`.
 //!
 //! It starts one node, sells out the events through gRPC and closes them, once with offloading to disk
-//! (`sale.rest_after_s`) and once without. It prints the growth in resident memory as JSON, before and after a restart.
+//! (`sale.archive_after_s`) and once without. It prints the growth in resident memory as JSON, before and after a
+//! restart.
 
 #[path = "measured/node.rs"]
 mod node;
@@ -42,15 +43,15 @@ fn compare() -> anyhow::Result<Value> {
     }))
 }
 
-/// Runs one measurement. A closed event is offloaded after `rest_after_s` seconds, or never if that is 0.
-fn measure(events: u32, sections: u32, rest_after_s: u32) -> anyhow::Result<Value> {
+/// Runs one measurement. A closed event is offloaded after `archive_after_s` seconds, or never if that is 0.
+fn measure(events: u32, sections: u32, archive_after_s: u32) -> anyhow::Result<Value> {
     let mut settings = node::settings()?;
-    settings.base.sale.rest_after_s = rest_after_s;
+    settings.base.sale.archive_after_s = archive_after_s;
     // Small caches keep their contents out of the measurement. Frequent snapshots let the restart begin from one.
     (settings.base.log.cache_mib, settings.base.index.cache_mib) = (4, 16);
     settings.base.raft.snapshot_after_mib = 1;
     let mut local = LocalCluster::start(settings)?;
-    let offloaded = if rest_after_s > 0 { events } else { 0 };
+    let offloaded = if archive_after_s > 0 { events } else { 0 };
     let (api, empty_mb) = (local.api(), settled_mb(&local, 0)?);
     let plan = venue::plan("Arena", sections, 1_000);
     let key = api.create_partner("finished")?.key;

@@ -3,7 +3,6 @@
 mod account;
 mod accounting;
 mod after_sale;
-mod aliases;
 mod archived;
 mod audit;
 mod backup;
@@ -43,6 +42,7 @@ mod references;
 mod refusals;
 mod replay;
 mod reports;
+mod request_names;
 mod revision;
 pub mod rollout;
 mod safeguard;

@@ -88,7 +88,7 @@ fn cluster_switches_to_tls_during_a_sale() {
     let event = open_event(&api);
     let dir = tempfile::tempdir().unwrap();
     let mut tls_config = Config::default();
-    tls_config.tls.folder = dir.path().to_owned();
+    tls_config.tls.directory = dir.path().to_owned();
     certificates(&tls_config, 1).unwrap();
     let ca_cert = dir.path().join(onsale_tls::directory::NODE_CA_FILE);
     let tls_net = onsale_tls::Client::new(Arc::new(Tcp), &ca_cert, None).unwrap();
@@ -96,13 +96,13 @@ fn cluster_switches_to_tls_during_a_sale() {
     let net = Arc::new(TlsOrPlain(Arc::clone(&tls_net)));
     let crowd = Crowd::start(net, local.partner_addresses(), &partner.key, event);
     crowd.await_sales("without TLS");
-    for plain_too in [true, false] {
+    for allow_plaintext in [true, false] {
         for index in 0..3 {
             let id = local.nodes()[index].id;
             let cert_dir = certificates(&tls_config, id).unwrap();
             let change = |config: &mut Config| {
-                config.tls.folder = cert_dir;
-                config.tls.plain_too = plain_too;
+                config.tls.directory = cert_dir;
+                config.tls.allow_plaintext = allow_plaintext;
             };
             local.reconfigure(index, change).unwrap();
             local.terminate(index, STEP_TIMEOUT).expect("a clean stop");
@@ -158,7 +158,7 @@ fn assert_certificate_login(local: &LocalCluster, dir: &Path, key: &str, event: 
         let mut command = std::process::Command::new(ONSALE);
         command
             .args(["ctl", "--json", "--url", &url])
-            .arg("--authority")
+            .arg("--ca-cert")
             .arg(&ca_cert);
         let output = stdout_of(command.args(args)).unwrap();
         serde_json::from_str::<serde_json::Value>(&output).unwrap()

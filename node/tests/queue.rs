@@ -14,7 +14,7 @@ mod tokens;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use onsale_api::requests::{ArmQueue, QueueLane};
+use onsale_api::requests::{EnableQueue, QueueLane};
 use onsale_audit::waiting_room::Evidence;
 use onsale_cluster::components::Net;
 use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
@@ -161,22 +161,22 @@ fn waiting_room_survives_leader_failures() {
 }
 
 /// Configures two lanes. The club's members (class 1) get two of every three admissions.
-fn room_settings() -> ArmQueue {
+fn room_settings() -> EnableQueue {
     let lane = |class, weight| QueueLane {
         channel: None,
         class,
         weight,
     };
-    ArmQueue {
+    EnableQueue {
         high_demand: false,
         lobby_at: time_in(Duration::ZERO),
         opens_at: time_in(crate::support::nodes::FAR_AHEAD),
         beacon: false,
-        pass_life_s: 600,
+        pass_ttl_s: 600,
         pass_tickets: PASS_TICKETS,
         per_minute: Some(6_000),
         // No limit on the number of admitted visitors who are checking out at once.
-        at_the_desk: None,
+        max_active: None,
         hold_ms: 250,
         lanes: vec![lane(Some(1), 2), lane(None, 1)],
     }

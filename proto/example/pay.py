@@ -10,7 +10,7 @@ from onsale_client import Client, Error, Hold, api
 
 def main(addresses: str, api_key: str, event: int) -> None:
     """Holds two seats, waits for the payment and prints the ticket codes."""
-    ca_cert = os.environ.get("ONSALE_CA_CERT") or os.environ.get("ONSALE_AUTHORITY")
+    ca_cert = os.environ.get("ONSALE_CA_CERT")
     client = Client(addresses, api_key, ca_certificate=Path(ca_cert).read_bytes() if ca_cert else None)
     quote = api.QuoteTicketsRequest(event_id=event)
     quote.lines.add(category=0).tickets.count = 2

@@ -48,7 +48,7 @@ def wait_for_pass(client: Client, event_id: int) -> str:
 
 
 def main(addresses: str, api_key: str, *event: str) -> None:
-    ca_cert = os.environ.get("ONSALE_CA_CERT") or os.environ.get("ONSALE_AUTHORITY")
+    ca_cert = os.environ.get("ONSALE_CA_CERT")
     client = Client(addresses, api_key, ca_certificate=Path(ca_cert).read_bytes() if ca_cert else None)
     buy(client, int(event[0]) if event else client.call(api.ListEventsRequest()).events[-1].event_id)
 

@@ -73,7 +73,7 @@ struct ArchiveCandidate {
 
 /// Returns whether the sale has had no command for the configured time.
 fn has_waited(sale: &Sale, context: &SaleContext) -> bool {
-    context.clock.now_ms().saturating_sub(sale.now_ms()) >= context.config.rest_after_ms
+    context.clock.now_ms().saturating_sub(sale.now_ms()) >= context.config.archive_after_ms
 }
 
 /// Returns whether the sale is over, or closed and idle for long enough, and has no pending deadlines or leader tasks.

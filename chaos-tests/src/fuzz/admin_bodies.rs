@@ -3,8 +3,8 @@
 use bytes::Bytes;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{
-    self, AddKey, AddPartner, ArmQueue, Beacon, ChangeEvent, CreateEvent, CreateEventQuery,
-    DecidePrices, Invite, Join, MoveQueue, Note, ProposePrices, QueueSettings, RefundCharge,
+    self, AddKey, AddPartner, Beacon, ChangeEvent, CreateEvent, CreateEventQuery, DecidePrices,
+    EnableQueue, Invite, Join, MoveQueue, Note, ProposePrices, QueueSettings, RefundCharge,
     RemoveVisitor, Replace, Rules, SEATS_MAX, SearchQuery, SeatList, TicketCode, Transfer, Trust,
 };
 use onsale_api::timestamp;
@@ -24,7 +24,7 @@ pub const BODIES: &[&str] = &[
     "Transfer",
     "SearchQuery",
     "",
-    "ArmQueue",
+    "EnableQueue",
     "QueueSettings",
     "MoveQueue",
     "Beacon",
@@ -136,7 +136,7 @@ pub fn run(data: &[u8]) {
             assert!((1..=1_000).contains(&search.page_size));
             Ok(())
         }),
-        10 => check(read::<ArmQueue>(&body), |room| {
+        10 => check(read::<EnableQueue>(&body), |room| {
             let room = room.into_domain()?;
             assert!(room.open_at_ms >= room.lobby_at_ms && !room.lanes.is_empty());
             Ok(())
@@ -423,7 +423,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
         ),
         (
             2,
-            r#"{"hold_ttl_s":600,"hold_life_max_s":7200,"buyer_limit":4,"hold_seats_max":8,
+            r#"{"hold_ttl_s":600,"hold_lifetime_max_s":7200,"buyer_limit":4,"hold_seats_max":8,
                 "channels":[{"channel":2,"floor":5,"cap":9,"hold_ttl_s":60},{"channel":1}]}"#,
         ),
         (
@@ -445,11 +445,11 @@ pub fn corpus() -> Vec<Vec<u8>> {
         (
             10,
             r#"{"lobby_at":"2026-09-01T09:00:00Z","opens_at":"2026-09-01T10:00:00Z","beacon":true,"per_minute":600,
-                "at_the_desk":50,"lanes":[{"channel":2,"class":1,"weight":3},{"weight":1}]}"#,
+                "max_active":50,"lanes":[{"channel":2,"class":1,"weight":3},{"weight":1}]}"#,
         ),
         (
             11,
-            r#"{"paused":false,"closed":true,"per_minute":null,"at_the_desk":9,"hold_ms":500,"weights":[3,1]}"#,
+            r#"{"paused":false,"closed":true,"per_minute":null,"max_active":9,"hold_ms":500,"weights":[3,1]}"#,
         ),
         (
             12,
@@ -508,7 +508,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
         ),
         (
             40,
-            r#"{"hold_id":"0192f000-0000-7000-8000-000000000001","payment_reference":"cash","name":"a","mail":"a@b"}"#,
+            r#"{"hold_id":"0192f000-0000-7000-8000-000000000001","payment_reference":"cash","name":"a","email":"a@b"}"#,
         ),
         (
             41,

@@ -42,7 +42,7 @@ impl Operator {
                 check_money(fleet, &shop, &purchases)
             })?;
         for email in self.people.iter().chain(&self.erased) {
-            let found = shop.http("/v1/subjects/search", Some(&json!({ "mail": email })))?;
+            let found = shop.http("/v1/subjects/search", Some(&json!({ "email": email })))?;
             let is_erased = self.erased.contains(email);
             ensure!(
                 found["entries"][0].is_null() == is_erased,
@@ -200,7 +200,7 @@ fn check_money(fleet: &Fleet, shop: &Shop, purchases: &[&Purchase]) -> Result<()
     // Sum the ledgers of all events by kind of account.
     let (mut accounts, mut movements) = (BTreeMap::<String, i64>::new(), String::new());
     for event in &shop.events {
-        let path = format!("/v1/events/{event}/books");
+        let path = format!("/v1/events/{event}/ledger");
         let ledger: Value = fleet.network.get(fleet.members[0], &path)?;
         ensure!(
             ledger["imbalance"] == 0,

@@ -157,7 +157,7 @@ impl Operator {
     /// Erases a person's data. The nodes purge their files in the background, while later routines run.
     pub(super) fn erase(&mut self) -> Result<()> {
         let email = self.people.pop().context("nobody is left to erase")?;
-        self.ctl(&format!("privacy erase --mail {email}"))?;
+        self.ctl(&format!("privacy erase --email {email}"))?;
         self.erased.push(email);
         Ok(())
     }

@@ -77,8 +77,8 @@ impl CheckInSale {
 
     /// Reads the leader's tickets and revenue from the offline scanner bundle and the ledger. A dump has neither.
     pub fn read(&self, api: &Api) -> anyhow::Result<TicketsView> {
-        let bundle: Value = serde_json::from_slice(&api.read(self.event, "gate/kit")?)?;
-        let ledger: Value = serde_json::from_slice(&api.read(self.event, "books")?)?;
+        let bundle: Value = serde_json::from_slice(&api.read(self.event, "gate/bundle")?)?;
+        let ledger: Value = serde_json::from_slice(&api.read(self.event, "ledger")?)?;
         // The revenue is the sum of the partners' accounts.
         let amounts = rows(&ledger["balances"]).filter_map(|leg| {
             leg["account"].as_str()?.strip_prefix("partner:")?;

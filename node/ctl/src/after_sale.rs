@@ -1,8 +1,7 @@
 //! The after-sale commands of `onsale ctl`: `policy`, `returns`, `check-ins`, `notifications` and `unusual`.
 //!
 //! `report` renders a JSON response from a space-separated list of fields, and from tables given as `(array, columns)`.
-//! `unchanged::run_and_compare` reads a resource before and after a request, to learn whether the request changed it. In API
-//! paths and type names, *post* means notifications.
+//! `unchanged::run_and_compare` reads a resource before and after a request, to learn whether the request changed it.
 
 use std::path::PathBuf;
 
@@ -25,14 +24,13 @@ pub enum AfterSaleCommand {
     #[command(subcommand)]
     Returns(Returns),
     /// Show the number of check-ins, and conflicts between offline gates.
-    #[command(name = "check-ins", alias = "entries")]
-    Entries {
+    CheckIns {
         /// Event ID or unique name.
         event: u64,
     },
     /// Inspect and redeliver webhooks, emails and SMS messages.
-    #[command(subcommand, name = "notifications", alias = "post")]
-    Post(Post),
+    #[command(subcommand)]
+    Notifications(Notifications),
     /// List unusual orders that have not been reviewed.
     Unusual {
         /// Event ID or unique name.
@@ -69,8 +67,7 @@ pub enum Returns {
         order: Option<String>,
     },
     /// Refund an order's tickets in full, regardless of the policy.
-    #[command(name = "refund", alias = "take-back")]
-    TakeBack {
+    Refund {
         /// Event ID or unique name.
         event: u64,
         /// Order ID.
@@ -129,7 +126,7 @@ pub enum Returns {
 }
 
 #[derive(Subcommand, Debug)]
-pub enum Post {
+pub enum Notifications {
     /// Show the delivery progress of each destination, and the undelivered messages.
     Show {
         /// Event ID or unique name.
@@ -154,8 +151,7 @@ pub enum Post {
     /// Give up on one undelivered message, or on all failed ones.
     Dismiss(Messages),
     /// Redeliver notifications with their original IDs.
-    #[command(name = "redeliver", alias = "rewind")]
-    Rewind {
+    Redeliver {
         /// Event ID or unique name.
         event: u64,
         /// Destination name.
@@ -192,7 +188,7 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
             let text = source.unwrap_or("# The event has no policy.");
             Output::new(&response, text.into())?
         }
-        AfterSaleCommand::Entries { event } => {
+        AfterSaleCommand::CheckIns { event } => {
             let conflicts = ("conflicts", "ticket reason gate at earlier_gate earlier_at");
             report(
                 client.get(&format!("/v1/events/{event}/gate"))?,
@@ -200,14 +196,16 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
                 &[("areas", "name inside"), conflicts],
             )
         }
-        AfterSaleCommand::Post(Post::Show { event }) => undelivered::show(client, event)?,
-        AfterSaleCommand::Post(Post::Resend { messages, to }) => {
+        AfterSaleCommand::Notifications(Notifications::Show { event }) => {
+            undelivered::show(client, event)?
+        }
+        AfterSaleCommand::Notifications(Notifications::Resend { messages, to }) => {
             undelivered::resolve(client, "resend", "queued for delivery", messages, to)?
         }
-        AfterSaleCommand::Post(Post::Dismiss(messages)) => {
+        AfterSaleCommand::Notifications(Notifications::Dismiss(messages)) => {
             undelivered::resolve(client, "dismiss", "dismissed", messages, None)?
         }
-        AfterSaleCommand::Post(Post::Test { to, destination }) => {
+        AfterSaleCommand::Notifications(Notifications::Test { to, destination }) => {
             let body = json!({ "to": to, "destination": destination });
             let sent: onsale_api::responses::TestMessageSent =
                 client.post("/v1/notifications/test", &body)?;
@@ -217,15 +215,18 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
             );
             Output::new(&sent, text)?
         }
-        AfterSaleCommand::Post(Post::Rewind {
+        AfterSaleCommand::Notifications(Notifications::Redeliver {
             event,
             destination,
             through,
         }) => {
             let destination = percent_encode(&destination);
-            let path = format!("/v1/events/{event}/post/{destination}/rewind");
+            let path = format!("/v1/events/{event}/notifications/{destination}/redeliver");
             client.call("POST", &path, &json!({ "through": through }))?;
-            run(client, AfterSaleCommand::Post(Post::Show { event }))?
+            run(
+                client,
+                AfterSaleCommand::Notifications(Notifications::Show { event }),
+            )?
         }
         AfterSaleCommand::Unusual { event, reviewed } => {
             let path = format!("/v1/events/{event}/unusual");
@@ -265,14 +266,14 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
             let lists = [("tickets", columns), ("receipts", "destination text")];
             return Ok(report(response, fields, &lists));
         }
-        Returns::TakeBack {
+        Returns::Refund {
             event,
             order,
             places,
             reason,
         } => {
             let body = json!({ "places": places, "reason": reason });
-            return change_order(event, &order, "take-back", body, "refund accepted");
+            return change_order(event, &order, "refund", body, "refund accepted");
         }
         Returns::Goodwill {
             event,

@@ -23,7 +23,7 @@ pub use self::nodes::{Groups, Nodes, Upgrade};
 pub use self::orders::{Holds, OrderOrHold, Orders, Payments, Search, Tickets};
 pub use self::plans::Plan;
 pub use self::prices::{Explain, Prices};
-pub use self::waiting_room::{Arm, Ceiling, Queue, SetQueue};
+pub use self::waiting_room::{Ceiling, Enable, Queue, SetQueue};
 
 const GLOBAL: &str = "Global options";
 
@@ -52,14 +52,13 @@ pub struct Args {
     pub key: String,
     /// CA certificate (PEM) used to verify the node. Defaults to the system trust store.
     #[arg(
-        long = "ca-cert",
-        alias = "authority",
+        long,
         env = "ONSALE_CA_CERT",
         global = true,
         help_heading = GLOBAL,
         value_name = "FILE"
     )]
-    pub authority: Option<PathBuf>,
+    pub ca_cert: Option<PathBuf>,
     /// Authenticate with a client certificate: the directory created by `onsale certs caller`.
     #[arg(
         long,
@@ -205,8 +204,8 @@ pub enum Noun {
     /// Restart or upgrade nodes one at a time, and stop at the first problem.
     Rollout(super::rollout::Rollout),
     /// Roll out feature flags to a percentage of buyers, with automatic rollback.
-    #[command(subcommand, name = "flags", alias = "release")]
-    Release(crate::feature_flags::Release),
+    #[command(subcommand)]
+    Flags(crate::feature_flags::Flags),
     /// Shed load by temporarily rejecting classes of partner calls, or show what is being shed.
     Shed(crate::shedding::Shed),
     /// Manage the circuit breakers of payment providers, CAPTCHA services and notification destinations.

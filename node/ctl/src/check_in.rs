@@ -24,7 +24,7 @@ use onsale_units::url::percent_encode;
 use serde_json::{Value, json};
 
 use self::state::State;
-use crate::client::{self, Client};
+use crate::client::Client;
 use crate::event_names;
 use crate::files;
 
@@ -47,7 +47,7 @@ pub struct Args {
     #[arg(long)]
     exit: bool,
     /// Directory for the offline bundle and the scans. Defaults to `gate-ID-NAME`, from the event ID and the gate name.
-    #[arg(long = "data-dir", alias = "folder", value_name = "DIR")]
+    #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
     /// URLs of the nodes' HTTP APIs, separated by commas.
     #[arg(
@@ -67,13 +67,8 @@ pub struct Args {
     )]
     key: String,
     /// CA certificate (PEM) used to verify the nodes. Defaults to the system trust store.
-    #[arg(
-        long = "ca-cert",
-        alias = "authority",
-        env = "ONSALE_CA_CERT",
-        value_name = "FILE"
-    )]
-    authority: Option<PathBuf>,
+    #[arg(long, env = "ONSALE_CA_CERT", value_name = "FILE")]
+    ca_cert: Option<PathBuf>,
     /// Print a line of JSON for each scan.
     #[arg(long)]
     json: bool,
@@ -104,9 +99,8 @@ struct Gate {
 pub fn run(args: Args) -> anyhow::Result<()> {
     // Build a dummy request to validate the options before anything else.
     args.request("")?;
-    let ca_cert = client::ca_cert(args.authority.as_deref());
     let trust = Trust {
-        authority: ca_cert.as_deref(),
+        ca_cert: args.ca_cert.as_deref(),
         // No client certificate.
         shows: None,
     };
@@ -327,7 +321,7 @@ impl Gate {
 
     fn sync_with(&self, node: usize) -> anyhow::Result<()> {
         self.upload(node)?;
-        let bundle = self.nodes[node].get(&format!("{}/kit", self.path))?;
+        let bundle = self.nodes[node].get(&format!("{}/bundle", self.path))?;
         let dir = self.state().dir.clone();
         let stored = state::store(&dir, bundle)?;
         self.state().set_bundle(stored);

@@ -1,7 +1,6 @@
 //! A blocking client for a node's HTTP API. Each error becomes one line, which names the unreachable node or quotes the
 //! cluster's error.
 
-use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{anyhow, bail};
@@ -266,12 +265,6 @@ impl Client {
             }
         }
     }
-}
-
-/// Falls back on the released name of `ONSALE_CA_CERT`: clap reads only one variable for an option.
-pub fn ca_cert(path: Option<&Path>) -> Option<PathBuf> {
-    let released = || std::env::var_os("ONSALE_AUTHORITY").map(PathBuf::from);
-    path.map(Path::to_owned).or_else(released)
 }
 
 /// Returns the cause and the remedy for a failed connection, if the error is a known one.

@@ -26,11 +26,11 @@ use crate::{errors, problems};
 
 pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Output> {
     match verb {
-        Events::List { trouble: true } => {
+        Events::List { problems: true } => {
             let list = problems::list(client)?;
             Output::new(&list, tables::problems(&list))
         }
-        Events::List { trouble: false } => {
+        Events::List { problems: false } => {
             let list: EventList = client.get("/v1/events")?;
             let catalogue = Catalogue::read_if(client, !as_json);
             Output::new(&list, tables::events(&list, &catalogue))
@@ -249,7 +249,9 @@ fn run_create(client: &Client, new: Create) -> anyhow::Result<Output> {
 pub(super) fn merge_rules(rules: Rules, changes: RuleChanges) -> Rules {
     Rules {
         hold_ttl_s: changes.hold_ttl_s.unwrap_or(rules.hold_ttl_s),
-        hold_life_max_s: changes.hold_life_max_s.unwrap_or(rules.hold_life_max_s),
+        hold_lifetime_max_s: changes
+            .hold_lifetime_max_s
+            .unwrap_or(rules.hold_lifetime_max_s),
         buyer_limit: changes.buyer_limit.unwrap_or(rules.buyer_limit),
         hold_seats_max: changes.hold_seats_max.unwrap_or(rules.hold_seats_max),
         shared_buyers: changes.shared_buyers.unwrap_or(rules.shared_buyers),

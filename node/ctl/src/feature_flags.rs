@@ -1,4 +1,4 @@
-//! `onsale ctl flags`: manages feature flags, which apply to a percentage of buyers. The API calls them releases.
+//! `onsale ctl flags`: manages feature flags, which apply to a percentage of buyers. Responses call them releases.
 
 use clap::{Args, Subcommand};
 use onsale_api::feature_flags::CohortCounts;
@@ -10,7 +10,7 @@ use crate::client::Client;
 use crate::{Output, tables};
 
 #[derive(Subcommand, Debug)]
-pub enum Release {
+pub enum Flags {
     /// List feature flags, with the latest evaluation by the node at --url.
     List,
     /// Create or change a feature flag. Omitted values are kept.
@@ -58,10 +58,10 @@ pub struct Set {
     again: bool,
 }
 
-pub fn run(client: &Client, verb: Release) -> anyhow::Result<Output> {
+pub fn run(client: &Client, verb: Flags) -> anyhow::Result<Output> {
     let request = match verb {
-        Release::List => return render(&client.get("/v1/releases")?),
-        Release::Set(set) => {
+        Flags::List => return render(&client.get("/v1/feature-flags")?),
+        Flags::Set(set) => {
             // JSON would encode NaN or infinity as null, which means "unchanged".
             let is_number = set.percent.is_none_or(f64::is_finite);
             anyhow::ensure!(is_number, "--percent must be between 0 and 100");
@@ -77,19 +77,19 @@ pub fn run(client: &Client, verb: Release) -> anyhow::Result<Output> {
                 remove: false,
             }
         }
-        Release::Off { name } => SetRelease {
+        Flags::Off { name } => SetRelease {
             name,
             percent: Some(0.0),
             ..SetRelease::default()
         },
-        Release::Remove { name } => SetRelease {
+        Flags::Remove { name } => SetRelease {
             name,
             remove: true,
             ..SetRelease::default()
         },
     };
-    let before = client.get::<ReleaseList>("/v1/releases").ok();
-    let after: ReleaseList = client.put("/v1/releases", &request)?;
+    let before = client.get::<ReleaseList>("/v1/feature-flags").ok();
+    let after: ReleaseList = client.put("/v1/feature-flags", &request)?;
     let is_same = before.is_some_and(|before| settings(&before) == settings(&after));
     Ok(render(&after)?.unchanged_if(is_same, "the flag already has these settings"))
 }

@@ -48,8 +48,7 @@ pub enum Money {
         until: Option<String>,
     },
     /// Record a transfer that is not part of an order, such as a payout, fee or voucher.
-    #[command(name = "record", alias = "book")]
-    Book {
+    Record {
         /// Event ID or unique name.
         event: u64,
         #[command(flatten)]
@@ -146,7 +145,7 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output
             report(json!({ "events": closed }), "", &lists)
                 .unchanged_if(closed.is_empty(), "there are no events outside test mode")
         }
-        Money::Book { event, transfer } => {
+        Money::Record { event, transfer } => {
             client.call("POST", &path(event, "/transfers"), &transfer)?;
             run(client, Money::Balances { event }, as_json)?
         }
@@ -172,7 +171,7 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output
 }
 
 fn path(event: u64, rest: &str) -> String {
-    format!("/v1/events/{event}/books{rest}")
+    format!("/v1/events/{event}/ledger{rest}")
 }
 
 fn rows(list: &Value) -> impl Iterator<Item = &Value> {

@@ -127,9 +127,8 @@ impl Args {
     }
 
     fn client(&self) -> anyhow::Result<Client> {
-        let ca_cert = client::ca_cert(self.authority.as_deref());
         let trust = Trust {
-            authority: ca_cert.as_deref(),
+            ca_cert: self.ca_cert.as_deref(),
             // The client certificate.
             shows: self.certificate.as_deref(),
         };
@@ -175,7 +174,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Transactions(verb) => transactions::run(&client, verb)?,
         args::Noun::Upgrade { verb } => upgrade::run(&client, verb)?,
         args::Noun::Rollout(options) => rollout::run(&client, options)?,
-        args::Noun::Release(verb) => feature_flags::run(&client, verb)?,
+        args::Noun::Flags(verb) => feature_flags::run(&client, verb)?,
         args::Noun::Clock { verb } => clock::run(&client, verb)?,
         args::Noun::Rehearse(options) => return rehearsal::run(&client, options, json),
         args::Noun::Shed(options) => shedding::shed(&client, options)?,

@@ -17,7 +17,7 @@ use crate::client::Client;
 
 pub fn run(client: &Client, verb: Prices) -> anyhow::Result<Output> {
     match verb {
-        Prices::Put { event, file } => put(client, event, &file),
+        Prices::Set { event, file } => set(client, event, &file),
         Prices::Earned { event } => {
             let earnings: Earnings = client.get(&format!("/v1/events/{event}/earnings"))?;
             Output::new(&earnings, tables::earnings(&earnings))
@@ -38,7 +38,7 @@ pub fn run(client: &Client, verb: Prices) -> anyhow::Result<Output> {
 }
 
 /// Sets an event's price list, and reports the resulting version.
-fn put(client: &Client, event: u64, file: &Path) -> anyhow::Result<Output> {
+fn set(client: &Client, event: u64, file: &Path) -> anyhow::Result<Output> {
     // Validate locally first, so that an error names the file.
     read(file)?;
     let path = format!("/v1/events/{event}/prices");

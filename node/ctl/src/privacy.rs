@@ -52,7 +52,7 @@ pub enum Privacy {
 }
 
 #[derive(Args, Debug, Serialize)]
-#[command(group(ArgGroup::new("known_by").args(["subject", "mail", "phone", "document", "entry", "name"]).required(true)))]
+#[command(group(ArgGroup::new("known_by").args(["subject", "email", "phone", "document", "entry", "name"]).required(true)))]
 pub struct Person {
     /// Only data supplied by this partner. Use 0 for in-house data.
     #[arg(long = "partner", value_name = "ID")]
@@ -61,8 +61,8 @@ pub struct Person {
     #[arg(long, requires = "partner_id")]
     subject: Option<String>,
     /// Email address.
-    #[arg(long = "email", alias = "mail", value_name = "ADDRESS")]
-    mail: Option<String>,
+    #[arg(long, value_name = "ADDRESS")]
+    email: Option<String>,
     /// Phone number.
     #[arg(long)]
     phone: Option<String>,

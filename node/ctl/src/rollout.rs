@@ -49,13 +49,12 @@ pub struct Rollout {
     prometheus: Option<String>,
     /// Alerts that do not stop the rollout, such as UnusualOrders,IndexLag.
     #[arg(
-        long = "ignore-alert",
-        alias = "despite",
+        long,
         value_name = "ALERTS",
         value_delimiter = ',',
         requires = "prometheus"
     )]
-    despite: Vec<String>,
+    ignore_alert: Vec<String>,
     /// Continue even if a group has fewer than three voters. Its sales then stop during a restart.
     #[arg(long)]
     interrupt: bool,
@@ -71,7 +70,7 @@ struct Runner {
 
 pub fn run(client: &Client, args: Rollout) -> anyhow::Result<Output> {
     let alerts = args.prometheus.as_deref();
-    let alerts = alerts.map(|url| Alerts::new(url, &args.despite));
+    let alerts = alerts.map(|url| Alerts::new(url, &args.ignore_alert));
     let mut runner = Runner {
         alerts: alerts.transpose()?,
         poller: Poller::new(client, Vec::new()),

@@ -427,29 +427,3 @@ fn incomplete_results_are_marked() {
     let text = table(&page);
     assert!(text.contains("\nincomplete: 3 events are on other nodes"));
 }
-
-#[test]
-fn standard_and_released_names_mean_the_same() {
-    // Each `standard|released` pair has a name and its older alias. A line is parsed once with each side.
-    for line in [
-        "notifications|post redeliver|rewind 7 shop --through 0",
-        "flags|release list --ca-cert|--authority ca.pem",
-        "returns refund|take-back 7 order --reason ill",
-        "prices set|put 7 prices.toml",
-        "check-ins|entries 7",
-        "events list --problems|--trouble",
-        "events rules 7 --hold-lifetime-max-s|--hold-life-max-s 9",
-        "queue enable|arm 7 --lobby-at a --opens-at b --pass-ttl-s|--pass-life-s 9",
-        "queue set 7 --max-active|--at-the-desk 9",
-        "privacy find --email|--mail ada@example.org",
-        "rollout --run true --prometheus url --ignore-alert|--despite IndexLag",
-    ] {
-        let [standard, released] = [0, 1].map(|side| {
-            let words = line
-                .split(' ')
-                .map(|word| word.split('|').nth(side).unwrap_or(word));
-            format!("{:?}", parse(&words.collect::<Vec<_>>().join(" ")).unwrap())
-        });
-        assert_eq!(standard, released);
-    }
-}

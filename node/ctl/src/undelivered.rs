@@ -24,7 +24,7 @@ pub struct Messages {
 }
 
 pub fn show(client: &Client, event: u64) -> anyhow::Result<Output> {
-    let progress: Value = client.get(&format!("/v1/events/{event}/post"))?;
+    let progress: Value = client.get(&format!("/v1/events/{event}/notifications"))?;
     let columns = "destination through waiting waiting_since failed last_trouble";
     let mut tables = vec![("destinations", columns)];
     if progress["undelivered"][0].is_object() {

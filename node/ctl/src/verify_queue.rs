@@ -6,7 +6,7 @@ use clap::Args as ClapArgs;
 use onsale_audit::waiting_room::Evidence;
 use onsale_auth::trust::Trust;
 
-use crate::client::{self, Client};
+use crate::client::Client;
 use crate::{EventNames, waiting_room};
 
 /// Verify a waiting room's shuffle from its published evidence. Fails if the evidence was altered.
@@ -48,9 +48,8 @@ impl Args {
     }
 
     fn client(&self) -> anyhow::Result<Client> {
-        let ca_cert = client::ca_cert(self.ca_cert.as_deref());
         let trust = Trust {
-            authority: ca_cert.as_deref(),
+            ca_cert: self.ca_cert.as_deref(),
             shows: None,
         };
         Client::new(&self.url, &self.key, trust, None)

@@ -3,24 +3,22 @@
 //! Visitors gather in the *lobby* and are shuffled when the sale opens, optionally with a *beacon*: a public random
 //! value that keeps the operator from choosing the order. An admitted visitor gets a signed *pass* to buy tickets.
 //!
-//! The API's field `at_the_desk` is the option `--max-active`: the limit on admitted visitors with an unused pass. Its
 //! `hold_ms` is the latency of holds above which admissions slow down.
 
 use anyhow::{Context as _, bail};
 use onsale_api::requests::{
-    ArmQueue, Beacon, MoveQueue, QueueOptions, QueueSettings, RemoveVisitor, Trust, TrustPurpose,
+    Beacon, EnableQueue, MoveQueue, QueueOptions, QueueSettings, RemoveVisitor, Trust, TrustPurpose,
 };
 use onsale_api::responses::{self, Applied, PassKeyList};
 use serde_json::json;
 
-use crate::args::{Arm, Ceiling, Queue, SetQueue};
+use crate::args::{Ceiling, Enable, Queue, SetQueue};
 use crate::client::Client;
 use crate::{Output, tables};
 
 pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
     match verb {
-        // `Arm` is the released name of the `enable` subcommand.
-        Queue::Arm(args) => enable(client, args),
+        Queue::Enable(args) => enable(client, args),
         Queue::Show { event } => {
             let queue = get_queue(client, event)?;
             Output::new(&queue, tables::queue(&queue))
@@ -142,16 +140,16 @@ fn get_queue(client: &Client, event: u64) -> anyhow::Result<responses::Queue> {
     client.get(&format!("/v1/events/{event}/queue"))
 }
 
-fn enable(client: &Client, args: Arm) -> anyhow::Result<Output> {
+fn enable(client: &Client, args: Enable) -> anyhow::Result<Output> {
     let times = describe_times(&args.lobby_at, &args.opens_at);
-    let body = ArmQueue {
+    let body = EnableQueue {
         lobby_at: args.lobby_at,
         opens_at: args.opens_at,
         beacon: args.beacon,
-        pass_life_s: args.pass_life_s,
+        pass_ttl_s: args.pass_ttl_s,
         pass_tickets: args.pass_tickets,
         per_minute: args.per_minute,
-        at_the_desk: args.at_the_desk,
+        max_active: args.max_active,
         hold_ms: args.hold_ms,
         lanes: args.lanes,
         high_demand: args.high_demand,
@@ -172,7 +170,7 @@ fn set_queue(client: &Client, set: SetQueue) -> anyhow::Result<Output> {
     let SetQueue {
         event,
         per_minute,
-        at_the_desk: max_active,
+        max_active,
         hold_ms,
         weights,
     } = set;
@@ -185,7 +183,7 @@ fn set_queue(client: &Client, set: SetQueue) -> anyhow::Result<Output> {
             settings.per_minute = ceiling;
         }
         if let Some(Ceiling(ceiling)) = max_active {
-            settings.at_the_desk = ceiling;
+            settings.max_active = ceiling;
         }
         settings.hold_ms = hold_ms.unwrap_or(settings.hold_ms);
         settings.weights = weights;
@@ -203,7 +201,7 @@ fn update_settings(
         paused: queue.paused,
         closed: queue.closed,
         per_minute: queue.per_minute,
-        at_the_desk: queue.at_the_desk_max,
+        max_active: queue.at_the_desk_max,
         hold_ms: queue.hold_ms,
         // An empty list keeps the lanes' current weights.
         weights: Vec::new(),

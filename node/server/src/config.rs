@@ -1,11 +1,11 @@
 //! A node's configuration file. `config/default.toml` documents every key, and a test keeps it equal to
-//! `Config::default()`. `check` validates the values, and `aliases` maps the keys' current names to the older field
-//! names here. Injected dependencies, such as the clock and the network, are in `Components` instead.
+//! `Config::default()`. `check` validates the values. Injected dependencies, such as the clock and the network, are in
+//! `Components` instead.
 
-mod aliases;
 pub mod check;
 pub(crate) mod https;
 mod shop;
+mod suggestion;
 #[cfg(test)]
 mod tests;
 
@@ -43,7 +43,7 @@ pub struct Config {
     pub index: IndexConfig,
     pub trace: TraceConfig,
     pub payment: PaymentConfig,
-    pub post: onsale_post::Config,
+    pub notifications: onsale_post::Config,
     pub wallet: WalletConfig,
     pub privacy: PrivacyConfig,
     pub tls: TlsConfig,
@@ -217,7 +217,7 @@ pub struct SaleConfig {
     /// A group keeps its copy of an event that has moved away for this long.
     pub move_keep_s: u32,
     /// A finished event is archived and leaves memory after this long without a command. 0 disables this.
-    pub rest_after_s: u32,
+    pub archive_after_s: u32,
 }
 
 impl Default for SaleConfig {
@@ -230,7 +230,7 @@ impl Default for SaleConfig {
             changes_kept: 65_536,
             move_pause_max_ms: 2_000,
             move_keep_s: 15,
-            rest_after_s: 86_400,
+            archive_after_s: 86_400,
         }
     }
 }
@@ -285,17 +285,17 @@ impl Default for IndexConfig {
 #[serde(deny_unknown_fields, default)]
 pub struct TlsConfig {
     /// The node's certificate directory, as created by `onsale certs init`. Empty disables TLS.
-    pub folder: PathBuf,
+    pub directory: PathBuf,
     /// An optional certificate from a public CA, to present to partners and browsers.
     pub certificate: PathBuf,
     pub key: PathBuf,
     /// Whether to also accept and make plaintext connections, while a cluster migrates to TLS.
-    pub plain_too: bool,
+    pub allow_plaintext: bool,
 }
 
 impl TlsConfig {
     pub fn is_on(&self) -> bool {
-        !self.folder.as_os_str().is_empty()
+        !self.directory.as_os_str().is_empty()
     }
 }
 
@@ -364,8 +364,7 @@ impl Config {
         Ok(config)
     }
 
-    /// Parses a file's text, and uses `path` only for errors. Unlike `toml::from_str`, this accepts both the current
-    /// and the older names of keys.
+    /// Parses a file's text, and uses `path` only for errors.
     pub fn parse(text: &str, path: &Path) -> Result<Config, ConfigError> {
         let malformed = |offset: usize, reason: String| {
             let (line, key) = locate(text, offset);
@@ -378,13 +377,10 @@ impl Config {
         };
         let from_toml = |error: toml::de::Error| {
             // Only the first line of the parser's message is needed.
-            let reason = aliases::standardise(error.message().lines().next().unwrap_or(""));
+            let reason = suggestion::add_to(error.message().lines().next().unwrap_or(""));
             malformed(error.span().map_or(0, |span| span.start), reason)
         };
-        let mut document = toml::de::DeTable::parse(text).map_err(from_toml)?;
-        aliases::resolve(document.get_mut())
-            .map_err(|conflict| malformed(conflict.span().start, conflict.into_inner()))?;
-        Config::deserialize(toml::Deserializer::from(document)).map_err(from_toml)
+        toml::from_str(text).map_err(from_toml)
     }
 }
 

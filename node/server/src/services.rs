@@ -116,7 +116,7 @@ impl Engine {
             master,
             shelf: archive,
         } = settings;
-        let archive_after = Duration::from_millis(sales_config.rest_after_ms);
+        let archive_after = Duration::from_millis(sales_config.archive_after_ms);
         // All components use the node's clock instead of the raw wall clock.
         let clock = Arc::new(NodeClock::new(Arc::clone(&components.wall)));
         let components = &Components {

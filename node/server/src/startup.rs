@@ -195,8 +195,8 @@ impl Running {
             config.node.data_dir.clone(),
         ));
 
-        // Start notifications (`post` in the configuration), load shedding and feature flags.
-        let mut dispatcher = Dispatcher::new(&config.post, &router, &breakers)?;
+        // Start notifications, load shedding and feature flags.
+        let mut dispatcher = Dispatcher::new(&config.notifications, &router, &breakers)?;
         dispatcher.own_shop = Some(crate::shop::email_links::own_shop(&config.shop));
         let dispatcher = Arc::new(
             dispatcher.with_metrics_and_priority(&registry, config.node.background_niceness)?,
@@ -219,7 +219,7 @@ impl Running {
             cluster.clone(),
             Arc::clone(&router) as _,
             authenticator.clone(),
-            config.post.inside.clone(),
+            config.notifications.allow_private.clone(),
             onsale_grpc::feed_entry_json,
         ));
         sales.set_destinations(Arc::clone(&dispatcher) as _);
@@ -295,7 +295,7 @@ impl Running {
         };
         embedded::start(&config.shop, host)?;
         watch_on_sales(&config, &admin)?;
-        warn_without_email(&config.post);
+        warn_without_email(&config.notifications);
         let net = forwarding_net(&components, tls.as_ref());
         Ok(Running {
             bootstrap: tokio::spawn(bootstrap_node(config, net, cluster.clone(), admin)),
@@ -316,7 +316,7 @@ fn watch_on_sales(config: &Config, admin: &Arc<Admin>) -> anyhow::Result<()> {
     let shop = &config.shop;
     let rehearsed = serde_json::to_string(&(
         (&shop.public_url, &shop.trusted_proxies, &shop.secrets),
-        (&config.payment, &config.post, &config.backup),
+        (&config.payment, &config.notifications, &config.backup),
         admin.metrics_need_key(),
     ))?;
     let language = std::env::var("ONSALE_PROBLEM_LANGUAGE").unwrap_or_default();
@@ -326,7 +326,7 @@ fn watch_on_sales(config: &Config, admin: &Arc<Admin>) -> anyhow::Result<()> {
 
 fn warn_without_email(config: &onsale_post::Config) {
     let mut destinations = config.destinations.iter();
-    if !destinations.any(|it| it.carries == onsale_post::PayloadKind::Mail) {
+    if !destinations.any(|it| it.carries == onsale_post::PayloadKind::Email) {
         tracing::warn!(
             "no email is being sent unless a mail server is set up under Settings in the console, because \
              notifications.destinations has none. The console shows each event's emails"
@@ -341,10 +341,10 @@ fn start_tls(
     registry: &Registry,
 ) -> anyhow::Result<Option<Arc<Tls>>> {
     let TlsConfig {
-        folder: dir,
+        directory,
         certificate,
         key,
-        plain_too,
+        allow_plaintext,
     } = &config.tls;
     if !config.tls.is_on() {
         if !config.is_loopback_only() {
@@ -356,10 +356,10 @@ fn start_tls(
         return Ok(None);
     }
     let files = TlsSettings {
-        folder: dir.clone(),
+        folder: directory.clone(),
         server: (!certificate.as_os_str().is_empty()).then(|| (certificate.clone(), key.clone())),
         node: config.node.id,
-        takes_plain: *plain_too,
+        takes_plain: *allow_plaintext,
     };
     let tls = Tls::open(files, Arc::clone(&components.wall)).context("tls.directory")?;
     monitoring::Certificates::register(registry, Arc::clone(&tls), Arc::clone(&components.wall))?;

@@ -326,7 +326,7 @@ fn statement_of_a_moved_event_has_each_organisers_own_sales() {
 
 #[test]
 fn archived_event_is_loaded_only_for_what_it_has() {
-    let mut node = TestNode::start_with(|config| config.sale.rest_after_s = 1);
+    let mut node = TestNode::start_with(|config| config.sale.archive_after_s = 1);
     let mut reader = Reader::new(&node.add_key(json!({ "partner_id": 1 })).1);
     let (local, event) = (&node.local, priced_event(&node, OPERA));
     reader.buy(local, event);

@@ -125,19 +125,18 @@ fn report_keeps_currencies_and_test_money_apart() {
 
 #[test]
 fn closed_period_survives_a_refund_and_archiving() {
-    // `rest_after_s` is the idle time after which a closed event is archived.
-    let node = TestNode::start_with(|config| config.sale.rest_after_s = 1);
+    let node = TestNode::start_with(|config| config.sale.archive_after_s = 1);
     let (_, path, order) = sell(&node, EUROS, now_ms() + 30 * DAY_MS, false);
     let end_ms = now_ms() + 1;
     until("the period is over", || (now_ms() > end_ms).then_some(()));
     let end = rfc3339(end_ms);
     // Close the accounting period, then refund one ticket. The refund must fall into the next period.
     node.post(
-        &format!("{path}/books/close"),
+        &format!("{path}/ledger/close"),
         &json!({ "until": end }).to_string(),
     );
     node.post(
-        &format!("{order}/take-back"),
+        &format!("{order}/refund"),
         r#"{"places": [1], "reason": "ill"}"#,
     );
     node.post(&format!("{order}/refund-paid"), r#"{"amount": "107"}"#);
@@ -184,7 +183,7 @@ fn close_period(node: &TestNode, path: &str) -> String {
     until("the period is over", || (now_ms() > end_ms).then_some(()));
     let end = rfc3339(end_ms);
     node.post(
-        &format!("{path}/books/close"),
+        &format!("{path}/ledger/close"),
         &json!({ "until": end }).to_string(),
     );
     end
@@ -244,7 +243,7 @@ fn event_with_a_balance_or_a_closed_period_cannot_be_deleted() {
         for amount in amounts {
             let advance =
                 json!({ "kind": "organiser_paid", "amount": amount, "reference": amount });
-            node.post(&format!("{path}/books/transfers"), &advance.to_string());
+            node.post(&format!("{path}/ledger/transfers"), &advance.to_string());
         }
         if closes {
             close_period(&node, &path);

@@ -34,8 +34,8 @@ fn search(node: &TestNode, text: &str) -> Value {
 #[test]
 fn order_search_loads_only_the_archived_events_that_match() {
     let node = TestNode::start_with(|config| {
-        config.sale.rest_after_s = 1;
-        config.post.destinations.clear();
+        config.sale.archive_after_s = 1;
+        config.notifications.destinations.clear();
     });
     // Each text finds the order of another event. One that starts with a slash points into the order.
     let mut texts = [

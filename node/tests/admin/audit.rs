@@ -160,8 +160,8 @@ fn secret_in_a_path_is_not_recorded() {
         // Put the secret where a key's ID belongs, and where a destination's name belongs.
         let response = call("DELETE", format!("/v1/keys/{text}"), "");
         assert_eq!(response.problem_reason(), "UNKNOWN_KEY");
-        let rewind = format!("/v1/events/{event}/post/{text}/rewind");
-        call("POST", rewind, r#"{"through": 0}"#);
+        let redeliver = format!("/v1/events/{event}/notifications/{text}/redeliver");
+        call("POST", redeliver, r#"{"through": 0}"#);
     }
     node.call_ok("DELETE", &format!("/v1/keys/{key_id}"), "");
     let all = node.get("/v1/audit").to_string();
@@ -240,7 +240,7 @@ fn checkpoint_verifies_after_failover_and_restart_from_snapshots() {
     let ((event, path), (_, deleted)) = (create(&cluster, 0), create(&cluster, 1));
     call(&cluster, 0, "PUT", &format!("{path}/prices"), PRICES);
     let transfer = r#"{"kind": "organiser_paid", "amount": "12.50", "reference": "r"}"#;
-    let transfers = format!("{path}/books/transfers");
+    let transfers = format!("{path}/ledger/transfers");
     call(&cluster, 1, "POST", &transfers, transfer);
     call(&cluster, 2, "PUT", &format!("{deleted}/prices"), PRICES);
     let output = until("a checkpoint is saved", || {

@@ -157,7 +157,7 @@ pub fn hold(local: &LocalCluster, event: u64, seat: u32) -> Value {
 
 /// Returns the order with its tickets.
 pub fn confirm(local: &LocalCluster, event: u64, hold: Value, email: &str) -> Value {
-    let order = json!({ "hold_id": hold, "payment_reference": "cash", "mail": email });
+    let order = json!({ "hold_id": hold, "payment_reference": "cash", "email": email });
     post(local, &format!("/v1/events/{event}/counter/orders"), order)
 }
 

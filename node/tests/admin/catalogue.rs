@@ -196,7 +196,7 @@ fn until_reads_are_narrow(node: &TestNode, own: &[u64]) {
 
 #[test]
 fn buyers_reads_skip_finished_events() {
-    let node = TestNode::start_with(|config| config.sale.rest_after_s = 1);
+    let node = TestNode::start_with(|config| config.sale.archive_after_s = 1);
     for event in [(); 3].map(|()| node.add_event(OPERA)) {
         node.put_on_sale(event);
         node.post(&format!("/v1/events/{event}/close"), "");
@@ -215,7 +215,7 @@ fn buyers_reads_skip_finished_events() {
 #[ignore = "upgrade: needs libfaketime"]
 fn order_list_reads_only_the_buyers_own_finished_events() {
     const AHEAD_MS: u64 = 2 * 86_400_000;
-    let mut node = TestNode::start_with(|config| config.sale.rest_after_s = 1);
+    let mut node = TestNode::start_with(|config| config.sale.archive_after_s = 1);
     let [past, mut other, unrelated, current] = ["ada", "bob", "eve", "ada"]
         .map(|name| event_with_buyer(&node, &format!("{name}@example.org")));
     for event in [past.event_id, other.event_id, unrelated.event_id] {

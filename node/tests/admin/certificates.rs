@@ -27,7 +27,7 @@ struct TlsNode {
 impl TlsNode {
     fn start(mut base: Config) -> TlsNode {
         let dir = tempfile::tempdir().unwrap();
-        base.tls.folder = dir.path().join("certs");
+        base.tls.directory = dir.path().join("certs");
         let node = TlsNode {
             local: start(1, base),
             dir,
@@ -53,7 +53,7 @@ impl TlsNode {
             .env_remove("ONSALE_KEY");
         command
             .env("ONSALE_URL", self.url())
-            .env("ONSALE_AUTHORITY", "certs/nodes.pem");
+            .env("ONSALE_CA_CERT", "certs/nodes.pem");
         stdout_of(&mut command)
     }
 
@@ -164,7 +164,7 @@ fn certificate_errors_state_the_cause_and_the_fix() {
     std::fs::copy(foreign.join(CALLER_KEY), own.join(CALLER_KEY)).unwrap();
     assert_refused("certs", "does not match");
     let untrusted = node
-        .run("ctl --key k --authority others/nodes.pem keys list")
+        .run("ctl --key k --ca-cert others/nodes.pem keys list")
         .unwrap_err();
     assert!(untrusted.contains("an unknown CA"), "{untrusted}");
 }
@@ -188,8 +188,8 @@ fn sandbox_webhook_arrives_over_tls() {
         listen: provider.clone(),
         secret: SECRET.into(),
         // The webhook URL, and the CA certificate with which to verify it.
-        news: vec![format!("{}/payments/sandbox/news", node.url())],
-        authority: Some(node.path("certs/nodes.pem")),
+        webhook_urls: vec![format!("{}/payments/sandbox/webhook", node.url())],
+        ca_cert: Some(node.path("certs/nodes.pem")),
         misbehave: 0.0,
         seed: 1,
     };

@@ -120,7 +120,7 @@ fn clerk_voids_and_refunds_and_only_a_manager_overrides() {
     node.post(&format!("{order}/refund-paid"), r#"{"amount": "15.00"}"#);
     assert_eq!(payments(), [9_000, -3_000, -1_500]);
     manager.post(
-        &format!("{order}/take-back"),
+        &format!("{order}/refund"),
         json!({ "reason": "Ada is away" }),
     );
 
@@ -134,7 +134,7 @@ fn clerk_voids_and_refunds_and_only_a_manager_overrides() {
     assert_eq!(notes(auditor["key"].as_str().unwrap()), ["***"; 2]);
     let dump = node.call("POST", &format!("/v1/events/{event}/dump"), "");
     assert!(dump.status == 200 && !String::from_utf8_lossy(&dump.body).contains("Ada is"));
-    node.post("/v1/subjects/erase", r#"{"mail": "ada@buyer.example"}"#);
+    node.post("/v1/subjects/erase", r#"{"email": "ada@buyer.example"}"#);
     assert_eq!(notes(&clerk.key), [""; 2]);
 }
 

@@ -177,7 +177,7 @@ fn railway(local: &LocalCluster) {
         assert_eq!(response.fare, fare);
     }
     let bundle =
-        String::from_utf8(local.api().read(example.event_id, "gate/kit").unwrap()).unwrap();
+        String::from_utf8(local.api().read(example.event_id, "gate/bundle").unwrap()).unwrap();
     assert!(bundle.contains("Coach 1 (Hamburg – Frankfurt)"), "{bundle}");
     // The range runs from a child's ticket for one short leg to first class for the most expensive trip.
     assert_eq!(example.price_range(), (600, 18_000));

@@ -101,7 +101,7 @@ fn card_pays_in_parts_and_is_refunded_only_unspent() {
     await_balance(node, code, 2_000);
     assert_eq!(spend(node, &second, lost, 1_000), None);
     let partly = spend(node, &second, code, 1_000).unwrap();
-    assert_eq!(refund(order, "take-back")["reason"], "GIFT_CARD_SPENT");
+    assert_eq!(refund(order, "refund")["reason"], "GIFT_CARD_SPENT");
     let moved = node
         .call("PATCH", &first, &json!({ "organiser": CIRCUS }).to_string())
         .json();
@@ -110,11 +110,11 @@ fn card_pays_in_parts_and_is_refunded_only_unspent() {
         "{moved}"
     );
 
-    refund(&whole, "take-back");
+    refund(&whole, "refund");
     let new = refund(&partly, "gift-card-refund");
     await_balance(node, new["code"].as_str().unwrap(), 1_000);
     await_balance(node, code, 5_000);
-    refund(order, "take-back");
+    refund(order, "refund");
     await_balance(node, code, 0);
     assert_eq!(
         node.get(&format!("/v1/gift-cards?{OWNER}"))["liability"][0]["amount"],

@@ -143,7 +143,7 @@ fn old_barcode_admits_until_its_ticket_is_reissued_or_refunded() {
     assert_eq!(scan("number", "77-123"), "revoked");
 
     // An erasure removes the name from the offline bundle, but its old barcodes still work.
-    let subject = r#"{"mail": "ada@example.org"}"#;
+    let subject = r#"{"email": "ada@example.org"}"#;
     call("POST", "/v1/subjects/erase", subject);
     let bundle = call("GET", &path("gate/bundle"), "");
     assert!(!bundle.to_string().contains("Byron"));

@@ -81,7 +81,7 @@ fn events_on_every_node_use_their_organisers_server_without_a_restart() {
     sell(&opera, "ada@buyer.example");
     sell(&circus, "bob@buyer.example");
     until("the login has failed", || {
-        let delivery_status = call(0, "GET", &format!("{opera}/post"), "");
+        let delivery_status = call(0, "GET", &format!("{opera}/notifications"), "");
         delivery_status.to_string().contains("535").then_some(())
     });
 
@@ -114,8 +114,8 @@ fn events_on_every_node_use_their_organisers_server_without_a_restart() {
 
 #[test]
 fn stored_password_stays_with_its_server_and_private_hosts_need_an_operator() {
-    // `post.inside` lists the private addresses that organisers may use.
-    let mut node = TestNode::start_with(|config| config.post.inside.clear());
+    // `notifications.allow_private` lists the private addresses that organisers may use.
+    let mut node = TestNode::start_with(|config| config.notifications.allow_private.clear());
     let (_, key) = node.add_key(json!({ "role": "organiser", "organiser": OPERA }));
     let (first, second) = (Smtp::start(), Smtp::start());
     node.put(
@@ -169,7 +169,7 @@ fn stored_password_stays_with_its_server_and_private_hosts_need_an_operator() {
 
 #[test]
 fn sign_in_links_avoid_an_organisers_server_once_it_has_a_competitor() {
-    let mut node = TestNode::start_with(|config| config.post.destinations.clear());
+    let mut node = TestNode::start_with(|config| config.notifications.destinations.clear());
     let (_, key) = node.add_key(json!({ "role": "organiser", "organiser": OPERA }));
     let (own, shared, event_id) = (Smtp::start(), Smtp::start(), node.add_event(OPERA));
     let response = node.call_as(&key, "PUT", "/v1/mail-server", &own.settings().to_string());

@@ -24,7 +24,7 @@ pub fn schedule(node: &TestNode) -> String {
 
 #[test]
 fn message_and_reminder_reach_each_current_holder_once() {
-    let mut node = TestNode::start_with(|config| config.post.destinations.clear());
+    let mut node = TestNode::start_with(|config| config.notifications.destinations.clear());
     let (_, foreign) = node.add_key(json!({ "role": "organiser", "organiser": CIRCUS }));
     let event = node.add_event(OPERA);
     node.put_on_sale(event);

@@ -68,7 +68,7 @@ fn erasure_waits_until_the_old_copy_of_a_moved_event_is_deleted() {
     move_to(&local, 0, event, 3 - group);
 
     let address = &local.nodes()[0].http_address;
-    let body = json!({ "mail": mail }).to_string();
+    let body = json!({ "email": mail }).to_string();
     let erased = ApiCall::new(&local, "POST", "/v1/subjects/erase")
         .body(&body)
         .send_to(address);

@@ -20,7 +20,7 @@ rule = [
 
 #[test]
 fn offers_describe_what_a_shop_can_sell() {
-    let node = TestNode::start_with(|config| config.sale.rest_after_s = 1);
+    let node = TestNode::start_with(|config| config.sale.archive_after_s = 1);
     all_in_prices_equal_the_total_of_a_hold(&node);
     seats_of_another_channel_are_sold_out(&node);
     listings_carry_pictures_names_and_facets(&node);

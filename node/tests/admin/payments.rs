@@ -53,16 +53,15 @@ impl Shop {
             ..ProviderConfig::default()
         }];
         let cluster = start(3, base);
-        // `news` is the released name for a provider's webhooks.
         let webhooks = cluster.nodes().iter().map(|node| {
             let address = &node.http_address;
-            format!("http://{address}/payments/sandbox/news")
+            format!("http://{address}/payments/sandbox/webhook")
         });
         let args = sandbox::Args {
             listen: provider.clone(),
             secret: SECRET.into(),
-            news: webhooks.collect(),
-            authority: None,
+            webhook_urls: webhooks.collect(),
+            ca_cert: None,
             misbehave: 0.0,
             seed: 1,
         };
@@ -156,7 +155,7 @@ impl Shop {
         let now = (MachineClock.now_ms() / 1_000).to_string();
         let signature = standard::sign(SECRET.as_bytes(), "late", &now, body.as_bytes());
         for node in self.cluster.nodes() {
-            let url = format!("http://{}/payments/sandbox/news", node.http_address);
+            let url = format!("http://{}/payments/sandbox/webhook", node.http_address);
             let sent = ureq::post(url)
                 .header("webhook-id", "late")
                 .header("webhook-timestamp", &now)
@@ -396,7 +395,7 @@ fn webhook_with_a_bad_signature_is_refused() {
     }];
     let node = start(1, base);
     let deliver = |provider: &str| {
-        let path = format!("/payments/{provider}/news");
+        let path = format!("/payments/{provider}/webhook");
         let request = ApiCall::anonymous("POST", &path)
             .header("webhook-id", "msg_1")
             .header("webhook-timestamp", "1")

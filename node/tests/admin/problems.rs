@@ -106,7 +106,7 @@ fn lasting_problem_is_emailed_without_a_quorum() {
 #[ignore = "slow: a problem lasts two minutes before it is emailed"]
 fn organiser_and_operator_are_emailed_when_buyers_cannot_sign_in() {
     let mut config = Config::default();
-    config.post.inside = vec!["127.0.0.1".into()];
+    config.notifications.allow_private = vec!["127.0.0.1".into()];
     let (local, smtp) = (start(1, config), Smtp::start());
     call(&local, "POST", "/v1/upgrade/finish", &Value::Null);
     add_team(&local);

@@ -57,7 +57,7 @@ fn in_session(node: &TestNode, auth: &str, call: Call) -> pb::SessionDone {
 
 #[test]
 fn references_repeat_calls_and_find_only_the_callers_orders() {
-    let node = TestNode::start_with(|config| config.sale.rest_after_s = 1);
+    let node = TestNode::start_with(|config| config.sale.archive_after_s = 1);
     let auth = |body: serde_json::Value| {
         format!(
             "Bearer {}",

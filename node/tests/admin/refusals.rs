@@ -83,7 +83,7 @@ fn errors_for_bad_bodies_name_the_cause() {
         ),
         (
             "/v1/events",
-            r#"{"name": "x", "plan": {}, "rules": {"hold_ttl_s": 61, "hold_life_max_s": 60}}"#,
+            r#"{"name": "x", "plan": {}, "rules": {"hold_ttl_s": 61, "hold_lifetime_max_s": 60}}"#,
             "rules.hold_ttl_s: 61 s exceeds the maximum hold lifetime",
         ),
         (

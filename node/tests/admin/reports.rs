@@ -44,14 +44,13 @@ impl SmallSale {
         });
         let cancel = format!("/orders/{}/cancel", orders[0]);
         call("POST", &cancel, Value::Null);
-        // `take-back` is the route that refunds tickets.
-        let refund = format!("/orders/{}/take-back", orders[2]);
+        let refund = format!("/orders/{}/refund", orders[2]);
         call("POST", &refund, json!({ "places": [2], "reason": "ill" }));
         let lines = ["adult", "child"]
             .map(|kind| json!({ "quantity": 1, "category": 0, "ticket_type": kind }));
         let cart = call("POST", "/counter/holds", json!({ "lines": lines }));
         assert_eq!(cart["price"]["total"], 4_450);
-        let buyer = json!({ "hold_id": cart["hold_id"], "payment_reference": "Slip 7", "name": "Zoë Müller", "mail": "zoe@example.org" });
+        let buyer = json!({ "hold_id": cart["hold_id"], "payment_reference": "Slip 7", "name": "Zoë Müller", "email": "zoe@example.org" });
         let counter_order = call("POST", "/counter/orders", buyer);
         let scan = json!({ "gate": "north", "code": counter_order["tickets"][0]["code"] });
         call("POST", "/gate/redeem", scan);
@@ -243,10 +242,10 @@ fn refund_matches_its_quote_keeps_the_entry_and_blocks_a_retried_sale() {
     // Refund the ticket that has checked in, then the rest. A GET of the same path returns the quote.
     let mut quoted = 0;
     for (query, places) in [("?place=1", json!([1])), ("", json!([]))] {
-        let quote = node.get(&format!("{order}/take-back{query}"));
+        let quote = node.get(&format!("{order}/refund{query}"));
         quoted += quote["refund"].as_i64().unwrap();
         let refund = json!({ "places": places, "reason": "ill" });
-        node.post(&format!("{order}/take-back"), &refund.to_string());
+        node.post(&format!("{order}/refund"), &refund.to_string());
         assert_eq!(node.get(&order)["returned"], quoted);
     }
     assert_eq!(quoted, 4_450);
@@ -259,7 +258,7 @@ fn refund_matches_its_quote_keeps_the_entry_and_blocks_a_retried_sale() {
     });
     let retry =
         ApiCall::new(&node.local, "POST", &path("/counter/orders")).header("idempotency-key", id);
-    let buyer = json!({ "hold_id": hold_id, "payment_reference": "Slip 7", "name": "Zoë Müller", "mail": "zoe@example.org" });
+    let buyer = json!({ "hold_id": hold_id, "payment_reference": "Slip 7", "name": "Zoë Müller", "email": "zoe@example.org" });
     let retry = retry.body(&buyer.to_string());
     let reply = retry.send_to(&node.local.nodes()[0].http_address);
     assert_eq!(reply.problem_reason(), "ORDER_CANCELLED");

@@ -118,8 +118,8 @@ fn invited_clerk_joins_sells_and_changes_the_password() {
 
 #[test]
 fn organiser_cannot_gain_more_access_through_the_team() {
-    // `post.inside` lists the private hosts that the node may call. Allow none.
-    let mut node = TestNode::start_with(|config| config.post.inside.clear());
+    // `notifications.allow_private` lists the private hosts that the node may call. Allow none.
+    let mut node = TestNode::start_with(|config| config.notifications.allow_private.clear());
     let operator = node.local.operator_key().to_owned();
     let invitation = invite(&node, &operator, "owner@opera.example", &["organiser"]);
     let owner = session(&accept(&node, &invitation));

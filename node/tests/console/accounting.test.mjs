@@ -51,7 +51,7 @@ test("an organiser reports on a series, a period and two currencies, without tes
   const orders = [];
   for (const { event_id } of performances) orders.push(await sell(event_id));
   await node.call("POST", `/v1/events/${first}/ledger/close`, {});
-  await node.call("POST", `${orders[0]}/take-back`, { places: [1], reason: "ill" });
+  await node.call("POST", `${orders[0]}/refund`, { places: [1], reason: "ill" });
   await go(page, "#/");
   assert.match(await figure(page, "Last 7 days"), /^€570\.70\s+5 tickets$/);
   assert.equal(await page.getByText(/in 7 days · on course for \d+%/).count(), 3);

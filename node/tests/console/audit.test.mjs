@@ -64,6 +64,19 @@ test("audit log", async (t) => {
     await page.getByText("No records found").waitFor();
   }
 
+  // A renamed route has the same text in new records and in those with its former path.
+  for (const [text, ...routes] of [
+    ["Accounting period closed", "ledger/close", "books/close"],
+    ["Payout or fee recorded", "ledger/transfers", "books/transfers"],
+    ["Tickets refunded", "orders/{order_id}/refund", "orders/{order_id}/take-back"],
+  ]) {
+    const names = await page.evaluate(async (routes) => {
+      const { actionName } = await import("/console/audit/records.js");
+      return routes.map((route) => actionName(`POST /v1/events/{event_id}/${route}`));
+    }, routes);
+    assert.deepEqual(names, [text, text]);
+  }
+
   const operator = await tab(t, { node, locale: "zh-CN", viewport: { width: 390, height: 800 } });
   await go(operator, "#/audit?kind=destinations");
   await operator.getByText("回复地址: 无 → clowns@circus.example").waitFor();

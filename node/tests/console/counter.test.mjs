@@ -52,7 +52,7 @@ test("a sale with change takes under ten seconds by keyboard alone", async (t) =
 
 test("a gift voucher pays its part once, and the change is on the rest", async (t) => {
   const [page, id, code] = [await clerk(t), await rig.node.theatre("Otello"), "GIFT-2345-6789"];
-  await rig.node.call("POST", `/v1/events/${id}/books/transfers`, {
+  await rig.node.call("POST", `/v1/events/${id}/ledger/transfers`, {
     kind: "voucher_sold",
     reference: "gift",
     amount: "50.00",

@@ -182,7 +182,7 @@ test("an evening ends with a till that is right to the cent", async (t) => {
   await press(manager, "Print report");
   assert.match(await manager.locator(".sheet.measured").textContent(), /Counted cash€264\.85.*Clara · Card€94\.60/);
   await manager.pdf({ preferCSSPageSize: true, path: `${process.env.PICTURES}/till-report.pdf` });
-  const ledgers = await Promise.all([tonight, tomorrow].map((id) => rig.node.call("GET", `/v1/events/${id}/books`)));
+  const ledgers = await Promise.all([tonight, tomorrow].map((id) => rig.node.call("GET", `/v1/events/${id}/ledger`)));
   const counter = ledgers.flatMap(({ balances }) => balances).filter(({ account }) => account.startsWith("partner:"));
   assert.equal(
     counter.reduce((sum, { amount }) => sum + amount, 0),

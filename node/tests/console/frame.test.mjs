@@ -140,7 +140,7 @@ test("the console and the scanner work under a path prefix", async (t) => {
   // The tab fails the test if it requests anything outside this URL.
   const url = `${proxy}/office`;
   const [page, id] = [await tab(t, { node: { url, key: rig.node.key } }), await rig.node.theatre("Otello")];
-  await rig.node.sell(id, 1, { mail: "ada@example.org" });
+  await rig.node.sell(id, 1, { email: "ada@example.org" });
   await go(page, `#/events/${id}`);
   await rig.node.call("POST", `/v1/events/${id}/pause`);
   await page.locator(".heading .badge", { hasText: "Paused" }).waitFor();

@@ -88,14 +88,14 @@ test("a gift card is bought online, and pays in parts for other events", async (
   const [{ order_id }] = (await node.call("GET", transfers)).transfers;
   await node.call("POST", `${transfers}/${order_id}/receipts`, {});
   await cluster.email(EMAIL, /Paid by voucher/);
-  await node.call("POST", `/v1/events/${first}/orders/${order_id}/take-back`, {
+  await node.call("POST", `/v1/events/${first}/orders/${order_id}/refund`, {
     reason: "ill",
   });
   await cluster.email(EMAIL, /credited to your voucher/);
   await other.locator("#apply").click();
   await order(other, "Pay with voucher");
   await other.locator(".ticket .qr").first().waitFor();
-  await node.call("POST", `/v1/events/${second}/orders/${order_id}/take-back`, {
+  await node.call("POST", `/v1/events/${second}/orders/${order_id}/refund`, {
     reason: "ill",
   });
 

@@ -92,7 +92,7 @@ test("invoices", async (t) => {
   assert.equal(await download(office, "PDF INV-00001"), pdf);
   await inspect(office, "invoices-order");
 
-  await node.call("POST", "/v1/subjects/erase", { mail: "ada@example.org" });
+  await node.call("POST", "/v1/subjects/erase", { email: "ada@example.org" });
   await buyer.reload();
   await buyer.getByText("Your details were erased").waitFor();
   assert.equal((await fetch(`${buyer.url()}/pdf`)).status, 404);

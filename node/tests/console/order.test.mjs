@@ -144,7 +144,7 @@ test("tickets and the receipt print alone, on A4 and on 80 mm", async (t) => {
   assert.match(receipt.text, /Total €429\.19 Includes tax 7% on €400\.00 €28\.00 Includes tax 19% on €1\.00 €0\.19/);
   assert.match(receipt.text, /Cash received €450\.00 Change €20\.81/);
 
-  await rig.node.call("POST", `/v1/events/${id}/orders/${order.order_id}/take-back`, { places: [1], reason: "ill" });
+  await rig.node.call("POST", `/v1/events/${id}/orders/${order.order_id}/refund`, { places: [1], reason: "ill" });
   assert.match(
     (await printed(page, page, "Print receipt", "receipt-refund")).text,
     /3 × Adult.*on €300\.00 €21\.00.*Refund to be collected/,

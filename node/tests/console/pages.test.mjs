@@ -25,7 +25,7 @@ async function populate() {
   ]) {
     for (const event of [earlier, id]) await node.sell(event, quantity, { name });
   }
-  order = await node.sell(id, 2, { name: "Zoë Müller", mail: "zoe@example.org" });
+  order = await node.sell(id, 2, { name: "Zoë Müller", email: "zoe@example.org" });
   await node.call("POST", `/v1/events/${id}/gate/redeem`, { gate: "north", code: order.tickets[0].code });
   await node.call("POST", `/v1/events/${earlier}/pause`);
   const [at, of] = [`#/events/${id}`, `/v1/events/${id}`];
@@ -184,7 +184,7 @@ for (const role of ["organiser", "box-office", "scanner", "sre", "auditor", "ope
         [/^Cancel event$/, "POST", `${of}/cancel`],
         [/^Copy/, "POST", "/v1/events"],
       ],
-      "report-settlement": [[/^Close period$/, "POST", `${of}/books/close`]],
+      "report-settlement": [[/^Close period$/, "POST", `${of}/ledger/close`]],
       cluster: [[/^Drain$/, "POST", "/v1/nodes/x/drain"]],
       access: [
         [/^Create API key$/, "POST", "/v1/keys"],

@@ -27,7 +27,7 @@ async function populate(node) {
   await node.call("POST", "/v1/partners", { name: "Web shop" });
   await node.call("POST", "/v1/keys", { log_in: "ada@example.org", role: "organiser", organiser: "Opera" });
   await node.call("POST", "/v1/tills", { name: "Window 1", currency: "EUR", float: 10000, test_mode: true });
-  const order = await node.sell(id, 2, { name: "Ada Lovelace", mail: "ada@example.org" });
+  const order = await node.sell(id, 2, { name: "Ada Lovelace", email: "ada@example.org" });
   await node.call("POST", `/v1/events/${id}/gate/redeem`, { gate: "north", code: order.tickets[0].code });
   return [
     ...PAGES.map(({ part }) => (part === "series" ? `#/series/${id}/` : `#/${part}`)),

@@ -154,7 +154,7 @@ async fn create_events(node: &Node) -> u64 {
 async fn fill_waiting_room(node: &Node, event: u64) {
     let enabled = node.ctl(&[
         "queue",
-        "arm",
+        "enable",
         &event.to_string(),
         "--lobby-at",
         &api::time_in(Duration::ZERO),

@@ -236,25 +236,22 @@ fn global_options_have_their_own_heading() {
 }
 
 #[test]
-fn ca_certificate_comes_from_the_option_or_either_variable() {
-    let new = ("ONSALE_CA_CERT", "/no/new");
-    let old = ("ONSALE_AUTHORITY", "/no/old");
+fn ca_certificate_comes_from_the_option_or_the_variable() {
     for line in [
         "ctl events list --url https://127.0.0.1:0",
         "gate 7 --name a --url https://127.0.0.1:0",
         "verify-queue --event 7 --url https://127.0.0.1:0",
         "sandbox-pay --secret s --listen 127.0.0.1:0 --webhook-url https://127.0.0.1:0/webhook",
     ] {
-        for (variables, option, expected) in [
-            (vec![old], None, "/no/old"),
-            (vec![old, new], None, "/no/new"),
-            (vec![old, new], Some("--ca-cert=/no/option"), "/no/option"),
+        for (option, expected) in [
+            (None, "/no/variable"),
+            (Some("--ca-cert=/no/option"), "/no/option"),
         ] {
             // The missing file ends the command before it connects.
             let output = Command::new(ONSALE)
                 .args(line.split(' ').chain(option))
                 .env_clear()
-                .envs(variables)
+                .env("ONSALE_CA_CERT", "/no/variable")
                 .output()
                 .expect("the program starts");
             let stderr = String::from_utf8_lossy(&output.stderr);

@@ -1,4 +1,4 @@
-//! An operator can find an event that has a problem: a metric counts it, and `ctl events list --trouble` names it.
+//! An operator can find an event that has a problem: a metric counts it, and `ctl events list --problems` names it.
 
 use std::time::{Duration, Instant};
 
@@ -18,7 +18,7 @@ const VISITORS: u128 = 50;
 const BEACON: &str = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff";
 
 fn problem_events(node: &Node) -> Vec<Value> {
-    let list = node.ctl(&["events", "list", "--trouble"]).unwrap();
+    let list = node.ctl(&["events", "list", "--problems"]).unwrap();
     // `asked` is the number of events that were examined.
     assert!(list["asked"].as_u64() >= Some(1), "{list}");
     list["events"].as_array().unwrap().clone()
@@ -45,7 +45,7 @@ async fn waiting_room_that_needs_its_beacon_is_counted_and_listed() {
     let opening = time_in(crate::support::nodes::FAR_AHEAD);
     let enabled = node.ctl(&[
         "queue",
-        "arm",
+        "enable",
         &event,
         "--lobby-at",
         &lobby,

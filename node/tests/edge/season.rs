@@ -325,9 +325,9 @@ async fn one_payment_buys_a_season_and_parts_are_refunded_through_the_provider()
     let again = again.unwrap().into_inner().payment;
     assert_eq!(again, Some(payment().await));
 
-    // Staff refund one part (`take-back`), and then the partner cancels the rest.
+    // Staff refund one part, and then the partner cancels the rest.
     let order: String = order_id.iter().map(|byte| format!("{byte:02x}")).collect();
-    let route = format!("orders/{order}/take-back");
+    let route = format!("orders/{order}/refund");
     let body = serde_json::json!({ "reason": "ill" });
     node.api().post::<Value>(events[2], &route, &body).unwrap();
     until("one part is refunded", async || {

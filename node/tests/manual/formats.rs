@@ -15,13 +15,6 @@ use crate::support::program::ONSALE;
 
 const PROBE: &str = "no_such_key";
 
-/// Serde lists these older names too. They belong on the page of aliases.
-const OLDER_NAMES: [&str; 3] = [
-    "rules.hold_life_max_s",
-    "queue.pass_life_s",
-    "queue.at_the_desk",
-];
-
 #[test]
 fn price_list_reference_has_every_key() {
     assert_complete(&["reference/price-lists", "organiser/prices"], read_prices);
@@ -133,7 +126,6 @@ fn assert_complete(pages: &[&str], read: impl Fn(&str) -> Result<(), String>) {
             }
         }
     }
-    accepted.retain(|key| !OLDER_NAMES.contains(&key.as_str()));
     assert!(!accepted.is_empty(), "the parser lists no keys");
     let rows = first_column(&texts[0], "Key");
     for (keys, problem) in [

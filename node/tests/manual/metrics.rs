@@ -49,9 +49,9 @@ async fn reference_lists_every_metric() {
     }
     let directory = tempfile::tempdir().unwrap();
     let mut config = Config::default();
-    config.tls.folder = directory.path().join("certs");
+    config.tls.directory = directory.path().join("certs");
     // The HTTP client of `LocalCluster` does not use TLS.
-    config.tls.plain_too = true;
+    config.tls.allow_plaintext = true;
     // A shop with the default settings starts only at its first visit, so change one to get its metrics.
     config.shop.limit_factor = 2;
     let local = crate::support::nodes::start(1, config);

@@ -1,8 +1,8 @@
 //! Tests each provider through a real node: from `StartPayment` to a paid order, its refund and the reconciled
 //! statement.
 //!
-//! A *real* provider is any but Onsale's own sandbox; it is mocked here too. `/news` is the released path for webhooks,
-//! and `Reply::text(0, …)` builds the headers and body of a request.
+//! A *real* provider is any but Onsale's own sandbox; it is mocked here too. Nodes give providers the path `/news` for
+//! webhooks, and `Reply::text(0, …)` builds the headers and body of a request.
 
 mod bank_statements;
 mod refunds;
@@ -325,7 +325,7 @@ fn partial_refund_reaches_unionpay_with_a_timestamp_from_the_log() {
     assert_eq!(node.deliver(env), 1);
     let order = uuid::Uuid::from_slice(&payment.order_id).unwrap();
     let body = json!({ "places": [1], "reason": "ill" });
-    let route = format!("orders/{order}/take-back");
+    let route = format!("orders/{order}/refund");
     let _: Value = node.local.api().post(node.event, &route, &body).unwrap();
     let refund = wait_for("the refund is sent", || {
         env.server.store().refunds.first().cloned()

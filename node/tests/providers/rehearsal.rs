@@ -45,7 +45,7 @@ impl Venue {
         config.shop.public_url = shop_url;
         config.shop.trusted_proxies = vec!["127.0.0.1".into()];
         config.http.public_url = console_url.clone();
-        config.post.inside = vec!["127.0.0.1".into()];
+        config.notifications.allow_private = vec!["127.0.0.1".into()];
         *shop.upstream.lock().unwrap() = config.shop.address.clone();
         let local = crate::support::nodes::start(1, config);
         *console.upstream.lock().unwrap() = local.nodes()[0].http_address.clone();

@@ -439,7 +439,7 @@ check(
   "a voucher pays for one order, and its rest for part of the next",
   async ({ cluster, url, tab }) => {
     const [id, page] = [await cluster.event(THEATRE), await tab()];
-    await cluster.call("POST", `/v1/events/${id}/books/transfers`, {
+    await cluster.call("POST", `/v1/events/${id}/ledger/transfers`, {
       kind: "voucher_sold",
       amount: "100",
       code: "GIFT-ABCD-EFGH",

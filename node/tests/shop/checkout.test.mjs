@@ -118,7 +118,7 @@ check(2, "a buyer without scripts and cookies pays and prints", async ({ cluster
 });
 
 check(6, "changing the basket frees no seat and loses no input", async ({ t, cluster, url, tab, language }) => {
-  const id = await cluster.event({ prices, policy: 'post = ["mail", "paper"]' });
+  const id = await cluster.event({ prices, policy: 'notifications = ["mail", "paper"]' });
   const [page, seen] = [await tab(), await watchSeats(t, cluster, id)];
   await hold(page, url(`/e/${id}/tickets`));
   await page.fill("[name=name]", "李雷");
@@ -263,7 +263,7 @@ check(
 );
 
 check(6, "a refusal keeps the buyer's choices, and new terms need consent", async ({ cluster, url, tab, text }) => {
-  const id = await cluster.event({ policy: 'post = ["mail", "paper"]' });
+  const id = await cluster.event({ policy: 'notifications = ["mail", "paper"]' });
   const page = await tab({ javaScriptEnabled: false });
   await page.goto(url(`/e/${id}/tickets?category=3&code=${"X".repeat(60)}`));
   await page.click("#continue");

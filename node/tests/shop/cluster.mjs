@@ -38,7 +38,8 @@ export class Cluster {
     const founders = nodes > 1 ? identities.map((identity) => `[[cluster.founders]]\n${identity}`) : [];
     const destinations = ["mail", "paper"].map((name) => {
       mkdirSync(join(cluster.directory, name));
-      return `[[post.destinations]]\nname = "${name}"\ncarries = "${name}"\nto = "file:${cluster.directory}/${name}"`;
+      const carries = name === "mail" ? "email" : name;
+      return `[[notifications.destinations]]\nname = "${name}"\ncarries = "${carries}"\nto = "file:${cluster.directory}/${name}"`;
     });
     cluster.nodes = addresses.map((own, at) => {
       const settings = [

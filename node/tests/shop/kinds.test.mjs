@@ -305,7 +305,7 @@ check(14, "an event with only final tickets promises no refund", async ({ cluste
     name: `Final (${language})`,
     plan: FLOOR,
     prices: 'currency = "EUR"\n[[type]]\nid = "adult"\n[prices]\nFloor = 20',
-    policy: '[returns]\nladder = [{ before = "1 h" }]\nnever = "adult"',
+    policy: '[returns]\nrefund_tiers = [{ before = "1 h" }]\nnever = "adult"',
   });
   const page = await tab();
   await page.goto(url(`/e/${id}`));

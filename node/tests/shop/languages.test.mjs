@@ -55,7 +55,7 @@ async function choice({ t, tab }) {
   writeFileSync(join(directory, "ar.ftl"), "shop-browse-action-buy = احجز التذاكر\n");
   writeFileSync(join(directory, "it.ftl"), "email-order-title = Il tuo ordine\n");
   writeFileSync(join(directory, "en-US.ftl"), "");
-  const config = `[post]\nlanguages_dir = "${directory}"`;
+  const config = `[notifications]\nlanguages_dir = "${directory}"`;
   const cluster = await Cluster.start({ config });
   t.after(() => cluster.stop().then(() => rmSync(directory, { recursive: true })));
   await cluster.ctl("profile", "languages", "de,en", "--organiser", "Theater");

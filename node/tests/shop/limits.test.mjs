@@ -142,7 +142,7 @@ check(
         prices,
         name: `Postage ${choices}`,
         starts: soon(3 * 86400),
-        policy: `post = ["mail", "paper"]\n${setting}`,
+        policy: `notifications = ["mail", "paper"]\n${setting}`,
       });
       const page = await tab();
       await hold(page, url(`/e/${id}/tickets`));

@@ -369,7 +369,7 @@ check(
 );
 
 check(11, "the waiting list promises no email if the event sends none", async ({ cluster, url, text }) => {
-  const id = await cluster.event({ policy: "post = []" });
+  const id = await cluster.event({ policy: "notifications = []" });
   const response = await fetch(url(`/e/${id}/waitlist`), {
     method: "POST",
     body: new URLSearchParams({ email: "silent@example.org" }),

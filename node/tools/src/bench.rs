@@ -372,9 +372,9 @@ async fn run_sales_workload(args: &Args) -> anyhow::Result<Report> {
     let certificates = tempfile::tempdir().context("cannot create a directory for certificates")?;
     if args.tls {
         settings.base.tls = TlsConfig {
-            folder: certificates.path().to_owned(),
+            directory: certificates.path().to_owned(),
             // The setup calls the cluster API without TLS.
-            plain_too: true,
+            allow_plaintext: true,
             ..TlsConfig::default()
         };
     }

@@ -21,8 +21,7 @@ pub struct Args {
     #[command(flatten)]
     crowd: Crowd,
     /// Number of simulation runs for each setting. The report shows their mean.
-    #[arg(id = "nights", long = "runs", alias = "nights", value_name = "RUNS")]
-    #[arg(default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=100))]
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=100))]
     runs: u64,
 }
 

@@ -52,8 +52,8 @@ pub struct Settings {
     pub profile: Profile,
     /// The directory for the nodes' data. By default, a temporary one is used.
     pub data: Option<PathBuf>,
-    /// The template for every node's configuration, to which IDs and addresses are added. `tls.folder` is the directory
-    /// of the CAs, in which each node gets a subdirectory.
+    /// The template for every node's configuration, to which IDs and addresses are added. `tls.directory` is the
+    /// directory of the CAs, in which each node gets a subdirectory.
     pub base: Config,
 }
 
@@ -89,13 +89,13 @@ pub fn certificates(base: &Config, node: u64) -> anyhow::Result<PathBuf> {
     let now_s = MachineClock.now_ms() / 1000;
     let authorities = if base
         .tls
-        .folder
+        .directory
         .join(onsale_tls::directory::NODE_CA_FILE)
         .exists()
     {
-        Authorities::read(&base.tls.folder)?
+        Authorities::read(&base.tls.directory)?
     } else {
-        Authorities::make(&base.tls.folder, "local", now_s)?
+        Authorities::make(&base.tls.directory, "local", now_s)?
     };
     Ok(authorities.issue_node(node, &[], now_s)?)
 }
@@ -428,7 +428,7 @@ impl LocalCluster {
         config.node.partner_address = node.partner_address.clone();
         config.node.http_address.clone_from(&node.http_address);
         if config.tls.is_on() {
-            config.tls.folder = certificates(&self.base, node.id)?;
+            config.tls.directory = certificates(&self.base, node.id)?;
         }
         config.cluster.founders = founders.to_vec();
         config.cluster.join = join;
@@ -460,7 +460,7 @@ impl LocalCluster {
         let ca_cert = self
             .base
             .tls
-            .folder
+            .directory
             .join(onsale_tls::directory::NODE_CA_FILE);
         Ok(Arc::new(onsale_tls::Client::new(
             Arc::new(Tcp),

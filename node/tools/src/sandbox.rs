@@ -51,21 +51,11 @@ pub struct Args {
     pub secret: String,
     /// URL to send webhooks to, such as http://127.0.0.1:7200/payments/sandbox/webhook. Repeat the option to try
     /// several nodes in turn.
-    #[arg(
-        long = "webhook-url",
-        alias = "news",
-        value_name = "URL",
-        required = true
-    )]
-    pub news: Vec<String>,
+    #[arg(long = "webhook-url", value_name = "URL", required = true)]
+    pub webhook_urls: Vec<String>,
     /// CA certificate (PEM) used to verify https:// webhook URLs, such as certs/nodes.pem.
-    #[arg(
-        long = "ca-cert",
-        alias = "authority",
-        env = "ONSALE_CA_CERT",
-        value_name = "FILE"
-    )]
-    pub authority: Option<PathBuf>,
+    #[arg(long, env = "ONSALE_CA_CERT", value_name = "FILE")]
+    pub ca_cert: Option<PathBuf>,
     /// Fraction of webhooks to duplicate, delay or drop, from 0 to 1.
     #[arg(long, default_value_t = 0.0)]
     pub misbehave: f64,
@@ -93,12 +83,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     if !(0.0..=1.0).contains(&misbehave) {
         bail!("--misbehave must be between 0 and 1, not {misbehave}");
     }
-    // Fall back to the environment variable's old name.
-    let from_env = || std::env::var_os("ONSALE_AUTHORITY").map(PathBuf::from);
-    let ca_cert = args.authority.or_else(from_env);
-    let targets: Vec<webhooks::Target> = (args.news.iter())
+    let targets: Vec<webhooks::Target> = (args.webhook_urls.iter())
         .map(|url| {
-            webhooks::Target::new(url, ca_cert.as_deref())
+            webhooks::Target::new(url, args.ca_cert.as_deref())
                 .with_context(|| format!("invalid --webhook-url {url}"))
         })
         .collect::<anyhow::Result<_>>()?;
@@ -152,23 +139,4 @@ pub fn run(args: Args) -> anyhow::Result<()> {
 fn now_s() -> u64 {
     let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     since.map_or(0, |since| since.as_secs())
-}
-
-#[cfg(test)]
-mod tests {
-    use clap::{Args as _, FromArgMatches as _};
-
-    use super::{Args, PathBuf};
-
-    #[test]
-    fn flags_accept_their_released_names() {
-        for (url, ca) in [("--webhook-url", "--ca-cert"), ("--news", "--authority")] {
-            let command = Args::augment_args(clap::Command::new("pay"));
-            let line = ["pay", "--secret=s", url, "URL", ca, "ca.pem"];
-            let args =
-                Args::from_arg_matches(&command.try_get_matches_from(line).unwrap()).unwrap();
-            assert_eq!(args.news, ["URL"]);
-            assert_eq!(args.authority, Some(PathBuf::from("ca.pem")));
-        }
-    }
 }

@@ -18,7 +18,7 @@ const ALONE: Rejection = Rejection::AdditionAlone { section: CAMPING };
 
 fn with_passes(count: u16) -> (TestEvent, OrderId) {
     let mut event = festival(SaleRules::default());
-    let policy = format!("handover = 'free'\n{}", file("policies", "festival"));
+    let policy = format!("transfer = 'free'\n{}", file("policies", "festival"));
     event.set_policy(&policy).unwrap();
     let order = event.buy(&[event.standing("Weekend", count)]).unwrap();
     (event, order)

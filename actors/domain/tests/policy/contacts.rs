@@ -21,7 +21,8 @@ use onsale_domain::{Sale, TicketNumber};
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, START_MS, Shop, charge};
 use crate::policy::vault::{envelope, named};
 
-const POLICY: &str = "post = 'mail'\nhandover = 'free'\nreturns = { exchange = { before = 0 } }";
+const POLICY: &str =
+    "notifications = 'mail'\ntransfer = 'free'\nreturns = { exchange = { before = 0 } }";
 const FIRST: TicketNumber = TicketNumber { order: 0, place: 0 };
 
 pub fn email(address: &str) -> Arc<Envelope> {
@@ -249,7 +250,7 @@ fn visitors_are_notified_of_their_turn_and_of_returned_tickets() {
         })
         .into();
     shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1, NEWEST_LEVEL).unwrap();
-    shop.set_policy("post = 'mail'");
+    shop.set_policy("notifications = 'mail'");
     let plan = Plan {
         lobby_at_ms: shop.now_ms,
         open_at_ms: shop.now_ms + 1,

@@ -12,7 +12,8 @@ use crate::policy::contacts::email;
 use crate::policy::shop::{Shop, charge};
 use crate::policy::vault::named;
 
-const POLICY: &str = "post = 'mail'\nhandover = 'free'\nreturns = { exchange = { before = 0 } }";
+const POLICY: &str =
+    "notifications = 'mail'\ntransfer = 'free'\nreturns = { exchange = { before = 0 } }";
 
 /// Starts a payment under a mistyped address. The first ticket is Kim's.
 fn check_out(shop: &mut Shop, quantity: u16) -> OrderId {

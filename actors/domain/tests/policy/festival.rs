@@ -213,7 +213,7 @@ fn hold_releases_only_whole_tickets() {
 #[test]
 fn day_ticket_upgrades_to_a_pass_that_is_resold_with_its_days() {
     let mut event = default_festival();
-    let policy = format!("handover = 'face value'\n{}", file("policies", "festival"));
+    let policy = format!("transfer = 'face value'\n{}", file("policies", "festival"));
     event.set_policy(&policy).unwrap();
     let old = event.buy(&[event.standing("Friday", 1)]).unwrap();
     let move_to = |seats| Deal::Move {

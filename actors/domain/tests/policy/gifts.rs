@@ -12,7 +12,7 @@ use crate::policy::vault::named;
 const FIRST: TicketNumber = TicketNumber { order: 0, place: 0 };
 
 fn bought(level: u32) -> (Shop, OrderId) {
-    let mut shop = Shop::at_level(level, PRICES, "post = 'mail'\nreturns = {}");
+    let mut shop = Shop::at_level(level, PRICES, "notifications = 'mail'\nreturns = {}");
     let order = shop.buy(1, "");
     (shop, order)
 }

@@ -1,42 +1,6 @@
 //! Tests the parsing of policy files, including its errors and warnings.
 
-use onsale_domain::stored::Stored as _;
-
 use crate::policy::shop::{PRICES, Shop, context, parse_policy, parse_time};
-
-/// A key, the name that it was released with, and a value.
-const RENAMED: [(&str, &str, &str); 3] = [
-    ("transfer", "handover", "'face value'"),
-    ("notifications", "post", "'mail'"),
-    (
-        "returns.refund_tiers",
-        "returns.ladder",
-        "{ before = '48 h', percent = 80 }",
-    ),
-];
-
-#[test]
-fn both_names_of_a_key_store_the_same_bytes() {
-    let stored = |text: &str| {
-        let mut policy = parse_policy(&format!("returns.never = 'press'\n{text}")).unwrap();
-        policy.source.clear();
-        policy.to_bytes()
-    };
-    for (name, released, value) in RENAMED {
-        let [new, old] = [name, released].map(|key| stored(&format!("{key} = {value}")));
-        assert_eq!(new, old, "{name}");
-        assert_ne!(new, stored(""), "{name}");
-    }
-}
-
-#[test]
-fn both_names_of_a_key_at_once_are_an_error() {
-    for (name, released, value) in RENAMED {
-        let errors = parse_policy(&format!("{name} = {value}\n{released} = {value}")).unwrap_err();
-        assert_eq!((errors.0.len(), errors.0[0].line), (1, 2), "{errors}");
-        assert!(errors.0[0].what.contains("is an older name"), "{errors}");
-    }
-}
 
 #[test]
 fn example_parses_with_a_bom_crlf_and_capitalised_keys() {
@@ -53,7 +17,7 @@ fn example_parses_with_a_bom_crlf_and_capitalised_keys() {
 #[test]
 fn each_error_is_reported_with_its_line() {
     for (text, expected) in [
-        ("handover = \"maybe\"", "none, gift, face value, free"),
+        ("transfer = \"maybe\"", "none, gift, face value, free"),
         ("entry.types = \"adlut\"", "expected one of: adult"),
         ("entry.times_a_day = 1", "need a time_zone"),
         (
@@ -61,19 +25,25 @@ fn each_error_is_reported_with_its_line() {
             "2026-06-01T00:00:00+02:00",
         ),
         ("time_zone = \"Mars\"", "not a valid time zone"),
-        ("returns.ladder = { before = 30 }", "not a valid duration"),
         (
-            "returns.ladder = { before = \"1 month\" }",
+            "returns.refund_tiers = { before = 30 }",
             "not a valid duration",
         ),
-        ("returns.ladder = { before = 0, percent = 101 }", "0 to 100"),
         (
-            "returns.ladder = [{ before = \"1 d\" }, { before = \"24 h\" }]",
+            "returns.refund_tiers = { before = \"1 month\" }",
+            "not a valid duration",
+        ),
+        (
+            "returns.refund_tiers = { before = 0, percent = 101 }",
+            "0 to 100",
+        ),
+        (
+            "returns.refund_tiers = [{ before = \"1 d\" }, { before = \"24 h\" }]",
             "same time",
         ),
         ("sellers = { partner = \"Nobody\" }", "unknown partner"),
         (
-            "post = \"https://elsewhere.example\"",
+            "notifications = \"https://elsewhere.example\"",
             "expected one of: mail. To add a destination",
         ),
         (
@@ -162,7 +132,7 @@ fn policy_that_allows_no_returns_has_a_warning() {
         ("returns.refund_tiers = []", true),
         ("returns.exchange.before = 0", true),
         ("returns.never = 'child'", false),
-        ("returns.ladder.before = 0", false),
+        ("returns.refund_tiers.before = 0", false),
         ("transfer = 'none'", false),
     ] {
         assert_eq!(

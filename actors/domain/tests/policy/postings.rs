@@ -17,7 +17,7 @@ use onsale_domain::{Dispute, DisputeStage, Money};
 use crate::policy::shop::{DAY_MS, PARTNER, Shop, charge};
 
 const POLICY: &str = r#"sellers = { partner = "Shop", percent = 5 }
-returns = { ladder = { before = 0, percent = 80 }, exchange = { before = 0 } }
+returns = { refund_tiers = { before = 0, percent = 80 }, exchange = { before = 0 } }
 "#;
 const SHARES: &str = "Organiser -9500, Partner -500, Tax -748, FeeIncome -252";
 const REVERSED: &str = "Organiser 9500, Partner 500, Tax 748, FeeIncome 252";

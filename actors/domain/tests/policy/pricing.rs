@@ -258,7 +258,7 @@ fn fee_off_the_step_is_returned_with_its_ticket() {
 
 #[test]
 fn amounts_off_the_step_lose_nothing_in_returns_exchanges_and_resale() {
-    let policy = "handover = 'face_value'
+    let policy = "transfer = 'face_value'
 returns = { refund_tiers = { before = 0, fee = 1 }, booking_fees_too = true, exchange = { before = 0, fee = 2 } }";
     for (terms, face, paid) in [
         ("fee = { name = 'a', amount = 0.75 }", 10_000, 10_075),

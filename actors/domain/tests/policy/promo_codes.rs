@@ -30,8 +30,7 @@ rule = [
 ]"#;
 
 fn shop() -> Shop {
-    let policy =
-        "handover = 'free'\n[returns]\nladder = [{ before = '0' }]\nexchange = { before = '0' }";
+    let policy = "transfer = 'free'\n[returns]\nrefund_tiers = [{ before = '0' }]\nexchange = { before = '0' }";
     Shop::at_level(NEWEST_LEVEL, LIST, policy)
 }
 

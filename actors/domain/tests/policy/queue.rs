@@ -39,7 +39,7 @@ fn announced(level: u32) -> Shop {
         .into();
     shop.sale = Sale::new(&Venue { sections }, SaleRules::default(), 1, level).unwrap();
     if shop.sale.has(Feature::CorrectedPrices) {
-        shop.set_policy("post = 'mail'\nhandover = 'free'");
+        shop.set_policy("notifications = 'mail'\ntransfer = 'free'");
         shop.run(Command::SetPrices(prices));
     }
     shop

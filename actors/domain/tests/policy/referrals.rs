@@ -11,7 +11,7 @@ use onsale_domain::rejection::Rejection;
 use crate::policy::shop::{Shop, parse_policy};
 
 const POLICY: &str = "referrals = [{ code = 'Air', partner = 2, percent = 2 }, { code = 'news' }]
-returns = { ladder = { before = 0, percent = 80 }, exchange = { before = 0 } }
+returns = { refund_tiers = { before = 0, percent = 80 }, exchange = { before = 0 } }
 ";
 
 fn attach(shop: &mut Shop, order: OrderId, code: &str) -> Result<(), Rejection> {

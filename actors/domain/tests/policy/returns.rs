@@ -6,7 +6,6 @@
 //! refund that is due to an order's card. A ticket's `place` is its index within its order, and an empty list of places
 //! means all tickets.
 //!
-//! In a policy, `ladder` lists the refund tiers, `handover` governs transfers, and `post` names where notifications go.
 //! A `Deal` creates an order by exchange, resale or voucher. A *lease* is an order that assigns seats to a box office,
 //! which sells them offline and reports its sales later. A *sweep* is the background pass over the orders that issues
 //! the refunds and notices that are due.
@@ -21,14 +20,14 @@ use onsale_domain::rejection::Rejection::*;
 use crate::policy::shop::{DAY_MS, START_MS, Shop, charge};
 use crate::policy::vault::{envelope, named};
 
-const TIERS: &str = r#"returns.ladder = [{ before = "48h", percent = 50, fee = "1,50 €" }, { before = "30 Days" }]"#;
+const TIERS: &str = r#"returns.refund_tiers = [{ before = "48h", percent = 50, fee = "1,50 €" }, { before = "30 Days" }]"#;
 const FIRST: TicketNumber = TicketNumber { order: 0, place: 0 };
 
 #[test]
 fn order_is_refunded_by_the_tiers_in_force_at_purchase() {
     let mut shop = Shop::new(TIERS);
     let order = shop.buy(3, "");
-    shop.set_policy("returns = { never = \"adult\", ladder = { before = 0 } }");
+    shop.set_policy("returns = { never = \"adult\", refund_tiers = { before = 0 } }");
     let later = shop.buy(1, "");
     assert_eq!(shop.refund(later, &[]), Err(NotReturnable { until_ms: 0 }));
     assert_eq!(
@@ -66,7 +65,7 @@ fn transfers_follow_the_policy() {
         ("Face_Value", Ok(()), Err(AmountNotAllowed { most: 10_700 })),
         ("free", Ok(()), Ok(())),
     ] {
-        let mut shop = Shop::new(&format!("handover = {policy:?}"));
+        let mut shop = Shop::new(&format!("transfer = {policy:?}"));
         let order = shop.buy(2, "");
         assert_eq!(
             shop.apply(Service::GiveTicket {
@@ -91,7 +90,7 @@ fn transfers_follow_the_policy() {
 
 #[test]
 fn gift_is_not_returned_with_the_rest_of_its_order() {
-    let mut shop = Shop::new("handover = \"free\"");
+    let mut shop = Shop::new("transfer = \"free\"");
     let order = shop.buy(2, "");
     shop.run(Service::GiveTicket {
         order,
@@ -106,7 +105,7 @@ fn gift_is_not_returned_with_the_rest_of_its_order() {
 
 #[test]
 fn resale_pays_the_seller_and_refunds_a_second_buyer() {
-    let mut shop = Shop::new("handover = \"free\"");
+    let mut shop = Shop::new("transfer = \"free\"");
     let order = shop.buy(2, "");
     shop.run(Service::OfferTicket {
         order,
@@ -136,7 +135,7 @@ fn resale_pays_the_seller_and_refunds_a_second_buyer() {
 
 #[test]
 fn exchange_keeps_the_holder_and_cannot_bypass_the_buyer_limit() {
-    let mut shop = Shop::new("handover = \"none\"");
+    let mut shop = Shop::new("transfer = \"none\"");
     let old = shop.buy(1, "");
     let name = |order, holder: &str| Service::DescribeTicket {
         order,
@@ -171,7 +170,7 @@ fn exchange_keeps_the_holder_and_cannot_bypass_the_buyer_limit() {
 
 #[test]
 fn postponement_offers_earlier_buyers_a_refund_until_the_deadline() {
-    let mut shop = Shop::new("post = \"mail\"\nreturns = {}");
+    let mut shop = Shop::new("notifications = \"mail\"\nreturns = {}");
     let order = shop.buy(2, "");
     let answer_until_ms = shop.now_ms + DAY_MS;
     shop.run(Service::PostponeEvent {
@@ -349,7 +348,7 @@ fn unmatched_payment_does_not_fund_a_partners_refund() {
 
 #[test]
 fn after_a_lost_discount_a_ticket_is_worth_its_share_of_what_was_paid() {
-    let mut shop = Shop::new("handover = \"face value\"");
+    let mut shop = Shop::new("transfer = \"face value\"");
     let order = shop.buy(3, "TRIO");
     // The two remaining tickets would cost 220.00, and only 110.00 was paid.
     assert_eq!(shop.refund(order, &[2]), Ok(0));

@@ -19,7 +19,7 @@ use onsale_domain::{Charge, ChargeName, Money, Payment, PaymentNote};
 use crate::policy::contacts::{email, guest_messages};
 use crate::policy::shop::{DAY_MS, PRICES, Rng, START_MS, Shop, charge, parse_policy};
 
-const POLICY: &str = "post = 'mail'
+const POLICY: &str = "notifications = 'mail'
 slow_payments = { keep_seats = '10 days' }
 [bank_transfer]
 account_holder = 'Theater am Fluss'
@@ -193,7 +193,7 @@ fn pending_debit_keeps_its_seats_even_if_the_report_follows_the_expiry() {
     for delay in [0, 1] {
         let (mut shop, hold, order) = checkout(POLICY, CARD);
         // The terms at checkout still apply after the policy changes.
-        shop.set_policy("post = 'mail'");
+        shop.set_policy("notifications = 'mail'");
         advance(&mut shop, delay);
         for report in [
             PaymentNote::Pending,
@@ -398,7 +398,11 @@ fn mistakes_in_the_settings_are_explained() {
         ("2 days", "7 days", "shorter than pay_within"),
         ("10 days", "46 days", "at most 45 days"),
         ("grace = '1 day'", "bic = 'X'", "8 or 11"),
-        ("post = 'mail'", "statement_descriptor = 'A*B'", "22 ASCII"),
+        (
+            "notifications = 'mail'",
+            "statement_descriptor = 'A*B'",
+            "22 ASCII",
+        ),
     ] {
         let errors = parse_policy(&POLICY.replace(right, wrong))
             .unwrap_err()

@@ -90,7 +90,7 @@ fn retention_counts_from_the_event_by_purpose_and_follows_a_postponement() {
 
 #[test]
 fn erasure_removes_tags_and_does_not_allow_a_transfer() {
-    let mut shop = Shop::new("handover = 'none'\nunusual = { orders_per_address = 1 }");
+    let mut shop = Shop::new("transfer = 'none'\nunusual = { orders_per_address = 1 }");
     let [order, other] = [(); 2].map(|()| shop.buy(1, ""));
     shop.run(set_holder(order, named("Ada")));
     shop.run(set_email(order, "ada@example.org"));
@@ -207,7 +207,7 @@ fn real_name_needs_a_document_and_guesses_are_rate_limited() {
 
 #[test]
 fn envelope_links_to_its_predecessor_only_for_the_same_person() {
-    let mut shop = Shop::new("handover = 'gift'");
+    let mut shop = Shop::new("transfer = 'gift'");
     let order = shop.buy(1, "");
     let contact = |subject: &str| DescribeOrder {
         order,

@@ -177,7 +177,7 @@ fn check_tickets(event: &TestEvent) {
 fn no_sequence_of_commands_breaks_a_ticket_apart() {
     let resale_policy = |name| {
         format!(
-            "handover = 'free'\n{}",
+            "transfer = 'free'\n{}",
             file("policies", name).replace("48 h", "2 h")
         )
     };

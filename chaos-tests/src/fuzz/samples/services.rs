@@ -19,11 +19,11 @@ use onsale_prices::policy::PolicyContext;
 
 use super::START_MS;
 
-pub const POLICY: &str = r#"handover = "free"
-post = "shop"
+pub const POLICY: &str = r#"transfer = "free"
+notifications = "shop"
 time_zone = "UTC"
 entry = { types = "adult", sections = "Stalls", doors = "north", times = 2, times_a_day = 3, pause = "4 min" }
-returns = { ladder = { before = "1 h", percent = 80, fee = 1 }, exchange = { before = 0 } }
+returns = { refund_tiers = { before = "1 h", percent = 80, fee = 1 }, exchange = { before = 0 } }
 sellers = { partner = 1, kind = "point of sale", percent = 5, per_ticket = 2 }
 referrals = { code = "radio", partner = 1, percent = 2 }
 suppliers = { partner = 1, sections = "Floor", percent = 50 }

@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, anyhow, bail};
 use onsale_api::listing::Listing;
 use onsale_api::performance::{Details, named_zone};
-use onsale_api::requests::{self, ArmQueue, Channel, Note, Rules};
+use onsale_api::requests::{self, Channel, EnableQueue, Note, QueueLane, Rules};
 use onsale_api::{price_list, timestamp};
 use onsale_prices::PriceList;
 use onsale_proto::channel::v1::SeatMap;
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 use toml::de::{DeTable, DeValue};
 
 use super::source::Source;
@@ -51,7 +51,8 @@ pub struct EventFile {
     pub note: Option<String>,
     #[serde(default)]
     pub rules: RuleOverrides,
-    pub queue: Option<ArmQueue>,
+    #[serde(default, deserialize_with = "queue_table")]
+    pub queue: Option<EnableQueue>,
     #[serde(default)]
     pub open: bool,
     /// The events of a season, which share the other settings.
@@ -110,13 +111,38 @@ impl EventFile {
     }
 }
 
+/// The `[queue]` table. Unlike the API's request, it has one name for each key.
+#[derive(Deserialize)]
+#[serde(remote = "EnableQueue", deny_unknown_fields)]
+struct QueueTable {
+    lobby_at: String,
+    opens_at: String,
+    #[serde(default)]
+    beacon: bool,
+    #[serde(default = "EnableQueue::default_pass_ttl_s")]
+    pass_ttl_s: u32,
+    #[serde(default = "EnableQueue::default_pass_tickets")]
+    pass_tickets: u16,
+    per_minute: Option<u32>,
+    max_active: Option<u32>,
+    #[serde(default = "EnableQueue::default_hold_ms")]
+    hold_ms: u32,
+    #[serde(default)]
+    lanes: Vec<QueueLane>,
+    #[serde(default)]
+    high_demand: bool,
+}
+
+fn queue_table<'de, D: Deserializer<'de>>(table: D) -> Result<Option<EnableQueue>, D::Error> {
+    QueueTable::deserialize(table).map(Some)
+}
+
 /// The rules that the file overrides.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RuleOverrides {
     hold_ttl_s: Option<u32>,
-    #[serde(rename = "hold_lifetime_max_s", alias = "hold_life_max_s")]
-    hold_life_max_s: Option<u32>,
+    hold_lifetime_max_s: Option<u32>,
     buyer_limit: Option<u32>,
     hold_seats_max: Option<u32>,
     shared_buyers: Option<bool>,
@@ -128,7 +154,7 @@ impl RuleOverrides {
         let (new, old) = (self.clone(), current.clone());
         let mut rules = Rules {
             hold_ttl_s: new.hold_ttl_s.unwrap_or(old.hold_ttl_s),
-            hold_life_max_s: new.hold_life_max_s.unwrap_or(old.hold_life_max_s),
+            hold_lifetime_max_s: new.hold_lifetime_max_s.unwrap_or(old.hold_lifetime_max_s),
             buyer_limit: new.buyer_limit.unwrap_or(old.buyer_limit),
             hold_seats_max: new.hold_seats_max.unwrap_or(old.hold_seats_max),
             shared_buyers: new.shared_buyers.unwrap_or(old.shared_buyers),

@@ -1,6 +1,6 @@
 //! Compares an event with its event file, and plans the steps of `events apply`.
 //!
-//! The *queue* is the waiting room, and `ArmQueue` is the request that enables it. *High demand* is its mode against
+//! The *queue* is the waiting room, and `EnableQueue` is the request that enables it. *High demand* is its mode against
 //! touts, which limits the tickets per buyer. An *announced* event is not on sale yet.
 
 use std::collections::HashSet;
@@ -9,7 +9,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::bail;
 use onsale_api::listing::Listing;
-use onsale_api::requests::{ArmQueue, ChangeEvent, MoveQueue, Rules};
+use onsale_api::requests::{ChangeEvent, EnableQueue, MoveQueue, Rules};
 use onsale_api::responses::{self, EventSummary, Queue};
 use onsale_api::{local_time, price_list, timestamp};
 use onsale_prices::PriceList;
@@ -46,7 +46,7 @@ pub enum Step {
     Policy(String),
     Note(String),
     Season(String),
-    EnableQueue(ArmQueue),
+    EnableQueue(EnableQueue),
     MoveQueue(MoveQueue),
     HighDemand,
     Open,
@@ -143,6 +143,7 @@ fn rule_changes(from: &Rules, to: &Rules) -> String {
         None => format!("{name} {value}"),
     });
     let changes = changes.collect::<Vec<_>>().join(", ");
+    // `Rules` is serialised as in responses.
     changes.replace("hold_life_max_s", "hold_lifetime_max_s")
 }
 
@@ -183,7 +184,7 @@ fn is_future(time: &str) -> anyhow::Result<bool> {
 }
 
 /// A waiting room collects visitors before its sale opens, so the opening must be in the future.
-fn enable_queue(queue: &ArmQueue) -> anyhow::Result<Step> {
+fn enable_queue(queue: &EnableQueue) -> anyhow::Result<Step> {
     if !is_future(&queue.opens_at)? {
         bail!("opens_at is in the past: {}", queue.opens_at);
     }
@@ -404,13 +405,13 @@ fn price_changes(from: &PriceList, to: &PriceList) -> Vec<String> {
 }
 
 /// Describes the waiting room's settings that differ from the file, but that this command does not change.
-fn queue_mismatches(desired: &ArmQueue, current: &Queue) -> Vec<String> {
+fn queue_mismatches(desired: &EnableQueue, current: &Queue) -> Vec<String> {
     let lanes: Vec<_> = current.lanes.iter().map(|lane| lane.rules).collect();
-    // `at_the_desk` limits the admitted visitors with an unused pass, and `hold_ms` is the target latency of holds.
+    // `max_active` limits the admitted visitors with an unused pass, and `hold_ms` is the target latency of holds.
     let same_limits = desired.per_minute == current.per_minute
-        && desired.at_the_desk == current.at_the_desk_max
+        && desired.max_active == current.at_the_desk_max
         && desired.hold_ms == current.hold_ms;
-    let same_passes = (desired.pass_life_s, desired.beacon) == (current.pass_life_s, current.beacon)
+    let same_passes = (desired.pass_ttl_s, desired.beacon) == (current.pass_life_s, current.beacon)
         // High demand overrides the tickets per pass and the lanes, so they are compared only without it.
         && (current.high_demand
             || desired.pass_tickets == current.pass_tickets && (desired.lanes.is_empty() || desired.lanes == lanes));
@@ -433,7 +434,7 @@ fn queue_mismatches(desired: &ArmQueue, current: &Queue) -> Vec<String> {
     checks.map(|(_, note)| note.to_owned()).collect()
 }
 
-fn changed_times(desired: &ArmQueue, current: &Queue) -> Option<MoveQueue> {
+fn changed_times(desired: &EnableQueue, current: &Queue) -> Option<MoveQueue> {
     let (lobby_at, opens_at) = (desired.lobby_at.clone(), desired.opens_at.clone());
     let same = |a: &str, b: &str| timestamp::parse(a) == timestamp::parse(b);
     let is_same = same(&lobby_at, &current.lobby_at) && same(&opens_at, &current.opens_at);

@@ -11,8 +11,8 @@ pub enum Events {
     /// List events by date, with the state of each sale. States can be up to two seconds old.
     List {
         /// List only events that are frozen, unresponsive or leaderless, or whose waiting room is stalled.
-        #[arg(long = "problems", alias = "trouble")]
-        trouble: bool,
+        #[arg(long)]
+        problems: bool,
     },
     /// Create an event from a seating plan. Then put it on sale with `events open`.
     Create(Create),
@@ -375,12 +375,8 @@ pub struct RuleChanges {
     #[arg(long, value_name = "SECONDS")]
     pub hold_ttl_s: Option<u32>,
     /// Maximum lifetime of a hold, including extensions.
-    #[arg(
-        long = "hold-lifetime-max-s",
-        alias = "hold-life-max-s",
-        value_name = "SECONDS"
-    )]
-    pub hold_life_max_s: Option<u32>,
+    #[arg(long, value_name = "SECONDS")]
+    pub hold_lifetime_max_s: Option<u32>,
     /// Maximum number of seats per buyer. Use 0 or `none` for no limit.
     #[arg(long, value_parser = limit)]
     pub buyer_limit: Option<u32>,

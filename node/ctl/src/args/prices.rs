@@ -17,8 +17,7 @@ pub enum Prices {
     /// Preview the price of a cart, with its discounts, fees and tax.
     Explain(Explain),
     /// Set an event's price list. Existing holds and orders keep their prices.
-    #[command(name = "set", alias = "put")]
-    Put {
+    Set {
         /// Event ID or unique name.
         event: u64,
         /// Price list (TOML), such as `config/prices/theatre.toml`.

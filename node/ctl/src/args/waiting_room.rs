@@ -1,8 +1,7 @@
 //! Arguments of `onsale ctl queue`, which manages waiting rooms.
 //!
 //! Visitors who arrive before the sale opens wait in the *lobby*, and are shuffled at the opening. An admitted visitor
-//! gets a *pass* to buy tickets. A *lane* is a separate queue with its own share of admissions. `Arm` and `at_the_desk`
-//! are the released names of `enable` and `--max-active`.
+//! gets a *pass* to buy tickets. A *lane* is a separate queue with its own share of admissions.
 
 use std::path::PathBuf;
 
@@ -12,8 +11,7 @@ use onsale_api::requests::{QueueLane, TrustPurpose};
 #[derive(Subcommand, Debug)]
 pub enum Queue {
     /// Enable a waiting room for an announced event. The waiting room then opens the sale.
-    #[command(name = "enable", alias = "arm")]
-    Arm(Arm),
+    Enable(Enable),
     /// Show a waiting room's visitor counts, admission rate and lanes.
     Show {
         /// Event ID or unique name.
@@ -121,7 +119,7 @@ pub enum Queue {
 }
 
 #[derive(ClapArgs, Debug)]
-pub struct Arm {
+pub struct Enable {
     /// Event ID or unique name.
     pub event: u64,
     /// Time at which the lobby opens, such as 2026-09-01T19:30:00Z.
@@ -134,13 +132,8 @@ pub struct Arm {
     #[arg(long)]
     pub beacon: bool,
     /// Time that an admitted visitor has to buy tickets.
-    #[arg(
-        long = "pass-ttl-s",
-        alias = "pass-life-s",
-        value_name = "SECONDS",
-        default_value_t = 600
-    )]
-    pub pass_life_s: u32,
+    #[arg(long, value_name = "SECONDS", default_value_t = 600)]
+    pub pass_ttl_s: u32,
     /// Maximum number of tickets per admitted visitor.
     #[arg(long, default_value_t = 8)]
     pub pass_tickets: u16,
@@ -148,8 +141,8 @@ pub struct Arm {
     #[arg(long)]
     pub per_minute: Option<u32>,
     /// Maximum number of admitted visitors with an unused pass.
-    #[arg(long = "max-active", alias = "at-the-desk", value_name = "VISITORS")]
-    pub at_the_desk: Option<u32>,
+    #[arg(long, value_name = "VISITORS")]
+    pub max_active: Option<u32>,
     /// Slow admissions while the p99 latency of holds exceeds this many milliseconds.
     #[arg(long, default_value_t = 250)]
     pub hold_ms: u32,
@@ -170,8 +163,8 @@ pub struct SetQueue {
     #[arg(long, value_parser = ceiling)]
     pub per_minute: Option<Ceiling>,
     /// Maximum number of admitted visitors with an unused pass. Use `none` for no limit.
-    #[arg(long = "max-active", alias = "at-the-desk", value_name = "VISITORS", value_parser = ceiling)]
-    pub at_the_desk: Option<Ceiling>,
+    #[arg(long, value_name = "VISITORS", value_parser = ceiling)]
+    pub max_active: Option<Ceiling>,
     /// Slow admissions while the p99 latency of holds exceeds this many milliseconds.
     #[arg(long)]
     pub hold_ms: Option<u32>,

@@ -337,7 +337,6 @@ impl<'t> Reader<'t> {
             table,
             span: value.span(),
             requested: Vec::new(),
-            aliases: Vec::new(),
         })
     }
 }
@@ -347,8 +346,6 @@ pub struct Fields<'a, 'i> {
     table: &'a DeTable<'i>,
     span: Range<usize>,
     requested: Vec<&'static str>,
-    /// Earlier names of keys. They are accepted, but errors do not suggest them.
-    aliases: Vec<&'static str>,
 }
 
 impl<'a, 'i> Fields<'a, 'i> {
@@ -357,7 +354,6 @@ impl<'a, 'i> Fields<'a, 'i> {
             table: table.get_ref(),
             span: 0..0,
             requested: Vec::new(),
-            aliases: Vec::new(),
         }
     }
 
@@ -370,22 +366,6 @@ impl<'a, 'i> Fields<'a, 'i> {
             self.requested.push(name);
         }
         self.find(name)
-    }
-
-    /// Returns a key's value under its name or the name that it was released with. Giving both is an error.
-    pub fn get_aliased(
-        &mut self,
-        name: &'static str,
-        released: &'static str,
-        reader: &mut Reader<'_>,
-    ) -> Option<&'a Value<'i>> {
-        self.aliases.push(released);
-        let (new, old) = (self.get(name), self.find(released));
-        if let (Some(_), Some(old)) = (new, old) {
-            let message = format!("`{released}` is an older name for `{name}`: keep only `{name}`");
-            reader.error(old.span(), message);
-        }
-        new.or(old)
     }
 
     fn find(&self, name: &str) -> Option<&'a Value<'i>> {
@@ -420,7 +400,7 @@ impl<'a, 'i> Fields<'a, 'i> {
         let mut keys = BTreeSet::new();
         for (key, span, _) in self.entries() {
             let is_known = |known: &&str| key.eq_ignore_ascii_case(known);
-            if !self.requested.iter().chain(&self.aliases).any(is_known) {
+            if !self.requested.iter().any(is_known) {
                 let expected = self.requested.join(", ");
                 reader.error(span, message!("terms.key", key, expected));
             } else if !keys.insert(key.to_ascii_lowercase()) {

@@ -119,7 +119,7 @@ pub fn warning(text: &str) -> Option<&'static str> {
     let mut reader = Reader::new(text, |_| None);
     let returns = *reader.list(Fields::root(&table).get("returns")?).first()?;
     let mut fields = reader.table(returns)?;
-    let tiers = fields.get_aliased("refund_tiers", "ladder", &mut reader);
+    let tiers = fields.get("refund_tiers");
     let has_tiers = tiers.is_some_and(|tiers| !reader.list(tiers).is_empty());
     (!has_tiers && !money::keeps_default_terms(&mut fields)).then_some(
         "[returns] lists no refund tiers, so no ticket can be returned. Add `refund_tiers` to allow returns",
@@ -153,8 +153,8 @@ impl Parser<'_> {
         });
         let (remind_at_ms, opens_at_ms) = reminder.unwrap_or_default();
         let mut entry = self.entry(fields);
-        let transfer = fields.get_aliased("transfer", "handover", &mut self.reader);
-        let destinations = fields.get_aliased("notifications", "post", &mut self.reader);
+        let transfer = fields.get("transfer");
+        let destinations = fields.get("notifications");
         let names = self.destinations(destinations);
         let policy = Policy {
             source: source.to_owned(),

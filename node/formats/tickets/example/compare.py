@@ -50,7 +50,7 @@ def open_event(node: Node) -> int:
     node.ctl("partners", "add", "Box office", "--id", 1)
     made = node.ctl("events", "create", "--name", "Trial", "--plan", CONFIG / "plans/theatre.json")
     event = json.loads(made)["event_id"]
-    node.ctl("prices", "put", event, CONFIG / "prices/theatre.toml")
+    node.ctl("prices", "set", event, CONFIG / "prices/theatre.toml")
     node.ctl("policy", "set", event, node.directory / "policy.toml")
     node.ctl("events", "open", event)
     return event
@@ -72,9 +72,9 @@ def compare(node: Node) -> bool:
     _, wrong_door = sell(node, event, "Balcony/A/1")
     _, too_early = sell(node, event, "Box left/1/1")
     redeem(node, event, used)
-    node.ctl("returns", "take-back", event, order, "--reason", "trial")
+    node.ctl("returns", "refund", event, order, "--reason", "trial")
     kit = node.directory / "kit.json"
-    kit.write_text(json.dumps(node.request("GET", f"/v1/events/{event}/gate/kit")))
+    kit.write_text(json.dumps(node.request("GET", f"/v1/events/{event}/gate/bundle")))
     _, late = sell(node, event, "Stalls/B/1")
 
     cases = [

@@ -20,7 +20,7 @@ use crate::{Adapter, text};
 #[serde(default, deny_unknown_fields)]
 pub struct Config {
     /// Private hosts, addresses or CIDR ranges that may be called.
-    pub inside: Vec<String>,
+    pub allow_private: Vec<String>,
     /// A directory of language files, such as `it.ftl`, for the shop, messages and the console.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub languages_dir: String,
@@ -50,7 +50,7 @@ impl Config {
     }
 
     fn routes(&self) -> Result<Vec<Route>, String> {
-        let allowlist = Allowlist::parse(&self.inside)
+        let allowlist = Allowlist::parse(&self.allow_private)
             .map_err(|cause| format!("notifications.allow_private: {cause}"))?;
         let mut names = BTreeSet::new();
         let mut routes = Vec::new();
@@ -71,7 +71,7 @@ impl Config {
 pub enum PayloadKind {
     #[default]
     Orders,
-    Mail,
+    Email,
     Sms,
     Paper,
     Invoices,
@@ -106,7 +106,7 @@ pub struct DestinationConfig {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub templates: BTreeMap<TemplateKind, Template>,
     /// A PEM file with CA certificates to trust instead of the system's.
-    pub authority: String,
+    pub ca_cert: String,
     /// Limits the destination to this partner's orders.
     pub partner: String,
     /// Limits the destination to this organiser's events.
@@ -176,7 +176,7 @@ impl Default for DestinationConfig {
             from: String::new(),
             country: String::new(),
             templates: BTreeMap::new(),
-            authority: String::new(),
+            ca_cert: String::new(),
             partner: String::new(),
             organiser: String::new(),
             oauth: None,
@@ -195,7 +195,7 @@ impl fmt::Debug for DestinationConfig {
             .field("carries", &self.carries)
             .field("service", &self.service)
             .field("from", &self.from)
-            .field("authority", &self.authority)
+            .field("ca_cert", &self.ca_cert)
             .field("partner", &self.partner)
             .field("organiser", &self.organiser)
             .field("per_s", &self.per_s)

@@ -18,7 +18,7 @@ const RESPONSE_BYTES_MAX: u64 = 64 * 1024;
 const RETRY_AFTER_S_MAX: u64 = 3600;
 
 pub fn agent(config: &DestinationConfig, guard: Guard) -> Result<Agent, String> {
-    let roots: Vec<_> = trust::ca_certs(&config.authority)?
+    let roots: Vec<_> = trust::ca_certs(&config.ca_cert)?
         .iter()
         .map(|root| Certificate::from_der(root).to_owned())
         .collect();

@@ -42,7 +42,7 @@ impl MailServer<'_> {
             .ok_or(onsale_units::message!("smtp.sender"))?;
         let config = DestinationConfig {
             name: name.into(),
-            carries: PayloadKind::Mail,
+            carries: PayloadKind::Email,
             to: format!("smtp://{}:{}", self.host, self.port),
             user: self.username.into(),
             secret: self.password.into(),

@@ -1,7 +1,7 @@
 //! Parses a destination's `to` URL and validates the settings that depend on it. Errors start with the setting's key.
 //!
-//! A `Guard` prevents connections to private addresses that are not on the allowlist. `config.authority` is the path of
-//! a CA certificate, and `config.carries` is the kind of notification that the destination receives.
+//! A `Guard` prevents connections to private addresses that are not on the allowlist. `config.carries` is the kind of
+//! notification that the destination receives.
 
 use std::path::PathBuf;
 
@@ -67,7 +67,7 @@ fn webhook(config: &DestinationConfig, guard: Guard, uri: Uri) -> Result<Route, 
                     .into(),
             );
         }
-        require_unset("http://", &[("ca_cert", &config.authority)])?;
+        require_unset("http://", &[("ca_cert", &config.ca_cert)])?;
     }
     if let Some(service) = config.service {
         return Ok(Route::Sms(service, uri, guard));
@@ -93,7 +93,7 @@ fn smtp(
     uri: &Uri,
     allowlist: &Allowlist,
 ) -> Result<Route, String> {
-    if config.carries != PayloadKind::Mail {
+    if config.carries != PayloadKind::Email {
         return Err("carries: must be \"email\" for an SMTP server".into());
     }
     if uri.path().len() > 1 || uri.query().is_some() {
@@ -120,7 +120,7 @@ fn smtp(
     // Only an allowlisted host without a configured CA certificate may be used without TLS.
     let security = if uri.scheme_str() == Some("smtps") {
         Security::Tls
-    } else if guard.is_allowlisted() && config.authority.is_empty() {
+    } else if guard.is_allowlisted() && config.ca_cert.is_empty() {
         Security::Plain
     } else {
         Security::StartTls
@@ -161,7 +161,7 @@ fn directory(config: &DestinationConfig, path: &str) -> Result<Route, String> {
             ("secret", &config.secret),
             ("user", &config.user),
             ("from", &config.from),
-            ("ca_cert", &config.authority),
+            ("ca_cert", &config.ca_cert),
         ],
     )?;
     Ok(Route::Directory(path.into()))
@@ -181,7 +181,7 @@ mod tests {
     #[test]
     fn public_mail_server_needs_starttls() {
         let config = DestinationConfig {
-            carries: PayloadKind::Mail,
+            carries: PayloadKind::Email,
             to: "smtp://mail.example".into(),
             from: "a@shop.example".into(),
             ..Default::default()

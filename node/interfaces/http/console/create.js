@@ -161,7 +161,7 @@ export const rehearse = (page, className) =>
         async (path, nextKey) => {
           // Visitors can join at once, and the sale opens in four seconds.
           const [lobby_at, opens_at] = [-60000, 4000].map((afterMs) => new Date(now() + afterMs).toISOString());
-          await send("POST", `${path}/queue`, { lobby_at, opens_at, per_minute: 900, pass_life_s: 30 }, nextKey());
+          await send("POST", `${path}/queue`, { lobby_at, opens_at, per_minute: 900, pass_ttl_s: 30 }, nextKey());
           await send("POST", `${path}/rehearsal`, { visitors: 500 }, nextKey());
         },
       ),

@@ -41,10 +41,10 @@ pub fn routes(routes: &mut RouteTable) {
     routes.get("/v1/events/{event_id}/orders/{order_id}", needs(ReadOrders), show_order)
         .response::<responses::Case>()
         .summary("Returns an order with its tickets and amounts.");
-    routes.get("/v1/events/{event_id}/orders/{order_id}/take-back", needs(ReadOrders), quote_refund)
+    routes.get("/v1/events/{event_id}/orders/{order_id}/refund", needs(ReadOrders), quote_refund)
         .query::<OnePlace>().response::<responses::Worth>()
         .summary("Previews the refund for one ticket or a whole order.");
-    routes.post("/v1/events/{event_id}/orders/{order_id}/take-back", needs(Refund), refund_tickets)
+    routes.post("/v1/events/{event_id}/orders/{order_id}/refund", needs(Refund), refund_tickets)
         .body::<TakeBack>().response::<Applied>()
         .summary("Voids tickets and refunds them in full, regardless of the event policy.");
     routes.post("/v1/events/{event_id}/orders/{order_id}/goodwill", needs(Refund), goodwill)

@@ -21,7 +21,7 @@ pub fn routes(routes: &mut RouteTable) {
     routes.post(CHECKPOINTS_PATH, needs(ReadAudit).organiser_scoped(), checkpoint)
         .response::<SignedCheckpoint>()
         .summary("Records the tree heads of all audit logs and returns a signed checkpoint.");
-    routes.post("/v1/audit/groups/{group_id}/seals", needs(ReadAudit).organiser_scoped(), record_tree_heads)
+    routes.post("/v1/audit/groups/{group_id}/tree-heads", needs(ReadAudit).organiser_scoped(), record_tree_heads)
         .response::<RecordedTreeHeads>()
         .summary("Records the tree heads of one group's audit logs. This is one step of a \
              checkpoint.");

@@ -1,4 +1,4 @@
-//! Handlers for `/v1/releases`: feature flags for a share of the buyers.
+//! Handlers for `/v1/feature-flags`: feature flags for a share of the buyers.
 
 use onsale_api::requests::SetRelease;
 use onsale_api::responses::ReleaseList;
@@ -10,10 +10,10 @@ use crate::route_table::RouteTable;
 
 #[rustfmt::skip] // A table.
 pub fn routes(routes: &mut RouteTable) {
-    routes.get("/v1/releases", needs(ReadNodes), list_flags)
+    routes.get("/v1/feature-flags", needs(ReadNodes), list_flags)
         .response::<ReleaseList>()
         .summary("Lists the feature flags.");
-    routes.put("/v1/releases", needs(ManageNodes), set_flag)
+    routes.put("/v1/feature-flags", needs(ManageNodes), set_flag)
         .body::<SetRelease>().response::<ReleaseList>()
         .summary("Creates, changes or removes a feature flag.");
 }

@@ -1,4 +1,4 @@
-//! Handlers for an event's ledger (`/v1/events/{event_id}/books`), and for money owed to buyers.
+//! Handlers for an event's ledger (`/v1/events/{event_id}/ledger`), and for money owed to buyers.
 
 use actix_web::HttpResponse;
 use onsale_admin::logging::STAFF_ACTIONS_TARGET;
@@ -19,22 +19,22 @@ use crate::route_table::RouteTable;
 
 #[rustfmt::skip] // A table.
 pub fn routes(routes: &mut RouteTable) {
-    routes.get("/v1/events/{event_id}/books", needs(ReadMoney), balances)
+    routes.get("/v1/events/{event_id}/ledger", needs(ReadMoney), balances)
         .response::<responses::Balances>()
         .summary("Returns the balance of each ledger account.");
-    routes.get("/v1/events/{event_id}/books/postings", needs(ReadMoney), postings)
+    routes.get("/v1/events/{event_id}/ledger/postings", needs(ReadMoney), postings)
         .query::<Page>().response::<responses::PostingList>()
         .summary("Lists ledger postings, up to 1,000 at a time.");
-    routes.get("/v1/events/{event_id}/books/settlement", needs(ReadMoney), settlement)
+    routes.get("/v1/events/{event_id}/ledger/settlement", needs(ReadMoney), settlement)
         .query::<Period>().response::<responses::Settlement>()
         .summary("Returns every account for a period, with the amount owed to each party.");
-    routes.get("/v1/events/{event_id}/books/movements", needs(ReadMoney), movements)
+    routes.get("/v1/events/{event_id}/ledger/movements", needs(ReadMoney), movements)
         .query::<Collected>().file_response("application/x-ndjson")
         .summary("Returns the ledger's side of a reconciliation, with one line per order.");
-    routes.post("/v1/events/{event_id}/books/transfers", needs(KeepBooks), transfer)
+    routes.post("/v1/events/{event_id}/ledger/transfers", needs(KeepBooks), transfer)
         .body::<BookTransfer>().response::<Applied>()
         .summary("Records a money transfer that is not part of an order.");
-    routes.post("/v1/events/{event_id}/books/close", needs(KeepBooks), close)
+    routes.post("/v1/events/{event_id}/ledger/close", needs(KeepBooks), close)
         .body::<Period>().response::<Applied>()
         .summary("Closes a settlement period.");
     routes.post("/v1/events/{event_id}/ledger/holders", needs(KeepBooks), set_holder)

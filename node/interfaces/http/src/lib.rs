@@ -6,7 +6,6 @@
 mod accounting;
 mod after_sale;
 mod agents;
-mod aliases;
 mod answers;
 mod attendance;
 mod audit;
@@ -59,6 +58,7 @@ mod pairing;
 mod partners;
 mod payment_accounts;
 mod payments;
+mod peer_paths;
 mod policy;
 mod prices;
 mod privacy;

@@ -8,14 +8,12 @@ mod generators;
 mod manual;
 
 use actix_web::http::Method;
-use onsale_api::aliases::standard_route;
 use onsale_api::problem::Problem;
 use onsale_auth::role::Role;
 use schemars::SchemaGenerator;
 use schemars::generate::SchemaSettings;
 use serde_json::{Value, json};
 
-use crate::aliases;
 use crate::message_ids::MessageId;
 use crate::route_table::{Endpoint, RouteDocs, RouteTable};
 
@@ -50,14 +48,7 @@ fn document(table: &RouteTable) -> Value {
     let (mut paths, mut tags) = (json!({}), Vec::new());
     for route in table.iter() {
         let method = route.method.as_str().to_lowercase();
-        let mut released = operation(route, &mut schemas);
-        // A route with a newer ("standard") path is listed under both, and its released path is deprecated.
-        if let Some(standard) = standard_route(route.path) {
-            paths[standard][&method] = released.clone();
-            paths[standard][&method]["operationId"] = operation_id(&route.method, standard).into();
-            aliases::deprecate(&mut released, standard);
-        }
-        paths[route.path][&method] = released;
+        paths[route.path][&method] = operation(route, &mut schemas);
         tags.push(json!({ "name": route.docs.tag }));
     }
     tags.dedup();
@@ -94,7 +85,6 @@ fn document(table: &RouteTable) -> Value {
             } },
         },
     });
-    aliases::describe_fields(&mut document["components"]["schemas"]);
     rewrite_input_refs(&mut document);
     document
 }

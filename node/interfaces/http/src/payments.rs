@@ -20,7 +20,9 @@ use crate::route_table::RouteTable;
 use crate::state::AppState;
 
 /// Providers have no API key. They sign each webhook instead.
-pub const WEBHOOK_PATH: &str = "/payments/{provider}/news";
+pub const WEBHOOK_PATH: &str = "/payments/{provider}/webhook";
+/// The path that nodes give to providers with each payment.
+const CALLBACK_PATH: &str = "/payments/{provider}/news";
 
 #[rustfmt::skip] // A table.
 pub fn routes(routes: &mut RouteTable) {
@@ -28,6 +30,9 @@ pub fn routes(routes: &mut RouteTable) {
         .body::<serde_json::Value>()
         .summary("Receives a payment provider's webhook. Signatures and responses follow that \
              provider's protocol. The sandbox uses Standard Webhooks.");
+    routes.public(Method::POST, CALLBACK_PATH, |route| route.to(webhook))
+        .body::<serde_json::Value>()
+        .summary("Receives a webhook in the same way. Nodes give this URL to providers that take one with each payment.");
     crate::checkout::routes(routes);
     routes.get("/v1/payments", needs(ReadMoney), list_unmatched)
         .response::<responses::Payments>()
@@ -47,6 +52,15 @@ pub fn routes(routes: &mut RouteTable) {
     routes.post("/v1/events/{event_id}/payments/{order_id}/record-refund", needs(Refund), record_refund)
         .body::<ManualRefund>().response::<responses::Applied>()
         .summary("Records a refund that was made another way, so that the provider is not asked for it.");
+}
+
+/// Returns a route's label in metrics, where webhooks count under one path.
+pub fn route_label(pattern: &str) -> &str {
+    if pattern == CALLBACK_PATH {
+        WEBHOOK_PATH
+    } else {
+        pattern
+    }
 }
 
 /// Returns the provider in a webhook's path, unless its name may need decoding.
@@ -196,11 +210,9 @@ mod tests {
 
     #[test]
     fn only_plain_webhook_paths_skip_the_router() {
-        for path in [
-            WEBHOOK_PATH,
-            onsale_api::aliases::standard_route(WEBHOOK_PATH).unwrap(),
-        ] {
+        for path in [WEBHOOK_PATH, CALLBACK_PATH] {
             assert_eq!(plain_provider(path), Some("{provider}"));
+            assert_eq!(route_label(path), WEBHOOK_PATH);
         }
         for rest in ["/news", "a%62/news", "a/news/", "a/back/news", "a"] {
             assert_eq!(plain_provider(&format!("/payments/{rest}")), None, "{rest}");

@@ -74,10 +74,7 @@ impl Policy {
 pub(crate) fn admits_former_organisers(request: &HttpRequest) -> bool {
     let pattern = request.match_pattern().unwrap_or_default();
     let route = pattern.strip_prefix("/v1/events/{event_id}/");
-    matches!(
-        route,
-        Some("revenue" | "takings" | "books/settlement" | "ledger/settlement")
-    )
+    matches!(route, Some("revenue" | "takings" | "ledger/settlement"))
 }
 
 /// Returns whether an agent may use the route. It is refused all others, whatever their permission.

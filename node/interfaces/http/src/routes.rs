@@ -160,7 +160,7 @@ async fn wrong_method(request: HttpRequest) -> HttpResponse {
     response
 }
 
-/// Resolves aliases, counts each call, and logs each that may have changed something.
+/// Counts each call, and logs each that may have changed something.
 async fn observe(
     mut request: ServiceRequest,
     next: Next<impl MessageBody + 'static>,
@@ -169,7 +169,7 @@ async fn observe(
     // other connections and stalls its clock, which then makes those connections time out.
     tokio::task::yield_now().await;
     let started = Instant::now();
-    crate::aliases::rewrite(&mut request);
+    crate::peer_paths::translate(&mut request);
     let span = start_span(&request);
     // Collect the IDs of the messages that the handler formats, so that the client can translate them.
     let collector = onsale_units::message::Collector::default();
@@ -183,9 +183,10 @@ async fn observe(
     let status = response.status().as_u16();
     let method = request.method().as_str();
     let route = request.match_pattern().unwrap_or_else(|| "unknown".into());
+    let route = payments::route_label(&route);
     if let Some(app) = request.app_data::<web::Data<AppState>>() {
         let (label, elapsed) = (method_label(method, status), started.elapsed());
-        app.metrics.observe_call(label, &route, status, elapsed);
+        app.metrics.observe_call(label, route, status, elapsed);
     }
     if method != "GET"
         && route != check_in::REDEEM

@@ -1,7 +1,6 @@
 //! Handlers for the delivery of notifications: its progress, and the messages that were not delivered.
 //!
-//! `post` is the API's older name for notifications. A *destination* is a webhook endpoint, email server or SMS
-//! service.
+//! A *destination* is a webhook endpoint, email server or SMS service.
 
 use onsale_api::problem::Problem;
 use onsale_api::requests::{self, SelectMessages, Through};
@@ -15,10 +14,10 @@ use crate::route_table::RouteTable;
 
 #[rustfmt::skip] // A table.
 pub fn routes(routes: &mut RouteTable) {
-    routes.get("/v1/events/{event_id}/post", needs(ReadEvents), report)
+    routes.get("/v1/events/{event_id}/notifications", needs(ReadEvents), report)
         .response::<responses::PostReport>()
         .summary("Returns the delivery progress of each notification destination, and the undelivered messages.");
-    routes.post("/v1/events/{event_id}/post/{destination}/rewind", needs(ManageEvents), redeliver)
+    routes.post("/v1/events/{event_id}/notifications/{destination}/redeliver", needs(ManageEvents), redeliver)
         .body::<Through>().response::<Applied>()
         .summary("Redelivers notifications to a destination, starting after a sequence number.");
     routes.post("/v1/events/{event_id}/notifications/{destination}/resend", needs(ManageEvents), resend)

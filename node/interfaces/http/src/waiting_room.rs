@@ -4,7 +4,7 @@
 
 use actix_web::HttpResponse;
 use onsale_api::requests::{
-    ArmQueue, Beacon, MoveQueue, QueueOptions, QueueSettings, RemoveVisitor, Trust,
+    Beacon, EnableQueue, MoveQueue, QueueOptions, QueueSettings, RemoveVisitor, Trust,
 };
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
@@ -21,7 +21,7 @@ pub fn routes(routes: &mut RouteTable) {
         .response::<responses::Queue>()
         .summary("Returns the waiting room's status and statistics.");
     routes.post("/v1/events/{event_id}/queue", needs(ManageEvents), enable)
-        .body::<ArmQueue>().response::<Applied>()
+        .body::<EnableQueue>().response::<Applied>()
         .summary("Enables the waiting room of an announced event. The event goes on sale when the \
              waiting room opens.");
     routes.put("/v1/events/{event_id}/queue", needs(ManageEvents), set)
@@ -57,7 +57,7 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 pub async fn enable(call: Call) -> Response {
-    let settings = call.json::<ArmQueue>()?;
+    let settings = call.json::<EnableQueue>()?;
     with_event(call, move |admin, event_id, key| async move {
         admin.enable_room(event_id, key, settings).await
     })

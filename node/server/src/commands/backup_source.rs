@@ -81,7 +81,7 @@ impl Source {
         Backup::of(onsale_admin::open_stored_backup(
             data_dir,
             &master,
-            &config.post.inside,
+            &config.notifications.allow_private,
             from,
         )?)
     }

@@ -53,7 +53,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         } => template(&language, without_console)?,
         Action::Check {
             config: Some(file), ..
-        } => check(&Config::read(&file)?.post.languages_dir)?,
+        } => check(&Config::read(&file)?.notifications.languages_dir)?,
         Action::Check { directory, .. } => check(&directory.unwrap_or_default())?,
     };
     match io::stdout().write_all(output.as_bytes()) {

@@ -20,7 +20,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         Some(file) => Config::read(file)?,
         None => Config::default(),
     };
-    onsale_shop::install_translations(&super::languages::load(&config.post.languages_dir)?);
+    onsale_shop::install_translations(&super::languages::load(
+        &config.notifications.languages_dir,
+    )?);
     // The metrics include sales, and the built-in HTTPS makes them reachable by everyone.
     config.http.metrics_need_key |= config.https.enabled;
     let logs = Logs::start(&logging::Settings {

@@ -112,7 +112,10 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         format: config.node.log_format,
         lines_per_s: config.node.log_lines_per_s,
     })?;
-    let directory = match (&args.languages_dir, config.post.languages_dir.as_str()) {
+    let directory = match (
+        &args.languages_dir,
+        config.notifications.languages_dir.as_str(),
+    ) {
         (Some(directory), _) => directory.as_str(),
         // A node's configuration may be in use on a machine that has none of its files.
         (None, directory) if !directory.is_empty() && !Path::new(directory).exists() => {

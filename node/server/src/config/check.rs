@@ -46,8 +46,8 @@ impl Config {
         self.check_sale()?;
         self.check_shedding()?;
         self.check_payment()?;
-        // `post` holds the notification settings. Its error is one line of the form "key: reason".
-        self.post.check().map_err(|line| {
+        // The error is one line of the form "key: reason".
+        self.notifications.check().map_err(|line| {
             let (key, reason) = line
                 .split_once(": ")
                 .unwrap_or(("notifications", line.as_str()));
@@ -70,7 +70,7 @@ impl Config {
             let reason = "must be set together with tls.key";
             return Err(invalid_setting("tls.certificate", reason));
         }
-        if !self.tls.is_on() && (self.tls.plain_too || !is_empty(certificate)) {
+        if !self.tls.is_on() && (self.tls.allow_plaintext || !is_empty(certificate)) {
             let reason = "is required by the other [tls] settings. Create the directory with `onsale \
                  certs init`";
             return Err(invalid_setting("tls.directory", reason));

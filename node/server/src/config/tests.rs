@@ -25,17 +25,15 @@ fn default_toml_lists_every_key_and_equals_the_default() {
     let file = config_dir().join("default.toml");
     assert_eq!(Config::read(&file).unwrap(), Config::default());
 
-    // A missing key takes its default and would pass the check above, so look for each key in the text too. The file
-    // may spell a key by an alias, which is first translated to the serialized name.
+    // A missing key takes its default and would pass the check above, so look for each key in the text too.
     let text = std::fs::read_to_string(file).unwrap();
-    let mut documented = toml::de::DeTable::parse(&text).unwrap().into_inner();
-    super::aliases::resolve(&mut documented).unwrap();
+    let documented: toml::Table = text.parse().unwrap();
     let defaults = toml::Table::try_from(Config::default()).unwrap();
     for (table, keys) in &defaults {
         for key in keys.as_table().unwrap().keys() {
             let set = documented
                 .get(table.as_str())
-                .and_then(|keys| keys.get_ref().get(key.as_str()));
+                .and_then(|keys| keys.get(key.as_str()));
             assert!(set.is_some(), "{table}.{key} is not in default.toml");
         }
     }
@@ -123,6 +121,36 @@ fn parse_errors_have_line_key_and_reason() {
     assert!(read_error("[raft]\nheartbeat_ms = \n").starts_with("line 2: raft.heartbeat_ms: "));
     assert!(read_error("[rafts]\nheartbeat_ms = 5\n").starts_with("line 1: rafts: unknown field"));
     assert!(read_error("\u{0}\u{1}").starts_with("line 1: "));
+}
+
+#[test]
+fn former_key_is_unknown_and_its_replacement_is_suggested() {
+    assert_eq!(
+        read_error("[tls]\n\nfolder = 'certs'"),
+        "line 3: tls.folder: unknown field `folder`, expected one of `directory`, `certificate`, `key`, \
+         `allow_plaintext`. Did you mean `directory`?"
+    );
+    for (text, replacement) in [
+        ("[post]", "notifications"),
+        ("[[post.destinations]]", "notifications"),
+        ("notifications.inside = []", "allow_private"),
+        (
+            "[[notifications.destinations]]\nauthority = 'ca.pem'",
+            "ca_cert",
+        ),
+        ("[[notifications.destinations]]\ncarries = 'mail'", "email"),
+        ("sale.rest_after_s = 7", "archive_after_s"),
+        ("tls.plain_too = true", "allow_plaintext"),
+    ] {
+        let error = read_error(text);
+        assert!(error.contains(": unknown "), "{error}");
+        assert!(
+            error.ends_with(&format!(". Did you mean `{replacement}`?")),
+            "{error}"
+        );
+    }
+    // Only a key of the same table is suggested.
+    assert!(!read_error("[node]\nfolder = ''").contains("Did you mean"));
 }
 
 #[test]

@@ -43,7 +43,7 @@ impl Acme {
     pub fn new(config: &HttpsConfig, store: Store) -> anyhow::Result<Acme> {
         let roots = config.acme_ca_cert.as_path();
         let trust = Trust {
-            authority: (!roots.as_os_str().is_empty()).then_some(roots),
+            ca_cert: (!roots.as_os_str().is_empty()).then_some(roots),
             ..Trust::default()
         };
         let options = onsale_outbound::Options {

@@ -24,12 +24,12 @@ pub(super) fn admin_settings(config: &Config, providers: Providers) -> onsale_ad
         operator_key: config.http.operator_key.clone(),
         metrics_need_key: config.http.metrics_need_key,
         console_url: console_url.unwrap_or_default().into(),
-        allow_private: config.post.inside.clone(),
+        allow_private: config.notifications.allow_private.clone(),
         cluster_secret: config.cluster.secret.clone(),
         has_tls: config.tls.is_on(),
         retention_every_s: config.privacy.retention_every_s,
         providers,
-        destinations: config.post.destinations.clone(),
+        destinations: config.notifications.destinations.clone(),
     }
 }
 
@@ -77,14 +77,14 @@ pub(super) fn engine_settings(
     let master = Arc::new(master);
     let archive = archive.with_master_key(Arc::clone(&master));
     Ok(Settings {
-        shelf: (config.sale.rest_after_s > 0).then(|| Arc::new(archive) as _),
+        shelf: (config.sale.archive_after_s > 0).then(|| Arc::new(archive) as _),
         master,
         cluster: cluster_config(config, seed),
         sales: actors_config(config),
         partners: onsale_grpc::Config {
             drain: DRAIN_TIMEOUT,
             providers: Providers::with_breakers(&config.payment, breakers)
-                .allowing(config.post.inside.clone())
+                .allowing(config.notifications.allow_private.clone())
                 .for_shop(&config.shop.public_url, config.payment.allow_test_payments),
             captchas: Captchas::open(&config.access.captchas, breakers)?,
             wallets: Arc::new(Wallets::open(&config.wallet)?),
@@ -161,7 +161,7 @@ fn actors_config(config: &Config) -> onsale_actors::Config {
         changes_kept: sale.changes_kept,
         move_pause_max_ms: sale.move_pause_max_ms,
         move_keep_ms: u64::from(sale.move_keep_s) * 1_000,
-        rest_after_ms: u64::from(sale.rest_after_s) * 1_000,
+        archive_after_ms: u64::from(sale.archive_after_s) * 1_000,
         ..Default::default()
     }
 }

@@ -6,7 +6,6 @@
 
 pub mod accounting;
 pub mod agents;
-pub mod aliases;
 pub mod attendance;
 pub mod backup;
 pub mod checklist;
@@ -14,6 +13,7 @@ pub mod customers;
 pub mod debt_kind;
 pub mod feature_flags;
 pub mod forecast;
+pub mod former_routes;
 pub mod gap;
 pub mod gift_cards;
 pub mod hall_move;
@@ -53,6 +53,7 @@ pub mod setting;
 pub mod shared_codes;
 pub mod shedding;
 pub mod sso;
+pub mod stored_policy;
 pub mod team;
 pub mod team_security;
 pub mod terms;

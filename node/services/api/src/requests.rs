@@ -62,7 +62,7 @@ pub use self::seats::{Note, RECORD_SEATS_MAX, SEATS_MAX, SeatList, Span};
 pub use self::shedding::{SetBreaker, SetShedding};
 pub use self::tickets::TicketCode;
 pub use self::waiting_room::{
-    ArmQueue, Beacon, MoveQueue, QueueLane, QueueOptions, QueueSettings, RemoveVisitor, Trust,
+    Beacon, EnableQueue, MoveQueue, QueueLane, QueueOptions, QueueSettings, RemoveVisitor, Trust,
     TrustPurpose,
 };
 

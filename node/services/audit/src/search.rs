@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
-use onsale_api::aliases::route_contains;
+use onsale_api::former_routes::current_path;
 use onsale_api::timestamp;
 use onsale_auth::role::{Right, Roles};
 use onsale_auth::username;
@@ -329,6 +329,13 @@ impl Search {
             Summary::Seal => false,
         }
     }
+}
+
+/// Returns whether a record's route contains `part`, either as it was recorded or under its current path.
+fn route_contains(route: &str, part: &str) -> bool {
+    let (method, pattern) = route.split_once(' ').unwrap_or_default();
+    route.contains(part)
+        || current_path(pattern).is_some_and(|path| format!("{method} {path}").contains(part))
 }
 
 /// Returns whether a role may read a request's record. It needs the right to read what the request changed, or else the

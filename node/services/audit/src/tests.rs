@@ -607,6 +607,38 @@ fn search_respects_filters_and_role() {
 }
 
 #[test]
+fn record_of_a_former_route_is_unchanged_and_matches_the_current_one() {
+    let route = "POST /v1/events/{event_id}/books/close";
+    let caller = Byline {
+        route: route.into(),
+        ..Byline::decode(&*encoded_caller("anna")).unwrap()
+    };
+    let stored = Record {
+        byline: Arc::new(caller.encode_to_vec()),
+        ..record(START_MS, "anna")
+    };
+    let logs = Vec::from_iter(AuditLog::of_event(7, &Arc::new(SaleLog::new(vec![stored]))));
+    assert_eq!(logs[0].line(0).unwrap().change.unwrap().route, route);
+    for (part, expected) in [
+        ("/books/close", 1),
+        ("/ledger/close", 1),
+        ("POST /v1/events/{event_id}/ledger", 1),
+        ("GET /v1/events/{event_id}/ledger", 0),
+        ("/ledger/transfers", 0),
+    ] {
+        let query = Query {
+            route: Some(part.into()),
+            ..Query::default()
+        };
+        assert_eq!(
+            search_all(&logs, Role::Auditor, query).len(),
+            expected,
+            "{part}"
+        );
+    }
+}
+
+#[test]
 #[ignore = "slow: searches a million records"]
 fn search_handles_a_year_of_records() {
     const EVENTS: u64 = 1_000;

@@ -12,14 +12,14 @@ use ureq::tls::{
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Trust<'a> {
     /// A PEM file of CA certificates. Defaults to the system trust store.
-    pub authority: Option<&'a Path>,
+    pub ca_cert: Option<&'a Path>,
     /// A directory with the client certificate and key, as created by `onsale certs caller`.
     pub shows: Option<&'a Path>,
 }
 
 impl Trust<'_> {
     pub fn config(self) -> anyhow::Result<TlsConfig> {
-        let roots = match self.authority {
+        let roots = match self.ca_cert {
             Some(file) => certificates(file)?,
             None => {
                 let certs = rustls_native_certs::load_native_certs().certs;

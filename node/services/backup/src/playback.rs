@@ -46,7 +46,7 @@ pub async fn idle_sales() -> anyhow::Result<Arc<Sales>> {
 /// Like `idle_sales`, and archives the events that are over once they exceed the memory budget.
 pub(crate) async fn archiving_sales(scratch: &Scratch) -> anyhow::Result<Arc<Sales>> {
     let config = onsale_actors::Config {
-        rest_after_ms: u64::MAX,
+        archive_after_ms: u64::MAX,
         ..onsale_actors::Config::default()
     };
     let sales = start_sales(crate::now_ms(), config).await?;

@@ -110,7 +110,7 @@ impl Watch {
         let author = Author::new(&Byline {
             actor: format!("node {node}"),
             route: "automatic return".into(),
-            object: "/v1/releases".into(),
+            object: "/v1/feature-flags".into(),
             ..Byline::default()
         });
         match author::scope(Some(author), self.cluster.change_map(change)).await {

@@ -66,7 +66,7 @@ fn email(inbox: &Path, to: &str) -> String {
 fn email_address_finds_current_orders_and_their_codes() {
     let inbox = tempfile::tempdir().unwrap();
     let config = format!(
-        "[[post.destinations]]\nname = 'mail'\ncarries = 'mail'\nto = 'file:{}'",
+        "[[notifications.destinations]]\nname = 'mail'\ncarries = 'email'\nto = 'file:{}'",
         inbox.path().display()
     );
     let sale = TestSale::open(toml::from_str(&config).unwrap(), "transfer = 'free'");

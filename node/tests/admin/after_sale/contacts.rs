@@ -74,7 +74,7 @@ fn start_season(sale: &TestSale, other: u64, mail: &str) -> pb::Payment {
 fn season_ticket_has_one_contact_from_checkout_on() {
     let mut config = Config::default();
     config.privacy.retention_every_s = 1;
-    let sale = TestSale::open(config, "handover = 'free'");
+    let sale = TestSale::open(config, "transfer = 'free'");
     let (api, plan) = (sale.local.api(), venue::plan("Hall", 1, 500));
     let other = new_event("Tosca", "Hall", 600, &plan);
     let other = api.open_event(&other).unwrap().event_id;

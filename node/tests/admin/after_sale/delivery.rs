@@ -67,8 +67,8 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
 
     let smtp = Smtp::start();
     let settings = format!(
-        "inside = ['127.0.0.1']\n\
-         destinations = [{{ name = 'relay', carries = 'mail', to = 'smtp://127.0.0.1:{}', from = 'a@hall.example' }}]",
+        "allow_private = ['127.0.0.1']\n\
+         destinations = [{{ name = 'relay', carries = 'email', to = 'smtp://127.0.0.1:{}', from = 'a@hall.example' }}]",
         smtp.port
     );
     // Returns who has been sent tickets, without duplicates, because a change of leader may repeat a message.
@@ -78,7 +78,8 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
         Vec::from_iter(BTreeSet::from_iter(tickets.map(|email| email.recipient)))
     };
     for node in 0..3 {
-        let change = |config: &mut Config| config.post = toml::from_str(&settings).unwrap();
+        let change =
+            |config: &mut Config| config.notifications = toml::from_str(&settings).unwrap();
         sale.local.reconfigure(node, change).unwrap();
         sale.local.kill(node);
         sale.restart(node);
@@ -177,7 +178,7 @@ fn killed_leader_repeats_at_most_one_message_for_each_connection() {
         })
     });
     let settings = format!(
-        "post.inside = ['127.0.0.1']\n[[post.destinations]]\nname = 'relay'\ncarries = 'mail'\n\
+        "notifications.allow_private = ['127.0.0.1']\n[[notifications.destinations]]\nname = 'relay'\ncarries = 'email'\n\
          to = 'smtp://{}'\nfrom = 'a@hall.example'\nconnections = {CONNECTIONS}",
         server.address
     );
@@ -219,7 +220,7 @@ fn planned_transfer_repeats_no_message() {
         })
     });
     let settings = format!(
-        "post.inside = ['127.0.0.1']\n[[post.destinations]]\nname = 'relay'\ncarries = 'mail'\n\
+        "notifications.allow_private = ['127.0.0.1']\n[[notifications.destinations]]\nname = 'relay'\ncarries = 'email'\n\
          to = 'smtp://{}'\nfrom = 'a@hall.example'\nconnections = 2",
         server.address
     );

@@ -37,7 +37,7 @@ fn door_list_follows_scans_returns_and_erasures_across_a_restart() {
     assert_eq!(order["tickets"].as_array().unwrap().len(), 2);
     assert_eq!(order["tickets"][0]["scans"][0]["gate"], "north");
 
-    sale.ctl("privacy erase --mail ada@example.org");
+    sale.ctl("privacy erase --email ada@example.org");
     let third = update(&second);
     let erased = third["orders"].as_array().unwrap().last().unwrap();
     assert_eq!(erased["number"], 2);

@@ -6,7 +6,7 @@ use super::*;
 fn emails_follow_a_gift_a_resale_an_exchange_and_a_move() {
     let inbox = tempfile::tempdir().unwrap();
     let config = format!(
-        "[[post.destinations]]\nname = 'mail'\ncarries = 'mail'\nto = 'file:{}'",
+        "[[notifications.destinations]]\nname = 'mail'\ncarries = 'email'\nto = 'file:{}'",
         inbox.path().display()
     );
     let sale = TestSale::open(

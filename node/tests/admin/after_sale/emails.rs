@@ -5,7 +5,7 @@ use crate::admin::client::ApiCall;
 
 #[test]
 fn unsent_emails_are_readable_on_every_node_until_erased() {
-    let sale = TestSale::open(Config::default(), "handover = 'free'");
+    let sale = TestSale::open(Config::default(), "transfer = 'free'");
     let call = |node: usize, method, path: &str, body: &str| {
         until(path, || {
             let request = ApiCall::new(&sale.local, method, path).body(body);
@@ -60,7 +60,7 @@ fn unsent_emails_are_readable_on_every_node_until_erased() {
 fn test_message_goes_to_the_email_destination() {
     let directory = tempfile::tempdir().unwrap();
     let config = format!(
-        "post.destinations = [{{ name = 'out', carries = 'mail', to = 'file:{}' }}]",
+        "notifications.destinations = [{{ name = 'out', carries = 'email', to = 'file:{}' }}]",
         directory.path().display()
     );
     let local = crate::support::nodes::start(1, toml::from_str(&config).unwrap());

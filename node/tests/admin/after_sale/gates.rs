@@ -171,7 +171,7 @@ fn gate_and_box_office_work_offline() {
     until("the scans are uploaded", || {
         gate(&sale, &codes[1..]).filter(|lines| *lines == [refused_online; 2])
     });
-    let report = sale.ctl("entries EVENT");
+    let report = sale.ctl("check-ins EVENT");
     let mut gates =
         ["earlier_gate", "gate"].map(|field| report["conflicts"][0][field].as_str().unwrap());
     gates.sort_unstable();
@@ -199,6 +199,6 @@ fn gate_and_box_office_work_offline() {
     let report = sale.ctl("leases report till.json");
     assert_eq!(report["leases"][0]["reported_sold"], 2);
     // Three early tickets, two from the box office, and the late one.
-    assert_eq!(sale.ctl("entries EVENT")["tickets"], 3 + 2 + 1);
+    assert_eq!(sale.ctl("check-ins EVENT")["tickets"], 3 + 2 + 1);
     assert!(sale.fails(0, "ctl leases sell till.json"));
 }

@@ -23,17 +23,17 @@ fn late_invoice_minus_credit_notes_equals_amount_paid() {
     let config = ["invoices", "paper"].map(|name| {
         let to = directory.path().join(name);
         format!(
-            "[[post.destinations]]\nname = '{name}'\ncarries = '{name}'\nto = 'file:{}'\n",
+            "[[notifications.destinations]]\nname = '{name}'\ncarries = '{name}'\nto = 'file:{}'\n",
             to.display()
         )
     });
-    let policy = "post = ['invoices', 'paper']\nentry.types = 'adult'";
+    let policy = "notifications = ['invoices', 'paper']\nentry.types = 'adult'";
     let sale = TestSale::open(toml::from_str(&config.concat()).unwrap(), policy);
     let prices = "currency = 'EUR'\ntax = 25\ntype = [{ id = 'adult' }, { id = 'student' }]\n\
                   prices.Any = { adult = 50, student = 20 }";
     std::fs::write(sale.local.folder().join("prices.toml"), prices).unwrap();
     let output = until("the prices are set", || {
-        Some(sale.run(0, "ctl prices put EVENT prices.toml", "")).filter(|it| it.status.success())
+        Some(sale.run(0, "ctl prices set EVENT prices.toml", "")).filter(|it| it.status.success())
     });
     // The policy admits only adults, so a price for students causes a warning.
     let warnings = String::from_utf8_lossy(&output.stderr);

@@ -6,7 +6,7 @@ use super::*;
 fn ledger_matches_provider_after_refunds_disputes_and_cancellation() {
     let mut sale = TestSale::open(
         Config::default(),
-        "handover = \"face value\"\nsellers = { partner = 1, percent = 10 }",
+        "transfer = \"face value\"\nsellers = { partner = 1, percent = 10 }",
     );
     let [returned, exchanged, resold, lost, won] =
         [0, 2, 4, 6, 8].map(|first| sale.buy_by_card(first, 2));
@@ -111,10 +111,10 @@ fn reconciled_total(sale: &TestSale) -> i64 {
 fn voided_and_goodwill_orders_reconcile_and_report_their_reason() {
     let directory = tempfile::tempdir().unwrap();
     let config = format!(
-        "post.destinations = [{{ name = 'shop', to = 'file:{}' }}]",
+        "notifications.destinations = [{{ name = 'shop', to = 'file:{}' }}]",
         directory.path().display()
     );
-    let sale = TestSale::open(toml::from_str(&config).unwrap(), "post = \"shop\"");
+    let sale = TestSale::open(toml::from_str(&config).unwrap(), "notifications = \"shop\"");
     let [voided, compensated] =
         [0, 2].map(|first| uuid::Uuid::from_slice(&sale.buy_by_card(first, 2)).unwrap());
     sale.ctl(&format!("returns void EVENT {voided} --reason fraud"));

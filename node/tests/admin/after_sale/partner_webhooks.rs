@@ -7,7 +7,10 @@ use crate::admin::partner_webhooks::Receiver;
 
 #[test]
 fn partner_webhook_survives_a_killed_leader() {
-    let mut sale = TestSale::open(toml::from_str("post.inside = ['127.0.0.1']").unwrap(), "");
+    let mut sale = TestSale::open(
+        toml::from_str("notifications.allow_private = ['127.0.0.1']").unwrap(),
+        "",
+    );
     let receiver = Receiver::start(503);
     rpc!(sale, Webhooks.create_webhook, receiver.request()).unwrap();
     let bought = sale.block_on(sale.shop.buy(2));

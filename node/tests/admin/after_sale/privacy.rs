@@ -219,7 +219,7 @@ fn check_roles(sale: &TestSale) {
         "{masked}"
     );
     assert!(!list(auditor, "?q=quillfeather").contains("A***"));
-    let found = sale.ctl("privacy find --mail ADA.Quillfeather@example.org")["entries"].take();
+    let found = sale.ctl("privacy find --email ADA.Quillfeather@example.org")["entries"].take();
     assert_eq!(
         found[1]["texts"],
         json!({ "subject": "***", "name": "A***", "document": "***" })
@@ -236,10 +236,10 @@ fn check_roles(sale: &TestSale) {
     assert_eq!(unmasked_reads(), 1);
     // An erasure needs the permission, and something that identifies exactly one person.
     for (key, body, status) in [
-        (auditor, json!({ "mail": ADA.mail }), 403),
+        (auditor, json!({ "email": ADA.mail }), 403),
         (operator, json!({ "name": ADA.name }), 400),
         (operator, json!({ "subject": ADA.subject }), 400),
-        (operator, json!({ "mail": " " }), 400),
+        (operator, json!({ "email": " " }), 400),
     ] {
         let reply = sale.call_as(0, key, "POST /v1/subjects/erase", body);
         assert_eq!(reply.status, status);
@@ -250,7 +250,7 @@ fn check_roles(sale: &TestSale) {
             0,
             other_organiser.as_str().unwrap(),
             "POST /v1/subjects/export",
-            json!({ "mail": ADA.mail }),
+            json!({ "email": ADA.mail }),
         );
         (response.status == 200).then(|| response.json())
     });
@@ -272,7 +272,7 @@ fn check_gates(sale: &TestSale, code: &str) {
         assert_eq!(scan("2-1", Some(guess)), "document_differs");
     }
     assert_eq!(scan("2-1", Some(BOB.document)), "document_locked");
-    let bundle = String::from_utf8(api.read(sale.event, "gate/kit").unwrap()).unwrap();
+    let bundle = String::from_utf8(api.read(sale.event, "gate/bundle").unwrap()).unwrap();
     assert!(bundle.contains(ADA.name) && !bundle.contains(ADA.document));
 
     // After asking for a document, `onsale gate` accepts either the document or the next visitor's ticket.
@@ -300,7 +300,7 @@ fn check_wrong_master_key(sale: &mut TestSale, order: &bytes::Bytes, number: &st
     for reason in ["NO_MASTER_KEY", "OTHER_MASTER_KEY"] {
         let refused = sale.set_holder(&shop, holder_request(&shop, sale.event, order, &ADA));
         assert!(refused.unwrap_err().ends_with(reason));
-        let erase = sale.call(2, "POST /v1/subjects/erase", json!({ "mail": ADA.mail }));
+        let erase = sale.call(2, "POST /v1/subjects/erase", json!({ "email": ADA.mail }));
         assert_eq!(erase.problem_reason(), reason);
         let stop = format!("STOP  {}", reason.to_lowercase());
         sale.assert_gate(2, "number", &format!("{number}\n"), &[&stop]);

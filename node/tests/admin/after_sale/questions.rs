@@ -75,12 +75,12 @@ fn answers_reach_the_door_until_a_gift_and_the_partner_until_erasure() {
     rpc!(sale, AfterSale.give_ticket, gift).unwrap();
     assert!(!door().contains("1990-02-28"));
     let export = |name: &str| {
-        sale.ctl(&format!("privacy export --mail {name}@example.org"))
+        sale.ctl(&format!("privacy export --email {name}@example.org"))
             .to_string()
     };
     assert!(export("ada").contains("Born: 1990-02-28") && !export("bob").contains("Born"));
 
-    sale.ctl("privacy erase --mail ada@example.org");
+    sale.ctl("privacy erase --email ada@example.org");
     assert!(values().is_empty());
 }
 

@@ -27,10 +27,10 @@ fn throttled_sms_is_retried_and_rejected_sms_blocks_no_others() {
         onsale_mocks::http::respond(stream, status, body.to_string())
     });
     let config = format!(
-        "[post]\ninside = ['127.0.0.1']\n[[post.destinations]]\nname = 'sms'\ncarries = 'sms'\nservice = 'twilio'\n\
+        "[notifications]\nallow_private = ['127.0.0.1']\n[[notifications.destinations]]\nname = 'sms'\ncarries = 'sms'\nservice = 'twilio'\n\
          to = 'http://{address}/Messages.json'\nuser = 'AC1'\nsecret = 'hush'\nfrom = 'Hall'\ncountry = '44'"
     );
-    let sale = TestSale::open(toml::from_str(&config).unwrap(), "post = ['sms']");
+    let sale = TestSale::open(toml::from_str(&config).unwrap(), "notifications = ['sms']");
     for phone in ["07700 900000", "07700 900001", "+44 7700 900002"] {
         let contact = Some(pb::Contact {
             phone: phone.into(),
@@ -50,7 +50,7 @@ fn throttled_sms_is_retried_and_rejected_sms_blocks_no_others() {
     }
     assert_eq!(Vec::from_iter(numbers), ["+447700900000", "+447700900002"]);
     let status = until("no message is waiting", || {
-        Some(sale.ctl("post show EVENT")["destinations"][0].take())
+        Some(sale.ctl("notifications show EVENT")["destinations"][0].take())
             .filter(|status| status["waiting"] == 0)
     });
     // The rejected message is listed as undeliverable, without its phone number.

@@ -62,7 +62,7 @@ fn codes_match_in_any_spelling_and_retries_survive_a_new_list_and_leader() {
 
     // Voucher and referral codes match in any spelling too.
     let voucher = json!({ "kind": "voucher_sold", "amount": "50", "code": "Noël-2027-ABCD", "reference": "v" });
-    sale.post("books/transfers", voucher);
+    sale.post("ledger/transfers", voucher);
     // Without a hold, a quote shows only the voucher's balance. A hold's ID defaults to its idempotency key.
     for (hold_id, credit) in [
         (Default::default(), 0),

@@ -67,7 +67,7 @@ fn passes_are_signed_and_open_the_gate() {
     };
     // With one replica, most calls reach a node that must fetch the ticket from another.
     base.cluster.replicas = 1;
-    let sale = TestSale::open(base, "handover = 'free'");
+    let sale = TestSale::open(base, "transfer = 'free'");
     let details = r#"{"starts_at": "2099-07-01T17:30:00Z", "address": "Main Street 1"}"#;
     let listing = r#"{"city": "Berlin", "zone": "Europe/Berlin"}"#;
     for (method, tail, body) in [("PATCH", "", details), ("PUT", "/listing", listing)] {

@@ -35,9 +35,11 @@ fn respond(request: &Request, stream: &TcpStream, receiver: &Mutex<Receiver>) ->
 fn open_sale(directory: &tempfile::TempDir, receiver: &Arc<Mutex<Receiver>>) -> TestSale {
     let shared = Arc::clone(receiver);
     let address = http::serve(move |request, stream| respond(&request, stream, &shared));
-    let mut config = String::from("[post]\ninside = [\"127.0.0.1\"]\n");
+    let mut config = String::from("[notifications]\nallow_private = [\"127.0.0.1\"]\n");
     for name in ["orders", "paper", "mail", "invoices", "accounting"] {
-        config += &format!("[[post.destinations]]\nname = {name:?}\ncarries = {name:?}\n");
+        let carries = if name == "mail" { "email" } else { name };
+        config +=
+            &format!("[[notifications.destinations]]\nname = {name:?}\ncarries = {carries:?}\n");
         config += &match name {
             "orders" | "paper" => format!(
                 "to = \"http://{address}\"\nsecret = \"whsec_{}\"\ntimeout_ms = 1000\npartner = \"Shop\"\n",
@@ -46,7 +48,7 @@ fn open_sale(directory: &tempfile::TempDir, receiver: &Arc<Mutex<Receiver>>) -> 
             _ => format!("to = \"file:{}/{name}\"\n", directory.path().display()),
         };
     }
-    let policy = "post = [\"orders\", \"paper\", \"mail\", \"invoices\", \"accounting\"]\nreminder = { at = 2020-01-01T00:00:00Z, sale_opens = 2099-01-01T10:00:00Z }";
+    let policy = "notifications = [\"orders\", \"paper\", \"mail\", \"invoices\", \"accounting\"]\nreminder = { at = 2020-01-01T00:00:00Z, sale_opens = 2099-01-01T10:00:00Z }";
     TestSale::open(toml::from_str(&config).unwrap(), policy)
 }
 
@@ -96,7 +98,8 @@ fn every_message_arrives_despite_receiver_failures() {
         });
     }
     // The stall is reported. Then the receiver answers 503, and a new leader keeps retrying.
-    let webhook_status = |sale: &TestSale| sale.ctl("post show EVENT")["destinations"][0].take();
+    let webhook_status =
+        |sale: &TestSale| sale.ctl("notifications show EVENT")["destinations"][0].take();
     until("the slow receiver is listed", || {
         let status = webhook_status(&sale);
         let error = status["last_trouble"].as_str()?;
@@ -159,7 +162,7 @@ fn every_message_arrives_despite_receiver_failures() {
     sale.block_on(sale.shop.buy(1));
     assert_eq!(drain(&sale, 422)["set_aside"].as_array().unwrap().len(), 1);
     drain(&sale, 200);
-    sale.ctl("post rewind EVENT orders --through 0");
+    sale.ctl("notifications redeliver EVENT orders --through 0");
     assert_eq!(drain(&sale, 200)["set_aside"], serde_json::json!([]));
     let redelivered = received();
     assert_eq!((&redelivered[..3], redelivered.len()), (&first[..], 4));

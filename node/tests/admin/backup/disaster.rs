@@ -6,7 +6,7 @@ use super::*;
 const EMAILS: [&str; 2] = ["ada@example.org", "bob@example.org"];
 
 fn count_entries(local: &LocalCluster, email: &str) -> usize {
-    let found = post(local, "/v1/subjects/search", json!({ "mail": email }));
+    let found = post(local, "/v1/subjects/search", json!({ "email": email }));
     found["entries"].as_array().unwrap().len()
 }
 
@@ -47,7 +47,7 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     };
     later[1] = reissue(&later[1]);
     let reissued = reissue(&ada);
-    let erased = post(&old, "/v1/subjects/erase", json!({ "mail": EMAILS[0] }));
+    let erased = post(&old, "/v1/subjects/erase", json!({ "email": EMAILS[0] }));
     call(&old, "DELETE", &format!("/v1/keys/{key}"), json!({}));
     let revision = old.api().event_linearizable(event).unwrap().revision;
     until_backed_up(&config);

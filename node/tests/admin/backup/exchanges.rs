@@ -39,7 +39,7 @@ fn half_an_exchange_is_completed_and_listed_until_dismissed() {
         let found = post(
             &new,
             "/v1/subjects/search",
-            json!({ "mail": "ada@example.org" }),
+            json!({ "email": "ada@example.org" }),
         );
         (found["entries"].as_array()?.len() == 2).then_some(())
     });

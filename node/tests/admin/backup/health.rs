@@ -93,7 +93,7 @@ fn older_copy_of_a_node_never_writes_into_its_backup() {
     // An erasure purges the log, including the entry that revealed the divergence.
     confirm(&local, event, hold(&local, event, 1), "ada@example.org");
     (2..5).for_each(|seat| drop(sell(&local, event, seat)));
-    let person = json!({ "mail": "ada@example.org" });
+    let person = json!({ "email": "ada@example.org" });
     post(&local, "/v1/subjects/erase", person);
     until_logged(&local, 0, "erased data is scrubbed");
     local.kill(0);

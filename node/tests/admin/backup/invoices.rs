@@ -87,7 +87,7 @@ fn invoices_never_change_and_a_restore_starts_a_new_series() {
     let erased = post(
         &local,
         "/v1/subjects/erase",
-        json!({ "mail": "1@buyer.example" }),
+        json!({ "email": "1@buyer.example" }),
     );
     let first = get(&local, "/v1/invoices")["invoices"][0].take();
     assert_eq!(

@@ -76,11 +76,11 @@ pub fn start_with_provider(config: &mut Config) -> LocalCluster {
         listen: config.payment.providers[0].address.clone(),
         secret: SECRET.into(),
         // The webhook URL.
-        news: vec![format!(
-            "http://{}/payments/sandbox/news",
+        webhook_urls: vec![format!(
+            "http://{}/payments/sandbox/webhook",
             local.nodes()[0].http_address
         )],
-        authority: None,
+        ca_cert: None,
         misbehave: 0.0,
         seed: 1,
     };

@@ -4,7 +4,7 @@ use super::*;
 
 fn snapshot_and_purge(local: &LocalCluster, event: u64) {
     // The scrub that follows an erasure snapshots every group and purges its log.
-    let subject = json!({ "mail": "ada@example.org" });
+    let subject = json!({ "email": "ada@example.org" });
     post(local, "/v1/subjects/erase", subject);
     until_logged(local, 0, "erased data is scrubbed");
     sell(local, event, 3);

@@ -81,7 +81,7 @@ fn refunds_prices_scans_and_open_payments_are_reinstated_with_providers_enabled(
     );
     let path = format!("/v1/orders/{}", refunded["order_id"].as_str().unwrap());
     assert_eq!(get(&new, &path)["state"], "cancelled");
-    let query = json!({ "mail": "ada@example.org" });
+    let query = json!({ "email": "ada@example.org" });
     let found = post(&new, "/v1/subjects/search", query);
     assert_eq!(found["entries"].as_array().unwrap().len(), 2);
     until_backed_up(&spare.config);

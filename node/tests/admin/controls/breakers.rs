@@ -43,7 +43,7 @@ fn open_breakers_defer_and_lose_nothing() {
     let (dir, provider) = (tempfile::tempdir().unwrap(), Provider::new().unwrap());
     let [closed_port, ..] = ports::reserve(|_| false).unwrap();
     let config = format!(
-        "[[post.destinations]]\nname = 'orders'\ncarries = 'orders'\nto = 'file:{}'\n\
+        "[[notifications.destinations]]\nname = 'orders'\ncarries = 'orders'\nto = 'file:{}'\n\
          [[access.captchas]]\nservice = 'turnstile'\nsite_key = 'site'\nsecret = 'secret'\nasks = 'everybody'\n\
          address = 'http://127.0.0.1:{closed_port}/'\n",
         dir.path().display()
@@ -54,7 +54,8 @@ fn open_breakers_defer_and_lose_nothing() {
     let _provider = provider.start(Path::new(ONSALE), &shop.local, 0.0).unwrap();
     let api = shop.local.api();
     api.set_prices(shop.event, PRICES).unwrap();
-    api.set_policy(shop.event, "post = 'orders'").unwrap();
+    api.set_policy(shop.event, "notifications = 'orders'")
+        .unwrap();
     let unknown = shop.ctl("breakers close stripe").unwrap_err();
     assert!(
         unknown.contains("payment:sandbox, post:orders"),

@@ -1,4 +1,4 @@
-//! Feature flags (`ctl release`) apply to their share of buyers, do not change the result of a retry, and are rolled
+//! Feature flags (`ctl flags`) apply to their share of buyers, do not change the result of a retry, and are rolled
 //! back if they cause failures.
 
 use std::cell::RefCell;
@@ -29,7 +29,7 @@ impl Shop {
 
     /// Changes a feature flag, and waits until the shop's node returns `value` for the first buyer.
     fn set_flag(&self, args: &str, value: Option<u32>) {
-        self.ctl(&format!("release {args}")).unwrap();
+        self.ctl(&format!("flags {args}")).unwrap();
         let name = args.split(' ').nth(1).unwrap();
         until(args, || {
             (self.flag(self.event, &buyer(0), name) == value).then_some(())
@@ -51,11 +51,14 @@ fn hold_time_flag_applies_to_its_buyers_but_not_to_retries() {
         ("set hold-time --value 120 --channel 77", "channel 77"),
         ("off shop-cart", "no feature flag shop-cart"),
     ] {
-        let error = shop.ctl(&format!("release {invalid}")).unwrap_err();
+        let error = shop.ctl(&format!("flags {invalid}")).unwrap_err();
         assert!(error.contains(expected), "{error}");
     }
-    shop.ctl("release set hold-time --value 120").unwrap();
-    assert_eq!(shop.get(0, "/v1/releases")["releases"][0]["percent"], 1.0);
+    shop.ctl("flags set hold-time --value 120").unwrap();
+    assert_eq!(
+        shop.get(0, "/v1/feature-flags")["releases"][0]["percent"],
+        1.0
+    );
     shop.set_flag("off hold-time", None);
     // A retried hold keeps its deadline, whether the flag was switched on or off in between.
     let [before, during] = [(); 2].map(|()| best_hold(shop.event, 1));
@@ -73,7 +76,7 @@ fn hold_time_flag_applies_to_its_buyers_but_not_to_retries() {
     assert_eq!(shop.hold(&during).unwrap().deadline_ms, short.deadline_ms);
 
     // At 50%, exactly the buyers for whom the flag is reported get the short hold.
-    shop.ctl("release set hold-time --percent 50").unwrap();
+    shop.ctl("flags set hold-time --percent 50").unwrap();
     let is_on = |i| shop.flag(shop.event, &buyer(i), "hold-time").is_some();
     until("the flag is on", || (0..60).any(is_on).then_some(()));
     let start_ms = now_ms();
@@ -98,7 +101,7 @@ fn join_challenge_applies_to_one_event(shop: &Shop) {
     };
     let try_join = |join: &pb::JoinRequest| shop.call::<_, pb::JoinResponse>("join", join);
     until("a visitor joins unchallenged", || try_join(&join).ok());
-    let set = "release set join-challenge --value 4 --percent 100 --event";
+    let set = "flags set join-challenge --value 4 --percent 100 --event";
     shop.ctl(&format!("{set} {}", join.event_id)).unwrap();
     join.visitor = buyer(1).to_vec().into();
     until("the flag is on", || {
@@ -120,21 +123,21 @@ fn failing_flag_is_rolled_back_on_all_nodes_until_overridden() {
     let shop = Shop::open(Config::default());
     // This exceeds the event's maximum hold lifetime, so holds with the flag are rejected.
     shop.set_flag("set hold-time --value 80000 --percent 100", Some(80_000));
-    shop.ctl("release set hold-time --percent 50").unwrap();
+    shop.ctl("flags set hold-time --percent 50").unwrap();
     let session = RefCell::new(shop.session());
     let sell = || {
         shop.send(&mut session.borrow_mut(), 200, |writer, i, head| {
             writer.place_best(head, &head.key, &buyer(i), 1, &[]);
         })
     };
-    let flag = || shop.get(0, "/v1/releases")["releases"][0].clone();
+    let flag = || shop.get(0, "/v1/feature-flags")["releases"][0].clone();
     // Wait for the counts of the first evaluation window (`on`), and then for the rollback (`returned`). A single wait
     // for both windows could time out on a busy machine.
     for field in ["on", "returned"] {
         until(field, || {
             sell();
             std::thread::sleep(Duration::from_secs(1));
-            let remote = &shop.get(1, "/v1/releases")["releases"][0];
+            let remote = &shop.get(1, "/v1/feature-flags")["releases"][0];
             remote.get(field).or(remote.get("returned")).cloned()
         });
     }
@@ -148,7 +151,7 @@ fn failing_flag_is_rolled_back_on_all_nodes_until_overridden() {
     shop.assert_audited("release hold-time returned: on node 2");
     shop.assert_audited("release hold-time at 50.00 %, value 80000");
     shop.assert_top_shows("a feature flag was rolled back");
-    let refused = shop.ctl("release set hold-time --percent 60").unwrap_err();
+    let refused = shop.ctl("flags set hold-time --percent 60").unwrap_err();
     assert!(refused.contains("calls with it failed"), "{refused}");
     shop.set_flag("set hold-time --percent 100 --value 90 --again", Some(90));
     shop.set_flag("remove hold-time", None);

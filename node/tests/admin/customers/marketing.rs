@@ -146,7 +146,7 @@ fn consent_lasts_from_confirmation_to_withdrawal_or_erasure(node: &TestNode) {
     );
     assert_eq!(len(&node.post(&format!("{path}/export"), "")["entries"]), 2);
     assert_eq!(
-        node.post("/v1/subjects/erase", &json!({ "mail": mail }).to_string())["erased"],
+        node.post("/v1/subjects/erase", &json!({ "email": mail }).to_string())["erased"],
         6
     );
     assert_eq!(

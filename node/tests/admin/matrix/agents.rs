@@ -390,7 +390,7 @@ fn exclusion_confines_a_key_for_all_orders() {
         };
         let statuses = [
             status("GET", &format!("orders/{order}/tickets"), ""),
-            status("GET", "gate/kit", ""),
+            status("GET", "gate/bundle", ""),
             status("POST", "counter/holds", free),
         ];
         assert_eq!(statuses, expected, "{organiser}");

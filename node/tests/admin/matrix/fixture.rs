@@ -30,8 +30,8 @@ pub const PRICES: &str = "currency = \"EUR\"\ntype = { id = \"adult\" }\nprices 
 pub const ROOM: &str =
     r#"{"lobby_at": "2020-01-01T10:00:00Z", "opens_at": "2099-01-01T11:00:00Z"}"#;
 pub const VISITOR: Bytes = Bytes::from_static(b"1001");
-pub const POLICY: &str = r#"handover = "free"
-post = "mail"
+pub const POLICY: &str = r#"transfer = "free"
+notifications = "mail"
 sellers = { partner = 1, kind = "point of sale" }
 reminder = { at = 2098-01-01T00:00:00Z, sale_opens = 2099-01-01T00:00:00Z }
 "#;
@@ -100,7 +100,7 @@ impl TestNode {
         let keys_url = start_issuer();
         // Buyers have no email address by default, so nothing is written to this directory.
         let post = concat!(
-            "post.destinations = [{ name = 'mail', carries = 'mail', to = 'file:",
+            "notifications.destinations = [{ name = 'mail', carries = 'email', to = 'file:",
             env!("CARGO_TARGET_TMPDIR"),
             "' }]"
         );
@@ -120,7 +120,7 @@ impl TestNode {
         }];
         base.sale.move_pause_max_ms = 20_000;
         base.node.log_filter = "info,onsale=trace".into();
-        base.post.inside = vec!["127.0.0.1".into()];
+        base.notifications.allow_private = vec!["127.0.0.1".into()];
         base.node.site = "west".into();
         adjust(&mut base);
         let local = start(1, base);

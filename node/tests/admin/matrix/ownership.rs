@@ -39,7 +39,7 @@ fn organiser_cannot_raise_the_cost_of_a_funded_rule() {
     // The organiser may remove the discount, but only an operator may add it back.
     assert_eq!(status("PUT", "/prices", PRICES), 200);
     assert_eq!(
-        status("PUT", "/policy", &format!("{policy}\nhandover = 'none'")),
+        status("PUT", "/policy", &format!("{policy}\ntransfer = 'none'")),
         200
     );
     assert_eq!(status("PUT", "/prices", &list), 403);
@@ -154,7 +154,7 @@ fn box_office_handles_only_the_orders_in_its_scope() {
         let get = |tail| node.call_as(&key, "GET", &format!("{event}/{tail}"), "");
         assert_eq!(get("leases").text().contains(lease), partner == 1);
         // These routes cover the whole event, so they need access to all orders. Partner 1 has access only to its own.
-        for tail in ["unusual", "emails", "gate/kit", "gate/updates"] {
+        for tail in ["unusual", "emails", "gate/bundle", "gate/updates"] {
             assert_eq!(
                 get(tail).status == 200,
                 in_scope && partner != 1,

@@ -1,7 +1,6 @@
 //! The HTTP routes as rows of the permission matrix, each with a sample request that succeeds.
 
 use onsale_actors::codec::snapshot;
-use onsale_api::aliases::standard_route;
 use onsale_backup::reapply::Recording;
 use onsale_http::Policy;
 use onsale_mocks::smtp::Smtp;
@@ -29,8 +28,6 @@ const SCANNER: &str = r#"{"role": "scanner", "organiser": "Opera"}"#;
 struct Route {
     method: &'static str,
     path: &'static str,
-    /// The pattern that is requested: `path` or its alias.
-    requested: &'static str,
     policy: Policy,
 }
 
@@ -38,18 +35,9 @@ pub fn rows() -> impl Iterator<Item = Box<dyn Row>> {
     let route = |(method, path, policy): (String, _, _)| Route {
         method: method.leak(),
         path,
-        requested: path,
         policy,
     };
     let mut routes: Vec<_> = onsale_http::policies().into_iter().map(route).collect();
-    let alias = |route: &Route| {
-        standard_route(route.path).map(|requested| Route {
-            requested,
-            ..*route
-        })
-    };
-    let mut aliases: Vec<_> = routes.iter().filter_map(alias).collect();
-    routes.append(&mut aliases);
     // Node routes run late, because nodes that are added but never start would block an upgrade.
     routes.sort_by_key(|route| {
         let is_about_nodes = route.path.starts_with("/v1/nodes");
@@ -60,7 +48,7 @@ pub fn rows() -> impl Iterator<Item = Box<dyn Row>> {
 
 impl Row for Route {
     fn name(&self) -> String {
-        format!("{} {}", self.method, self.requested)
+        format!("{} {}", self.method, self.path)
     }
 
     /// Returns the status and reason with which this route must refuse the credential, or `None` if it must allow it.
@@ -122,7 +110,7 @@ impl Row for Route {
     }
 
     fn sample<'a>(&self, node: &'a TestNode) -> Sample<'a> {
-        let (method, path, pattern) = (self.method, self.filled_path(node), self.requested);
+        let (method, path, pattern) = (self.method, self.filled_path(node), self.path);
         let body = self.body(node, &path);
         Box::new(move |credential| {
             let mut request = ApiCall::anonymous(method, &path).body(&body);
@@ -217,7 +205,7 @@ impl Route {
         }
         // The event is created only if one of the path's parameters needs it.
         let event = std::cell::LazyCell::new(|| self.prepare_event(node));
-        let parts = self.requested.split('/').map(|part| match part {
+        let parts = self.path.split('/').map(|part| match part {
             "{event_id}" => event.to_string(),
             "{destination}" => "mail".into(),
             "{order_id}" if self.path.ends_with("/membership") => {
@@ -570,7 +558,7 @@ impl Route {
             (_, "/cancel") => json!({ "name": "Aida" }),
             ("POST", "/sections/status") => json!({ "status": "open", "sections": [0] }),
             (_, "/postpone") => json!({ "starts_at": "2099-06-01", "answer_until": "2099-01-01" }),
-            (_, "/orders/{order_id}/take-back") => json!({ "reason": "ill" }),
+            (_, "/orders/{order_id}/refund") => json!({ "reason": "ill" }),
             (_, "/orders/{order_id}/reversals/{index}/note") => json!({ "note": "Wrong night" }),
             (
                 _,
@@ -591,7 +579,9 @@ impl Route {
             (_, "/orders/{order_id}/refund-paid") => json!({ "amount": "1" }),
             (_, "/debts/{debt_id}/paid") => json!({ "kind": "refund", "amount": "1" }),
             (_, "/orders/{order_id}/receipts") => json!({ "destination": "mail", "text": "sent" }),
-            (_, "/post/{destination}/rewind" | "/unusual/review") => json!({ "through": 0 }),
+            (_, "/notifications/{destination}/redeliver" | "/unusual/review") => {
+                json!({ "through": 0 })
+            }
             (_, "/notifications/{destination}/resend" | "/notifications/{destination}/dismiss") => {
                 json!({ "all": true })
             }
@@ -603,8 +593,8 @@ impl Route {
             }
             (_, "/gate/scans") => json!({ "scans": [] }),
             (_, "/ledger/holders") => json!({ "account": "sandbox", "holder": "platform" }),
-            (_, "/books/close") => json!({}),
-            (_, "/books/transfers") => {
+            (_, "/ledger/close") => json!({}),
+            (_, "/ledger/transfers") => {
                 json!({ "kind": "organiser_paid", "amount": "1", "reference": "r" })
             }
             ("POST", "/series") => json!({ "every": "day", "count": 2 }),
@@ -654,7 +644,7 @@ impl Route {
             }
             (_, "/v1/shedding") => json!({}),
             (_, "/v1/breakers") => json!({ "name": "post:mail" }),
-            (_, "/v1/releases") => json!({ "name": "shop-cart", "tolerance": 100 }),
+            (_, "/v1/feature-flags") => json!({ "name": "shop-cart", "tolerance": 100 }),
             (_, "/v1/groups/{group_id}/transfer") => json!({ "to": 1 }),
             (_, "/v1/invitations") => {
                 json!({ "id": format!("{:032x}", unique_number()), "sealed": "AAAA" })

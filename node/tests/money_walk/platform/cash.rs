@@ -132,7 +132,7 @@ impl Walk<'_> {
         let sign = if amount < 0 { "-" } else { "" };
         entry["amount"] = json!(format!("{sign}{}", decimal(amount.abs())));
         entry["reference"] = json!(id_text(&self.site.next_id()));
-        self.site.post(event, "books/transfers", entry);
+        self.site.post(event, "ledger/transfers", entry);
     }
 
     /// Pays a party from the platform's bank account, and records it. A negative amount is paid in.
@@ -148,8 +148,10 @@ impl Walk<'_> {
 
     /// Returns what an event's settlement tells the platform to pay.
     fn payouts(&self, event: Event) -> Amounts {
-        let (settlement, mut payouts) =
-            (self.site.get(event, "books/settlement"), Amounts::default());
+        let (settlement, mut payouts) = (
+            self.site.get(event, "ledger/settlement"),
+            Amounts::default(),
+        );
         for row in rows(&settlement["payouts"]) {
             let organiser = [OPERA, CLUB].into_iter().find(|it| row["organiser"] == *it);
             payouts.add(organiser.unwrap(), row["net"].as_i64().unwrap());
@@ -244,8 +246,8 @@ pub(super) fn close_period(walk: &mut Walk<'_>) -> Result<()> {
     let mut reports = Vec::from([OPERA, CLUB].map(|it| (it, accounting.clone(), "rows")));
     for event in &walk.events {
         walk.site
-            .post(*event, "books/close", json!({ "until": end }));
-        let route = format!("events/{}/books/settlement?until={end}", event.id);
+            .post(*event, "ledger/close", json!({ "until": end }));
+        let route = format!("events/{}/ledger/settlement?until={end}", event.id);
         reports.extend(
             ["organiser", "time_zone", "accounts", "payouts"]
                 .map(|it| (PLATFORM, route.clone(), it)),

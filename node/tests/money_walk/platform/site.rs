@@ -80,7 +80,7 @@ impl Site {
         stripe[CLUB].server.store().connected = "acct_1";
         let mut config = Config::default();
         config.payment.providers = vec![stripe[PLATFORM].config.clone()];
-        config.post.inside = vec!["127.0.0.1".into()];
+        config.notifications.allow_private = vec!["127.0.0.1".into()];
         let local = crate::support::nodes::start(1, config);
         let partners = ["Shop", "Reseller"].map(|name| {
             let (key, runtime) = (

@@ -37,7 +37,7 @@ impl Site {
     pub fn start(nodes: usize, allow_private: &[&str]) -> (Site, Organiser, Organiser) {
         let (mut base, sandbox) = (Config::default(), TestEnv::new("sandbox"));
         base.payment.providers = vec![sandbox.config.clone()];
-        base.post.inside = allow_private.iter().map(|it| (*it).into()).collect();
+        base.notifications.allow_private = allow_private.iter().map(|it| (*it).into()).collect();
         Site::on(crate::support::nodes::start(nodes, base), sandbox)
     }
 

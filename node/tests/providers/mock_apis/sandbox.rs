@@ -26,8 +26,8 @@ impl Sandbox {
         let args = onsale_tools::sandbox::Args {
             listen: listen.clone(),
             secret: SECRET.into(),
-            news: vec![format!("{api}/news")],
-            authority: None,
+            webhook_urls: vec![format!("{api}/news")],
+            ca_cert: None,
             misbehave: 0.0,
             seed: 1,
         };

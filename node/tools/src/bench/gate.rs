@@ -148,7 +148,7 @@ fn scan_offline(
     report: &mut GateReport,
 ) -> anyhow::Result<()> {
     let start = Instant::now();
-    let bundle = api.read(event, "gate/kit")?;
+    let bundle = api.read(event, "gate/bundle")?;
     (report.kit_bytes, report.kit_s) = (bundle.len(), start.elapsed().as_secs_f64());
     let bundle: OfflineBundle = serde_json::from_slice(&bundle)?;
     let (at_ms, mut scans) = (bundle.kit.made_at_ms, Vec::new());

@@ -12,7 +12,7 @@ use anyhow::{Context as _, bail};
 use bytes::Bytes;
 use futures::stream::{self, FuturesUnordered};
 use futures::{StreamExt as _, TryStreamExt as _};
-use onsale_api::requests::{ArmQueue, MoveQueue};
+use onsale_api::requests::{EnableQueue, MoveQueue};
 use onsale_cluster::components::Net;
 use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use onsale_proto::channel::v1::session_call::Call;
@@ -151,14 +151,14 @@ pub async fn open(local: &LocalCluster, visitors: u64) -> anyhow::Result<Room> {
             plan: &venue::plan("Benchmark queue", 1, 20_000),
             dedupe: false,
         })?;
-        let queue = ArmQueue {
+        let queue = EnableQueue {
             lobby_at: time_in(Duration::ZERO),
             opens_at: time_in(LOBBY_DURATION),
             beacon: false,
-            pass_life_s: 600,
+            pass_ttl_s: 600,
             pass_tickets: 8,
             per_minute: None,
-            at_the_desk: None,
+            max_active: None,
             hold_ms: 250,
             lanes: Vec::new(),
             high_demand: false,

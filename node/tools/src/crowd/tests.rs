@@ -62,12 +62,3 @@ fn run_ends_when_there_are_more_seats_than_buyers() {
     assert_eq!(tally.tickets[Kind::Bought as usize], 3);
     assert_eq!(tally.found_no_seats, 0);
 }
-
-#[test]
-fn runs_flag_accepts_its_released_name() {
-    for flag in ["--runs", "--nights"] {
-        let command = <Args as clap::Args>::augment_args(clap::Command::new("crowd"));
-        let matches = command.try_get_matches_from(["crowd", flag, "7"]).unwrap();
-        assert_eq!(matches.get_one::<u64>("nights"), Some(&7));
-    }
-}

@@ -176,7 +176,7 @@ pub fn reconcile(
     results: &mut AfterSale,
 ) -> anyhow::Result<()> {
     let (api, statement) = (local.api(), provider.statement_file()?);
-    let movements = api.read(event, "books/movements")?;
+    let movements = api.read(event, "ledger/movements")?;
     let reconcile = |name: &str, statement: &str| {
         let file = local.folder().join(name);
         std::fs::write(&file, statement)?;
@@ -204,7 +204,7 @@ pub fn reconcile(
 
 /// Returns the balance of each account in an event's ledger.
 pub fn balances(api: &Api, event: u64) -> anyhow::Result<BTreeMap<String, i64>> {
-    let ledger: Value = serde_json::from_slice(&api.read(event, "books")?)?;
+    let ledger: Value = serde_json::from_slice(&api.read(event, "ledger")?)?;
     let rows = ledger["balances"].as_array().into_iter().flatten();
     let balance =
         |row: &Value| Some((row["account"].as_str()?.to_owned(), row["amount"].as_i64()?));

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use onsale_api::requests::ArmQueue;
+use onsale_api::requests::EnableQueue;
 use onsale_audit::waiting_room::{Content, Evidence, Visitor};
 use onsale_proto::channel::v1::{Place, VisitorPhase};
 use tokio::sync::mpsc;
@@ -55,17 +55,17 @@ pub fn lobby_time(visitors: u64) -> Duration {
 }
 
 /// Returns the settings of a waiting room that admits at most `per_s` visitors a second.
-pub fn room(visitors: u64, per_s: f64) -> ArmQueue {
-    ArmQueue {
+pub fn room(visitors: u64, per_s: f64) -> EnableQueue {
+    EnableQueue {
         high_demand: false,
         lobby_at: time_in(Duration::ZERO),
         opens_at: time_in(lobby_time(visitors)),
         beacon: false,
-        pass_life_s: PASS_TTL_S,
+        pass_ttl_s: PASS_TTL_S,
         pass_tickets: PASS_TICKETS,
         per_minute: Some((per_s * 60.0).ceil() as u32),
         // There is no limit on the number of visitors with an unused pass.
-        at_the_desk: None,
+        max_active: None,
         hold_ms: 1_000,
         lanes: Vec::new(),
     }

@@ -218,7 +218,6 @@ fn create_events(program: &Path, local: &LocalCluster) -> anyhow::Result<Vec<u64
         .args(["ctl", "--url", &url, "--json", "events", "apply", "--yes"])
         .arg(dir.path().join("events/season.toml"))
         .env("ONSALE_KEY", local.operator_key())
-        .env_remove("ONSALE_AUTHORITY")
         .env_remove("ONSALE_CA_CERT")
         .env_remove("ONSALE_CERTIFICATE")
         .output()

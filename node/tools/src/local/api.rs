@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow, bail};
 use onsale_api::requests::{
-    ArmQueue, MoveQueue, Note, QueueSettings, SeatList, Span, Trust, TrustPurpose,
+    EnableQueue, MoveQueue, Note, QueueSettings, SeatList, Span, Trust, TrustPurpose,
 };
 use onsale_api::responses::{Applied, Blocked, Earnings, Payments, Queue, Upgrade};
 use onsale_api::timestamp;
@@ -280,7 +280,7 @@ impl Api {
     }
 
     /// Enables the waiting room of an event that is not yet on sale.
-    pub fn enable_waiting_room(&self, event: u64, queue: &ArmQueue) -> anyhow::Result<()> {
+    pub fn enable_waiting_room(&self, event: u64, queue: &EnableQueue) -> anyhow::Result<()> {
         let path = format!("/v1/events/{event}/queue");
         self.call_raw(Method::Post, &path, &serde_json::to_vec(queue)?)
             .context("cannot enable the waiting room")?;
@@ -295,7 +295,7 @@ impl Api {
             closed: queue.closed,
             per_minute: queue.per_minute,
             // The limit on the number of admitted visitors with an unused pass.
-            at_the_desk: queue.at_the_desk_max,
+            max_active: queue.at_the_desk_max,
             hold_ms: queue.hold_ms,
             weights: Vec::new(),
         };

@@ -77,9 +77,8 @@ impl Provider {
         directory: &Path,
         fault_rate: f64,
     ) -> anyhow::Result<RunningProvider> {
-        // `news` is the released name for webhooks.
         let webhooks =
-            nodes.map(|address| format!("--news=http://{address}/payments/sandbox/news"));
+            nodes.map(|address| format!("--webhook-url=http://{address}/payments/sandbox/webhook"));
         let mut arguments = vec![
             "sandbox-pay".to_owned(),
             format!("--listen={}", self.address),

@@ -22,7 +22,7 @@ rule = [
   { id = 'rest', kind = 'amount', off = 30, codes = 'R', give_rest = true },
   { id = 'coupon', kind = 'percent', off = 10, uses_per_code = 1 },
 ]";
-const POLICY: &str = "[returns]\nladder = [{ before = '0' }]\nexchange = { before = '0' }";
+const POLICY: &str = "[returns]\nrefund_tiers = [{ before = '0' }]\nexchange = { before = '0' }";
 pub const ORGANISER: usize = 3;
 
 #[derive(Clone)]

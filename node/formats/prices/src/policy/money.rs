@@ -22,8 +22,7 @@ pub(super) fn keeps_default_terms(fields: &mut Fields<'_, '_>) -> bool {
 
 impl Parser<'_> {
     pub(super) fn returns(&mut self, fields: &mut Fields<'_, '_>) -> Option<ReturnPolicy> {
-        let value = fields.get_aliased("refund_tiers", "ladder", &mut self.reader);
-        let mut tiers = self.rows(value, ROWS_MAX, Self::tier);
+        let mut tiers = self.rows(fields.get("refund_tiers"), ROWS_MAX, Self::tier);
         tiers.sort_by_key(|tier| Reverse(tier.before_ms));
         let mut pairs = tiers.windows(2);
         if pairs.any(|pair| pair[0].before_ms == pair[1].before_ms) {

@@ -78,7 +78,7 @@ impl Connector {
     pub fn new(config: &DestinationConfig, server: Server) -> Result<Self, String> {
         let mut roots = RootCertStore::empty();
         // One unreadable certificate must not make a whole trust store unusable.
-        roots.add_parsable_certificates(trust::ca_certs(&config.authority)?);
+        roots.add_parsable_certificates(trust::ca_certs(&config.ca_cert)?);
         let tls = ClientConfig::builder_with_provider(trust::crypto_provider())
             .with_safe_default_protocol_versions()
             .map_err(|error| format!("to: cannot set up TLS: {error}"))?;

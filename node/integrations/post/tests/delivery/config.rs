@@ -3,12 +3,11 @@
 use onsale_post::Config;
 use serde_json::{Value, json};
 
-/// Returns a valid configuration with one key of its destination replaced. "hush" stands for a secret, and `inside` is
-/// the allowlist of private hosts.
+/// Returns a valid configuration with one key of its destination replaced. "hush" stands for a secret.
 fn config_with(key: &str, value: Value) -> serde_json::Result<Config> {
     let mut destination = json!({ "name": "a", "to": "https://a.example/hush", "secret": "hush" });
     destination[key] = value;
-    serde_json::from_value(json!({ "inside": ["Printer"], "destinations": [destination] }))
+    serde_json::from_value(json!({ "allow_private": ["Printer"], "destinations": [destination] }))
 }
 
 #[test]
@@ -44,7 +43,7 @@ fn table_is_validated_as_a_whole() {
     config.check().unwrap();
     config.destinations.push(config.destinations[0].clone());
     assert!(config.check().unwrap_err().contains("twice"));
-    config.inside.push("10.0.0.0/33".into());
+    config.allow_private.push("10.0.0.0/33".into());
     let error = config.check().unwrap_err();
     assert!(error.starts_with("notifications.allow_private"));
 }

@@ -21,7 +21,7 @@ fn open(destination: DestinationConfig) -> Arc<dyn Adapter> {
 fn open_with(allowlist: &[&str], mut destination: DestinationConfig) -> Arc<dyn Adapter> {
     destination.name = "test".into();
     let config = Config {
-        inside: allowlist.iter().map(ToString::to_string).collect(),
+        allow_private: allowlist.iter().map(ToString::to_string).collect(),
         destinations: vec![destination],
         ..Default::default()
     };

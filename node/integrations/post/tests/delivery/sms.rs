@@ -192,7 +192,7 @@ fn settings_error_names_its_key() {
     let template =
         |variable: &str| json!({ "cancelled": { "code": "SMS_1", "variables": [variable] } });
     for (name, key, value) in [
-        ("twilio", "carries", json!("mail")),
+        ("twilio", "carries", json!("email")),
         ("twilio", "to", json!("file:sms")),
         ("twilio", "to", json!("http://sms.example")),
         ("twilio", "user", json!("a:b")),
@@ -208,7 +208,7 @@ fn settings_error_names_its_key() {
         settings[key] = value;
         let destination: DestinationConfig = serde_json::from_value(settings).unwrap();
         let config = Config {
-            inside: vec!["127.0.0.1".into()],
+            allow_private: vec!["127.0.0.1".into()],
             destinations: vec![destination],
             ..Default::default()
         };

@@ -30,7 +30,7 @@ const SCRIPT: [&str; 7] = [
 
 pub fn relay(port: u16) -> DestinationConfig {
     DestinationConfig {
-        carries: PayloadKind::Mail,
+        carries: PayloadKind::Email,
         to: format!("smtp://127.0.0.1:{port}"),
         from: "Shop <shop@shop.example>".into(),
         user: "shop".into(),
@@ -322,7 +322,7 @@ fn both_kinds_of_tls_check_the_name() {
             });
             let outcome = open(DestinationConfig {
                 to: format!("{scheme}://localhost:{port}"),
-                authority: ca_cert,
+                ca_cert,
                 ..relay(port)
             })
             .deliver(&message());

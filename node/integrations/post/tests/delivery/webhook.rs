@@ -107,7 +107,7 @@ fn tls_needs_a_trusted_certificate() {
         let port = serve(move |stream| receive(identity.wrap(stream), "200 OK"));
         let outcome = open(DestinationConfig {
             to: format!("https://localhost:{port}"),
-            authority: ca_cert,
+            ca_cert,
             ..hook(port)
         })
         .deliver(&message());

@@ -5,6 +5,14 @@ import { has, money, t, word } from "../text.js";
 /** One changed value in a record's subject. */
 const VALUE = /(?:^|; )(\w+): ("(?:[^"\\]|\\.)*") → ("(?:[^"\\]|\\.)*")/g;
 
+/** The texts of renamed routes. They are named after the former paths, which older records still contain. */
+const TEXT_NAMES = new Map([
+  ["feature-flags", "releases"],
+  ["ledger.close", "books.close"],
+  ["ledger.transfers", "books.transfers"],
+  ["orders.refund", "orders.take-back"],
+]);
+
 /**
  * Names a request after the longest beginning of its path that has a text.
  * @param {string} route
@@ -13,7 +21,8 @@ export function actionName(route) {
   const [method, path = ""] = route.split(" ");
   const parts = path.replace(/^\/v1\/(events\/\{event_id\}\/)?/, "").split("/");
   const words = parts.filter((part) => !part.startsWith("{"));
-  const key = words.map((_, at) => `audit.action.${words.slice(0, at + 1).join(".")}`).findLast(has);
+  const names = words.map((_, at) => words.slice(0, at + 1).join("."));
+  const key = names.map((name) => `audit.action.${TEXT_NAMES.get(name) ?? name}`).findLast(has);
   if (!key) return route;
   if (method === "POST") return t(has(`${key}.new`) && !path.includes("{") ? `${key}.new` : key);
   return t(method === "GET" ? "audit.read" : method === "DELETE" ? "audit.removed" : "audit.changed", { name: t(key) });

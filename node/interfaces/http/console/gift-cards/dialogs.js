@@ -98,7 +98,7 @@ export function convertDialog(page, events) {
 /** @param {OrderView} view */
 export function giftCardRefund({ page, path, order, tariff, season }) {
   async function ask() {
-    const { refund } = await get(`${path}/take-back`);
+    const { refund } = await get(`${path}/refund`);
     formDialog(
       t("gift.refund"),
       [mutedText(t("gift.refund.hint", { amount: money(refund, tariff) })), reasonField()],

@@ -108,15 +108,15 @@ export async function openContactDialog(page, eventId, orderId) {
  */
 function privacyButtons(page, mail) {
   async function download() {
-    const found = await send("POST", "/v1/subjects/export", { mail });
+    const found = await send("POST", "/v1/subjects/export", { email: mail });
     saveFile("personal-data.json", new Blob([JSON.stringify(found, null, 2)], { type: "application/json" }));
   }
   async function erase() {
-    const { entries } = await send("POST", "/v1/subjects/search", { mail });
+    const { entries } = await send("POST", "/v1/subjects/search", { email: mail });
     formDialog(
       t("buyer.erase"),
       [mutedText(t("buyer.erase.hint", { email: mail, entries: entries.length })), mutedText(t("invoices.kept"))],
-      (_, key) => send("POST", "/v1/subjects/erase", { mail }, key).then(page.reload),
+      (_, key) => send("POST", "/v1/subjects/erase", { email: mail }, key).then(page.reload),
       submit(t("buyer.erase"), "danger"),
     );
   }

@@ -60,8 +60,8 @@ async function refundAll({ path, reload }, filter) {
   let sum = 0;
   let done = 0;
   let areReasonsSaved = true;
-  // A GET of `take-back` only quotes the refund; the POST below makes it.
-  for (const one of paths) sum += (await get(`${one}/take-back`)).refund;
+  // A GET of `refund` only quotes the refund; the POST below makes it.
+  for (const one of paths) sum += (await get(`${one}/refund`)).refund;
   const progress = h("p", { role: "status" });
   const label = t("fate.cancel.confirm", { count: paths.length }) + (tariff.currency ? `, ${money(sum, tariff)}` : "");
   formDialog(
@@ -70,7 +70,7 @@ async function refundAll({ path, reload }, filter) {
     async ({ reason }, key) => {
       // A retry resumes at the order that failed. Orders that were refunded meanwhile are skipped.
       for (; done < paths.length; done++) {
-        const refunded = await send("POST", `${paths[done]}/take-back`, { reason }, stepKey(key, done + 1)).catch(
+        const refunded = await send("POST", `${paths[done]}/refund`, { reason }, stepKey(key, done + 1)).catch(
           (error) => {
             if (error.reason !== "ORDER_CANCELLED") {
               // After some refunds, a temporary failure is reported as an unknown outcome, so that the form retries

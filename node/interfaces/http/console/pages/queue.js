@@ -79,7 +79,7 @@ function controls({ path, zone, event }, latest) {
     return send(
       "PUT",
       `${path}/queue`,
-      { paused, closed, per_minute, at_the_desk: at_the_desk_max, hold_ms, ...changes },
+      { paused, closed, per_minute, max_active: at_the_desk_max, hold_ms, ...changes },
       key,
     );
   }

@@ -82,7 +82,7 @@ function closePeriodButton({ path, reload }) {
     formDialog(
       t("money.close"),
       mutedText(t("money.close.hint")),
-      (_, key) => send("POST", `${path}/books/close`, {}, key).then(done),
+      (_, key) => send("POST", `${path}/ledger/close`, {}, key).then(done),
       submit(t("money.close"), "danger"),
     );
   return bar(button(t("money.close"), close));

@@ -80,7 +80,7 @@ function askPayment(page, tariff, { hold_id, places, total }, buyer, onsold) {
         "div",
         { class: "pair" },
         input(t("reserve.name"), "name", { required: true, value: buyer.name }),
-        input(t("column.mail"), "mail", { type: "email", value: buyer.email }),
+        input(t("column.mail"), "email", { type: "email", value: buyer.email }),
       ),
       h(
         "div",
@@ -95,10 +95,10 @@ function askPayment(page, tariff, { hold_id, places, total }, buyer, onsold) {
         input(t("sell.tendered"), "cash", { inputmode: "decimal" }),
       ),
     ],
-    async ({ name, mail, method, cash }, key) => {
+    async ({ name, email, method, cash }, key) => {
       const tendered = method === "cash" && cash.trim() ? minorUnits(cash, tariff.decimals) : total;
       if (!(tendered >= total)) throw new Error(t("sell.tendered.bad", { amount: amount(total) }));
-      const body = { hold_id, total, payment_reference: method, name, mail, phone: buyer.phone ?? "" };
+      const body = { hold_id, total, payment_reference: method, name, email, phone: buyer.phone ?? "" };
       const order = await send("POST", `${page.path}/season/orders`, body, key);
       isSold = true;
       const next = () => {

@@ -144,7 +144,7 @@ export function payment(page, tariff, questions, cart, ondone) {
     const buyer =
       name.value === filledFor?.name && email.value === filledFor.email
         ? {}
-        : { name: name.value, mail: email.value, phone: filledFor?.phone };
+        : { name: name.value, email: email.value, phone: filledFor?.phone };
     ondone(
       await settle(page.path, {
         method: "POST",

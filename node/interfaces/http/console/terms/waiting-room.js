@@ -60,20 +60,20 @@ function editsOf(zone, { queue, settings }, formData) {
           ...times,
           per_minute,
           high_demand,
-          pass_life_s: Math.round(Number(formData.minutes) * 60),
+          pass_ttl_s: Math.round(Number(formData.minutes) * 60),
           pass_tickets: Number(formData.tickets),
         },
       },
     ];
   }
   // The request that sets the pace replaces these settings too, so they are sent back unchanged.
-  const { paused, closed, at_the_desk_max: at_the_desk, hold_ms } = queue;
+  const { paused, closed, at_the_desk_max: max_active, hold_ms } = queue;
   /** @param {string} key */
   const differs = (key) => formData[key] !== settings[key];
   /** @type {import("../setup/performances.js").Edit[]} */
   const edits = [];
   if (differs("lobby") || differs("opens")) edits.push({ queue_times: times });
-  if (differs("pace")) edits.push({ queue: { paused, closed, at_the_desk, hold_ms, per_minute } });
+  if (differs("pace")) edits.push({ queue: { paused, closed, max_active, hold_ms, per_minute } });
   if (differs("high_demand")) edits.push({ queue_options: { high_demand } });
   return edits;
 }

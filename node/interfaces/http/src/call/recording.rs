@@ -33,7 +33,7 @@ use crate::state::AppState;
 /// POST routes that need no entry of their own, because they only read or make every change through the log.
 const UNRECORDED_POSTS: [&str; 18] = [
     "/v1/audit/checkpoints",
-    "/v1/audit/groups/{group_id}/seals",
+    "/v1/audit/groups/{group_id}/tree-heads",
     "/v1/events/{event_id}/gate/redeem",
     "/v1/events/{event_id}/gate/scans",
     "/v1/events/{event_id}/gate/search",
@@ -76,7 +76,7 @@ const HASHED: &[&str] = &[
     "PATCH /v1/events/{event_id}/series/details",
     "PATCH /v1/events/{event_id}/terms",
     "POST /v1/events",
-    "POST /v1/events/{event_id}/books/close",
+    "POST /v1/events/{event_id}/ledger/close",
     "POST /v1/events/{event_id}/copy",
     "POST /v1/events/{event_id}/plan/moves",
     "POST /v1/events/{event_id}/plan/revisions",

@@ -2,8 +2,6 @@
 
 use std::fs;
 
-use onsale_api::aliases::standard_route;
-
 const PAGE: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
     "/../../../docs/reference/http-api.md"
@@ -21,14 +19,13 @@ fn http_reference_lists_every_route() {
             text +=
                 &format!("\n### {tag}\n\n| Route | Permission | Description |\n|---|---|---|\n");
         }
-        let path = standard_route(route.path).unwrap_or(route.path);
         let right = route
             .policy
             .map(|policy| format!("`{}`", policy.right.name()));
         let right = right.as_deref().unwrap_or("No key");
         text += &format!(
-            "| `{} {path}` | {right} | {} |\n",
-            route.method, route.docs.summary
+            "| `{} {}` | {right} | {} |\n",
+            route.method, route.path, route.docs.summary
         );
     }
     if std::env::var("DOCS").is_ok_and(|mode| mode == "write") {

@@ -15,7 +15,7 @@ use super::{ACME_CA_CERT, CONFIG_DIR, CONFIG_FILE, DATA_DIR, MASTER_KEY, random_
 /// Copies the ACME directory's CA certificates to where the service can read them. Returns whether they are new.
 pub fn copy_roots(file: &Path) -> anyhow::Result<bool> {
     let trust = Trust {
-        authority: Some(file),
+        ca_cert: Some(file),
         ..Trust::default()
     };
     trust.config().context("--acme-ca-cert")?;

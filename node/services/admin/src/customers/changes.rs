@@ -170,7 +170,7 @@ impl Admin {
             ..caller.clone()
         };
         for address in addresses {
-            let query = serde_json::from_value(json!({ "mail": address })).map_err(internal)?;
+            let query = serde_json::from_value(json!({ "email": address })).map_err(internal)?;
             let found = self.find_entries(&confined, &query).await?;
             entries.extend(found.entries().map(|it| (it.event_id, it.number)));
         }

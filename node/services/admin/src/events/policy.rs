@@ -6,7 +6,7 @@ use onsale_actors::SaleHandle;
 use onsale_api::debt_kind::DebtKind;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
-use onsale_api::{price_list, responses, timestamp};
+use onsale_api::{price_list, responses, stored_policy, timestamp};
 use onsale_cluster::map::SaleEntry;
 use onsale_domain::after_sale::EventStatus;
 use onsale_domain::command::Service;
@@ -29,9 +29,10 @@ impl Admin {
         caller: &Operator,
         event_id: u64,
     ) -> Answer<responses::PolicyFile> {
-        let mut source = self
-            .query(event_id, |sale, _| sale.policy().source.clone())
+        let policy = self
+            .query(event_id, |sale, _| Arc::clone(sale.policy()))
             .await?;
+        let mut source = stored_policy::convert_text(&policy.source);
         if !caller.reads_codes() {
             source = self
                 .parse(event_id, move || onsale_prices::redact(&source))

@@ -129,6 +129,7 @@ impl Admin {
             (sale.after_sale_header().fate, sale.price_list(), policy)
         });
         let (status, old_prices, old_policy) = read.await?;
+        let old_policy = onsale_api::stored_policy::convert(&old_policy);
         let (mut is_changed, mut notes) = (false, Vec::new());
         if change.state == Some(SeriesState::Open) || change.published == Some(true) {
             self.require_set_up(event_id)?;

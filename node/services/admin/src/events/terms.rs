@@ -120,7 +120,7 @@ impl Admin {
         Ok(Saved {
             prices: prices.map(|(_, it)| it.source.clone()).unwrap_or_default(),
             known: self.policy_names(&event, &map, None, &policy),
-            policy,
+            policy: onsale_api::stored_policy::convert(&policy),
             map,
             zone: self.zone(event_id),
             starts_at_ms: event.starts_at_ms,

@@ -10,7 +10,7 @@ use onsale_actors::SaleHandle;
 use onsale_actors::sale::RoomReport;
 use onsale_api::operation::{Answer, NewRoom};
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::requests::{ArmQueue, QueueLane, QueueOptions, QueueSettings};
+use onsale_api::requests::{EnableQueue, QueueLane, QueueOptions, QueueSettings};
 use onsale_api::{responses, timestamp};
 use onsale_audit::waiting_room::Evidence;
 use onsale_auth::pass::{PassKey, PassKeys as _, Purpose, Trust};
@@ -94,7 +94,7 @@ impl Admin {
         &self,
         event_id: u64,
         key: IdempotencyKey,
-        settings: ArmQueue,
+        settings: EnableQueue,
     ) -> Answer<responses::Applied> {
         let warning = settings.warning();
         let (is_high_demand, room) = (settings.high_demand, settings.into_domain()?);
@@ -118,7 +118,7 @@ impl Admin {
             is_closed: settings.closed,
             ceilings: AdmissionLimits {
                 per_minute: settings.per_minute,
-                at_the_desk: settings.at_the_desk,
+                at_the_desk: settings.max_active,
                 hold_ms: settings.hold_ms,
             },
             weights: &settings.weights,

@@ -50,7 +50,7 @@ const RECORD_EVERY: Duration = Duration::from_millis(250);
 
 /// The channels of an order's timeline, each with its stored bit in `OutboxEntry::delivered` and its name.
 pub(crate) const CHANNELS: [(PayloadKind, u8, &str); 5] = [
-    (PayloadKind::Mail, 1, "email"),
+    (PayloadKind::Email, 1, "email"),
     (PayloadKind::Sms, 2, "sms"),
     (PayloadKind::Paper, 4, "paper"),
     (PayloadKind::Invoices, 8, "invoice"),
@@ -113,14 +113,14 @@ impl Dispatcher {
             (name, Arc::new(destination))
         });
         let mut defaults = config.destinations.clone();
-        defaults.retain(|it| it.carries == PayloadKind::Mail && it.partner.is_empty());
+        defaults.retain(|it| it.carries == PayloadKind::Email && it.partner.is_empty());
         // Prefer an organiser's own destination to a shared one, and a real email server to a webhook.
         defaults.sort_by_key(|it| (it.organiser.is_empty(), destination::is_webhook(it)));
         Ok(Dispatcher {
             router: Arc::downgrade(router),
             destinations: destinations.collect(),
             defaults,
-            allow_private: config.inside.clone(),
+            allow_private: config.allow_private.clone(),
             stored_servers: Default::default(),
             names: SeatNames::default(),
             resources: Arc::new(Resources::new(config)?),
@@ -178,7 +178,7 @@ impl Dispatcher {
         let (mut shared, mut missing) = (None, Ok(None));
         for name in listed {
             match self.destination(name, organiser) {
-                Ok(it) if it.config.carries != PayloadKind::Mail => {}
+                Ok(it) if it.config.carries != PayloadKind::Email => {}
                 Ok(it) if !serves(&it.config, organiser) => {}
                 Ok(it) => match partner_of(map, &it.config).map_err(|it| it.to_string())? {
                     Some(only) if only == partner => return Ok(Some(it)),
@@ -201,7 +201,7 @@ impl Dispatcher {
 
     pub(crate) fn kind(&self, name: &str) -> Option<PayloadKind> {
         if name == STORED_SERVER {
-            return Some(PayloadKind::Mail);
+            return Some(PayloadKind::Email);
         }
         Some(self.destinations.get(name)?.config.carries)
     }
@@ -287,7 +287,7 @@ impl Destinations for Dispatcher {
             failed: Some(Duration::ZERO),
         };
         if let Ok(destination) = self.destination(&from.destination, &organiser) {
-            let is_smtp = destination.config.carries == PayloadKind::Mail
+            let is_smtp = destination.config.carries == PayloadKind::Email
                 && !destination::is_webhook(&destination.config);
             let stopping = is_smtp.then(|| self.stopping.subscribe());
             let is_stopping = || stopping.as_ref().is_some_and(|it| *it.borrow());
@@ -297,7 +297,7 @@ impl Destinations for Dispatcher {
                     destination.close();
                     return true;
                 }
-                destination.config.carries == PayloadKind::Mail
+                destination.config.carries == PayloadKind::Email
                     && current_server() != initial_server
             };
             if is_stopping() {

@@ -110,13 +110,13 @@ impl Draft {
                 return None;
             }
             // The first event of its basket sends this confirmation.
-            (PayloadKind::Mail, OutboxTopic::Addressed { .. })
+            (PayloadKind::Email, OutboxTopic::Addressed { .. })
                 if sale.shares_basket_email(order?)
                     && sale.order(order?)?.placed_at_ms == entry.at_ms =>
             {
                 return None;
             }
-            (PayloadKind::Mail | PayloadKind::Sms, _)
+            (PayloadKind::Email | PayloadKind::Sms, _)
                 if sale.options().shows_season_code
                     && order.is_some_and(|order| is_sent_by_first_event(sale, order, entry)) =>
             {
@@ -125,7 +125,7 @@ impl Draft {
             // A guest is a recipient other than the buyer, such as a waiting visitor or the recipient of a gift.
             (PayloadKind::Orders, _) if topic.is_for_guest() => return None,
             (PayloadKind::Orders, _) => Subject::Order(read_order()?),
-            (PayloadKind::Mail | PayloadKind::Sms, _) => {
+            (PayloadKind::Email | PayloadKind::Sms, _) => {
                 // From log level 4 on, only a corrected address has this topic, and its confirmation has the new codes.
                 if topic == OutboxTopic::Reissued && entry.has_stable_id {
                     return None;
@@ -159,8 +159,8 @@ impl Draft {
             }
         };
         let purchase = match (payload_kind, topic) {
-            (PayloadKind::Mail, OutboxTopic::Addressed { .. }) => order,
-            (PayloadKind::Mail, _) => sale.slow_payment_of(entry).map(|it| it.order),
+            (PayloadKind::Email, OutboxTopic::Addressed { .. }) => order,
+            (PayloadKind::Email, _) => sale.slow_payment_of(entry).map(|it| it.order),
             _ => None,
         };
         Some(Draft {

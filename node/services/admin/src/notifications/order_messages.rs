@@ -34,7 +34,7 @@ impl Admin {
 
 impl Channels {
     pub fn has_email(&self) -> bool {
-        self.0.iter().any(|(_, kind)| *kind == PayloadKind::Mail)
+        self.0.iter().any(|(_, kind)| *kind == PayloadKind::Email)
     }
 
     pub fn has_sms(&self) -> bool {
@@ -64,7 +64,7 @@ impl Channels {
                 MessageState::Sent
             } else if is_waiting && is_needed() {
                 MessageState::Waiting
-            } else if kind != PayloadKind::Mail || !is_needed() {
+            } else if kind != PayloadKind::Email || !is_needed() {
                 // Of the messages that were never sent, only an email that was due is worth showing.
                 return None;
             } else if sale.after_sale_header().default_email.is_empty() {

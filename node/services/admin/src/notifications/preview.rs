@@ -48,12 +48,12 @@ impl Admin {
             .stored_server(&organiser)
             .map(|_| DestinationConfig {
                 name: STORED_SERVER.into(),
-                carries: PayloadKind::Mail,
+                carries: PayloadKind::Email,
                 ..Default::default()
             });
         let servers = self.parts.settings.destinations.iter().chain(&stored);
         let servers = Vec::from_iter(
-            servers.filter(|it| it.carries == PayloadKind::Mail && serves(it, &organiser)),
+            servers.filter(|it| it.carries == PayloadKind::Email && serves(it, &organiser)),
         );
         Ok(EmailList {
             has_server: !servers.is_empty(),
@@ -113,7 +113,7 @@ impl Admin {
         let read = self.read(&replica, move |sale, _| {
             entries.end = entries.end.min(sale.outbox_len());
             let drafts: Vec<Draft> = (entries.by_ref().rev().take(PAGE_ENTRIES_MAX))
-                .filter_map(|number| Draft::read(sale, number, PayloadKind::Mail, None))
+                .filter_map(|number| Draft::read(sale, number, PayloadKind::Email, None))
                 // Hide emails about other partners' leases, which contain the codes of unsold tickets.
                 .filter(|draft| {
                     !scope
@@ -149,7 +149,7 @@ impl Admin {
             let context = RenderContext::new(&resources, &map, &event, facts, seats);
             let context = context.with_logo(Some(&cluster));
             let destination = DestinationConfig {
-                carries: PayloadKind::Mail,
+                carries: PayloadKind::Email,
                 ..Default::default()
             };
             let mut results = Vec::new();

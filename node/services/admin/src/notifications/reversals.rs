@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 pub fn is_sent_to(carries: PayloadKind, reversal: &Reversal) -> bool {
     match carries {
         PayloadKind::Orders => true,
-        PayloadKind::Mail | PayloadKind::Sms => {
+        PayloadKind::Email | PayloadKind::Sms => {
             reversal.amount() > 0
                 || reversal.resale_profit.is_some()
                 || is_imposed_without_money(reversal)
@@ -95,7 +95,7 @@ mod tests {
             tickets: 2,
             ..Reversal::default()
         };
-        assert!(is_sent_to(PayloadKind::Mail, &reversal));
+        assert!(is_sent_to(PayloadKind::Email, &reversal));
         let about = notice(
             &reversal,
             &|minor| minor.to_string(),
@@ -119,7 +119,7 @@ mod tests {
                 disputed: 200,
                 ..Reversal::default()
             };
-            assert_eq!(is_sent_to(PayloadKind::Mail, &reversal), is_sent);
+            assert_eq!(is_sent_to(PayloadKind::Email, &reversal), is_sent);
         }
     }
 }

@@ -72,7 +72,7 @@ fn find_destination<'a>(
             let names = Vec::from_iter(all.iter().map(|it| &it.name));
             Problem::bad_request(format!("destination: is not configured on this node, which has {names:?}"))
         })?,
-        None => all.iter().find(|it| it.carries == PayloadKind::Mail).ok_or_else(|| {
+        None => all.iter().find(|it| it.carries == PayloadKind::Email).ok_or_else(|| {
             let reason = "no email server is configured in notifications.destinations. Add one there, or set one up \
                  and test it under Settings in the console";
             Problem::new(Reason::Conflict, reason).permanent()
@@ -80,7 +80,7 @@ fn find_destination<'a>(
     };
     let to = request.to.trim();
     let result = match destination.carries {
-        PayloadKind::Mail => onsale_units::email::to_ascii(to)
+        PayloadKind::Email => onsale_units::email::to_ascii(to)
             .map(drop)
             .map_err(|reason| format!("to: is not a valid email address, because {reason}")),
         PayloadKind::Sms if destination.service == Some(SmsService::Aliyun) => Err(

@@ -71,7 +71,7 @@ impl Admin {
         let default = dispatcher.default_email(organiser, NO_SERVER);
         let has_email = listed
             .iter()
-            .any(|name| dispatcher.kind(name) == Some(PayloadKind::Mail));
+            .any(|name| dispatcher.kind(name) == Some(PayloadKind::Email));
         (default != NO_SERVER && !listed.is_empty() && !has_email).then(|| {
             format!("`notifications` lists no email destination, so buyers get no email. To send it, add {default:?}")
         })
@@ -107,7 +107,7 @@ impl Admin {
                 last_trouble: has_error.then(|| self.dispatcher().last_error(name, event_id)),
             });
             let kind = self.dispatcher().kind(name);
-            let has_address = matches!(kind, Some(PayloadKind::Mail | PayloadKind::Sms));
+            let has_address = matches!(kind, Some(PayloadKind::Email | PayloadKind::Sms));
             let row = |message: &UndeliveredMessage, is_retried: bool| {
                 let due_ms = Some(message.due_ms).filter(|due_ms| is_retried && *due_ms > 0);
                 responses::UndeliveredMessage {
@@ -241,7 +241,7 @@ impl Admin {
         to: &str,
     ) -> Answer<Arc<Envelope>> {
         let address: fn(&mut Person) -> &mut String = match self.dispatcher().kind(destination) {
-            Some(PayloadKind::Mail) => |person| &mut person.mail,
+            Some(PayloadKind::Email) => |person| &mut person.mail,
             Some(PayloadKind::Sms) => |person| &mut person.phone,
             _ => {
                 let reason = "to: only an email or an SMS has an address to correct";

@@ -184,7 +184,7 @@ impl Admin {
         // must reach that length before it is signed.
         let mut size = 0;
         for group in map.groups.keys().copied().chain([ROOT_GROUP]) {
-            let remote = ("POST", format!("/v1/audit/groups/{group}/seals"));
+            let remote = ("POST", format!("/v1/audit/groups/{group}/tree-heads"));
             let result = self.call_leader(|| self.record_tree_heads(group), remote, credentials);
             size = result.await?.size.max(size);
         }

@@ -82,9 +82,10 @@ pub struct CounterOrder {
     /// The buyer's name, which staff can search for.
     #[serde(default)]
     name: String,
-    /// The email address that receives the tickets, if the event policy enables email.
-    #[serde(default, alias = "email")]
-    mail: String,
+    /// The email address that receives the tickets, if the event policy enables email. Also accepted as `mail`, as in
+    /// responses.
+    #[serde(default, alias = "mail")]
+    email: String,
     #[serde(default)]
     phone: String,
     /// The seller's customer number for the buyer, used to export and erase personal data.
@@ -219,7 +220,7 @@ impl CounterOrder {
         let payment = PaymentReference::new(self.payment_reference.trim().as_bytes());
         let payment =
             payment.ok_or_else(|| Problem::bad_request("payment_reference: is too long"))?;
-        let mail = email(&self.mail)?;
+        let mail = email(&self.email)?;
         let contact = Person {
             subject: personal("subject", &self.subject)?,
             name: personal("name", &self.name)?,

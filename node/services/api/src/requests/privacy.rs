@@ -41,8 +41,9 @@ pub struct SubjectQuery {
     partner_id: Option<u32>,
     /// The partner's customer number for the person.
     subject: Option<String>,
-    #[serde(alias = "email")]
-    mail: Option<String>,
+    /// Also accepted as `mail`, as in responses.
+    #[serde(alias = "mail")]
+    email: Option<String>,
     phone: Option<String>,
     document: Option<String>,
     /// The ID of one entry.
@@ -91,7 +92,7 @@ impl SubjectQuery {
     pub fn criterion(&self) -> Result<Criterion, Problem> {
         let criteria = [
             ("subject", &self.subject, self.partner().map(Field::Subject)),
-            ("email", &self.mail, Some(Field::Mail)),
+            ("email", &self.email, Some(Field::Mail)),
             ("phone", &self.phone, Some(Field::PhoneTail)),
             ("document", &self.document, Some(Field::Document)),
             ("name", &self.name, Some(Field::Name)),

@@ -14,9 +14,10 @@ use crate::problem::Problem;
 #[serde(deny_unknown_fields, default)]
 pub struct Rules {
     pub hold_ttl_s: u32,
-    /// The maximum lifetime of a hold in seconds, including extensions.
-    #[serde(alias = "hold_lifetime_max_s")]
-    pub hold_life_max_s: u32,
+    /// The maximum lifetime of a hold in seconds, including extensions. Responses call it `hold_life_max_s`, and
+    /// requests accept that name too.
+    #[serde(rename(serialize = "hold_life_max_s"), alias = "hold_life_max_s")]
+    pub hold_lifetime_max_s: u32,
     /// The maximum number of seats per buyer. 0 means no limit.
     pub buyer_limit: u32,
     pub hold_seats_max: u32,
@@ -45,7 +46,7 @@ impl Default for Rules {
         let rules = SaleRules::default();
         Rules {
             hold_ttl_s: rules.hold_ttl_ms / 1000,
-            hold_life_max_s: rules.hold_life_max_ms / 1000,
+            hold_lifetime_max_s: rules.hold_life_max_ms / 1000,
             buyer_limit: rules.buyer_limit,
             hold_seats_max: rules.hold_seats_max,
             shared_buyers: rules.shared_buyers,
@@ -58,7 +59,7 @@ impl Rules {
     /// Validates that the rules are consistent. Only the sale can check that the channels' minimum quotas (`floor`) fit
     /// the venue.
     pub fn into_domain(self, test_mode: bool) -> Result<SaleRules, Problem> {
-        let max_s = self.hold_life_max_s;
+        let max_s = self.hold_lifetime_max_s;
         if self.hold_seats_max == 0 {
             let reason = format!("rules.hold_seats_max: {}", message!("input.one"));
             return Err(Problem::bad_request(reason));

@@ -1,8 +1,8 @@
 //! Requests that configure a waiting room, and the partner keys whose signed tokens an event accepts.
 //!
-//! The API calls a waiting room a *queue*, and enabling it *arming* it. Visitors who join before the opening form the
-//! *lobby*, which is shuffled, optionally with a public random value (the *beacon*). An admitted visitor gets a *pass*
-//! to buy, and is *at the desk* until using it. A *lane* is a separate queue with its own share of admissions.
+//! The API calls a waiting room a *queue*. Visitors who join before the opening form the *lobby*, which is shuffled,
+//! optionally with a public random value (the *beacon*). An admitted visitor gets a *pass* to buy. A *lane* is a
+//! separate queue with its own share of admissions.
 
 use std::collections::BTreeMap;
 
@@ -22,27 +22,29 @@ use crate::problem::Problem;
 /// The settings of a new waiting room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct ArmQueue {
+#[schemars(rename = "ArmQueue")]
+pub struct EnableQueue {
     /// When visitors can start to join (RFC 3339). At `opens_at` the lobby closes and admission starts.
     pub lobby_at: String,
     pub opens_at: String,
     /// Delays admission until a public random value is submitted after the lobby closes.
     #[serde(default)]
     pub beacon: bool,
-    /// How long a pass is valid, in seconds. Defaults to 600.
-    #[serde(default = "pass_life_s", alias = "pass_ttl_s")]
-    pub pass_life_s: u32,
-    #[serde(default = "pass_tickets")]
+    /// How long a pass is valid, in seconds. Defaults to 600. Also accepted as `pass_life_s`, as in responses.
+    #[serde(default = "EnableQueue::default_pass_ttl_s", alias = "pass_life_s")]
+    pub pass_ttl_s: u32,
+    #[serde(default = "EnableQueue::default_pass_tickets")]
     pub pass_tickets: u16,
     /// The maximum number of visitors admitted per minute. Unlimited if omitted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub per_minute: Option<u32>,
-    /// The maximum number of admitted visitors with an unused pass. Unlimited if omitted.
+    /// The maximum number of admitted visitors with an unused pass. Unlimited if omitted. Also accepted as
+    /// `at_the_desk`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[serde(alias = "max_active")]
-    pub at_the_desk: Option<u32>,
+    #[serde(alias = "at_the_desk")]
+    pub max_active: Option<u32>,
     /// Admission slows down when the 99th percentile of hold latency exceeds this many milliseconds.
-    #[serde(default = "hold_ms")]
+    #[serde(default = "EnableQueue::default_hold_ms")]
     pub hold_ms: u32,
     /// Each visitor joins the first matching lane. Empty means one lane for everyone.
     #[serde(default)]
@@ -65,22 +67,22 @@ pub struct QueueLane {
     pub weight: u16,
 }
 
-fn pass_life_s() -> u32 {
-    600
-}
+impl EnableQueue {
+    pub fn default_pass_ttl_s() -> u32 {
+        600
+    }
 
-fn pass_tickets() -> u16 {
-    8
-}
+    pub fn default_pass_tickets() -> u16 {
+        8
+    }
 
-fn hold_ms() -> u32 {
-    AdmissionLimits::default().hold_ms
-}
+    pub fn default_hold_ms() -> u32 {
+        AdmissionLimits::default().hold_ms
+    }
 
-impl ArmQueue {
     /// Returns a warning if the limits admit nobody.
     pub fn warning(&self) -> Option<String> {
-        check_limits(self.per_minute, self.at_the_desk, self.hold_ms)
+        check_limits(self.per_minute, self.max_active, self.hold_ms)
             .err()
             .map(|problem| problem.detail)
     }
@@ -108,11 +110,11 @@ impl ArmQueue {
             lobby_at_ms,
             open_at_ms,
             waits_for_beacon: self.beacon,
-            pass_life_ms: milliseconds("pass_ttl_s", self.pass_life_s)?,
+            pass_life_ms: milliseconds("pass_ttl_s", self.pass_ttl_s)?,
             pass_tickets: self.pass_tickets,
             ceilings: AdmissionLimits {
                 per_minute: self.per_minute,
-                at_the_desk: self.at_the_desk,
+                at_the_desk: self.max_active,
                 hold_ms: self.hold_ms,
             },
             lanes: lanes.into_iter().map(lane).collect(),
@@ -150,9 +152,10 @@ pub struct QueueSettings {
     pub closed: bool,
     /// The maximum number of visitors admitted per minute. Unlimited if omitted.
     pub per_minute: Option<u32>,
-    /// The maximum number of admitted visitors with an unused pass. Unlimited if omitted.
-    #[serde(alias = "max_active")]
-    pub at_the_desk: Option<u32>,
+    /// The maximum number of admitted visitors with an unused pass. Unlimited if omitted. Also accepted as
+    /// `at_the_desk`.
+    #[serde(alias = "at_the_desk")]
+    pub max_active: Option<u32>,
     pub hold_ms: u32,
     /// The weight of each lane. Empty leaves the weights unchanged.
     #[serde(default)]
@@ -165,7 +168,7 @@ impl QueueSettings {
         if self.paused {
             return Ok(());
         }
-        check_limits(self.per_minute, self.at_the_desk, self.hold_ms)
+        check_limits(self.per_minute, self.max_active, self.hold_ms)
     }
 }
 
@@ -359,7 +362,7 @@ mod tests {
     fn limit_of_zero_causes_a_warning_unless_admission_is_paused() {
         for field in ["per_minute", "max_active", "hold_ms"] {
             let body = json!({ "lobby_at": "2027-01-01", "opens_at": "2027-01-02", field: 0 });
-            let settings = from_value::<ArmQueue>(body).unwrap();
+            let settings = from_value::<EnableQueue>(body).unwrap();
             assert!(settings.warning().unwrap().starts_with(field));
             assert!(settings.into_domain().is_ok());
             for paused in [false, true] {

@@ -104,7 +104,7 @@ fn every_notation_takes_edits_and_keeps_its_comments() {
             format!(
                 "Currency = 'EUR' # a\ntype = {{ id = 'adult' }} # b\nprices = {{ STALLS = 9.50, {others} }}"
             ),
-            "# c\nhandover = 'none'\nreturns.ladder.before = '1d'",
+            "# c\ntransfer = 'none'\nreturns.refund_tiers.before = '1d'",
         ),
         (
             format!(

@@ -1,4 +1,4 @@
-//! Converts a price list or policy from TOML to canonical JSON, resolving shorthands, old key names and spellings.
+//! Converts a price list or policy from TOML to canonical JSON, resolving shorthands and spellings.
 
 use onsale_domain::price::TYPES_MAX;
 use onsale_units::text::Names;
@@ -69,9 +69,6 @@ impl<'a> Notation<'a> {
             (["prices"], _) => self.categories.resolve(raw_key),
             (["prices", _] | ["rule", "of"], _) => self.types.resolve(raw_key),
             (["type", "name"], _) => raw_key.into(),
-            ([], "handover") => "transfer".into(),
-            ([], "post") => "notifications".into(),
-            (["returns"], "ladder") => "refund_tiers".into(),
             (_, lower) => lower.into(),
         }
     }

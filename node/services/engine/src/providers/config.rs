@@ -20,7 +20,7 @@ pub struct PaymentConfig {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ProviderConfig {
-    /// The name that partners use. Webhooks arrive at `/payments/NAME/news`.
+    /// The name that partners use. Webhooks arrive at `/payments/NAME/webhook`.
     pub name: String,
     /// The public URL of the sandbox, such as `https://pay.example`. With an account, the public URL of the nodes.
     pub page: String,

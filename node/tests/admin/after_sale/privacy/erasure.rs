@@ -19,7 +19,7 @@ fn erasure_covers_snapshots_restarts_and_an_offline_follower() {
     sale.sell(&other_shop, sale.event, &BOB);
     let order = sale.sell(&sale.shop, sale.event, &ADA);
     // This scrub moves the first encrypted entries from the log into snapshots.
-    sale.until_scrubbed(&sale.ctl("privacy erase --mail nobody@example.org")["erasure"]);
+    sale.until_scrubbed(&sale.ctl("privacy erase --email nobody@example.org")["erasure"]);
     let key = sale.ctl("keys add --partner 1")["key"].take();
     sale.sell(&sale.client(key.as_str().unwrap(), second), second, &ADA);
     // First prove that the search finds the data while it exists.
@@ -94,11 +94,11 @@ fn erasures_share_a_scrub_that_survives_restarts_and_replicates() {
     let mut sale = open(|config| config.privacy.scrub_pause_s = 3_600);
     let dir = sale.local.folder().to_owned();
     sale.sell(&sale.shop, sale.event, &ADA);
-    sale.until_scrubbed(&sale.ctl("privacy erase --mail nobody@example.org")["erasure"]);
+    sale.until_scrubbed(&sale.ctl("privacy erase --email nobody@example.org")["erasure"]);
     let ada = Footprint::collect(&dir, &[sale.event], ADA.name);
     sale.local.kill(2);
     sale.ctl("privacy erase --document c01x-00t47");
-    let erasure = sale.ctl("privacy erase --mail nobody@example.org")["erasure"].take();
+    let erasure = sale.ctl("privacy erase --email nobody@example.org")["erasure"].take();
     sale.restart(2);
     until("only the follower has scrubbed", || {
         (sale.ctl("privacy erasure")["scrubbed_nodes"] == json!([3])).then_some(())
@@ -201,7 +201,7 @@ fn erasure_covers_the_former_group_of_a_moved_event() {
 
 #[test]
 fn archived_event_supports_reads_and_erasure() {
-    let sale = open(|config| config.sale.rest_after_s = 1);
+    let sale = open(|config| config.sale.archive_after_s = 1);
     let dir = sale.local.folder().to_owned();
     let order = sale.sell(&sale.shop, sale.event, &ADA);
     let ada = Footprint::collect(&dir, &[sale.event], ADA.name);
@@ -229,7 +229,7 @@ fn archived_event_supports_reads_and_erasure() {
     for route in ["GET /v1/catalogue", "GET /v1/attention"] {
         assert_eq!(sale.call(0, route, json!(null)).status, 200);
     }
-    let no_match = sale.ctl("privacy erase --mail nobody@example.org");
+    let no_match = sale.ctl("privacy erase --email nobody@example.org");
     assert_eq!(no_match["erased"], 0);
     await_archived();
     assert_eq!(sale.block_on(sale.shop.tickets(&order)).len(), 1);
@@ -250,7 +250,7 @@ fn retention_applies_to_an_archived_event() {
 
 /// Asserts that the contact expires. Returns whether the event was archived before its start.
 fn expires_while_archived(starts_in_s: u64) -> bool {
-    let sale = open(|config| config.sale.rest_after_s = 1);
+    let sale = open(|config| config.sale.archive_after_s = 1);
     sale.sell(&sale.shop, sale.event, &ADA);
     sale.ctl("events close EVENT");
     let lead = std::time::Duration::from_secs(starts_in_s);

@@ -37,7 +37,7 @@ fn rotation_requires_every_node_and_makes_the_old_key_unnecessary() {
     sale.local.kill(2);
     fs::write(&own, &old).unwrap();
     sale.restart(2);
-    let export = |mail: &str| sale.call(2, "POST /v1/subjects/export", json!({ "mail": mail }));
+    let export = |mail: &str| sale.call(2, "POST /v1/subjects/export", json!({ "email": mail }));
     until("node 3 reports its key", || {
         (sale.ctl("master-key show")["nodes"][2]["state"] == "wrong_key").then_some(())
     });

@@ -91,7 +91,7 @@ fn box_office_customer_ids_are_scoped_to_their_organiser() {
         let order = json!({
             "hold_id": cart["hold_id"],
             "payment_reference": "cash",
-            "mail": customer.mail,
+            "email": customer.mail,
             "subject": "17",
         });
         let _: Value = api.post(event, "counter/orders", &order).unwrap();
@@ -104,7 +104,7 @@ fn box_office_customer_ids_are_scoped_to_their_organiser() {
         let response = sale.call(0, route, subject.clone());
         assert_eq!(response.status, 400);
     }
-    let erased = sale.call_ok("POST /v1/subjects/erase", json!({ "mail": ADA.mail }));
+    let erased = sale.call_ok("POST /v1/subjects/erase", json!({ "email": ADA.mail }));
     assert_eq!(
         (&erased["erased"], &search()[0]["event_id"]),
         (&json!(1), &json!(circus))

@@ -126,8 +126,7 @@ impl Settlement {
                 // Every second sampled season ticket is refunded in one event, and the events take turns.
                 let is_valid = index % (2 * events.len()) != 2 * event_index;
                 if !is_valid {
-                    let route =
-                        format!("orders/{}/take-back", uuid::Uuid::from_bytes(stored.order));
+                    let route = format!("orders/{}/refund", uuid::Uuid::from_bytes(stored.order));
                     api.post::<Value>(event, &route, &json!({ "reason": "goodwill" }))?;
                     self.after_sale.returned_tickets += seats as u64;
                 }

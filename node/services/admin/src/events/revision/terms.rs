@@ -34,6 +34,7 @@ impl Admin {
             )
         });
         let (prices, policy, fingerprint) = read.await?;
+        let policy = onsale_api::stored_policy::convert(&policy);
         let (version, prices) = prices.unzip();
         let (before, map) = (
             Arc::clone(&prepared.before),

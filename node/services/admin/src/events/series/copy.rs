@@ -287,6 +287,7 @@ impl Admin {
                     .collect();
             }
         }
+        let policy = onsale_api::stored_policy::convert(&policy);
         let policy_text = onsale_api::price_list::policy_text(policy.source.as_bytes()).ok();
         let source = SourceEvent {
             series_id,

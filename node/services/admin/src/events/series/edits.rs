@@ -2,7 +2,7 @@
 
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
-use onsale_api::requests::{ArmQueue, MoveQueue, QueueOptions, QueueSettings, SeatList};
+use onsale_api::requests::{EnableQueue, MoveQueue, QueueOptions, QueueSettings, SeatList};
 use onsale_api::responses::EventEntry;
 use onsale_api::series::details::DescribeSeries;
 use onsale_api::series::{ChangeSeries, PerformanceFilter};
@@ -51,7 +51,7 @@ pub enum EventEdit {
     Block(SeatList),
     Unblock(SeatList),
     PaymentAccounts(BindAccounts),
-    EnableQueue(ArmQueue),
+    EnableQueue(EnableQueue),
     Queue(QueueSettings),
     QueueTimes(MoveQueue),
     QueueOptions(QueueOptions),

@@ -9,6 +9,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::series::PerformanceOutcome::{self, Changed, Failed, Unchanged};
 use onsale_api::series::PerformanceResult;
 use onsale_api::series::details::DescribeSeries;
+use onsale_api::stored_policy::convert_text;
 use onsale_auth::role::{Role, Roles};
 use onsale_cluster::author::{self, Author};
 use onsale_domain::ids::{IdempotencyKey, SaleId};
@@ -211,12 +212,14 @@ impl Admin {
         match request.zip(update.edit.as_ref()) {
             Some((
                 Request {
-                    task: SeriesTask::Change(change),
+                    task: SeriesTask::Change(mut change),
                     written_for: (id, starts_at_ms),
                     ..
                 },
                 _,
             )) => {
+                // An update that was stored before an upgrade may have former keys.
+                change.policy = change.policy.as_deref().map(convert_text);
                 let written_for = Performance {
                     starts_at_ms,
                     ..self.performance(id).unwrap_or_default()
@@ -239,6 +242,12 @@ impl Admin {
                     let nonce = sent.id as u64 ^ number as u64;
                     let key = IdempotencyKey(u128::from(at_ms) << 80 | u128::from(nonce));
                     let mut edit = edit.parse()?;
+                    if let EventEdit::Terms(terms) = &mut edit
+                        && let Some(policy) = &mut terms.policy
+                    {
+                        policy.base = convert_text(&policy.base);
+                        policy.text = policy.text.as_deref().map(convert_text);
+                    }
                     if let EventEdit::Block(list) | EventEdit::Unblock(list) = &mut edit {
                         let map = self.read_layout(event_id).await?.map;
                         list.seats = seat_labels.find(&list.seats, &map)?;

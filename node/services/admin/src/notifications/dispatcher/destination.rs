@@ -145,7 +145,7 @@ impl Destination {
         let connection = self.turn().await?;
         let (kind, partner, resets) = (self.config.carries, event.partner, event.resets);
         // Only emails are costly to render.
-        let niceness = (kind == PayloadKind::Mail).then_some(event.niceness);
+        let niceness = (kind == PayloadKind::Email).then_some(event.niceness);
         let rendering = niceness.and(event.rendering.upgrade());
         if kind == PayloadKind::Invoices {
             event
@@ -169,7 +169,7 @@ impl Destination {
         }
         let mut sections = self.sections(&event, &mut draft).await?;
         let mut billed = None;
-        if kind == PayloadKind::Mail && !is_webhook(&self.config) {
+        if kind == PayloadKind::Email && !is_webhook(&self.config) {
             billed = invoices::find(&event.router, event.sale.id(), &draft).await;
         }
         let send = move || {
@@ -232,7 +232,7 @@ impl Destination {
         if let (Some(notice), Some(basket)) = (&mut message.notice, &draft.basket) {
             basket::describe(notice, basket, &event.router, format_for(&self.config));
         }
-        if let (Some(notice), PayloadKind::Mail) = (&message.notice, self.config.carries) {
+        if let (Some(notice), PayloadKind::Email) = (&message.notice, self.config.carries) {
             sections.extend(super::opt_in::section(
                 &event.router,
                 event.sale.id(),

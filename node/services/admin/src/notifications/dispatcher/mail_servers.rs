@@ -114,7 +114,7 @@ impl Dispatcher {
         stored
             .chain(configured.map(|it| (it.config.name.clone(), it)))
             .filter(|(_, it)| {
-                it.config.carries == onsale_post::PayloadKind::Mail && it.breaker.failures() > 1
+                it.config.carries == onsale_post::PayloadKind::Email && it.breaker.failures() > 1
             })
             .map(|(name, _)| name)
             .collect()

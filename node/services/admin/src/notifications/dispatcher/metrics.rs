@@ -26,7 +26,7 @@ impl DeliveryMetrics {
 
     pub fn count_attempt(&self, carries: PayloadKind, error: Option<&DeliveryError>) {
         let kind = match carries {
-            PayloadKind::Mail => "email",
+            PayloadKind::Email => "email",
             PayloadKind::Sms => "sms",
             _ => "webhook",
         };

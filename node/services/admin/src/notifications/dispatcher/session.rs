@@ -375,7 +375,7 @@ impl Scan {
         // A buyer's new contact gets its own confirmation, which replaces an undelivered one.
         let is_confirmation = |sequence: u32| {
             let topic = sale.outbox_entry(sequence - 1).map(|entry| entry.what);
-            matches!(payload_kind, PayloadKind::Mail | PayloadKind::Sms)
+            matches!(payload_kind, PayloadKind::Email | PayloadKind::Sms)
                 && matches!(topic, Some(OutboxTopic::Addressed { .. }))
         };
         let confirmations = messages

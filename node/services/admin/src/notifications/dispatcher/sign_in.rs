@@ -101,7 +101,7 @@ impl Notifications for Dispatcher {
         }
         listed
             .iter()
-            .any(|name| self.kind(name) == Some(PayloadKind::Mail))
+            .any(|name| self.kind(name) == Some(PayloadKind::Email))
     }
 
     fn render_section(
