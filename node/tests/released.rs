@@ -12,6 +12,7 @@ pub mod http;
 pub mod metrics;
 pub mod pack;
 pub mod player;
+pub mod policies;
 pub mod release;
 pub mod rpc;
 pub mod scenario;

@@ -12,19 +12,6 @@ use toml::Value;
 use super::release::{LATEST, Release};
 use crate::support::program::ONSALE;
 
-/// The keys, and the one value, that `Config` serialises under another name than the documented one.
-const SERIALISED_AS: [(&str, &str); 7] = [
-    ("notifications", "post"),
-    ("allow_private", "inside"),
-    ("ca_cert", "authority"),
-    ("archive_after_s", "rest_after_s"),
-    ("directory", "folder"),
-    ("allow_plaintext", "plain_too"),
-    ("email", "mail"),
-];
-/// The settings that `Config::read` validates but does not return.
-const NOT_RETURNED: [&str; 2] = [".https", ".payment.allow_test_payments"];
-
 #[test]
 fn released_configurations_start() {
     start_all(LATEST, Path::new(ONSALE));
@@ -96,9 +83,8 @@ fn compare(released: &Value, current: &Value, path: &str, lost: &mut Vec<String>
         (Value::Table(released), Value::Table(current)) => {
             for (key, value) in released {
                 let path = format!("{path}.{key}");
-                match current.get(key).or_else(|| current.get(serialised(key)?)) {
+                match current.get(key) {
                     Some(current) => compare(value, current, &path, lost),
-                    None if NOT_RETURNED.contains(&path.as_str()) => {}
                     None => lost.push(format!("the key {} is gone", &path[1..])),
                 }
             }
@@ -109,17 +95,10 @@ fn compare(released: &Value, current: &Value, path: &str, lost: &mut Vec<String>
             }
         }
         (released, current) if released == current => {}
-        (Value::String(released), Value::String(current))
-            if serialised(released) == Some(current.as_str()) => {}
         (released, current) => {
             lost.push(format!("{} = {released} is read as {current}", &path[1..]))
         }
     }
-}
-
-fn serialised(documented: &str) -> Option<&'static str> {
-    let mut names = SERIALISED_AS.into_iter();
-    Some(names.find(|(name, _)| *name == documented)?.1)
 }
 
 /// Maps the ports in the files to free ones.

@@ -78,9 +78,9 @@ impl Services {
             "[notifications]\nallow_private = ['127.0.0.1']\ndestinations = [{}]",
             destinations.join(", ")
         );
-        config.post = Config::parse(&text, Path::new("notifications.toml"))
+        config.notifications = Config::parse(&text, Path::new("notifications.toml"))
             .unwrap()
-            .post;
+            .notifications;
     }
 
     /// Removes and returns the oldest webhook of a type that a destination has received.
