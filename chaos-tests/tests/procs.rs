@@ -123,13 +123,6 @@ fn a_released_cluster_is_upgraded_while_it_sells() {
     run_with_release(Some("300094dd"), "upgrade");
 }
 
-/// The scenario `upgrade` needs a release with a lower log level than this version's.
-#[test]
-#[ignore = "upgrade: needs the programs of the releases"]
-fn release_300094dd_serves_beside_this_version() {
-    run_with_release(Some("300094dd"), "two_versions");
-}
-
 /// A call that reaches a node during its graceful shutdown may need one retry.
 #[test]
 fn rolling_restart_costs_at_most_one_retry() {

@@ -44,7 +44,7 @@ mod replay;
 mod reports;
 mod request_names;
 mod revision;
-pub mod rollout;
+mod rollout;
 mod safeguard;
 mod seasons;
 mod second_factor;

@@ -10,6 +10,7 @@ pub mod earlier_names;
 pub mod fixture;
 pub mod http;
 pub mod metrics;
+pub mod migration;
 pub mod pack;
 pub mod player;
 pub mod policies;

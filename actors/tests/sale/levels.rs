@@ -10,7 +10,7 @@ use bytes::Bytes;
 use onsale_actors::Config;
 use onsale_actors::codec::answer::{Answer, FailureReason};
 use onsale_actors::codec::document;
-use onsale_cluster::level::FIRST;
+use onsale_cluster::level::{FIRST, SERVED};
 use onsale_cluster::machine::MachineError;
 use onsale_domain::PriceList;
 use onsale_domain::command::{Command, Request};
@@ -65,6 +65,35 @@ async fn command_is_not_proposed_before_the_group_reaches_its_level() {
     raise_log_level(&node).await;
     assert_done(&node.execute(&sale, note).await);
     assert_eq!(sale.remarks().await.unwrap().note, "Doors at 18:30");
+}
+
+#[tokio::test]
+async fn group_below_the_served_level_proposes_nothing_until_it_is_raised() {
+    let node = TestNode::at_level(FIRST, Config::default()).await;
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
+    // This is the state after a restart on the old log.
+    node.sales.serve_from(SERVED);
+    node.machine.lead(Some(1)).await;
+    let entries = node.group.log().len();
+    let no_leader = Answer::Failed {
+        reason: FailureReason::NoLeader,
+        retry_after_ms: 0,
+    };
+    assert_eq!(node.execute(&sale, hold_one(1)).await, no_leader);
+    assert_eq!(node.group.log().len(), entries, "nothing was proposed");
+    assert!(!node.sales.serves_all_groups());
+
+    node.sales.set_cluster_level(SERVED);
+    while sale.summary().await.unwrap().leads.is_none() {
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    }
+    assert_eq!(
+        sale.level().await.unwrap(),
+        FIRST,
+        "it has had no command yet"
+    );
+    assert_done(&node.execute(&sale, hold_one(1)).await);
+    assert_eq!(sale.level().await.unwrap(), SERVED);
 }
 
 #[tokio::test]

@@ -2,7 +2,7 @@
 
 mod in_flight;
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,6 +17,7 @@ use onsale_tools::local::{LocalCluster, ports};
 use tempfile::TempDir;
 
 use crate::admin::client::until;
+use crate::released::release::{D47903F1, V0_4};
 use crate::support::nodes::new_event;
 use crate::support::partner::{hold_call, new_keys};
 use crate::support::program::ONSALE;
@@ -209,24 +210,10 @@ fn rollout_stops_at_a_node_that_stays_down_and_resumes_there() {
     shop.stop_and_verify(&cluster.local);
 }
 
-/// Returns the binary of an earlier release, which is named by its commit hash.
-pub fn released_program(release: &str) -> PathBuf {
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../chaos-tests/released");
-    let output = Command::new(script)
-        .args(["--if-built", release])
-        .output()
-        .unwrap();
-    assert!(
-        output.status.success(),
-        "run chaos-tests/released {release}"
-    );
-    PathBuf::from(String::from_utf8(output.stdout).unwrap().trim())
-}
-
 #[test]
 #[ignore = "upgrade: needs the programs of the releases"]
 fn rollout_upgrades_300094dd_and_rolls_back() {
-    let released = released_program("300094dd");
+    let released = V0_4.program();
     let mut cluster = Deployment::start(&released);
     let shop = Shop::open(&cluster.local);
     for program in [Path::new(ONSALE), &released, Path::new(ONSALE)] {
@@ -246,7 +233,7 @@ fn rollout_upgrades_300094dd_and_rolls_back() {
 #[test]
 #[ignore = "upgrade: needs the programs of the releases"]
 fn rollout_refuses_a_cluster_of_d47903f1() {
-    let mut cluster = Deployment::start(&released_program("d47903f1"));
+    let mut cluster = Deployment::start(&D47903F1.program());
     let refused = cluster.roll_out(Some(Path::new(ONSALE)), &[]).unwrap_err();
     assert!(refused.contains("log level is below 4"), "{refused}");
 }
@@ -255,7 +242,7 @@ fn rollout_refuses_a_cluster_of_d47903f1() {
 #[test]
 #[ignore = "upgrade: needs the programs of the releases"]
 fn node_that_is_upgraded_alone_waits_for_the_nodes_of_d47903f1() {
-    let mut cluster = Deployment::start(&released_program("d47903f1"));
+    let mut cluster = Deployment::start(&D47903F1.program());
     let shop = Shop::open(&cluster.local);
     cluster.reinstall(3, Some(Path::new(ONSALE)));
     let log = &cluster.local.nodes()[2].log;

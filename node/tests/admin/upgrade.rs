@@ -1,67 +1,89 @@
-//! The report of `upgrade finish` and its dry run, and the effect of finishing an upgrade on running sales.
+//! The report of a migration, and its effect on running sales.
 //!
-//! Each test starts the current binary on data recorded by an earlier release, which is named by its commit hash. The
-//! report lists how the new rules affect each event. A *frozen* sale was stopped by a failed invariant check.
-
-use std::time::Instant;
+//! Each test starts from data recorded by an earlier release, which is named by its commit hash. The report lists how
+//! the new rules affect each event. A *frozen* sale was stopped by a failed invariant check.
 
 use serde_json::{Value, json};
 
 use crate::released::fixture::Fixture;
 use crate::released::http::HttpClient;
-use crate::released::player::{TIMEOUT, back_off};
-use crate::released::release::{DE4AF26, F52B6D6E};
-use crate::support::program::{as_operator, stdout_of};
+use crate::released::release::{DE4AF26, F52B6D6E, V0_4};
+use crate::support::program::{ONSALE, as_operator, stdout_of};
 
+/// Release 0.4 serves the data of 0.2 at its old log level, and so can add events to it.
 #[test]
-fn past_dated_exhibition_is_reported_by_any_node_and_keeps_selling() {
-    let mut cluster = Fixture::start(F52B6D6E, "one-node");
-    let learner = cluster.player.local.join_one().unwrap();
-    let ctl = |node, args: &str| ctl(&cluster, node, args);
-    for (name, text) in [
-        ("event.toml", "name = 'Exhibition'\nplan = 'plan.toml'"),
+#[ignore = "upgrade: needs the programs of the releases"]
+fn past_dated_and_misdated_events_are_reported_and_keep_selling() {
+    let mut cluster = Fixture::start_program(F52B6D6E, "one-node", &V0_4.program());
+    let plan = "[[section]]\nname = 'Floor'\nplaces = 8\n[[section]]\nname = 'Roof'\nplaces = 8";
+    for (name, starts_at, policy) in [
         (
-            "plan.toml",
-            "[[section]]\nname = 'Floor'\nplaces = 8\n[[section]]\nname = 'Roof'\nplaces = 8",
+            "Exhibition",
+            "2020-01-01T10:00:00Z",
+            "entry.sections = 'Floor'",
         ),
-        ("policy.toml", "entry.sections = 'Floor'"),
+        (
+            "Misdated",
+            "2083-06-01T10:00:00Z",
+            "entry.until = 2083-01-01T10:00:00Z",
+        ),
     ] {
-        std::fs::write(cluster.local().folder().join(name), text).unwrap();
+        let event = format!("name = '{name}'\nplan = 'plan.toml'");
+        for (file, text) in [
+            ("event.toml", event.as_str()),
+            ("plan.toml", plan),
+            ("policy.toml", policy),
+        ] {
+            std::fs::write(cluster.local().folder().join(file), text).unwrap();
+        }
+        ctl(&cluster, "events apply event.toml --yes");
+        ctl(
+            &cluster,
+            &format!("events change {name} --starts-at {starts_at}"),
+        );
+        ctl(&cluster, &format!("policy set {name} policy.toml"));
+        ctl(&cluster, &format!("events open {name}"));
     }
-    ctl(0, "events apply event.toml --yes");
-    ctl(
-        0,
-        "events change Exhibition --starts-at 2020-01-01T10:00:00Z",
-    );
-    ctl(0, "policy set Exhibition policy.toml");
-    ctl(0, "events open Exhibition");
+    cluster.player.program = ONSALE.into();
+    cluster.restart();
 
-    // The new node has no replica of any event, but must still examine all of them.
-    let preview = ctl(learner, "upgrade finish --dry-run");
-    assert_eq!(ctl(0, "upgrade")["finished"], false);
-    let events = preview["events"].as_array().unwrap();
-    assert!(
-        events.iter().all(|event| event["examined"] == true),
-        "{preview}"
-    );
-    let exhibition = events
-        .iter()
-        .find(|event| event["name"] == "Exhibition")
-        .unwrap();
-    for (warning, applies) in [
-        ("does not end a day", true),
-        ("no entry rule admits", true),
-        ("Resale needs", false),
-    ] {
-        let is_warned = exhibition.to_string().contains(warning);
-        assert_eq!(is_warned, applies, "{exhibition}");
-    }
-    assert_eq!(ctl(0, "upgrade finish")["events"], preview["events"]);
-    assert_eq!(ctl(0, "upgrade finish --dry-run")["events"], Value::Null);
-
-    // Despite its past start, the event stays open until it gets an end. A PATCH updates the phase before it responds.
+    let report = ctl(&cluster, "upgrade")["migration"].take();
+    let events = report["events"].as_array().unwrap();
+    let reported = |name: &str| events.iter().find(|event| event["name"] == name).unwrap();
     let caller = HttpClient::new(&cluster.local().nodes()[0].http_address);
     let key = cluster.local().operator_key();
+    for (name, warning) in [
+        ("Exhibition", "no entry rule admits"),
+        ("Misdated", "end before the event"),
+    ] {
+        let text = reported(name).to_string();
+        assert!(
+            text.contains(warning) && !text.contains("Resale needs"),
+            "{text}"
+        );
+        let path = format!("/v1/events/{}", reported(name)["event_id"]);
+        let roof = json!({ "lines": [{ "quantity": 1, "section": 1 }] }).to_string();
+        let held = caller.call(
+            key,
+            "POST",
+            &format!("{path}/counter/holds"),
+            roof.as_bytes(),
+        );
+        assert!(held.status < 300, "{name}: {}", held.json());
+        // The file has the new rule too, and is still valid.
+        let source = caller.read(key, &format!("{path}/policy"))["source"].take();
+        let source = source.as_str().unwrap();
+        assert_eq!(source.matches("no-entry").count(), 1, "{source}");
+        std::fs::write(cluster.local().folder().join("policy.toml"), source).unwrap();
+        ctl(&cluster, &format!("policy set {name} policy.toml"));
+    }
+
+    // Despite its past start, the event stays open until it gets an end. A PATCH updates the phase before it responds.
+    let exhibition = reported("Exhibition");
+    assert!(
+        exhibition.to_string().contains("does not end a day"),
+        "{exhibition}"
+    );
     let path = format!("/v1/events/{}", exhibition["event_id"]);
     for (change, phase) in [
         (json!({ "address": "1 High Street" }), "open"),
@@ -74,21 +96,55 @@ fn past_dated_exhibition_is_reported_by_any_node_and_keeps_selling() {
 }
 
 #[test]
-fn frozen_sale_is_reported_as_not_examined() {
-    let (cluster, started) = (Fixture::start(DE4AF26, "one-node-frozen"), Instant::now());
-    loop {
-        let preview = ctl(&cluster, 0, "upgrade finish --dry-run");
-        let events = preview["events"].as_array().unwrap().iter();
-        if let [frozen] = Vec::from_iter(events.filter(|event| event["examined"] == false))[..] {
-            return assert!(frozen.to_string().contains("BuyersPerPartner"), "{frozen}");
-        }
-        assert!(started.elapsed() < TIMEOUT, "{preview}");
-        back_off(started);
-    }
+fn report_survives_a_restart_and_lists_a_frozen_sale_as_not_examined() {
+    let mut cluster = Fixture::start(DE4AF26, "one-node-frozen");
+    let events = ctl(&cluster, "upgrade")["migration"]["events"].take();
+    let unexamined = events
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter(|event| event["examined"] == false);
+    let [frozen] = Vec::from_iter(unexamined)[..] else {
+        panic!("expected one frozen sale: {events}");
+    };
+    assert!(frozen.to_string().contains("BuyersPerPartner"), "{frozen}");
+
+    cluster.restart();
+    assert_eq!(ctl(&cluster, "upgrade")["migration"]["events"], events);
+    let text = stdout_of(&mut as_operator(cluster.local(), 0, "ctl upgrade")).unwrap();
+    assert!(
+        text.contains("before-migration") && text.contains("Frozen (event"),
+        "{text}"
+    );
+    assert_eq!(
+        ctl(&cluster, "upgrade finish --dry-run")["events"],
+        Value::Null
+    );
 }
 
-fn ctl(cluster: &Fixture, node: usize, args: &str) -> Value {
-    let mut command = as_operator(cluster.local(), node, &format!("ctl --json {args}"));
+/// Linking the events of a season needs a log level that release 0.2 lacks.
+#[test]
+fn season_file_links_its_events_right_after_the_migration() {
+    let cluster = Fixture::start(F52B6D6E, "one-node");
+    let season = "name = 'Spring'\nplan = 'plan.toml'\nseason = [\
+        { name = 'A', starts_at = '2083-03-01T19:00:00Z' }, { name = 'B', starts_at = '2083-04-01T19:00:00Z' }]";
+    for (name, text) in [
+        ("season.toml", season),
+        ("plan.toml", "[[section]]\nname = 'Floor'\nplaces = 8"),
+    ] {
+        std::fs::write(cluster.local().folder().join(name), text).unwrap();
+    }
+    let report = ctl(&cluster, "events apply season.toml --yes");
+    let caller = HttpClient::new(&cluster.local().nodes()[0].http_address);
+    let path = format!("/v1/events/{}", report["event_ids"][1]);
+    assert_eq!(
+        caller.read(cluster.local().operator_key(), &path)["season"],
+        "Spring"
+    );
+}
+
+fn ctl(cluster: &Fixture, args: &str) -> Value {
+    let mut command = as_operator(cluster.local(), 0, &format!("ctl --json {args}"));
     let output = stdout_of(command.current_dir(cluster.local().folder())).expect(args);
     serde_json::from_str(&output).unwrap()
 }

@@ -11,22 +11,24 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
+use onsale_audit::waiting_room::{Evidence, unhex};
 use onsale_proto::channel::v1::{GetOrderDetailsRequest, VisitorPhase};
-use onsale_server::evidence::{Evidence, unhex};
 use onsale_tools::load::call::Id;
 use onsale_tools::load::{Call, Line, Run};
 use onsale_tools::local::{LocalCluster, Node};
 use serde_json::{Value, json};
+use tempfile::TempDir;
 
 use super::calls;
 use super::fixture::{Fixture, unpack};
 use super::http::HttpClient;
+use super::migration::changes::{Difference, MigrationChanges};
 use super::player::{Player, TIMEOUT, back_off};
 use super::release::{D47903F1, DE4AF26, F52B6D6E, Release, V0_4};
 use super::scenario::{PIT, STALLS};
 use super::shop::{self, Shop};
 use crate::support::partner::{AfterSale, new_runtime};
-use crate::support::program::{ONSALE, as_operator};
+use crate::support::program::ONSALE;
 
 /// The recording whose node wrote `backup.tar.zst`.
 pub const BACKED_UP: &str = "one-node-snapshots";
@@ -148,11 +150,10 @@ fn one_node_of_300094dd_opens_after_an_upgrade_from_level_3() {
     assert_opens(V0_4, UPGRADED);
 }
 
-/// An event adopts the new log level only with its next command, which a sold-out one may never get.
+/// A sold-out event gets no command from buyers with which it could adopt the new log level.
 #[test]
-fn idle_event_of_d47903f1_offers_date_exchanges_after_the_upgrade() {
-    let mut fixture = Fixture::start(D47903F1, "one-node");
-    fixture.finish_upgrade();
+fn idle_event_of_d47903f1_offers_date_exchanges_after_the_migration() {
+    let fixture = Fixture::start(D47903F1, "one-node");
     // The player's client has the release's messages, which lack this field.
     let known = |name: &str| fixture.player.fill_placeholders(name);
     let mut request = tonic::Request::new(GetOrderDetailsRequest {
@@ -246,6 +247,17 @@ fn log_of_300094dd_replays_to_the_same_digests_through_an_upgrade() {
 /// The backup has no snapshot, so the restore decides every command again. Unlike the digests below log level 4, the
 /// answers that are compared here include the ledger.
 fn assert_restores(release: Release, backup: &str, recording: &str) {
+    let (directory, recording) = restore(release, backup, recording);
+    assert_intact(Fixture::start_in(
+        release,
+        directory,
+        recording,
+        Path::new(ONSALE),
+    ));
+}
+
+/// Restores a backup without starting a node. Returns the directory, and the part of the recording that applies.
+pub fn restore(release: Release, backup: &str, recording: &str) -> (TempDir, Value) {
     let directory = unpack(&release.path(&format!("{backup}.tar.zst")));
     let restore = "restore --from backup --config node-1.toml node-1";
     run(release, Path::new(ONSALE), directory.path(), restore);
@@ -255,8 +267,7 @@ fn assert_restores(release: Release, backup: &str, recording: &str) {
     answers.remove("/v1/pass-keys");
     remove_field(&mut recording, "digest");
     remove_field(&mut recording, "revision");
-    let fixture = Fixture::start_in(release, directory, recording, Path::new(ONSALE));
-    assert_intact(fixture);
+    (directory, recording)
 }
 
 /// The backup has the whole log, with the digests of the release's state. If this test fails, a command is now
@@ -299,73 +310,6 @@ pub fn remove_field(value: &mut Value, field: &str) {
         Value::Array(values) => values.iter_mut().for_each(|it| remove_field(it, field)),
         _ => {}
     }
-}
-
-/// Nodes can be rolled back until an operator finishes the upgrade, which requires every node to be up.
-#[test]
-fn upgrade_finishes_only_when_every_node_is_up() {
-    let mut fixture = Fixture::start(DE4AF26, "three-nodes");
-    let api = fixture.local().api();
-    let events = HttpClient::new(&fixture.local().nodes()[0].http_address)
-        .read(fixture.local().operator_key(), "/v1/events");
-    let events = events["events"].as_array().unwrap();
-    let hall = events.iter().find(|event| event["name"] == "Hall");
-    let hall = hall.unwrap()["event_id"].as_u64().unwrap();
-
-    let error = api
-        .set_note(hall, "Doors at seven")
-        .expect_err("the upgrade is unfinished");
-    let message = error.to_string();
-    assert!(message.starts_with("UPGRADE_UNFINISHED"), "{message}");
-    assert!(message.contains("onsale ctl upgrade finish"), "{message}");
-
-    fixture.player.local.kill(2);
-    let error = api.finish_upgrade().expect_err("a node is missing");
-    let message = error.to_string();
-    assert!(message.contains("node 3 does not answer"), "{message}");
-    assert!(!api.upgrade().unwrap().finished);
-
-    fixture.player.local.restart(2).unwrap();
-    let deadline = Instant::now() + TIMEOUT;
-    while !fixture.player.local.is_ready(2).unwrap() {
-        assert!(Instant::now() < deadline, "node 3 is not ready");
-        std::thread::sleep(Duration::from_millis(50));
-    }
-    assert!(api.finish_upgrade().unwrap().finished);
-    api.set_note(hall, "Doors at seven").unwrap();
-    fixture.restart();
-    let hall = fixture.local().api().event(hall).unwrap();
-    assert_eq!(hall.note, "Doors at seven");
-}
-
-#[test]
-fn season_file_applies_during_an_upgrade_and_links_its_events_afterwards() {
-    let fixture = Fixture::start(F52B6D6E, "one-node");
-    let (api, directory) = (fixture.local().api(), tempfile::tempdir().unwrap());
-    let season = "name = 'Spring'\nplan = 'plan.toml'\nseason = [\
-        { name = 'A', starts_at = '2083-03-01T19:00:00Z' }, { name = 'B', starts_at = '2083-04-01T19:00:00Z' }]";
-    for (name, text) in [
-        ("season.toml", season),
-        ("plan.toml", "[[section]]\nname = 'Floor'\nplaces = 8"),
-    ] {
-        std::fs::write(directory.path().join(name), text).unwrap();
-    }
-    // Returns the second event's season, and whether the command warned about the unfinished upgrade.
-    let apply = || {
-        let args = "ctl --json events apply season.toml --yes";
-        let mut command = as_operator(fixture.local(), 0, args);
-        let output = command.current_dir(directory.path()).output().unwrap();
-        let warnings = String::from_utf8_lossy(&output.stderr);
-        assert!(output.status.success(), "{warnings}");
-        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-        let path = format!("/v1/events/{}", report["event_ids"][1]);
-        let caller = HttpClient::new(&fixture.local().nodes()[0].http_address);
-        let event = caller.read(fixture.local().operator_key(), &path);
-        (event["season"].clone(), warnings.contains("upgrade finish"))
-    };
-    assert_eq!(apply(), (Value::Null, true));
-    api.finish_upgrade().unwrap();
-    assert_eq!(apply(), (json!("Spring"), false));
 }
 
 /// This recording, with 2,000 visitors and 800 places, is too large for the repository.
@@ -415,8 +359,8 @@ fn assert_opens(release: Release, name: &str) {
 }
 
 /// Checks that the nodes return the recorded responses, continue selling, and keep those sales across a restart. Then
-/// checks that finishing the upgrade changes no ledger posting, and invalidates no buyer's link or code.
-fn assert_intact(mut fixture: Fixture) {
+/// checks that a snapshot changes no ledger posting, and invalidates no buyer's link or code.
+pub fn assert_intact(mut fixture: Fixture) {
     let release = fixture.player.release;
     let follow_links = |fixture: &mut Fixture| {
         if fixture.recording.get("known").is_some() {
@@ -447,11 +391,13 @@ fn assert_intact(mut fixture: Fixture) {
     }
 }
 
-/// Checks that every node recognises the recorded API keys and returns the recorded responses.
-fn assert_recorded_responses(fixture: &Fixture) {
+/// Checks that every node recognises the recorded API keys and returns the recorded responses, apart from what a
+/// migration changes.
+pub fn assert_recorded_responses(fixture: &Fixture) {
     let (release, local, recording) = (fixture.player.release, fixture.local(), &fixture.recording);
     let key = |name: &str| recording["keys"][name].as_str().unwrap();
     for node in local.nodes() {
+        let mut changes = MigrationChanges::of(recording);
         let caller = HttpClient::new(&node.http_address);
         let status = |key: &str| caller.call(key, "GET", "/v1/events", &[]).status;
         assert_eq!(status(local.operator_key()), 200);
@@ -466,12 +412,13 @@ fn assert_recorded_responses(fixture: &Fixture) {
                 let new = read(&fixture.player, node, &caller, recording, path);
                 let mut diffs = Vec::new();
                 compare(old, &new, path, &mut diffs);
+                diffs.retain(|diff| !changes.explain(path, diff));
                 if diffs.is_empty() {
                     break;
                 }
                 // An election may be in progress, or the index may be catching up.
                 if started.elapsed() > TIMEOUT || !broken.is_empty() {
-                    broken.extend(diffs);
+                    broken.extend(diffs.iter().map(Difference::to_string));
                     broken.extend(new.get("detail").map(Value::to_string));
                     break;
                 }
@@ -511,7 +458,7 @@ pub fn read(
 }
 
 /// Lists the recorded values that are now missing or different.
-fn compare(old: &Value, new: &Value, path: &str, diffs: &mut Vec<String>) {
+fn compare(old: &Value, new: &Value, path: &str, diffs: &mut Vec<Difference>) {
     match (old, new) {
         (Value::Object(old), Value::Object(new)) => {
             // A closed sale no longer changes, so its digest and revision must match too.
@@ -532,7 +479,11 @@ fn compare(old: &Value, new: &Value, path: &str, diffs: &mut Vec<String>) {
         (old, new) if old == new => {}
         // This describes the running program, not its data.
         (old, new) if path.ends_with(" knows_log_level") && new.as_u64() > old.as_u64() => {}
-        (old, new) => diffs.push(format!("{path} was {old} and is {new}")),
+        (old, new) => diffs.push(Difference {
+            path: path.to_owned(),
+            old: old.clone(),
+            new: new.clone(),
+        }),
     }
 }
 

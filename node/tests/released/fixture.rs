@@ -8,7 +8,6 @@ use std::time::{Duration, Instant};
 
 use onsale_server::config::Config;
 use onsale_tools::local::LocalCluster;
-use serde::Deserialize;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -41,11 +40,23 @@ impl Fixture {
         Fixture::start_in(release, directory, recording, program)
     }
 
+    /// Returns when the nodes are ready, and so have migrated old data.
     pub fn start_in(
+        release: Release,
+        directory: TempDir,
+        recording: Value,
+        program: &Path,
+    ) -> Fixture {
+        Fixture::start_after(release, directory, recording, program, |_| ())
+    }
+
+    /// First calls `before` with the nodes' configuration files. It may run nodes on their ports.
+    pub fn start_after(
         release: Release,
         directory: TempDir,
         mut recording: Value,
         program: &Path,
+        before: impl FnOnce(&[PathBuf]),
     ) -> Fixture {
         earlier_names::replace_in_queries(&mut recording);
         // Run one cluster at a time, because several at once are slow to elect leaders on a small machine.
@@ -65,6 +76,7 @@ impl Fixture {
             files.push(file);
         }
         let services = Services::start(wait_for_ports(&files));
+        before(&files);
         let local = LocalCluster::resume(program.into(), &files);
         let local = local.unwrap_or_else(|error| {
             panic!("the data of release {release} does not open: {error:#}")
@@ -115,8 +127,8 @@ impl Fixture {
         self.restart();
     }
 
-    /// Raises the cluster's log level (the version of its replicated commands) to this program's, and takes snapshots
-    /// so that the state is stored in the new format.
+    /// Raises the cluster's log level (the version of its replicated commands) to this program's highest, and takes
+    /// snapshots so that the state is stored in the new format.
     pub fn finish_upgrade(&mut self) {
         self.player.play(&Step {
             call: "POST /v1/upgrade/finish".into(),

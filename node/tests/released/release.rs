@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use serde::de::DeserializeOwned;
 
@@ -25,6 +26,17 @@ impl Release {
     pub fn path(self, name: &str) -> PathBuf {
         let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released");
         tests.join(self.0).join(name)
+    }
+
+    /// Returns the release's program, which `chaos-tests/released` must have built.
+    pub fn program(self) -> PathBuf {
+        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../chaos-tests/released");
+        let output = Command::new(script)
+            .args(["--if-built", self.0])
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "run chaos-tests/released {self}");
+        PathBuf::from(String::from_utf8(output.stdout).unwrap().trim())
     }
 
     /// Reads a recorded file. A large one is stored as `NAME.zst`.

@@ -23,12 +23,12 @@ pub const TIMED_SCRIPTS: [(&str, u64); 2] = [
 ];
 
 #[test]
-fn unfinished_work_of_d47903f1_is_completed_during_an_upgrade() {
+fn unfinished_work_of_d47903f1_is_completed_after_the_migration() {
     assert_completed_during_upgrade(D47903F1);
 }
 
 #[test]
-fn unfinished_work_of_d47903f1_is_completed_after_an_upgrade() {
+fn unfinished_work_of_d47903f1_is_completed_after_a_snapshot() {
     assert_completed_after_upgrade(D47903F1);
 }
 

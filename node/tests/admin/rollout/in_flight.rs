@@ -17,10 +17,11 @@ use onsale_tools::local::provider::{Provider, pay_on_page};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
-use super::{Deployment, TIMEOUT, released_program};
+use super::{Deployment, TIMEOUT};
 use crate::admin::client::{ApiCall, Reply, until};
 use crate::admin::halls;
 use crate::admin::matrix::fixture::{OPERA, best_hold, id, id_text};
+use crate::released::release::{D47903F1, Release, V0_4};
 use crate::support::nodes::start_program;
 use crate::support::partner::rpc;
 use crate::support::program::ONSALE;
@@ -41,16 +42,16 @@ enum Method {
 #[test]
 #[ignore = "upgrade: needs the programs of the releases"]
 fn rollout_from_300094dd_keeps_a_till_a_season_ticket_and_an_exchange_in_flight() {
-    upgrade_with_work_in_flight("300094dd", Method::Rollout);
+    upgrade_with_work_in_flight(V0_4, Method::Rollout);
 }
 
 #[test]
 #[ignore = "upgrade: needs the programs of the releases"]
 fn migration_from_d47903f1_keeps_a_till_a_season_ticket_and_an_exchange_in_flight() {
-    upgrade_with_work_in_flight("d47903f1", Method::Migration);
+    upgrade_with_work_in_flight(D47903F1, Method::Migration);
 }
 
-fn upgrade_with_work_in_flight(release: &str, method: Method) {
+fn upgrade_with_work_in_flight(release: Release, method: Method) {
     let (mut config, provider) = (Config::default(), Provider::new().unwrap());
     provider.configure(&mut config);
     // Release 0.3 resumes exchanges on this timer.
@@ -58,7 +59,7 @@ fn upgrade_with_work_in_flight(release: &str, method: Method) {
     config.log.sync_max_ms = 20_000;
     let dir = tempfile::tempdir().unwrap();
     let installed = dir.path().join("onsale");
-    std::os::unix::fs::symlink(released_program(release), &installed).unwrap();
+    std::os::unix::fs::symlink(release.program(), &installed).unwrap();
     let local = start_program(&installed, 3, config);
     let provider = provider.start(Path::new(ONSALE), &local, 0.0).unwrap();
     let mut cluster = Deployment { local, dir };

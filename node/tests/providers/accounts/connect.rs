@@ -6,10 +6,13 @@ use onsale_server::config::Config;
 use serde_json::Value::Null;
 use serde_json::{Value, json};
 
-use super::site::Site;
+use super::site::{Organiser, Site};
 use super::{SAVE_ACCOUNT, TEST_ACCOUNT, form};
 use crate::providers::mock_apis::PUBLIC_URL;
 use crate::providers::test_env::{TIMEOUT, TestEnv, wait_for};
+use crate::released::fixture::Fixture;
+use crate::released::release::{D47903F1, V0_4};
+use crate::support::program::ONSALE;
 
 /// Stores a Stripe Connect platform whose mock has one connected account.
 fn add_platform(site: &Site) -> TestEnv {
@@ -227,5 +230,76 @@ fn fee_cannot_change_while_an_event_is_unavailable() {
     site.local.restart(host).unwrap();
     wait_for("the fee changes", || {
         (site.call(&site.operator, SAVE_ACCOUNT, change.clone()).0 == 200).then_some(())
+    });
+}
+
+/// Runs `before` on release 0.4 at the log level of 0.3, which records no fee. Then migrates, and runs `after`.
+fn through_migration<T>(
+    before: impl FnOnce(&Site, &Organiser, &TestEnv) -> T,
+    after: impl FnOnce(&Site, &Organiser, &TestEnv, T),
+) {
+    let directory = tempfile::tempdir().unwrap();
+    let installed = directory.path().join("onsale");
+    std::os::unix::fs::symlink(V0_4.program(), &installed).unwrap();
+    let mut fixture = Fixture::start_program(D47903F1, "one-node", &installed);
+    let archive_soon = |config: &mut Config| config.sale.archive_after_s = 1;
+    fixture.local().reconfigure(0, archive_soon).unwrap();
+    fixture.restart();
+    let (mut site, opera, _) = Site::on(fixture.player.local, TestEnv::new("sandbox"));
+    let env = add_platform(&site);
+    site.ok(&site.operator, SAVE_ACCOUNT, connected("Opera"));
+    let result = before(&site, &opera, &env);
+
+    site.local.kill(0);
+    std::fs::remove_file(&installed).unwrap();
+    std::os::unix::fs::symlink(ONSALE, &installed).unwrap();
+    site.local.restart(0).unwrap();
+    site.local.wait_ready(0, TIMEOUT).unwrap();
+    after(&site, &opera, &env, result);
+}
+
+#[test]
+#[ignore = "upgrade: needs the programs of the releases"]
+fn first_payment_of_an_event_keeps_its_fee_while_it_is_open_through_the_migration() {
+    through_migration(
+        |site, opera, _| site.start_payment(opera.event, "opera").unwrap(),
+        |site, opera, env, payment| {
+            let change = json!({ "settings": { "fee_percent": 8 } });
+            site.ok(&site.operator, SAVE_ACCOUNT, change);
+            site.pay(env, &payment);
+            site.deliver(env, &["platform"]);
+            assert_eq!(fees_sent(env), ["90"]);
+            let settlement = format!("GET /v1/events/{}/ledger/settlement", opera.event);
+            let settlement = site.ok(&opera.key, &settlement, Null);
+            assert_eq!(settlement["payouts"][0]["owed"], 2_500 - 90);
+        },
+    );
+}
+
+/// An operator can change the fee of an account in the configuration file at any time, without an API call.
+#[test]
+#[ignore = "upgrade: needs the programs of the releases"]
+fn migration_records_the_fee_of_an_archived_event() {
+    let sell_and_archive = |site: &Site, opera: &Organiser, env: &TestEnv| {
+        site.pay(env, &site.start_payment(opera.event, "opera").unwrap());
+        site.deliver(env, &["platform"]);
+        site.local.api().command(opera.event, "close").unwrap();
+        let accounts = format!("GET /v1/events/{}/payment-accounts", opera.event);
+        // A read would keep the event in memory, but this one does not.
+        wait_for("the event is archived", || {
+            (site.ok(&opera.key, &accounts, Null)["usage"] == json!({})).then_some(())
+        });
+    };
+    through_migration(sell_and_archive, |site, opera, _, ()| {
+        let postings = format!("GET /v1/events/{}/ledger/postings", opera.event);
+        wait_for("the fee is posted", || {
+            let postings = site.ok(&opera.key, &postings, Null).to_string();
+            postings.contains("fee_income").then_some(())
+        });
+        let change = json!({ "settings": { "fee_percent": 8 } });
+        site.ok(&site.operator, SAVE_ACCOUNT, change);
+        let settlement = format!("GET /v1/events/{}/ledger/settlement", opera.event);
+        let settlement = site.ok(&opera.key, &settlement, Null);
+        assert_eq!(settlement["payouts"][0]["owed"], 2_500 - 90);
     });
 }
