@@ -310,7 +310,7 @@ impl State {
             at_ms: room.now_ms.max(self.clock.now_ms()),
             waiting: census.waiting,
             released: census.released,
-            at_the_desk: census.at_the_desk,
+            active: census.active,
             used: &load.used,
             uses: load.uses,
             tickets: load.tickets,
@@ -322,7 +322,7 @@ impl State {
             },
             busy: thousandths(load.busy, elapsed),
             hold_p99_ms: load.hold_p99_ms,
-            pass_life_ms: plan.pass_life_ms,
+            pass_ttl_ms: plan.pass_ttl_ms,
             pass_tickets: plan.pass_tickets,
             let_in_lately: recently_admitted,
         };
@@ -350,7 +350,7 @@ impl State {
 
     /// This reads every pass, so it is skipped while there are plenty of tickets, or none.
     async fn unwanted_tickets(&self, room: &RoomView, pass_tickets: u16) -> Option<u64> {
-        let promised = room.census.at_the_desk * u64::from(pass_tickets);
+        let promised = room.census.active * u64::from(pass_tickets);
         if room.census.waiting == 0 || !(1..2 * promised).contains(&u64::from(room.free)) {
             return None;
         }

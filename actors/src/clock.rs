@@ -283,7 +283,7 @@ mod tests {
             open_at_ms: NOW_MS + 60_000,
             seed: Seed([1; 32]),
             waits_for_beacon: false,
-            pass_life_ms: 600_000,
+            pass_ttl_ms: 600_000,
             pass_tickets: 4,
             ceilings: AdmissionLimits::default(),
             lanes: vec![public_lane],
@@ -316,7 +316,7 @@ mod tests {
             if room.is_open() && opened_ms.is_none() {
                 opened_ms = Some(elapsed_ms);
                 room.admit_up_to(100, 100, now_ms, |_| {});
-                assert_eq!(room.visitor_counts().at_the_desk, 100);
+                assert_eq!(room.visitor_counts().active, 100);
             }
             if room.visitor_counts().expired > 0 && ended_ms.is_none() {
                 ended_ms = Some(elapsed_ms);

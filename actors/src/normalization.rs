@@ -67,12 +67,12 @@ impl NameNormaliser {
         match &mut request.command {
             // `wishes` holds the buyer's purchase options.
             Command::PlaceHold(hold) => {
-                options = self.normalise_options(sale, hold.wishes?)?;
-                hold.wishes = Some(&options);
+                options = self.normalise_options(sale, hold.options?)?;
+                hold.options = Some(&options);
             }
             Command::ChangeHold(change) => {
-                options = self.normalise_options(sale, change.wishes?)?;
-                change.wishes = Some(&options);
+                options = self.normalise_options(sale, change.options?)?;
+                change.options = Some(&options);
             }
             Command::Service(service) => match &mut **service {
                 Service::HoldAddOns { options, .. } => {
@@ -197,7 +197,7 @@ fn may_have_names(record: &[u8]) -> bool {
     use CommandKind::*;
     record::split(record).is_some_and(|(header, _)| match header.kind {
         // `says_from` is the log level that the body needs. It is 0 for the basic form, which has nothing to respell.
-        PlaceHold | PlaceHoldWithPass | PlaceHoldWithToken | MakeDeal => header.says_from > 0,
+        PlaceHold | PlaceHoldWithPass | PlaceHoldWithToken | MakeDeal => header.body_level > 0,
         HoldAddOns | HoldForOrder => true,
         kind => matches!(kind, ChangeHold | HoldAtCounter | DescribeOrder | JoinGroup),
     })
@@ -257,8 +257,8 @@ pub fn group_name(sale: &Sale, partner: PartnerId, typed: &str) -> Option<String
 
 /// Returns the buyer restrictions (codes and membership classes) of all ticket types and purchase limits.
 fn audiences(list: &List) -> impl Iterator<Item = &Audience> {
-    let of_types = list.types.iter().map(|kind| &kind.who);
-    of_types.chain(list.limits.iter().map(|limits| &limits.who))
+    let of_types = list.types.iter().map(|kind| &kind.audience);
+    of_types.chain(list.limits.iter().map(|limits| &limits.audience))
 }
 
 fn members(list: &List) -> impl Iterator<Item = &String> {

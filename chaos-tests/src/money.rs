@@ -221,7 +221,7 @@ impl Simulation {
             seats: &[],
             sections: &[],
             token: None,
-            wishes: None,
+            options: None,
         }));
         if matches!(placed, Outcome::Done(_)) {
             self.holds.push(hold);
@@ -392,7 +392,8 @@ impl Simulation {
         let unmatched = self.sale.unmatched_payments().next();
         let found = unmatched.and_then(|payment| {
             let mut charges = payment.charges.iter();
-            let charge = charges.find(|charge| charge.lot == ChargeDisposition::Unmatched)?;
+            let charge =
+                charges.find(|charge| charge.disposition == ChargeDisposition::Unmatched)?;
             Some((payment.order, charge.reference.clone()))
         });
         if let Some((order, reference)) = found {

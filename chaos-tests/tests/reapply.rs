@@ -291,7 +291,7 @@ fn lost_ticket_secret_changes_codes_only_if_allowed() {
     let History { base, last, .. } = histories().nth(5).unwrap();
     let with_secret = |sale: &Sale, secret| {
         let mut state = sale.export();
-        state.gate.secret = secret;
+        state.ticket_codes.secret = secret;
         state
     };
     let recording = Recording::new(base.export(), with_secret(&last, Some([1; 32]))).unwrap();

@@ -112,7 +112,7 @@ pub struct Contents {
     /// The cluster map. Its nodes and placements are replaced, but its list of expelled nodes is kept.
     pub map: Map,
     /// The root group's audit log.
-    pub trail: RootAuditLog,
+    pub audit_log: RootAuditLog,
     /// The state machine snapshot of each sale group in the map.
     pub states: BTreeMap<GroupId, Bytes>,
     /// The index at which all logs continue. It must exceed every index that a state mentions.
@@ -128,7 +128,7 @@ pub async fn write_data_dir(
     let Contents {
         node,
         mut map,
-        trail: audit_log,
+        audit_log,
         mut states,
         index,
     } = contents;

@@ -101,7 +101,7 @@ impl Driver {
         let hold = HoldId(self.unique_id());
         let place = PlaceHold {
             token: None,
-            wishes: None,
+            options: None,
             hold,
             buyer: BuyerId(hold.0),
             ttl_ms: 0,
@@ -216,7 +216,7 @@ fn operations(c: &mut Criterion) {
             let lines = [HoldLine::Seats { count: 1 }];
             let place = PlaceHold {
                 token: None,
-                wishes: None,
+                options: None,
                 hold,
                 buyer: BuyerId(1),
                 ttl_ms: 0,
@@ -256,7 +256,7 @@ fn refusals(c: &mut Criterion) {
         }];
         let place = PlaceHold {
             token: None,
-            wishes: None,
+            options: None,
             hold: HoldId(1),
             buyer: BuyerId(1),
             ttl_ms: 0,
@@ -315,9 +315,9 @@ fn prices(c: &mut Criterion) {
     let terms = Terms::new(1, 100, rules.collect()).unwrap();
     let context = RuleInputs {
         now_ms: 1,
-        open: u64::MAX,
+        eligible_rules: u64::MAX,
         stock: &[],
-        are_rest: false,
+        is_remainder: false,
     };
     // Two tickets of each of the two types, which completes the bundle.
     let undiscounted = [0, 0, 1, 1].map(|kind| Ticket {

@@ -15,9 +15,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
 
 use onsale_domain::ids::{ChannelId, PartnerId, VisitorId};
-use onsale_domain::room::pace::AdmissionLimits;
-use onsale_domain::room::shuffle::{Seed, verify};
-use onsale_domain::room::{Arrival, LaneRules, Plan, Room};
+use onsale_domain::waiting_room::pace::AdmissionLimits;
+use onsale_domain::waiting_room::shuffle::{Seed, verify};
+use onsale_domain::waiting_room::{Arrival, LaneRules, Plan, WaitingRoom};
 
 struct CountingAllocator;
 
@@ -84,7 +84,7 @@ fn main() {
         open_at_ms: 1_000_000,
         seed: Seed([7; 32]),
         waits_for_beacon: false,
-        pass_life_ms: 600_000,
+        pass_ttl_ms: 600_000,
         pass_tickets: 4,
         ceilings: AdmissionLimits::default(),
         lanes: vec![public_lane],

@@ -117,7 +117,7 @@ fn main() {
         let hold = HoldId(u128::from(n) << 64 | 7);
         let place = PlaceHold {
             token: None,
-            wishes: None,
+            options: None,
             hold,
             buyer: BuyerId(hold.0),
             ttl_ms: 0,

@@ -327,7 +327,7 @@ impl Client {
     fn hold(&mut self, sale: &mut Sale, line: HoldLine, seats: &[SeatRef]) -> Outcome {
         let place = PlaceHold {
             token: None,
-            wishes: None,
+            options: None,
             hold: HoldId(self.sequence + 1),
             buyer: BuyerId(1),
             ttl_ms: 0,
@@ -402,7 +402,7 @@ fn best_available(venue: &Venue, seed: u64, level: u32) -> Report {
         }];
         let place = PlaceHold {
             token: None,
-            wishes: None,
+            options: None,
             hold,
             buyer: BuyerId(1),
             ttl_ms: 0,

@@ -228,7 +228,7 @@ impl Sale {
                 .cloned()
                 .unwrap_or_default();
             // A cancellation refunds every order anyway. After a refusal, the next command tries again.
-            let is_cancelled = self.after_sale_header().fate == EventStatus::Cancelled;
+            let is_cancelled = self.after_sale_header().status == EventStatus::Cancelled;
             if is_cancelled || self.end_orphans(&party, changes).is_ok() {
                 party.orders.retain(|order| self.is_paid(*order));
                 party
@@ -353,7 +353,7 @@ impl Sale {
 
     pub(crate) fn check_add_ons(&self, claim: &mut InvariantReporter<'_>) {
         if self.inventory().additions.is_empty()
-            || self.after_sale_header().fate == EventStatus::Cancelled
+            || self.after_sale_header().status == EventStatus::Cancelled
         {
             return;
         }

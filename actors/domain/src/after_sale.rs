@@ -6,7 +6,6 @@
 //! An order's *case* is its after-sale record. A *log level* is a version of the replicated log's rules. The
 //! `level_2_*` indexes serve orders from before log level 3, which recorded less about refunds and invoices.
 
-mod case;
 mod debts;
 mod groups;
 mod invoice;
@@ -14,12 +13,12 @@ mod lineage;
 mod money;
 mod outbox;
 mod rebooking;
+mod record;
 mod state;
 mod ticket_records;
 mod undelivered;
 
 pub use crate::orders::Deal;
-pub use case::{Case, Fund, FundSource, Lease, LeaseStage};
 pub use debts::{Creditor, DEBTS_MAX, Debt, VoucherLabel};
 pub use groups::{Group, GroupMembership, GroupStage};
 pub use invoice::{
@@ -31,6 +30,7 @@ pub use outbox::{
     Anomaly, CodeChange, FlaggedOrder, OutboxCursor, OutboxEntry, OutboxTopic, SlowPaymentStage,
 };
 pub use rebooking::{RebookDecision, Rebooking, TradeIn};
+pub use record::{AfterSaleRecord, Fund, FundSource, Lease, LeaseStage};
 pub(crate) use state::AfterSaleImage;
 pub use state::AfterSaleState;
 pub use ticket_records::{Offer, TicketIndexKey, TicketRecord};
@@ -59,7 +59,7 @@ pub(crate) struct AfterSale {
     pub(crate) header: AfterSaleHeader,
     pub(crate) ledger: Ledger,
     pub(crate) share_cache: RecentCache<CachedShares>,
-    pub(crate) cases: IdTable<Case>,
+    pub(crate) records: IdTable<AfterSaleRecord>,
     pub(crate) ticket_records: ticket_records::TicketRecords,
     /// The amount left on each voucher.
     pub(crate) vouchers: IdTable<i64>,
@@ -102,7 +102,7 @@ pub struct AfterSaleHeader {
     /// Each policy, with the number of the first order to which it applies.
     pub policies: Vec<(u32, Arc<Policy>)>,
     /// Whether the event takes place as planned, or was postponed or cancelled.
-    pub fate: EventStatus,
+    pub status: EventStatus,
     /// The number of orders that have been notified of, or refunded for, a postponement or cancellation.
     pub swept: u32,
     /// The number of reminders that have been queued.
@@ -117,7 +117,7 @@ pub struct AfterSaleHeader {
     pub closed_ms: Vec<u64>,
     pub tally: TicketCounts,
     /// The number of group-buying deadlines that have been processed.
-    pub gathered: u32,
+    pub processed_group_deadlines: u32,
     /// `None` until the first `SetSchedule`.
     pub schedule: Option<Schedule>,
     /// The destination while the policy lists none. Empty for events from before log level 3.
@@ -152,7 +152,8 @@ pub struct TicketCounts {
     pub resold: u32,
 }
 
-stored!(AfterSaleHeader: policies fate swept reminded reviewed positions leases closed_ms tally gathered;
+stored!(AfterSaleHeader: policies status swept reminded reviewed positions leases closed_ms tally
+    processed_group_deadlines;
     added 3: schedule default_email room_options waitlist_next_ms imports rebookings);
 stored!(EventStatus: 1 AsPlanned, 2 Postponed { starts_at_ms answer_until_ms orders at_ms }, 3 Cancelled);
 stored!(TicketCounts: entered returned exchanged resold);

@@ -80,7 +80,7 @@ impl Sale {
         let is_same = self
             .vault
             .envelope(old)
-            .is_some_and(|it| it.print == answers.print);
+            .is_some_and(|it| it.fingerprint == answers.fingerprint);
         if let Some(partner) = self.orders.get(order).map(|it| it.partner)
             && answers.has_answers()
             && !is_same

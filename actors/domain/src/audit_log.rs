@@ -31,16 +31,16 @@ stored!(Record: at_ms kind rejection byline);
 pub struct AuditLog {
     pub(crate) records: ChunkedVec<Record>,
     /// How often a sale in test mode was reopened, since each run has its own ledger. `None` for a live sale.
-    pub trial: Option<u32>,
-    pub books: Ledger,
+    pub test_run: Option<u32>,
+    pub ledger: Ledger,
 }
 
 impl AuditLog {
     pub fn new(records: Vec<Record>) -> AuditLog {
         AuditLog {
             records: records.into_iter().collect(),
-            trial: None,
-            books: Ledger::default(),
+            test_run: None,
+            ledger: Ledger::default(),
         }
     }
 
@@ -57,31 +57,31 @@ impl AuditLog {
     pub fn period_ms(&self) -> (u64, u64) {
         let times = || {
             let records = self.records.iter().map(|it| it.at_ms);
-            records.chain(self.books.postings().map(|it| it.at_ms))
+            records.chain(self.ledger.postings().map(|it| it.at_ms))
         };
         (times().min().unwrap_or(0), times().max().unwrap_or(0))
     }
 
     pub fn is_empty(&self) -> bool {
-        self.records.len() == 0 && self.books.postings_len() == 0
+        self.records.len() == 0 && self.ledger.postings_len() == 0
     }
 }
 
 impl Stored for AuditLog {
     fn put(&self, out: &mut Vec<u8>) {
         let records: Vec<Record> = self.records.iter().cloned().collect();
-        let postings: Vec<Posting> = self.books.postings().cloned().collect();
+        let postings: Vec<Posting> = self.ledger.postings().cloned().collect();
         records.put(out);
-        self.trial.put(out);
-        self.books.custodians().to_vec().put(out);
+        self.test_run.put(out);
+        self.ledger.custodians().to_vec().put(out);
         postings.put(out);
     }
 
     fn take(bytes: &mut &[u8]) -> Option<Self> {
         Some(AuditLog {
             records: Vec::take(bytes)?.into_iter().collect(),
-            trial: Stored::take(bytes)?,
-            books: Ledger::new(Stored::take(bytes)?, Stored::take(bytes)?),
+            test_run: Stored::take(bytes)?,
+            ledger: Ledger::new(Stored::take(bytes)?, Stored::take(bytes)?),
         })
     }
 }

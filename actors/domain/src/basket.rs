@@ -239,7 +239,7 @@ impl Sale {
         if self.season(basket.order).is_some() {
             return Err(Rejection::OrderIdInUse);
         }
-        if self.after_sale_header().fate == EventStatus::Cancelled {
+        if self.after_sale_header().status == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
         if basket.is_test != self.rules().test_mode {

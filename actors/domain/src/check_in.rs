@@ -14,7 +14,7 @@ pub const CHECK_OUT_MAX: usize = 1_000;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CheckInPolicy {
     /// A ticket is admitted if any of these rules allows it. Without rules, each ticket enters once.
-    pub ways: Vec<EntryRule>,
+    pub rules: Vec<EntryRule>,
     /// Sorted pairs of a timestamp and the offset that applies from then on. Adding the offset aligns the event's local
     /// days with multiples of `DAY_MS`.
     pub offsets: Vec<(u64, i64)>,
@@ -73,7 +73,7 @@ pub enum Reason {
 pub enum EntryViolation {
     /// The scan is at the wrong door for the rule with this index.
     Door {
-        way: usize,
+        rule: usize,
     },
     Pause {
         until_ms: u64,
@@ -91,7 +91,7 @@ pub enum EntryViolation {
         until_ms: u64,
     },
     /// No rule applies to this ticket type and section.
-    NoWay,
+    NoRule,
 }
 
 /// The ticket type and section, which select the entry rules.
@@ -111,7 +111,7 @@ pub struct Conflict {
     pub earlier: Option<Scan>,
 }
 
-stored!(CheckInPolicy: ways offsets);
+stored!(CheckInPolicy: rules offsets);
 stored!(EntryRule: types sections doors from_ms until_ms weekdays entries_max per_day_max pause_ms needs_exit);
 stored!(Scan: id at_ms gate is_exit is_offline fault);
 stored!(Reason: 1 Invalid, 2 Canceled, 3 Revoked, 4 Blocked, 5 Product, 6 InvalidTime, 7 AlreadyRedeemed, 8 Rules,
@@ -145,7 +145,7 @@ impl EntryViolation {
             EntryViolation::Inside | EntryViolation::UsedToday | EntryViolation::Used => {
                 Reason::AlreadyRedeemed
             }
-            EntryViolation::NoWay => Reason::Product,
+            EntryViolation::NoRule => Reason::Product,
         }
     }
 }
@@ -181,12 +181,12 @@ impl CheckInPolicy {
             entries_max: if planted(Bug::EntersTwice) { 2 } else { 1 },
             ..EntryRule::default()
         }];
-        let rules = if self.ways.is_empty() {
+        let rules = if self.rules.is_empty() {
             &once[..]
         } else {
-            &self.ways
+            &self.rules
         };
-        let mut nearest = EntryViolation::NoWay;
+        let mut nearest = EntryViolation::NoRule;
         for (index, rule) in rules.iter().enumerate().filter(|it| it.1.is_for(class)) {
             match self.worst_violation(index, rule, before, scan) {
                 None => return Ok(()),
@@ -204,7 +204,7 @@ impl CheckInPolicy {
         before: &[Scan],
         scan: &Scan,
     ) -> bool {
-        if scan.is_exit || self.ways.is_empty() || class.section.is_none() {
+        if scan.is_exit || self.rules.is_empty() || class.section.is_none() {
             return self.evaluate(class, before, scan).is_ok();
         }
         rules.any(|it| it.is_for(class) && self.worst_violation(0, it, before, scan).is_none())
@@ -245,7 +245,7 @@ impl CheckInPolicy {
         } else if rule.pause_ms > 0 && scan.at_ms < next_ms {
             EntryViolation::Pause { until_ms: next_ms }
         } else if !rule.is_at_gate(&scan.gate) {
-            EntryViolation::Door { way: index }
+            EntryViolation::Door { rule: index }
         } else {
             return None;
         })

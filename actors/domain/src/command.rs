@@ -393,7 +393,7 @@ impl Command<'_> {
     pub fn level(&self) -> u32 {
         match self {
             Command::SetPrices(prices) => prices.list.level(),
-            Command::PlaceHold(hold) if hold.wishes.is_some() => Feature::PurchaseOptions.level(),
+            Command::PlaceHold(hold) if hold.options.is_some() => Feature::PurchaseOptions.level(),
             Command::ConfirmHold { payment, .. } if payment.is_long() => {
                 Feature::PurchaseOptions.level()
             }

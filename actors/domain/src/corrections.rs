@@ -22,7 +22,7 @@ impl Sale {
     pub fn email_changes(&self, order: OrderId) -> u32 {
         let unpaid = self.extensions.corrections.unpaid.get(&order).copied();
         unpaid
-            .max(self.case(order).map(|it| it.email_changes))
+            .max(self.after_sale_record(order).map(|it| it.email_changes))
             .unwrap_or(0)
     }
 
@@ -78,7 +78,7 @@ impl Sale {
         if self.extensions.corrections.unpaid.contains_key(&order) {
             let count = self.email_changes(order);
             self.corrections_mut().unpaid.remove(&order);
-            self.change_case(order, |case| case.email_changes = count);
+            self.change_after_sale_record(order, |record| record.email_changes = count);
         }
     }
 

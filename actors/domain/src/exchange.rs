@@ -86,7 +86,7 @@ pub struct Cart {
 stored!(Exchange: old_event trade_in ticket_types hold seller price payment by_buyer);
 stored!(ExchangeWork: exchange inheritance at_ms is_test note cart);
 stored!(Cart: buyer channel deadline_ms seats price has_old_discount is_prepaid);
-stored!(Price: version origin at_ms open tickets off tax total codes);
+stored!(Price: version origin at_ms eligible_rules tickets discounts tax total codes);
 stored!(AppliedDiscount: rule ticket amount);
 stored_as! {
     PricedTicket: |it| (it.packed_kind(), it.price), Some(it).map(|(kind, price)| PricedTicket::unpack(kind, price));
@@ -154,8 +154,8 @@ impl Part for ExchangeWork {
 
     fn check_commit(&self, sale: &Sale, _cx: &Context<'_>) -> Result<(), Rejection> {
         // The contact that waits in the new event must not be an address that was corrected meanwhile.
-        let case = sale.case(self.exchange.trade_in.order);
-        if case.is_some_and(|it| it.email_changes != self.inheritance.email_changes) {
+        let record = sale.after_sale_record(self.exchange.trade_in.order);
+        if record.is_some_and(|it| it.email_changes != self.inheritance.email_changes) {
             return Err(Rejection::AlreadyNamed);
         }
         sale.check_unchanged(self).map(drop)

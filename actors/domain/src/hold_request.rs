@@ -19,7 +19,7 @@ pub struct PlaceHold<'a> {
     /// The admission token of a buyer who comes from a partner's own waiting room.
     pub token: Option<Token>,
     /// The purchase options: ticket types, promo codes and the maximum price. From log level 2 on.
-    pub wishes: Option<&'a PurchaseOptions>,
+    pub options: Option<&'a PurchaseOptions>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

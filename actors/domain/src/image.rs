@@ -176,11 +176,11 @@ impl SaleImage {
             room: self.room.clone(),
             purposes: self.seating.purposes().to_vec(),
             note: self.note.clone(),
-            trail: self.audit_log.iter().cloned().collect(),
-            gate: self.ticket_codes.clone(),
+            audit_log: self.audit_log.iter().cloned().collect(),
+            ticket_codes: self.ticket_codes.clone(),
             payments: self.payments(),
             feed: self.feed.state(),
-            office: self.after_sale.as_deref().map(AfterSaleImage::state),
+            after_sale: self.after_sale.as_deref().map(AfterSaleImage::state),
             vault: self.vault.as_deref().map(VaultImage::state),
             seasons: (self.seasons.iter().flat_map(Slab::iter).flatten())
                 .map(|(order, season)| (OrderId(*order), season.clone()))

@@ -322,12 +322,12 @@ impl Ledger {
             };
             leg(at_provider, charge.money.amount, charge.refunded());
             leg(Account::RefundsDue { provider }, 0, charge.owed());
-            if charge.lot == ChargeDisposition::Unmatched && !charge.is_lost() {
+            if charge.disposition == ChargeDisposition::Unmatched && !charge.is_lost() {
                 leg(Account::Unmatched { provider }, 0, charge.unmatched());
             } else if charge.advance() != 0 {
                 // An advance was refunded outside the sale, and offsets later refunds. The part that none can offset is
                 // the organiser's loss: 20, for an advance of 50 with only 30 refundable or owed.
-                let refundable = if charge.lot == ChargeDisposition::Pays {
+                let refundable = if charge.disposition == ChargeDisposition::Pays {
                     payment.refundable()
                 } else {
                     0

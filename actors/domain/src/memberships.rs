@@ -92,7 +92,7 @@ pub fn suits_plan(policy: &crate::policy::Policy) -> bool {
     policy
         .returns
         .as_ref()
-        .is_some_and(|it| it.ladder.is_empty() && it.exchange.is_none())
+        .is_some_and(|it| it.refund_tiers.is_empty() && it.exchange.is_none())
 }
 
 impl Memberships {
@@ -145,8 +145,8 @@ impl Sale {
         };
         let (types, rules) = (prices.list.types.iter(), prices.list.limits.iter());
         let classes = types
-            .flat_map(|it| &it.who.members)
-            .chain(rules.flat_map(|it| &it.who.members));
+            .flat_map(|it| &it.audience.members)
+            .chain(rules.flat_map(|it| &it.audience.members));
         classes
             .map(|it| it.to_ascii_lowercase())
             .filter(|it| it != SEASON_CLASS)

@@ -419,7 +419,12 @@ impl Orders {
             // A season ticket's payment precedes its order. `check_seasons` covers it.
             _ if payment.spans_events() => true,
             // A charge with a history (`later`), such as retained, credited or lost money, can outlive its order.
-            _ if payment.paying_charge().is_some_and(|it| it.later.is_some()) => true,
+            _ if payment
+                .paying_charge()
+                .is_some_and(|it| it.history.is_some()) =>
+            {
+                true
+            }
             _ => (self.get(payment.order)).is_some_and(|record| record.state == OrderState::Paid),
         };
         payments.indexes_are_valid() && payments.inconsistent(is_consistent).next().is_none()

@@ -31,7 +31,7 @@ pub struct Policy {
     /// `None` allows returns and exchanges at any time, at full value.
     pub returns: Option<ReturnPolicy>,
     /// Whether tickets may be given away or resold.
-    pub handover: TransferPolicy,
+    pub transfer: TransferPolicy,
     pub sellers: Vec<Seller>,
     pub referrals: Vec<Referral>,
     pub suppliers: Vec<Supplier>,
@@ -89,7 +89,7 @@ pub struct BankAccount {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReturnPolicy {
     /// The refund tiers, earliest first. No returns are accepted after the last one.
-    pub ladder: Vec<RefundTier>,
+    pub refund_tiers: Vec<RefundTier>,
     /// Whether booking fees are refunded with their tickets.
     pub with_fees: bool,
     /// Ticket types that can be neither returned nor exchanged.
@@ -183,13 +183,13 @@ pub struct AnomalyThresholds {
     pub per_address_max: u32,
 }
 
-stored!(Policy: source starts_at_ms entry returns handover sellers referrals suppliers platform_pays destinations
+stored!(Policy: source starts_at_ms entry returns transfer sellers referrals suppliers platform_pays destinations
     remind_at_ms opens_at_ms watch inventory groups; added 21: is_silent is_rotating_only slow_payment_ms bank_transfer
     statement_descriptor);
 stored!(BankTransferPolicy: account within_ms remind_before_ms grace_ms);
 stored!(BankAccount: holder iban bic bank_name);
 stored!(GroupBuyingPolicy: types buyers within_ms);
-stored!(ReturnPolicy: ladder with_fees never exchange);
+stored!(ReturnPolicy: refund_tiers with_fees never exchange);
 stored!(RefundTier: before_ms share_ppm fee);
 stored!(TransferPolicy: 1 None, 2 Gift, 3 FaceValue, 4 Free);
 stored!(Seller: partner kind share_ppm per_ticket);
@@ -202,7 +202,7 @@ impl Policy {
     /// Checks the bounds that keep the work of a command small.
     pub fn is_sound(&self) -> bool {
         let returns = self.returns.as_ref();
-        let tiers = returns.map_or(&[][..], |returns| &returns.ladder);
+        let tiers = returns.map_or(&[][..], |returns| &returns.refund_tiers);
         let exchange = returns.and_then(|returns| returns.exchange.as_ref());
         let all_tiers = tiers.iter().chain(exchange);
         // Refunds and commissions have the same bounds, so check them all as pairs of a share and a fixed amount.
@@ -210,7 +210,7 @@ impl Policy {
             .chain(self.sellers.iter().map(|it| (it.share_ppm, it.per_ticket)))
             .chain(self.referrals.iter().map(|it| (it.share_ppm, 0)))
             .chain(self.suppliers.iter().map(|it| (it.share_ppm, 0)));
-        let (entry_rules, transfer) = (&self.entry.ways, self.bank_transfer.as_ref());
+        let (entry_rules, transfer) = (&self.entry.rules, self.bank_transfer.as_ref());
         let rows = [
             tiers.len(),
             // Each time slot has an entry rule of its own, which does not count towards the limit.

@@ -123,11 +123,11 @@ pub enum Kind {
 pub struct RuleInputs<'a> {
     pub now_ms: u64,
     /// The bit mask of the rules for which the buyer is eligible.
-    pub open: u64,
+    pub eligible_rules: u64,
     /// Stock of each rule. Rules beyond its end have no limit.
     pub stock: &'a [RuleStock],
     /// Whether these tickets remain after a partial return. They then keep their early-bird tiers, and get no new ones.
-    pub are_rest: bool,
+    pub is_remainder: bool,
 }
 
 /// The remaining availability of a rule.
@@ -138,7 +138,7 @@ pub struct RuleStock {
     /// The remaining budget, or `None` if it is unlimited.
     pub budget: Option<i64>,
     /// Whether the buyer has reached the per-buyer limit.
-    pub is_had: bool,
+    pub is_at_buyer_limit: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -207,13 +207,13 @@ impl Rule {
     /// Checks the conditions that do not depend on the tickets.
     pub(crate) fn check_open(&self, number: u8, inputs: &RuleInputs<'_>) -> Result<(), Skip> {
         let has_ended = self.until_ms != 0 && self.until_ms <= inputs.now_ms;
-        if inputs.open.wrapping_shr(number.into()) & 1 == 0 {
+        if inputs.eligible_rules.wrapping_shr(number.into()) & 1 == 0 {
             Err(Skip::NotOpen)
         } else if inputs.now_ms < self.from_ms || has_ended {
             Err(Skip::Time)
         } else if self.misses_slot && self.add_on_slots.is_none() {
             Err(Skip::Slot)
-        } else if inputs.stock_of(number).is_had {
+        } else if inputs.stock_of(number).is_at_buyer_limit {
             Err(Skip::UsesPerBuyer)
         } else {
             Ok(())

@@ -162,7 +162,10 @@ impl Sale {
     /// Returns the orders in other events that are directly connected to this one, in either direction.
     pub fn linked_orders(&self, order: OrderId) -> Vec<Link> {
         // An exchange from before log level 4 has only its decision.
-        let decisions = self.case(order).into_iter().flat_map(|it| &it.rebooked);
+        let decisions = self
+            .after_sale_record(order)
+            .into_iter()
+            .flat_map(|it| &it.rebooked);
         let accepted = decisions.filter(|it| it.reversal.is_some());
         let mut links = Vec::from_iter(accepted.map(|it| (it.event, it.order)));
         if let Some(purchase) = self.purchase(order) {

@@ -166,11 +166,11 @@ impl Sale {
 
     /// Returns a partner's orders that were held or placed with a reference.
     pub fn orders_by_reference(&self, partner: PartnerId, reference: &str) -> Vec<OrderId> {
-        let print = fingerprint(partner, reference);
+        let hash = fingerprint(partner, reference);
         let candidates = self
             .references()
             .into_iter()
-            .flat_map(|it| it.orders_with(print));
+            .flat_map(|it| it.orders_with(hash));
         candidates
             .filter(|id| self.orders.get(*id).is_some_and(|it| it.partner == partner))
             .filter(|id| self.order_references(*id).any(|it| it == reference))

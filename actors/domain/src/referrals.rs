@@ -97,7 +97,7 @@ impl Sale {
     /// Returns an order's commission: that of its policy or, if the link had ended by then, the one that it kept.
     pub(crate) fn referral_terms(&self, order: OrderId) -> Option<&Referral> {
         let code = &self
-            .case(order)
+            .after_sale_record(order)
             .filter(|it| !it.referral.is_empty())?
             .referral;
         self.policy_of_order(order)?.referral(code).or_else(|| {
@@ -142,9 +142,12 @@ impl Sale {
         {
             Arc::make_mut(referrals).remove(hold);
             // An exchange keeps the code of its purchase.
-            if self.case(order).is_none_or(|it| it.referral.is_empty()) {
+            if self
+                .after_sale_record(order)
+                .is_none_or(|it| it.referral.is_empty())
+            {
                 self.keep_link_terms(order, &terms);
-                self.change_case(order, |case| case.referral = terms.code);
+                self.change_after_sale_record(order, |record| record.referral = terms.code);
             }
         }
     }

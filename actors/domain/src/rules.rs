@@ -19,7 +19,7 @@ pub struct SaleRules {
     /// The default lifetime of a hold.
     pub hold_ttl_ms: u32,
     /// The maximum lifetime of a hold, including extensions.
-    pub hold_life_max_ms: u32,
+    pub hold_lifetime_max_ms: u32,
     /// The maximum number of held and bought seats per buyer, or 0 for no limit.
     pub buyer_limit: u32,
     /// The maximum number of seats in one hold.
@@ -38,7 +38,7 @@ impl Default for SaleRules {
     fn default() -> Self {
         SaleRules {
             hold_ttl_ms: 30 * 60 * 1000,
-            hold_life_max_ms: 2 * 60 * 60 * 1000,
+            hold_lifetime_max_ms: 2 * 60 * 60 * 1000,
             buyer_limit: 0,
             hold_seats_max: 100,
             shared_buyers: false,

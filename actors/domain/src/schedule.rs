@@ -76,7 +76,7 @@ pub(crate) struct Timetable {
 pub(crate) fn drop_long_calendar(replaced: &mut Arc<Policy>) {
     if replaced.inventory.slots.len() > SLOTS_MAX {
         let policy = Arc::make_mut(replaced);
-        (policy.inventory.slots, policy.entry.ways) = (Vec::new(), Vec::new());
+        (policy.inventory.slots, policy.entry.rules) = (Vec::new(), Vec::new());
     }
 }
 
@@ -86,7 +86,7 @@ fn end_of(rule: &EntryRule) -> Option<u64> {
 
 impl Timetable {
     pub(crate) fn new(policy: &Policy) -> Timetable {
-        let (all, slots) = (&policy.entry.ways, policy.inventory.slots.iter());
+        let (all, slots) = (&policy.entry.rules, policy.inventory.slots.iter());
         let mut rules: BTreeMap<_, Vec<usize>> = BTreeMap::new();
         for (at, rule) in all.iter().enumerate() {
             let everywhere = rule.sections.is_empty().then_some(None);
@@ -165,7 +165,7 @@ impl Timetable {
     ) -> impl Iterator<Item = &'a EntryRule> {
         let keys = [None, Some(section)].into_iter();
         let positions = keys.filter_map(move |key| self.rules.get(&key)).flatten();
-        positions.filter_map(move |at| policy.entry.ways.get(*at))
+        positions.filter_map(move |at| policy.entry.rules.get(*at))
     }
 
     /// Returns the time from which no gate admits a ticket. `policy` is the one that was indexed.

@@ -85,7 +85,7 @@ pub enum Stage {
     /// The first event has decided, and is waiting for the others to acknowledge.
     Decided,
     /// No round is in progress.
-    AtRest,
+    Settled,
 }
 
 /// An event's vote against a round.
@@ -111,7 +111,7 @@ pub enum StepReply {
 stored!(Season: terms others standing round stage refusal share kept; added 9: dispute);
 stored!(Terms: first partner hold payment);
 stored!(SeasonStatus: 1 Unsold, 2 Sold, 3 Cancelled);
-stored!(Stage: 1 Pinned { since_ms deadline_ms }, 2 Decided, 3 AtRest);
+stored!(Stage: 1 Pinned { since_ms deadline_ms }, 2 Decided, 3 Settled);
 stored!(Refusal: event why);
 stored!(Packed: reason section seat a b);
 
@@ -160,7 +160,7 @@ impl Season {
             others: Vec::new(),
             standing: SeasonStatus::Unsold,
             round: PURCHASE_ROUND,
-            stage: Stage::AtRest,
+            stage: Stage::Settled,
             refusal: None,
             share: None,
             kept: Vec::new(),
@@ -191,7 +191,7 @@ impl Season {
     }
 
     pub fn is_idle(&self) -> bool {
-        self.stage == Stage::AtRest
+        self.stage == Stage::Settled
     }
 
     /// Returns the rejection that directs a caller to the first event.

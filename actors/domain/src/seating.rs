@@ -232,11 +232,11 @@ impl Seating {
         let floors = rules.channels.iter().map(|it| u64::from(it.floor));
         let reserved = floors.fold(0, u64::saturating_add);
         let valid = rules.hold_ttl_ms > 0
-            && rules.hold_ttl_ms <= rules.hold_life_max_ms
+            && rules.hold_ttl_ms <= rules.hold_lifetime_max_ms
             && rules.hold_seats_max > 0
             && rules.channels.is_sorted_by(|a, b| a.channel < b.channel)
             && rules.channels.iter().all(|channel| {
-                channel.floor <= channel.cap && channel.hold_ttl_ms <= rules.hold_life_max_ms
+                channel.floor <= channel.cap && channel.hold_ttl_ms <= rules.hold_lifetime_max_ms
             })
             && reserved <= u64::from(self.seats_total().saturating_sub(self.retired_count()));
         if valid {

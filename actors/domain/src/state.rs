@@ -56,15 +56,15 @@ pub struct SaleState {
     pub purposes: Vec<Purpose>,
     pub note: String,
     /// The audit log, oldest first.
-    pub trail: Vec<Record>,
+    pub audit_log: Vec<Record>,
     /// Has no lists if the sale has no prices.
     pub prices: PricesState,
-    pub gate: TicketCodes,
+    pub ticket_codes: TicketCodes,
     /// Sorted by order.
     pub payments: Vec<Payment>,
     pub feed: FeedState,
     /// The after-sale state, or `None` if it was never used.
-    pub office: Option<AfterSaleState>,
+    pub after_sale: Option<AfterSaleState>,
     /// Season-ticket records, in order of creation.
     pub seasons: Vec<(OrderId, Season)>,
     /// Encrypted personal data, or `None` if the vault was never used.

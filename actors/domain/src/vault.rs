@@ -141,7 +141,7 @@ pub enum DisclosureKind {
     List,
     Order,
     /// The offline bundle of a ticket scanner.
-    Kit,
+    Bundle,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -162,7 +162,7 @@ stored!(Origin: 1 Order { order }, 2 Ticket { order place }, 3 Reminder { row },
     // `VaultState::find_bookings` turns it back.
     write Self::Booking { id } => Self::Ticket { order: OrderId(*id), place: 0 }
 );
-stored!(DisclosureKind: 1 Export, 2 List, 3 Order, 4 Kit);
+stored!(DisclosureKind: 1 Export, 2 List, 3 Order, 4 Bundle);
 
 impl Origin {
     pub fn order(self) -> Option<OrderId> {

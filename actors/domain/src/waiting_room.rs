@@ -64,7 +64,7 @@ pub struct Plan {
     /// Whether admission waits for a public random value, which is mixed into the seed after the lobby closes.
     pub waits_for_beacon: bool,
     /// The lifetime of a pass, and the number of tickets that it covers.
-    pub pass_life_ms: u32,
+    pub pass_ttl_ms: u32,
     pub pass_tickets: u16,
     pub ceilings: AdmissionLimits,
     /// A visitor joins the first lane that matches. At least one lane must match everyone.
@@ -168,7 +168,7 @@ pub struct VisitorCounts {
     /// All visitors who were ever admitted.
     pub released: u64,
     /// Admitted visitors who have not used their pass yet.
-    pub at_the_desk: u64,
+    pub active: u64,
     /// Visitors who held tickets with their pass.
     pub served: u64,
     /// Visitors whose pass expired unused.
@@ -455,14 +455,14 @@ impl WaitingRoom {
             let Some(number) = self.next(left, &mut skips) else {
                 return;
             };
-            let ends_ms = now_ms.saturating_add(u64::from(self.plan.pass_life_ms));
+            let ends_ms = now_ms.saturating_add(u64::from(self.plan.pass_ttl_ms));
             self.passes.insert(number, Pass { ends_ms, spent: 0 });
             self.expiries.push_back((ends_ms, number));
             self.visitors.set_phase(number, VisitorPhase::Admitted);
             self.admitted_visitors.push(number);
             self.visitor_counts.released = self.visitor_counts.released.saturating_add(1);
             self.visitor_counts.waiting = self.visitor_counts.waiting.saturating_sub(1);
-            self.visitor_counts.at_the_desk = self.visitor_counts.at_the_desk.saturating_add(1);
+            self.visitor_counts.active = self.visitor_counts.active.saturating_add(1);
             on_admit(number);
         }
     }
@@ -534,5 +534,5 @@ fn is_valid(plan: &Plan) -> bool {
         && plan.lanes.iter().all(|rules| rules.weight > 0)
         && plan.lanes.iter().any(for_everybody)
         && plan.pass_tickets > 0
-        && plan.pass_life_ms > 0
+        && plan.pass_ttl_ms > 0
 }

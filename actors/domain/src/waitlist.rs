@@ -104,9 +104,9 @@ impl Sale {
 
     /// Returns whether a hold is a reservation of the list that has not been extended.
     pub(crate) fn is_waitlist_hold(&self, hold: &Hold) -> bool {
-        let life_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
+        let lifetime_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
         let mut parties = self.extensions.waitlist.reserved.iter();
-        parties.any(|party| party.hold == hold.id && life_ms <= party.reserve_ms)
+        parties.any(|party| party.hold == hold.id && lifetime_ms <= party.reserve_ms)
     }
 
     pub(crate) fn clear_waitlist(&mut self) {

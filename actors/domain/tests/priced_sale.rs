@@ -82,7 +82,7 @@ fn rule(kind: Kind) -> Rule {
 fn limits(id: &str) -> Limits {
     Limits {
         id: id.into(),
-        who: Audience::default(),
+        audience: Audience::default(),
         budget: None,
         uses: None,
         uses_per_buyer: None,
@@ -99,7 +99,7 @@ fn list(rules: Vec<(Rule, Limits)>) -> List {
         most: 0,
         from_ms: 0,
         until_ms: 0,
-        who: Audience::default(),
+        audience: Audience::default(),
     };
     let (rules, limits) = rules.into_iter().unzip();
     List {
@@ -221,7 +221,7 @@ impl TestEvent {
             seats,
             sections: &[],
             token: None,
-            wishes: Some(options),
+            options: Some(options),
         }));
         match outcome {
             Outcome::Done(_) => Ok(self.price(id)),
@@ -237,7 +237,7 @@ impl TestEvent {
             partner: self.partner,
             channel: ChannelId(3),
             buyer: self.buyer.unwrap_or_default(),
-            wishes: options,
+            options,
             spots,
         };
         let on_step = |step| {
@@ -342,7 +342,7 @@ fn pricing_rejection_holds_no_seats() {
     // Limit child tickets to one per order and to another channel, and stop selling adult tickets in the cheaper
     // category.
     changed.types[1].most = 1;
-    changed.types[1].who.channels = vec![9];
+    changed.types[1].audience.channels = vec![9];
     changed.prices[1][0] = None;
     let rejection = |event: &mut TestEvent, seats: &[u32], options: &PurchaseOptions| {
         let reason = event.hold(1, seats, options).unwrap_err();
@@ -381,7 +381,7 @@ fn pricing_rejection_holds_no_seats() {
 #[test]
 fn a_budget_is_never_overspent() {
     let friends = Limits {
-        who: Audience {
+        audience: Audience {
             codes: vec!["FRIENDS".into()],
             ..Audience::default()
         },
@@ -532,7 +532,7 @@ fn a_list_must_fit_the_event() {
         partner: PartnerId(1),
         channel: ChannelId(3),
         buyer: BuyerId(1),
-        wishes: &no_options(),
+        options: &no_options(),
         spots: &[FRONT],
     };
     assert_eq!(

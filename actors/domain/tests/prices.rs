@@ -92,7 +92,7 @@ impl Case<'_> {
         let stock = rules.iter().map(|rule| RuleStock {
             sold: number(case, "sold") as u32,
             budget: rule["budget"].as_i64(),
-            is_had: false,
+            is_at_buyer_limit: false,
         });
         Case {
             case,
@@ -120,9 +120,9 @@ impl Case<'_> {
         let context = RuleInputs {
             now_ms,
             // A bit mask of the rules that the buyer may use.
-            open: u64::MAX,
+            eligible_rules: u64::MAX,
             stock: &self.stock,
-            are_rest: is_remainder,
+            is_remainder,
         };
         let mut steps = Vec::new();
         self.terms
@@ -368,8 +368,9 @@ proptest! {
             return Ok(());
         };
         terms.set_corrected(is_corrected);
-        let stock: Vec<RuleStock> = budgets.iter().map(|budget| RuleStock { sold: 3, budget: *budget, is_had: false }).collect();
-        let context = RuleInputs { now_ms: 1, open: u64::MAX, stock: &stock, are_rest: false };
+        let stock: Vec<RuleStock> =
+            budgets.iter().map(|budget| RuleStock { sold: 3, budget: *budget, is_at_buyer_limit: false }).collect();
+        let context = RuleInputs { now_ms: 1, eligible_rules: u64::MAX, stock: &stock, is_remainder: false };
         let mut tickets: Vec<Ticket> = lists
             .iter()
             .map(|(kind, price)| Ticket { kind: *kind, section: u16::try_from(price % 4).ok(), price: *price, rules: 0 })
@@ -408,7 +409,7 @@ proptest! {
         let priced = |terms: Terms| {
             let mut tickets: Vec<Ticket> =
                 prices.iter().map(|price| Ticket { kind: 0, section: None, price: *price, rules: 0 }).collect();
-            let context = RuleInputs { now_ms: 1, open: u64::MAX, stock: &[], are_rest: false };
+            let context = RuleInputs { now_ms: 1, eligible_rules: u64::MAX, stock: &[], is_remainder: false };
             terms.price(&context, &mut tickets, &mut Scratch::default(), |_| {});
             tickets.iter().map(|ticket| i128::from(ticket.price)).collect::<Vec<i128>>()
         };

@@ -183,7 +183,7 @@ fn parse_rules(words: &str) -> SaleRules {
         } else if let Some(time) = rule.strip_prefix("hold time ") {
             rules.hold_ttl_ms = number(time) * 60_000;
         } else if let Some(time) = rule.strip_prefix("hold life ") {
-            rules.hold_life_max_ms = number(time) * 60_000;
+            rules.hold_lifetime_max_ms = number(time) * 60_000;
         } else if let Some(seats) = rule.strip_prefix("seats per hold ") {
             rules.hold_seats_max = number(seats);
         } else if let Some(channel) = rule.strip_prefix("channel ") {
@@ -367,7 +367,7 @@ impl Runner {
                 let (lines, seats, sections) = (&lines, &seats, &sections);
                 apply(Command::PlaceHold(PlaceHold {
                     token: None,
-                    wishes: None,
+                    options: None,
                     hold,
                     buyer,
                     ttl_ms,

@@ -186,10 +186,10 @@ fn encode_purpose(purpose: &str, out: &mut Vec<u8>) -> Result<(), Malformed> {
 fn encode_ceilings(ceilings: &AdmissionLimits, out: &mut Vec<u8>) {
     let AdmissionLimits {
         per_minute,
-        at_the_desk,
+        max_active,
         hold_ms,
     } = *ceilings;
-    for ceiling in [per_minute, at_the_desk] {
+    for ceiling in [per_minute, max_active] {
         out.extend_from_slice(&ceiling.unwrap_or(NO_CEILING).to_le_bytes());
     }
     out.extend_from_slice(&hold_ms.to_le_bytes());
@@ -199,7 +199,7 @@ fn decode_ceilings(fields: &mut FieldReader<'_>) -> Option<AdmissionLimits> {
     let ceiling = |value: u32| (value != NO_CEILING).then_some(value);
     Some(AdmissionLimits {
         per_minute: ceiling(fields.u32()?),
-        at_the_desk: ceiling(fields.u32()?),
+        max_active: ceiling(fields.u32()?),
         hold_ms: fields.u32()?,
     })
 }

@@ -48,7 +48,7 @@ pub fn from_proto<'a>(
             .and_then(CommandKind::from_number)
             .ok_or(Malformed)?,
         // A document needs no newer log format than its kind does.
-        says_from: 0,
+        body_level: 0,
         partner: PartnerId(*partner),
         channel: ChannelId(u16::try_from(*channel).map_err(|_| Malformed)?),
         key: IdempotencyKey(u128::from_be_bytes(key)),

@@ -54,7 +54,7 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
         .deal_ends_ms()
         .filter(|_| payment.stage == Stage::Awaiting);
     // The order has an after-sale record (`case`), and no valid tickets left.
-    let is_cancelled = || sale.case(id).is_some() && sale.tickets(id).is_err();
+    let is_cancelled = || sale.after_sale_record(id).is_some() && sale.tickets(id).is_err();
     let hold = sale
         .hold(payment.hold)
         .filter(|_| payment.stage == Stage::Awaiting);
@@ -171,7 +171,7 @@ fn free_status(order: &Order, priced: &PriceWithList) -> Result<Payment, Rejecti
             OrderState::Cancelled => PaymentState::Over,
         }
         .into(),
-        currency: priced.by.list.currency.clone(),
+        currency: priced.price_list.list.currency.clone(),
         ..Payment::default()
     })
 }

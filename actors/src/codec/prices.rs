@@ -167,7 +167,7 @@ fn type_to_proto(kind: &TicketType) -> log::TicketType {
         most,
         from_ms,
         until_ms,
-        who: buyers,
+        audience: buyers,
     } = kind;
     let name = |(language, name): &(String, String)| log::LocalName {
         language: language.clone(),
@@ -202,7 +202,7 @@ fn type_from_proto(stored: &log::TicketType) -> Option<TicketType> {
         most: u16::try_from(*most).ok()?,
         from_ms: *from_ms,
         until_ms: *until_ms,
-        who: buyers_from_proto(buyers.as_ref())?,
+        audience: buyers_from_proto(buyers.as_ref())?,
     })
 }
 
@@ -276,7 +276,7 @@ fn rule_to_proto(rule: &Rule, limits: &Limits) -> log::PriceRule {
     } = rule;
     let Limits {
         id,
-        who: buyers,
+        audience: buyers,
         budget,
         uses,
         uses_per_buyer,
@@ -402,7 +402,7 @@ fn rule_from_proto(stored: &log::PriceRule) -> Option<(Rule, Limits)> {
     };
     let limits = Limits {
         id: id.clone(),
-        who: buyers_from_proto(buyers.as_ref())?,
+        audience: buyers_from_proto(buyers.as_ref())?,
         budget: *budget,
         uses: *uses,
         uses_per_buyer: *uses_per_buyer,
@@ -420,16 +420,16 @@ pub(crate) fn put_price((id, price): (u128, &Price), out: &mut Vec<u8>) {
         version,
         origin,
         at_ms,
-        open,
+        eligible_rules,
         tickets,
-        off,
+        discounts,
         tax,
         total,
         codes,
     } = price;
     out.extend_from_slice(&id.to_be_bytes());
     out.extend_from_slice(&version.to_le_bytes());
-    for word in [*at_ms, *open, *tax as u64, *total as u64] {
+    for word in [*at_ms, *eligible_rules, *tax as u64, *total as u64] {
         out.extend_from_slice(&word.to_le_bytes());
     }
     if *origin > 0 {
@@ -442,7 +442,7 @@ pub(crate) fn put_price((id, price): (u128, &Price), out: &mut Vec<u8>) {
         out.extend_from_slice(&paid.price.to_le_bytes());
     }
     let flags = if codes.is_empty() { 0 } else { HAS_CODES };
-    out.extend_from_slice(&(off.len() as u32 | flags).to_le_bytes());
+    out.extend_from_slice(&(discounts.len() as u32 | flags).to_le_bytes());
     if !codes.is_empty() {
         codes.put(out);
     }
@@ -450,7 +450,7 @@ pub(crate) fn put_price((id, price): (u128, &Price), out: &mut Vec<u8>) {
         rule,
         ticket,
         amount,
-    } in off
+    } in discounts
     {
         out.push(*rule);
         out.extend_from_slice(&ticket.to_le_bytes());
@@ -463,7 +463,7 @@ pub(crate) fn price(fields: &mut FieldReader<'_>) -> Option<(u128, Arc<Price>)> 
     let mut price = Price {
         version: fields.u32()?,
         at_ms: fields.u64()?,
-        open: fields.u64()?,
+        eligible_rules: fields.u64()?,
         tax: fields.u64()? as i64,
         total: fields.u64()? as i64,
         ..Price::default()
@@ -483,7 +483,7 @@ pub(crate) fn price(fields: &mut FieldReader<'_>) -> Option<(u128, Arc<Price>)> 
         price.codes = Stored::take(&mut fields.0)?;
     }
     for _ in 0..count & !HAS_CODES {
-        price.off.push(AppliedDiscount {
+        price.discounts.push(AppliedDiscount {
             rule: fields.u8()?,
             ticket: fields.u16()?,
             amount: fields.u64()? as i64,

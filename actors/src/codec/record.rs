@@ -42,7 +42,7 @@ const FLAGS_LEVEL: u8 = Feature::RecordMarks.level() as u8;
 pub struct Header {
     pub kind: CommandKind,
     /// The log level that the body needs, or 0 if the level of `kind` is enough.
-    pub says_from: u8,
+    pub body_level: u8,
     pub partner: PartnerId,
     pub channel: ChannelId,
     pub key: IdempotencyKey,
@@ -51,7 +51,7 @@ pub struct Header {
 impl Header {
     /// Returns the lowest log level at which a group may store the record.
     pub fn level(&self) -> u32 {
-        self.kind.about().level.max(self.says_from.into())
+        self.kind.about().level.max(self.body_level.into())
     }
 }
 
@@ -68,7 +68,7 @@ pub fn min_level_of(command: &Command<'_>) -> u8 {
 pub fn put_header(out: &mut Vec<u8>, header: Header, body_len: usize) -> Option<()> {
     let Header {
         kind,
-        says_from: level,
+        body_level: level,
         partner,
         channel,
         key,
@@ -98,7 +98,7 @@ pub fn encode(request: &Request<'_>, out: &mut Vec<u8>) -> Result<(), Malformed>
     let start = out.len();
     let header = Header {
         kind: command.kind(),
-        says_from: min_level_of(command),
+        body_level: min_level_of(command),
         partner: *partner,
         channel: *channel,
         key: *key,
@@ -107,8 +107,13 @@ pub fn encode(request: &Request<'_>, out: &mut Vec<u8>) -> Result<(), Malformed>
     put_header(out, header, 0).ok_or(Malformed)?;
     encode_body(command, out)?;
     let body = out.get(start + HEADER_LEN..).unwrap_or_default();
-    let is_valid =
-        decode_body(header.kind, header.says_from, body, &mut Scratch::default()).is_ok();
+    let is_valid = decode_body(
+        header.kind,
+        header.body_level,
+        body,
+        &mut Scratch::default(),
+    )
+    .is_ok();
     match u16::try_from(out.len() - start) {
         Ok(len) if is_valid => {
             out[start..start + 2].copy_from_slice(&len.to_le_bytes());
@@ -146,7 +151,7 @@ pub fn split(record: &[u8]) -> Option<(Header, &[u8])> {
     Some((
         Header {
             kind,
-            says_from: level,
+            body_level: level,
             partner,
             channel,
             key,
@@ -297,7 +302,7 @@ fn hash_without_attempt(record: &[u8], scratch: &mut Scratch) -> Option<u64> {
         header.kind,
         CommandKind::HoldAddOns | CommandKind::HoldRenewal
     ) {
-        let mut command = decode_body(header.kind, header.says_from, body, scratch).ok()?;
+        let mut command = decode_body(header.kind, header.body_level, body, scratch).ok()?;
         if let Command::Service(service) = &mut command
             && let Service::HoldAddOns { hold, .. } | Service::HoldRenewal { hold, .. } =
                 &mut **service
@@ -376,7 +381,7 @@ pub(super) fn read<'a>(
 ) -> Result<Request<'a>, Malformed> {
     let Header {
         kind,
-        says_from: level,
+        body_level: level,
         partner,
         channel,
         key,

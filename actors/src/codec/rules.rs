@@ -7,7 +7,7 @@ use onsale_proto::log::v1 as log;
 pub fn to_proto(rules: &SaleRules) -> log::SaleRules {
     let SaleRules {
         hold_ttl_ms,
-        hold_life_max_ms,
+        hold_lifetime_max_ms,
         buyer_limit,
         hold_seats_max,
         shared_buyers,
@@ -32,7 +32,7 @@ pub fn to_proto(rules: &SaleRules) -> log::SaleRules {
         .collect();
     log::SaleRules {
         hold_ttl_ms: *hold_ttl_ms,
-        hold_life_max_ms: *hold_life_max_ms,
+        hold_lifetime_max_ms: *hold_lifetime_max_ms,
         buyer_limit: *buyer_limit,
         hold_seats_max: *hold_seats_max,
         test_mode: *test_mode,
@@ -45,7 +45,7 @@ pub fn to_proto(rules: &SaleRules) -> log::SaleRules {
 pub fn from_proto(rules: &log::SaleRules) -> Option<SaleRules> {
     let log::SaleRules {
         hold_ttl_ms,
-        hold_life_max_ms,
+        hold_lifetime_max_ms,
         buyer_limit,
         hold_seats_max,
         test_mode,
@@ -73,7 +73,7 @@ pub fn from_proto(rules: &log::SaleRules) -> Option<SaleRules> {
         .collect::<Option<Vec<_>>>()?;
     Some(SaleRules {
         hold_ttl_ms: *hold_ttl_ms,
-        hold_life_max_ms: *hold_life_max_ms,
+        hold_lifetime_max_ms: *hold_lifetime_max_ms,
         buyer_limit: *buyer_limit,
         hold_seats_max: *hold_seats_max,
         shared_buyers: *shared_buyers,

@@ -29,7 +29,7 @@ pub fn plan_to_proto(plan: &Plan) -> log::RoomPlan {
         open_at_ms,
         seed,
         waits_for_beacon,
-        pass_life_ms,
+        pass_ttl_ms,
         pass_tickets,
         ceilings,
         lanes,
@@ -51,7 +51,7 @@ pub fn plan_to_proto(plan: &Plan) -> log::RoomPlan {
         open_at_ms: *open_at_ms,
         seed: seed.0.to_vec().into(),
         waits_for_beacon: *waits_for_beacon,
-        pass_life_ms: *pass_life_ms,
+        pass_ttl_ms: *pass_ttl_ms,
         pass_tickets: u32::from(*pass_tickets),
         lanes: lanes.collect(),
         ceilings: Some(ceilings_to_proto(ceilings)),
@@ -65,7 +65,7 @@ pub fn plan_from_proto(plan: &log::RoomPlan) -> Option<Plan> {
         open_at_ms,
         seed,
         waits_for_beacon,
-        pass_life_ms,
+        pass_ttl_ms,
         pass_tickets,
         lanes,
         ceilings,
@@ -87,7 +87,7 @@ pub fn plan_from_proto(plan: &log::RoomPlan) -> Option<Plan> {
         open_at_ms: *open_at_ms,
         seed: Seed(seed.as_ref().try_into().ok()?),
         waits_for_beacon: *waits_for_beacon,
-        pass_life_ms: *pass_life_ms,
+        pass_ttl_ms: *pass_ttl_ms,
         pass_tickets: u16::try_from(*pass_tickets).ok()?,
         ceilings: ceilings_from_proto(ceilings.as_ref()?),
         lanes: lanes.iter().map(lane).collect::<Option<_>>()?,
@@ -97,12 +97,12 @@ pub fn plan_from_proto(plan: &log::RoomPlan) -> Option<Plan> {
 fn ceilings_to_proto(ceilings: &AdmissionLimits) -> log::RoomCeilings {
     let AdmissionLimits {
         per_minute,
-        at_the_desk,
+        max_active,
         hold_ms,
     } = *ceilings;
     log::RoomCeilings {
         per_minute,
-        at_the_desk,
+        max_active,
         hold_ms,
     }
 }
@@ -110,12 +110,12 @@ fn ceilings_to_proto(ceilings: &AdmissionLimits) -> log::RoomCeilings {
 fn ceilings_from_proto(ceilings: &log::RoomCeilings) -> AdmissionLimits {
     let log::RoomCeilings {
         per_minute,
-        at_the_desk,
+        max_active,
         hold_ms,
     } = *ceilings;
     AdmissionLimits {
         per_minute,
-        at_the_desk,
+        max_active,
         hold_ms,
     }
 }
@@ -363,11 +363,11 @@ mod tests {
                 open_at_ms: 2,
                 seed: Seed([8; 32]),
                 waits_for_beacon: true,
-                pass_life_ms: 3,
+                pass_ttl_ms: 3,
                 pass_tickets: 4,
                 ceilings: AdmissionLimits {
                     per_minute: Some(0),
-                    at_the_desk: None,
+                    max_active: None,
                     hold_ms: 250,
                 },
                 lanes: vec![

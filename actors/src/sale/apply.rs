@@ -382,7 +382,7 @@ impl DetailRequest {
     fn for_request(request: &Request<'_>) -> Option<DetailRequest> {
         let partner = request.partner;
         match &request.command {
-            Command::PlaceHold(it) if it.wishes.is_some() => {
+            Command::PlaceHold(it) if it.options.is_some() => {
                 Some(DetailRequest::Price(it.hold, partner))
             }
             Command::StartPayment { order, .. } => Some(DetailRequest::Payment(*order, partner)),

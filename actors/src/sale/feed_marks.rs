@@ -43,7 +43,7 @@ impl FeedMarks {
     /// Records that the entry at `index` moved the feed's end. A frozen sale has none.
     pub fn record(&mut self, index: u64, before: Option<OrderCursor>, after: Option<OrderCursor>) {
         let from = std::mem::replace(&mut self.changed_index, index);
-        let Some((end, after)) = before.zip(after).filter(|(a, b)| a.trials == b.trials) else {
+        let Some((end, after)) = before.zip(after).filter(|(a, b)| a.epoch == b.epoch) else {
             return self.earlier.clear();
         };
         self.earlier.push(Mark {
@@ -91,7 +91,7 @@ impl FeedMarks {
             [
                 from,
                 until,
-                end.trials.into(),
+                end.epoch.into(),
                 end.placed.into(),
                 end.changed.into(),
             ]
@@ -106,13 +106,13 @@ impl FeedMarks {
                 .as_chunks::<5>()
                 .0
                 .iter()
-                .map(|&[from, until, trials, placed, changed]| {
-                    let [trials, placed, changed] = [trials, placed, changed].map(|it| it as u32);
+                .map(|&[from, until, epoch, placed, changed]| {
+                    let [epoch, placed, changed] = [epoch, placed, changed].map(|it| it as u32);
                     Mark {
                         from,
                         until,
                         end: OrderCursor {
-                            trials,
+                            epoch,
                             placed,
                             changed,
                         },
@@ -129,9 +129,9 @@ impl FeedMarks {
 mod tests {
     use super::*;
 
-    fn end(trials: u32, placed: u32) -> Option<OrderCursor> {
+    fn end(epoch: u32, placed: u32) -> Option<OrderCursor> {
         Some(OrderCursor {
-            trials,
+            epoch,
             placed,
             changed: 0,
         })

@@ -68,7 +68,7 @@ impl LoadMeter {
         if is_first {
             self.uses += 1;
             if self.used.len() < USED_MAX {
-                let admitted_ms = ends_ms.saturating_sub(u64::from(plan.pass_life_ms));
+                let admitted_ms = ends_ms.saturating_sub(u64::from(plan.pass_ttl_ms));
                 self.used.push(admitted_ms);
             }
         }

@@ -56,7 +56,7 @@ impl Owner {
                 sale.available_admissions(),
             ));
             black_box((sale.vault().header().erasures, sale.sale_closes_ms()));
-            black_box(sale.policy().entry.ways.is_empty());
+            black_box(sale.policy().entry.rules.is_empty());
         }
     }
 

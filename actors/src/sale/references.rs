@@ -85,11 +85,11 @@ impl Owner {
 
 impl SaleHandle {
     /// Returns false if no order in the entries delivered so far has a reference with this fingerprint.
-    pub async fn may_have_reference(&self, print: u32) -> Result<bool, ReadFailure> {
+    pub async fn may_have_reference(&self, fingerprint: u32) -> Result<bool, ReadFailure> {
         if self.unapplied_entries() > 0 {
             self.inspect(|_| ()).await?;
         }
         let known = self.shared.fingerprints();
-        Ok(known.sorted.binary_search(&print).is_ok() || known.added.contains(&print))
+        Ok(known.sorted.binary_search(&fingerprint).is_ok() || known.added.contains(&fingerprint))
     }
 }

@@ -66,7 +66,7 @@ pub struct SaleStats {
     /// Seats held and sold by channel, sorted.
     pub channel_seats: Vec<(ChannelId, u32)>,
     /// The counts of after-sale activity.
-    pub office: onsale_domain::sale::AfterSaleCounts,
+    pub after_sale: onsale_domain::sale::AfterSaleCounts,
     pub payments: PaymentCounts,
     /// `None`: the sale has no waiting room.
     pub room: Option<RoomView>,
@@ -159,7 +159,7 @@ impl SaleStats {
             orphan_seats: sale.orphan_seats(),
             channel_seats: sale.channel_seats().to_vec(),
             payments: sale.payment_counts(),
-            office: sale.after_sale_counts(now_ms),
+            after_sale: sale.after_sale_counts(now_ms),
             room: RoomView::new(sale, applied_index, now_ms),
         }
     }
@@ -172,7 +172,7 @@ impl Remarks {
             purposes: sale.blocked_by_purpose(),
             including_sold: sale.purposes().to_vec(),
             blocked: sale.counts().blocked,
-            is_cancelled: sale.after_sale_header().fate == EventStatus::Cancelled,
+            is_cancelled: sale.after_sale_header().status == EventStatus::Cancelled,
             has_waiting_room: sale.room().is_some(),
         }
     }

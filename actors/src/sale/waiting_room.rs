@@ -23,7 +23,7 @@ pub struct RoomView {
     pub is_closed: bool,
     pub lobby_at_ms: u64,
     pub open_at_ms: u64,
-    pub pass_life_ms: u32,
+    pub pass_ttl_ms: u32,
     pub pass_tickets: u16,
     /// The numbers of visitors in each state.
     pub census: VisitorCounts,
@@ -114,7 +114,7 @@ impl RoomView {
             is_closed: room.is_closed(),
             lobby_at_ms: plan.lobby_at_ms,
             open_at_ms: plan.open_at_ms,
-            pass_life_ms: plan.pass_life_ms,
+            pass_ttl_ms: plan.pass_ttl_ms,
             pass_tickets: plan.pass_tickets,
             census: room.visitor_counts(),
             free,

@@ -150,7 +150,7 @@ async fn freezing_right_after_an_erasure_retains_no_erased_data() {
         master: 1,
         key: KEY.into(),
         sealed: vec![2],
-        print: 3,
+        fingerprint: 3,
         ..Envelope::default()
     };
     let describe = Service::DescribeOrder {

@@ -41,7 +41,7 @@ pub async fn open_room(node: &TestNode) -> SaleHandle {
         open_at_ms: NOW_MS + 1_000,
         seed: Seed([1; 32]),
         waits_for_beacon: false,
-        pass_life_ms: 600_000,
+        pass_ttl_ms: 600_000,
         pass_tickets: 4,
         ceilings: AdmissionLimits::default(),
         lanes: vec![LaneRules {

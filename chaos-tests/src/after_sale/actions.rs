@@ -108,7 +108,7 @@ impl Simulation {
             seats: &[],
             sections: &[],
             token: None,
-            wishes: None,
+            options: None,
         }));
         hold
     }
@@ -186,7 +186,10 @@ impl Simulation {
                 let tickets = self.tickets.iter_mut();
                 let new = tickets.filter(|it| it.ticket.order == order);
                 // An order's `case` is its after-sale record.
-                let money = self.sale.case(order).and_then(|case| case.money.as_ref());
+                let money = self
+                    .sale
+                    .after_sale_record(order)
+                    .and_then(|record| record.money.as_ref());
                 for model in new {
                     model.refund_percent = refund_percent;
                     // After a goodwill refund, the model no longer knows what each ticket is worth.
@@ -300,8 +303,8 @@ impl Simulation {
     ) {
         let returned = |sim: &Simulation| {
             sim.sale
-                .case(sim.order_and_place(at).0)
-                .map_or(0, |case| case.returned)
+                .after_sale_record(sim.order_and_place(at).0)
+                .map_or(0, |record| record.returned)
         };
         let before = returned(self);
         let succeeded = self.apply_service(service);

@@ -131,7 +131,12 @@ impl Simulation {
         // This also affects the `heirs`, the orders that the payment has funded through exchanges. The model can no
         // longer predict their refunds, and a reversal voids their tickets unless nothing was left to refund.
         let mut related = vec![order];
-        related.extend(self.sale.case(order).into_iter().flat_map(|it| &it.heirs));
+        related.extend(
+            self.sale
+                .after_sale_record(order)
+                .into_iter()
+                .flat_map(|it| &it.funded_orders),
+        );
         for model in &mut self.tickets {
             if related.contains(&model.ticket.order) {
                 model.paid = None;
@@ -173,7 +178,10 @@ impl Simulation {
 
     /// Returns whether the charge of the order `payment` funds `order` or its resale premium, as after an exchange.
     fn pays_for(&self, payment: OrderId, order: OrderId) -> bool {
-        let money = self.sale.case(order).and_then(|it| it.money.as_ref());
+        let money = self
+            .sale
+            .after_sale_record(order)
+            .and_then(|it| it.money.as_ref());
         let premium = money.and_then(|it| Some(it.premium?.fund));
         self.sale
             .funds(order)

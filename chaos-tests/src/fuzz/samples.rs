@@ -112,7 +112,7 @@ fn place_hold(hold: u128, token: Option<Token>) -> Command<'static> {
     };
     Command::PlaceHold(PlaceHold {
         token,
-        wishes: None,
+        options: None,
         hold: HoldId(hold),
         buyer: BuyerId(hold),
         ttl_ms: 60_000,
@@ -140,7 +140,7 @@ fn hold_with_options() -> Command<'static> {
     });
     match place_hold(6, None) {
         Command::PlaceHold(place) => Command::PlaceHold(PlaceHold {
-            wishes: Some(&OPTIONS),
+            options: Some(&OPTIONS),
             ..place
         }),
         other => other,
@@ -162,12 +162,12 @@ fn room_plan() -> Plan {
         open_at_ms: START_MS + 1000,
         seed: Seed([3; 32]),
         waits_for_beacon: true,
-        pass_life_ms: 600_000,
+        pass_ttl_ms: 600_000,
         pass_tickets: 4,
         ceilings: AdmissionLimits {
             per_minute: Some(600),
             // No limit on the number of visitors who are checking out at once.
-            at_the_desk: None,
+            max_active: None,
             hold_ms: 60_000,
         },
         lanes: vec![LaneRules {
@@ -199,7 +199,7 @@ fn samples_of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
                 lines: &[HoldLine::Seats { count: 1 }],
                 seats: const { &[seat(9)] },
                 sections: &[],
-                wishes: None,
+                options: None,
                 by_post: true,
             };
             vec![(7, Command::ChangeHold(change))]

@@ -93,7 +93,7 @@ pub fn generate(options: &Options) -> Vec<Record> {
     };
     let rules = SaleRules {
         hold_ttl_ms: options.hold_ttl_ms,
-        hold_life_max_ms: options.hold_ttl_ms.saturating_mul(4),
+        hold_lifetime_max_ms: options.hold_ttl_ms.saturating_mul(4),
         ..SaleRules::default()
     };
     let sale = Sale::new(

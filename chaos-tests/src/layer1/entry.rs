@@ -170,7 +170,7 @@ impl Action {
             }
             Action::Place(place) => Command::PlaceHold(PlaceHold {
                 token: None,
-                wishes: None,
+                options: None,
                 hold: HoldId(place.hold),
                 buyer: BuyerId(place.buyer),
                 ttl_ms: place.ttl_ms,

@@ -176,7 +176,7 @@ pub fn rules(rng: &mut Rng, venue: &Venue) -> SaleRules {
     let hold_ttl_ms = rng.random_range(30_000..600_000);
     SaleRules {
         hold_ttl_ms,
-        hold_life_max_ms: rng.random_range(600_000..1_800_000),
+        hold_lifetime_max_ms: rng.random_range(600_000..1_800_000),
         buyer_limit: if rng.random_bool(0.5) {
             rng.random_range(4..12)
         } else {

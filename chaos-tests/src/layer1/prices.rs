@@ -23,7 +23,7 @@ pub fn list(number: u8, categories: u16) -> Arc<PriceList> {
     };
     let limits = |id: &str, budget, uses, uses_per_buyer| Limits {
         id: id.to_owned(),
-        who: Audience::default(),
+        audience: Audience::default(),
         budget,
         uses,
         uses_per_buyer,

@@ -266,7 +266,7 @@ impl Reference {
         let hold = self.own_hold(call, id)?;
         let (before_ms, runs) = (hold.deadline_ms, hold.runs.clone());
         let requested_ms = self.now_ms + self.ttl_ms(hold.channel, ttl_ms);
-        let latest_deadline_ms = hold.placed_at_ms + u64::from(self.rules.hold_life_max_ms);
+        let latest_deadline_ms = hold.placed_at_ms + u64::from(self.rules.hold_lifetime_max_ms);
         // An extension never shortens a hold. A request for an earlier deadline succeeds and keeps the old one.
         let mut deadline_ms = before_ms;
         if requested_ms > before_ms {

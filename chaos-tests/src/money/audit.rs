@@ -117,9 +117,9 @@ impl Simulation {
         let is_dispute_lost = record.has_dispute(DisputeStage::Lost);
         let refunded_outside: i64 = record.outside.iter().map(|it| it.amount).sum();
         // `lot` is the sale's decision about what the charge is used for.
-        let has_bought = charge.lot == ChargeDisposition::Pays;
+        let has_bought = charge.disposition == ChargeDisposition::Pays;
         let pays = has_bought && self.is_paid(order);
-        let is_unmatched = charge.lot == ChargeDisposition::Unmatched && !is_dispute_lost;
+        let is_unmatched = charge.disposition == ChargeDisposition::Unmatched && !is_dispute_lost;
         if pays {
             // The order names this charge, has its price, and can refund exactly the money that is left.
             let placed = self.sale.order(OrderId(order));

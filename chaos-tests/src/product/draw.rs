@@ -192,18 +192,18 @@ impl<'a> Draw<'a> {
     }
 
     pub fn person(&self) -> Arc<Envelope> {
-        let print = self.id();
+        let fingerprint = self.id();
         let tags = Tags {
-            name: print as _,
-            mail: print as _,
-            document: print as _,
+            name: fingerprint as _,
+            mail: fingerprint as _,
+            document: fingerprint as _,
             ..Tags::default()
         };
         Arc::new(Envelope {
             master: 1,
             key: vec![2],
-            sealed: print.to_be_bytes().into(),
-            print,
+            sealed: fingerprint.to_be_bytes().into(),
+            fingerprint,
             tags,
         })
     }
@@ -256,7 +256,7 @@ impl<'a> Draw<'a> {
             seats: &cart.seats,
             sections: &[],
             token: None,
-            wishes: Some(options).filter(|it| **it != PurchaseOptions::default()),
+            options: Some(options).filter(|it| **it != PurchaseOptions::default()),
         }))
     }
 

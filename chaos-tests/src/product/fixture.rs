@@ -109,7 +109,7 @@ pub fn rules(event: SaleId) -> SaleRules {
     SaleRules {
         hold_ttl_ms: HOLD_TTL_MS,
         // A failed basket keeps its holds for another attempt, for minutes unless this ends them sooner.
-        hold_life_max_ms: 10 * HOLD_TTL_MS,
+        hold_lifetime_max_ms: 10 * HOLD_TTL_MS,
         test_mode: event == REHEARSAL,
         ..SaleRules::default()
     }
@@ -147,12 +147,12 @@ pub fn policy(refund_percent: u32) -> Arc<Policy> {
     Arc::new(Policy {
         starts_at_ms: STARTS_MS,
         returns: Some(ReturnPolicy {
-            ladder: vec![tier],
+            refund_tiers: vec![tier],
             with_fees: true,
             never: Vec::new(),
             exchange: Some(tier),
         }),
-        handover: TransferPolicy::Free,
+        transfer: TransferPolicy::Free,
         sellers: vec![Seller {
             partner: PARTNER,
             kind: SellerKind::PointOfSale,

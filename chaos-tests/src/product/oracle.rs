@@ -308,7 +308,10 @@ fn parents(actors: &Actors, intents: &[Intent]) -> BTreeMap<OrderId, OrderId> {
     }
     for sale in actors.values() {
         for order in sale.orders() {
-            let exchanges = sale.case(order.id).into_iter().flat_map(|it| &it.exchanges);
+            let exchanges = sale
+                .after_sale_record(order.id)
+                .into_iter()
+                .flat_map(|it| &it.exchanges);
             parents.extend(exchanges.map(|(_, new)| (*new, order.id)));
         }
     }
@@ -337,7 +340,7 @@ pub fn check_limits(actors: &Actors) -> Option<String> {
     let is_reported =
         discrepancies(actors).any(|it| matches!(it.finding, Finding::Overspent { .. }));
     (0..).zip(&RULES[..SHARED_RULES]).find_map(|(index, rule)| {
-        let discounts = prices.iter().flat_map(|it| &it.price.off);
+        let discounts = prices.iter().flat_map(|it| &it.price.discounts);
         let spent: i64 = discounts
             .filter(|it| it.rule == index)
             .map(|it| it.amount)

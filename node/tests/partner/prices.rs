@@ -48,7 +48,7 @@ fn list() -> List {
     }];
     list.limits = vec![Limits {
         id: "friends".into(),
-        who: Audience {
+        audience: Audience {
             codes: vec!["FRIENDS".into()],
             ..Audience::default()
         },

@@ -56,7 +56,7 @@ pub(super) fn open_room(now_ms: u64) -> Command<'static> {
         open_at_ms: now_ms + (OPENS_AT_MS - NOW_MS),
         seed: Seed([1; 32]),
         waits_for_beacon: false,
-        pass_life_ms: 600_000,
+        pass_ttl_ms: 600_000,
         pass_tickets: 4,
         ceilings: AdmissionLimits::default(),
         lanes: vec![LaneRules {

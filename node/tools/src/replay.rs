@@ -48,7 +48,7 @@ pub struct Args {
     #[arg(long, value_name = "ID")]
     event: Option<u64>,
     /// Also simulate the sale with these settings, such as `hold_ttl=600` or `pace=3000,prices=dearer.toml`.
-    #[arg(id = "wishes", long = "set", value_name = "KEY=VALUE", num_args = 1..)]
+    #[arg(long = "set", value_name = "KEY=VALUE", num_args = 1..)]
     scenarios: Vec<String>,
     /// Write the results to this file as JSON. Use `-` for standard output.
     #[arg(long, value_name = "FILE")]

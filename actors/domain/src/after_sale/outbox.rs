@@ -13,7 +13,7 @@ pub struct OutboxEntry {
     pub at_ms: u64,
     /// The number of the order, the reminder, the visitor or the posting, counted from 0.
     pub subject: u32,
-    pub what: OutboxTopic,
+    pub topic: OutboxTopic,
     /// One bit for each channel, such as email, that has delivered its message. Recorded from log level 3 on.
     pub delivered: u8,
     /// Whether it was created with `Feature::StableMessageIds`.
@@ -25,11 +25,11 @@ impl OutboxEntry {
     pub(crate) const CHANNELS: u8 = 0x7f;
 
     #[inline]
-    pub(crate) fn new(level: u32, at_ms: u64, subject: u32, what: OutboxTopic) -> OutboxEntry {
+    pub(crate) fn new(level: u32, at_ms: u64, subject: u32, topic: OutboxTopic) -> OutboxEntry {
         OutboxEntry {
             at_ms,
             subject,
-            what,
+            topic,
             delivered: 0,
             has_stable_id: Feature::StableMessageIds.is_active_at(level),
         }
@@ -40,7 +40,7 @@ impl OutboxEntry {
 struct StoredEntry {
     at_ms: u64,
     subject: u32,
-    what: OutboxTopic,
+    topic: OutboxTopic,
     /// `delivered`, with `has_stable_id` as the highest bit.
     flags: u8,
 }
@@ -50,7 +50,7 @@ impl From<OutboxEntry> for StoredEntry {
         let OutboxEntry {
             at_ms,
             subject,
-            what,
+            topic,
             delivered,
             has_stable_id,
         } = entry;
@@ -58,7 +58,7 @@ impl From<OutboxEntry> for StoredEntry {
         StoredEntry {
             at_ms,
             subject,
-            what,
+            topic,
             flags,
         }
     }
@@ -69,7 +69,7 @@ impl From<StoredEntry> for OutboxEntry {
         StoredEntry {
             at_ms,
             subject,
-            what,
+            topic,
             flags,
         }: StoredEntry,
     ) -> OutboxEntry {
@@ -77,7 +77,7 @@ impl From<StoredEntry> for OutboxEntry {
         OutboxEntry {
             at_ms,
             subject,
-            what,
+            topic,
             delivered,
             has_stable_id,
         }
@@ -229,7 +229,7 @@ pub enum Anomaly {
 
 // `stored!` defines a type's binary encoding, with later fields behind the marker `added N`. An entry begins with a
 // timestamp, which is far too small to be mistaken for that marker.
-stored!(StoredEntry: at_ms subject what; added 61: flags);
+stored!(StoredEntry: at_ms subject topic; added 61: flags);
 stored_as! {
     OutboxEntry: |entry| StoredEntry::from(*entry), Some(<StoredEntry as Into<OutboxEntry>>::into(entry));
 }
@@ -295,7 +295,7 @@ mod tests {
         let entry = |delivered, has_stable_id| OutboxEntry {
             at_ms: 5,
             subject: 6,
-            what: OutboxTopic::Placed,
+            topic: OutboxTopic::Placed,
             delivered,
             has_stable_id,
         };

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use super::ticket_records::TicketRecords;
 use super::{
-    AfterSale, AfterSaleHeader, Case, FlaggedOrder, Group, OutboxEntry, TicketRecord, VoucherLabel,
+    AfterSale, AfterSaleHeader, AfterSaleRecord, FlaggedOrder, Group, OutboxEntry, TicketRecord,
+    VoucherLabel,
 };
 use crate::chunked_vec::ChunkedVec;
 use crate::id_table::{IdTable, Slab};
@@ -18,33 +19,34 @@ use crate::schedule::Timetable;
 /// deadlines of group purchases.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AfterSaleState {
-    pub desk: AfterSaleHeader,
+    pub header: AfterSaleHeader,
     pub custodians: Vec<Custodian>,
     pub postings: Vec<Posting>,
-    pub cases: Vec<(u128, Case)>,
-    pub stubs: Vec<(u128, TicketRecord)>,
+    pub records: Vec<(u128, AfterSaleRecord)>,
+    pub ticket_records: Vec<(u128, TicketRecord)>,
     pub vouchers: Vec<(u128, i64)>,
     pub voucher_labels: Vec<(u128, VoucherLabel)>,
     pub transfers: Vec<(u128, u128)>,
     pub reminders: Vec<(u128, u32)>,
-    pub watched: Vec<(u128, u32)>,
+    pub payment_tries: Vec<(u128, u32)>,
     pub unusual: Vec<FlaggedOrder>,
-    pub news: Vec<OutboxEntry>,
+    pub outbox: Vec<OutboxEntry>,
     /// These belong to `Orders`, but are stored here because only returns create them.
     pub forfeits: Vec<Forfeit>,
     pub groups: Vec<(u128, Group)>,
-    pub gatherings: Vec<(u64, OrderId)>,
+    pub group_deadlines: Vec<(u64, OrderId)>,
 }
 
-stored!(AfterSaleState: desk custodians postings cases stubs vouchers transfers reminders watched unusual news forfeits
-    groups gatherings; added 4: voucher_labels);
+stored!(AfterSaleState: header custodians postings records ticket_records vouchers transfers reminders
+    payment_tries unusual outbox forfeits
+    groups group_deadlines; added 4: voucher_labels);
 
 /// A cheap point-in-time copy, from which the state is exported.
 #[derive(Clone, Debug)]
 pub(crate) struct AfterSaleImage {
     header: AfterSaleHeader,
     ledger: Ledger,
-    cases: Slab<Case>,
+    records: Slab<AfterSaleRecord>,
     ticket_records: Slab<TicketRecord>,
     vouchers: Slab<i64>,
     voucher_labels: Slab<VoucherLabel>,
@@ -63,7 +65,7 @@ impl AfterSale {
         AfterSaleImage {
             header: self.header.clone(),
             ledger: self.ledger.clone(),
-            cases: self.cases.slab(),
+            records: self.records.slab(),
             ticket_records: self.ticket_records.records.slab(),
             vouchers: self.vouchers.slab(),
             voucher_labels: self.voucher_labels.slab(),
@@ -81,13 +83,13 @@ impl AfterSale {
     pub(crate) fn new(seed: u64, state: AfterSaleState) -> AfterSale {
         // Rebuild the derived indexes, which are not stored. `amending` finds the returns and referrals of orders that
         // have no money record, because they date from log level 2.
-        let cases = table(seed, state.cases);
-        let money = |order: &OrderId| cases.get(order.0)?.money.as_deref();
-        let orders = cases.entries().map(|(order, _)| OrderId(order));
+        let records = table(seed, state.records);
+        let money = |order: &OrderId| records.get(order.0)?.money.as_deref();
+        let orders = records.entries().map(|(order, _)| OrderId(order));
         let amending = (0..)
             .zip(&state.postings)
             .filter(|(_, it)| it.cause.amends_a_sale() && money(&it.order).is_none());
-        let newest = state.desk.policies.last();
+        let newest = state.header.policies.last();
         AfterSale {
             timetable: newest
                 .map(|(_, policy)| Timetable::new(policy))
@@ -95,31 +97,33 @@ impl AfterSale {
             unpaid: orders
                 .filter(|order| money(order).is_some_and(|it| it.unpaid > 0))
                 .collect(),
-            overpaid_profit: crate::price::sum(cases.iter().map(Case::overpaid_profit)),
+            overpaid_profit: crate::price::sum(
+                records.iter().map(AfterSaleRecord::overpaid_profit),
+            ),
             level_2_postings: amending.map(|(number, it)| (it.order, number)).collect(),
             level_2_invoicing: (0..)
-                .zip(&state.news)
-                .filter(|(_, entry)| entry.what.is_level_2_invoicing())
+                .zip(&state.outbox)
+                .filter(|(_, entry)| entry.topic.is_level_2_invoicing())
                 .map(|(index, entry)| (entry.subject, index))
                 .collect(),
-            last_legacy_invoice_ms: (state.news.iter())
-                .filter(|it| matches!(it.what, super::OutboxTopic::Invoiced { .. }))
+            last_legacy_invoice_ms: (state.outbox.iter())
+                .filter(|it| matches!(it.topic, super::OutboxTopic::Invoiced { .. }))
                 .filter_map(|it| (!it.has_stable_id).then_some(it.at_ms))
                 .max(),
             to_invoice: Default::default(),
-            header: state.desk,
+            header: state.header,
             ledger: Ledger::new(state.custodians, state.postings),
-            cases,
-            ticket_records: TicketRecords::new(table(seed, state.stubs)),
+            records,
+            ticket_records: TicketRecords::new(table(seed, state.ticket_records)),
             vouchers: table(seed, state.vouchers),
             voucher_labels: table(seed, state.voucher_labels),
             transfers: table(seed, state.transfers),
             reminders: table(seed, state.reminders),
-            payment_tries: table(seed, state.watched),
+            payment_tries: table(seed, state.payment_tries),
             unusual: state.unusual.into_iter().collect(),
-            outbox: state.news.into_iter().collect(),
+            outbox: state.outbox.into_iter().collect(),
             groups: table(seed, state.groups),
-            group_deadlines: state.gatherings.into_iter().collect(),
+            group_deadlines: state.group_deadlines.into_iter().collect(),
             share_cache: Default::default(),
             default_policy: Arc::default(),
         }
@@ -127,28 +131,28 @@ impl AfterSale {
 }
 
 impl AfterSaleImage {
-    pub(crate) fn cases(&self) -> impl Iterator<Item = (OrderId, &Case)> {
-        let rows = self.cases.iter().flatten();
-        rows.map(|(order, case)| (OrderId(*order), case))
+    pub(crate) fn cases(&self) -> impl Iterator<Item = (OrderId, &AfterSaleRecord)> {
+        let rows = self.records.iter().flatten();
+        rows.map(|(order, record)| (OrderId(*order), record))
     }
 
     pub(crate) fn state(&self) -> AfterSaleState {
         AfterSaleState {
-            desk: self.header.clone(),
+            header: self.header.clone(),
             custodians: self.ledger.custodians().to_vec(),
             postings: self.ledger.postings().cloned().collect(),
-            cases: rows(&self.cases),
-            stubs: rows(&self.ticket_records),
+            records: rows(&self.records),
+            ticket_records: rows(&self.ticket_records),
             vouchers: rows(&self.vouchers),
             voucher_labels: rows(&self.voucher_labels),
             transfers: rows(&self.transfers),
             reminders: rows(&self.reminders),
-            watched: rows(&self.payment_tries),
+            payment_tries: rows(&self.payment_tries),
             unusual: self.unusual.iter().copied().collect(),
-            news: self.outbox.iter().copied().collect(),
+            outbox: self.outbox.iter().copied().collect(),
             forfeits: self.forfeits.clone(),
             groups: rows(&self.groups),
-            gatherings: self.group_deadlines.iter().copied().collect(),
+            group_deadlines: self.group_deadlines.iter().copied().collect(),
         }
     }
 }
@@ -161,16 +165,16 @@ impl AfterSaleState {
             keys.sort_unstable();
             keys.is_sorted_by(|a, b| a < b)
         }
-        are_distinct(&self.cases)
-            && are_distinct(&self.stubs)
+        are_distinct(&self.records)
+            && are_distinct(&self.ticket_records)
             && are_distinct(&self.vouchers)
             && are_distinct(&self.voucher_labels)
             && are_distinct(&self.transfers)
             && are_distinct(&self.reminders)
-            && are_distinct(&self.watched)
+            && are_distinct(&self.payment_tries)
             && are_distinct(&self.groups)
-            && (self.desk.policies.iter()).all(|(_, policy)| policy.is_sound())
-            && (self.cases.iter()).all(|(_, case)| case.gone.is_sorted_by(|a, b| a < b))
+            && (self.header.policies.iter()).all(|(_, policy)| policy.is_sound())
+            && (self.records.iter()).all(|(_, record)| record.gone.is_sorted_by(|a, b| a < b))
     }
 }
 

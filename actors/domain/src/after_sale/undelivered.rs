@@ -101,7 +101,7 @@ impl Sale {
     pub fn failed_messages(&self, position: &OutboxCursor) -> Vec<UndeliveredMessage> {
         let order = |sequence: u32| {
             let entry = self.outbox_entry(sequence.checked_sub(1)?)?;
-            match entry.what {
+            match entry.topic {
                 OutboxTopic::Reminder | OutboxTopic::Posting => None,
                 _ => self.nth_order(entry.subject),
             }

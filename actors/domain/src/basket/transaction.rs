@@ -151,7 +151,7 @@ impl Part for BasketWork {
     fn check_commit(&self, sale: &Sale, cx: &Context<'_>) -> Result<(), Rejection> {
         if self.is_applied(sale, cx) {
             Ok(())
-        } else if sale.after_sale_header().fate == EventStatus::Cancelled {
+        } else if sale.after_sale_header().status == EventStatus::Cancelled {
             Err(Rejection::EventCancelled)
         } else if sale.parked(self.basket.order).unwrap_or(0) != self.basket.total().amount {
             Err(Rejection::OrderDisputed)

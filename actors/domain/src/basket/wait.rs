@@ -83,7 +83,7 @@ impl Sale {
     /// Has the first event of each waiting hold end its basket, because this event can no longer sell its part.
     pub(crate) fn withdraw_from_baskets(&mut self) {
         for (order, _) in Vec::from_iter(self.awaited_basket_parts()) {
-            if self.after_sale_header().fate == EventStatus::Cancelled {
+            if self.after_sale_header().status == EventStatus::Cancelled {
                 self.notify_payer(order, SlowPaymentStage::Cancelled);
             }
             self.withdraw_from_basket(order);
@@ -148,8 +148,8 @@ impl Sale {
 
     /// Returns the time beyond which a buyer cannot extend a hold.
     pub(super) fn end_of_life_ms(&self, hold: &Hold) -> u64 {
-        let life_ms = self.channel_limits(hold.channel).hold_life_max_ms;
-        hold.placed_at_ms.saturating_add(life_ms.into())
+        let lifetime_ms = self.channel_limits(hold.channel).hold_lifetime_max_ms;
+        hold.placed_at_ms.saturating_add(lifetime_ms.into())
     }
 
     fn await_transfer(

@@ -119,7 +119,10 @@ impl Sale {
             }
         }
         claims.extend(orders.into_iter().filter_map(|order| {
-            let (mut claim, contact) = (self.order_claim(order)?, self.case(order)?.contact?);
+            let (mut claim, contact) = (
+                self.order_claim(order)?,
+                self.after_sale_record(order)?.contact?,
+            );
             if !numbers.contains(&contact) {
                 claim.standing = Standing::Readdressed;
             }
@@ -228,7 +231,7 @@ impl Sale {
     /// Returns the rules that a price uses. After a return, those that do not reopen stay used.
     fn discounts_in(&self, price: &Price, is_returned: bool) -> Vec<Discount<'_>> {
         let list = self.orders.prices().and_then(|it| it.list(price.version));
-        let by_rule = price.off.chunk_by(|a, b| a.rule == b.rule);
+        let by_rule = price.discounts.chunk_by(|a, b| a.rule == b.rule);
         Vec::from_iter(by_rule.filter_map(|off| {
             let rule = off.first()?.rule;
             let limits = list?.list.limits.get(usize::from(rule))?;

@@ -27,7 +27,7 @@ impl Sale {
             let entry = self.vault.get(*number)?;
             let (order, hold) = match entry.origin {
                 Origin::Order { order }
-                    if is_limited && self.case(order)?.contact == Some(*number) =>
+                    if is_limited && self.after_sale_record(order)?.contact == Some(*number) =>
                 {
                     (order, None)
                 }

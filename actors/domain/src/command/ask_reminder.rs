@@ -47,7 +47,9 @@ impl Sale {
         check_len(self.after_sale.reminders.len(), ROWS_MAX)?;
         // Update an earlier subscription in place. A new one is keyed by the next envelope number.
         let row = match self.earlier_reminder(partner, contact) {
-            Some((_, existing)) if existing.print == contact.print => return no_seats(),
+            Some((_, existing)) if existing.fingerprint == contact.fingerprint => {
+                return no_seats();
+            }
             Some((row, _)) => row,
             None => self.vault.total_stored().into(),
         };

@@ -13,8 +13,8 @@ impl Sale {
         self.changing = true;
         let header = &mut self.after_sale.header;
         // `fate` is the event's status. Resetting `swept` makes `SweepOrders` start again at the first order.
-        if header.fate != EventStatus::Cancelled {
-            (header.fate, header.swept) = (EventStatus::Cancelled, 0);
+        if header.status != EventStatus::Cancelled {
+            (header.status, header.swept) = (EventStatus::Cancelled, 0);
         }
         self.withdraw_from_baskets();
         if self.phase != Phase::Closed {

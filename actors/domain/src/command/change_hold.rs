@@ -29,7 +29,7 @@ pub struct ChangeHold<'a> {
     pub lines: &'a [HoldLine],
     pub seats: &'a [SeatRef],
     pub sections: &'a [u16],
-    pub wishes: Option<&'a PurchaseOptions>,
+    pub options: Option<&'a PurchaseOptions>,
     /// The tickets are sent on paper, and pay the fees for that.
     pub by_post: bool,
 }
@@ -42,7 +42,7 @@ impl<'a> ChangeHold<'a> {
             lines: cmd.lines,
             seats: cmd.seats,
             sections: cmd.sections,
-            wishes: cmd.wishes,
+            options: cmd.options,
             by_post,
         }
     }
@@ -57,7 +57,7 @@ impl<'a> ChangeHold<'a> {
             seats: self.seats,
             sections: self.sections,
             token: None,
-            wishes: self.wishes,
+            options: self.options,
         }
     }
 }
@@ -151,7 +151,7 @@ impl Sale {
         let price = prices
             .clone_hold_price(hold.id)
             .ok_or(Rejection::NoPrices)?;
-        let price = prices.check_delivery(price, hold.channel, change.by_post, change.wishes)?;
+        let price = prices.check_delivery(price, hold.channel, change.by_post, change.options)?;
 
         self.changing = true;
         self.digest = mix(self.digest, price.total() as u64);
@@ -187,7 +187,7 @@ impl Sale {
             let priced = self.orders.prices().zip(price);
             priced
                 .map(|(prices, price)| {
-                    prices.check_delivery(price, old.channel, by_post, cmd.wishes)
+                    prices.check_delivery(price, old.channel, by_post, cmd.options)
                 })
                 .transpose()
         };
@@ -214,7 +214,7 @@ impl Sale {
             let (closed, spare) = (self.exclusions(cmd), self.spare_for_hold(old.id));
             return self.seating.compose(cmd, &closed, context, &spare);
         }
-        if cmd.wishes.is_some_and(|options| options.trip.is_some()) {
+        if cmd.options.is_some_and(|options| options.trip.is_some()) {
             return Err(Rejection::TripInvalid);
         }
         let terms = self.seating.check_terms(cmd, old.channel, now_ms)?;

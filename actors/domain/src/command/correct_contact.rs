@@ -38,7 +38,7 @@ impl Sale {
             .get(number)
             .ok_or(Rejection::UnknownOrder)?
             .clone();
-        if old.envelope.print == contact.print {
+        if old.envelope.fingerprint == contact.fingerprint {
             return no_seats();
         } else if old.envelope.fingerprint() != correction.replaces {
             return Err(Rejection::AlreadyNamed);
@@ -75,7 +75,7 @@ impl Sale {
                     Some(number),
                     Vec::new(),
                 );
-                self.change_case(order, |case| case.contact = Some(new));
+                self.change_after_sale_record(order, |record| record.contact = Some(new));
             }
             None => {
                 self.changing = true;
@@ -96,7 +96,7 @@ impl Sale {
             self.drop_earlier_attempts(order, old.origin, old.envelope.tags.mail);
             self.corrections_mut().disowned.remove(&order);
             if seller.is_some() {
-                self.change_case(order, |case| case.email_changes = email_changes);
+                self.change_after_sale_record(order, |record| record.email_changes = email_changes);
             } else {
                 self.corrections_mut().unpaid.insert(order, email_changes);
             }

@@ -25,10 +25,10 @@ impl Sale {
         contact.map_or(Ok(()), |contact| self.vault.check_new(contact))?;
         let number = self.orders.check_paid(order, partner)?.index();
         contact.map_or(Ok(()), |contact| self.check_invoice_address(order, contact))?;
-        let old_case = self.case(order).cloned().unwrap_or_default();
+        let old_record = self.after_sale_record(order).cloned().unwrap_or_default();
         let has_new_referral =
-            !referral.is_empty() && !old_case.referral.eq_ignore_ascii_case(referral);
-        if has_new_referral && !old_case.referral.is_empty() {
+            !referral.is_empty() && !old_record.referral.eq_ignore_ascii_case(referral);
+        if has_new_referral && !old_record.referral.is_empty() {
             return Err(Rejection::AlreadyNamed);
         }
         let policy = self.after_sale.policy_at(number);
@@ -41,21 +41,21 @@ impl Sale {
         // the difference: from the recorded division if the order has a money history, and otherwise from its price.
         if has_new_referral && self.has(Feature::Reversals) && self.has_money_history(order) {
             let mut money = self.money_of(order);
-            self.change_case(order, |case| case.referral.clone_from(referral));
+            self.change_after_sale_record(order, |record| record.referral.clone_from(referral));
             let before = core::mem::replace(&mut money.posted, self.earned_shares(order));
             self.draft_debits(&before.minus(&money.posted));
             self.put_money(order, money);
             self.post(Cause::Referral, order);
         } else if has_new_referral {
             let (before, currency) = (self.shares_of(order), self.currency());
-            self.change_case(order, |case| case.referral.clone_from(referral));
+            self.change_after_sale_record(order, |record| record.referral.clone_from(referral));
             self.shares_of(order)
                 .minus(&before)
                 .credit(&mut self.after_sale.ledger, currency);
             self.post(Cause::Referral, order);
         }
         let old = self.contact(order).cloned().unwrap_or_default();
-        if let Some(contact) = contact.filter(|contact| contact.print != old.print) {
+        if let Some(contact) = contact.filter(|contact| contact.fingerprint != old.fingerprint) {
             let (new, old) = (&contact.tags, &old.tags);
             // Flag the order if too many others share a changed email or postal address, and collect the addresses that
             // the vault must count for that check.
@@ -67,13 +67,16 @@ impl Sale {
             let origin = Origin::Order { order };
             let by_staff = false;
             let source = (partner, by_staff);
-            let envelope = self.store_envelope(source, origin, contact, old_case.contact, counted);
+            let envelope =
+                self.store_envelope(source, origin, contact, old_record.contact, counted);
             self.set_contact(order, envelope);
             // Counting the change invalidates the links that were sent to the old email address.
-            if self.has(Feature::EmailChanges) && old_case.contact.is_some() && new.mail != old.mail
+            if self.has(Feature::EmailChanges)
+                && old_record.contact.is_some()
+                && new.mail != old.mail
             {
-                self.change_case(order, |case| {
-                    case.email_changes = case.email_changes.saturating_add(1)
+                self.change_after_sale_record(order, |record| {
+                    record.email_changes = record.email_changes.saturating_add(1)
                 });
             }
         }
@@ -88,7 +91,7 @@ impl Sale {
         };
         self.mark_for_invoicing(order);
         let old = tags(self);
-        self.change_case(order, |case| case.contact = Some(envelope));
+        self.change_after_sale_record(order, |record| record.contact = Some(envelope));
         if old.mail == 0 {
             self.renew_cards(order);
         }

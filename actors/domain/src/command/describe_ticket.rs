@@ -64,7 +64,8 @@ impl Sale {
             return Err(Rejection::AlreadyNamed);
         }
         // An unchanged holder is not stored again.
-        let holder = holder.filter(|new| current.is_none_or(|old| old.print != new.print));
+        let holder =
+            holder.filter(|new| current.is_none_or(|old| old.fingerprint != new.fingerprint));
         holder.map_or(Ok(()), |holder| self.check_document(&ticket, holder))?;
         // A wristband or card can belong to only one ticket.
         let bound = medium.and_then(|id| {

@@ -42,7 +42,7 @@ impl Sale {
         };
         let number = status.number;
         let existing = self.vault.visitor(number);
-        if existing.is_some_and(|it| it.envelope.print == contact.print) {
+        if existing.is_some_and(|it| it.envelope.fingerprint == contact.fingerprint) {
             return no_seats();
         }
 

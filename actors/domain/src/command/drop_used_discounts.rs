@@ -33,7 +33,7 @@ impl Sale {
         let mut price = Price::clone(prices.hold_price(id).ok_or(Rejection::NoPrices)?);
         let list = prices.list(price.version);
         for rule in used {
-            price.open &= !1_u64.wrapping_shl(rule.into());
+            price.eligible_rules &= !1_u64.wrapping_shl(rule.into());
             for code in price.codes.all_mut() {
                 if list.and_then(|it| code.target.rule_in(&it.list)) == Some(rule) {
                     code.state = CodeState::Skipped {

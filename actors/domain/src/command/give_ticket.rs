@@ -57,12 +57,12 @@ impl Sale {
     ) -> Result<(Ticket, TransferPolicy), Rejection> {
         let number = self.orders.check_paid(order, partner)?.index();
         let ticket = self.ticket_of(order, place)?;
-        let allowed = self.accepted_policy(number).handover;
+        let allowed = self.accepted_policy(number).transfer;
         // Each transfer policy includes the lower ones. High-demand mode forbids all transfers.
         if allowed < required || required > TransferPolicy::None && self.is_high_demand() {
             return Err(Rejection::HandoverForbidden);
         }
-        if self.after_sale_header().fate == EventStatus::Cancelled {
+        if self.after_sale_header().status == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
         self.check_unused(order, &[ticket])?;

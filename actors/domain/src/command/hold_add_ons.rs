@@ -32,7 +32,7 @@ impl Sale {
             seats: &[],
             sections: &[],
             token: None,
-            wishes: Some(options),
+            options: Some(options),
         };
         self.hold_in_party(order, hold, |sale| {
             Ok(sale.place_hold(request, &cmd, changes)?.seats)

@@ -84,7 +84,7 @@ impl Sale {
             seats: &cart.seats,
             sections: &cart.sections,
             token: None,
-            wishes: Some(&cart.options),
+            options: Some(&cart.options),
         };
         self.seating.check_places(&cmd)?;
         let run = |seat: &SeatRef| SeatRun {

@@ -31,7 +31,7 @@ impl Sale {
             seats: &cart.seats,
             sections: &[],
             token: None,
-            wishes: Some(&cart.options),
+            options: Some(&cart.options),
         };
         self.seating.check_places(&cmd)?;
         let offer = self.check_renewal(code, self.now_ms)?;

@@ -70,7 +70,7 @@ impl Sale {
 
     fn begin_import(&mut self, id: u128, event: SaleId, home: SaleId) -> Result<(), Rejection> {
         self.check_no_import()?;
-        if self.after_sale_header().fate == EventStatus::Cancelled {
+        if self.after_sale_header().status == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
 

@@ -53,8 +53,8 @@ impl Sale {
 
         self.changing = true;
         group.orders.push(order);
-        self.change_case(order, |case| {
-            (case.gathering.iter_mut()).for_each(|it| it.group.clone_from(name));
+        self.change_after_sale_record(order, |record| {
+            (record.group_membership.iter_mut()).for_each(|it| it.group.clone_from(name));
         });
         if group.orders.len() >= group.buyers.into() {
             group.stage = GroupStage::Complete;

@@ -80,7 +80,7 @@ impl Sale {
     pub(crate) fn has_waitlist(&self) -> bool {
         !self.vault.waitlist().is_empty()
             && self.phase_at(self.now_ms) != Phase::Closed
-            && self.after_sale_header().fate != EventStatus::Cancelled
+            && self.after_sale_header().status != EventStatus::Cancelled
     }
 
     /// Returns the vault entries of the parties to notify now. A party that is too large is skipped but keeps its

@@ -68,7 +68,7 @@ impl Sale {
             sold: Vec::new(),
             lost: Vec::new(),
         };
-        self.change_case(order, |case| case.lease = Some(lease));
+        self.change_after_sale_record(order, |record| record.lease = Some(lease));
         self.after_sale.header.leases.push(order);
         Ok(sold.seats)
     }
@@ -77,7 +77,8 @@ impl Sale {
     /// ends of the ticket's time slot sale, admission and ticket type sale.
     pub fn sale_ends_ms(&self, order: OrderId, until_ms: u64) -> Vec<u64> {
         let priced = self.listed_price_of_order(order);
-        let type_end = priced.and_then(|priced| Some(priced.by.list.types.first()?.until_ms));
+        let type_end =
+            priced.and_then(|priced| Some(priced.price_list.list.types.first()?.until_ms));
         let tickets = self.tickets(order).unwrap_or_default();
         let ends = tickets.iter().map(|ticket| {
             let slot = self.after_sale.timetable.slot(ticket.place.section);
@@ -102,8 +103,8 @@ impl Sale {
                 Err(Rejection::TicketTypeNotOnSale { ticket_type: 0 })
             }
             Some(kind)
-                if kind.who.needs_code()
-                    || !kind.who.admits(channel, &PurchaseOptions::default()) =>
+                if kind.audience.needs_code()
+                    || !kind.audience.admits(channel, &PurchaseOptions::default()) =>
             {
                 Err(Rejection::TicketTypeForOthers { ticket_type: 0 })
             }

@@ -19,7 +19,7 @@ impl Sale {
         if !self.rules().test_mode {
             return Err(Rejection::OnlyInTestMode);
         }
-        if self.after_sale_header().fate == EventStatus::Cancelled {
+        if self.after_sale_header().status == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
         self.check_no_import()?;

@@ -193,8 +193,8 @@ impl Sale {
                 goodwill,
             } => {
                 let id = old.order.id;
-                let case = self.case(id);
-                inherited = case.map(|it| (it.contact, it.email_changes, it.referral.clone()));
+                let record = self.after_sale_record(id);
+                inherited = record.map(|it| (it.contact, it.email_changes, it.referral.clone()));
                 chosen_at_ms = Some(self.chosen_at_ms(id));
                 holders.extend(old.tickets.iter().map(|ticket| {
                     let kind = self.ticket_class(ticket).kind.to_owned();
@@ -217,8 +217,8 @@ impl Sale {
                 premium = Some((old.order.id, profit));
                 amount = due.saturating_sub(profit);
                 self.draft(Account::ResaleProfit, profit.saturating_neg());
-                self.change_case(old.order.id, |case| {
-                    case.profit = case.profit.saturating_add(profit)
+                self.change_after_sale_record(old.order.id, |record| {
+                    record.profit = record.profit.saturating_add(profit)
                 });
                 let seller = old.order.id;
                 self.apply_removal(old, 0, changes);
@@ -253,7 +253,7 @@ impl Sale {
         let extra = moved_premium.map(|premium| premium.fund);
         sources.extend(extra.filter(|it| funds.iter().all(|fund| fund.source != it.source)));
         for payer in funding_orders(&sources) {
-            self.change_case(payer, |case| case.heirs.push(order));
+            self.change_after_sale_record(payer, |record| record.funded_orders.push(order));
         }
         let source = self
             .payment(order)
@@ -268,11 +268,11 @@ impl Sale {
         let (contact, email_changes, referral) = inherited.unwrap_or_default();
         let is_imported = exchanged.is_some_and(|(old, _)| self.is_imported(old));
         let taken_elsewhere = exchanged.map_or(0, |(old, _)| self.collected_by_other_counters(old));
-        self.change_case(order, |case| {
-            (case.email_changes, case.taken_elsewhere) = (email_changes, taken_elsewhere);
-            case.imported = is_imported.then(Box::default);
-            (case.chosen_at_ms, case.lineage) = (chosen_at_ms, lineage.map(Box::new));
-            (case.funds, case.at_partner, case.referral) = (funds, at_partner, referral)
+        self.change_after_sale_record(order, |record| {
+            (record.email_changes, record.taken_elsewhere) = (email_changes, taken_elsewhere);
+            record.imported = is_imported.then(Box::default);
+            (record.chosen_at_ms, record.lineage) = (chosen_at_ms, lineage.map(Box::new));
+            (record.funds, record.at_partner, record.referral) = (funds, at_partner, referral)
         });
         if let Some(terms) = exchanged.and_then(|(old, _)| self.link_terms(old)) {
             self.keep_link_terms(order, &terms);

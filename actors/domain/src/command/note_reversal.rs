@@ -65,8 +65,8 @@ impl Sale {
         let by_staff = true;
         let owner = (partner, by_staff);
         let number = note.map(|note| self.store_envelope(owner, origin, note, None, Vec::new()));
-        self.change_case(order, |case| {
-            let money = case.money.as_mut();
+        self.change_after_sale_record(order, |record| {
+            let money = record.money.as_mut();
             if let Some(reversal) = money.and_then(|it| it.reversals.get_mut(index)) {
                 reversal.note = number;
             }
@@ -84,8 +84,17 @@ impl Sale {
         let mut orders = Vec::from_iter(envelopes.iter().filter_map(order_of));
         let (mut visited, mut notes) = (BTreeSet::new(), Vec::new());
         while let Some(order) = orders.pop() {
-            if let Some(case) = self.case(order).filter(|_| visited.insert(order)) {
-                orders.extend(case.exchanges.iter().map(|(_, new)| new).chain(&case.heirs));
+            if let Some(record) = self
+                .after_sale_record(order)
+                .filter(|_| visited.insert(order))
+            {
+                orders.extend(
+                    record
+                        .exchanges
+                        .iter()
+                        .map(|(_, new)| new)
+                        .chain(&record.funded_orders),
+                );
                 notes.extend(self.reversals(order).iter().filter_map(|it| it.note));
                 notes.extend(self.exchange_notes(order));
             }

@@ -58,7 +58,8 @@ impl Sale {
             // rounding step of the order's price list (`priced.by`).
             Some(price)
                 if !(0..=max).contains(&price)
-                    || price != face.price && priced.by.list.round_down_to_step(price) != price =>
+                    || price != face.price
+                        && priced.price_list.list.round_down_to_step(price) != price =>
             {
                 return Err(Rejection::AmountNotAllowed {
                     most: max.unsigned_abs(),
@@ -115,10 +116,10 @@ impl Sale {
         else {
             return Ok(());
         };
-        let kind = priced.by.list.types.get(usize::from(ticket_type));
+        let kind = priced.price_list.list.types.get(usize::from(ticket_type));
         let is_open = kind.is_none_or(|kind| match channel {
-            Some(channel) => kind.who.admits(channel, &Default::default()),
-            None => kind.who.members.is_empty(),
+            Some(channel) => kind.audience.admits(channel, &Default::default()),
+            None => kind.audience.members.is_empty(),
         });
         (is_open && !self.has_member_discount(ticket.order))
             .then_some(())
@@ -141,7 +142,9 @@ impl Sale {
         let order = self
             .order(ticket.order)
             .filter(|_| self.has(Feature::ResaleLimits))?;
-        let PriceWithList { price, by, .. } = self.listed_price_of_order(order.id)?;
+        let PriceWithList {
+            price, price_list, ..
+        } = self.listed_price_of_order(order.id)?;
         let tickets = self.tickets(order.id).ok()?;
         let index = tickets.iter().position(|other| other == ticket)?;
         let paid = sum([
@@ -149,7 +152,7 @@ impl Sale {
             self.goodwill(order.id),
             self.premium_within_price(order.id),
         ]);
-        let reduced = by.list.reduced_to(&price, paid, order.channel);
+        let reduced = price_list.list.reduced_to(&price, paid, order.channel);
         let face = reduced.tickets.get(index)?.price;
         // A ticket that was bought below face value has a *markdown*. Money paid beyond its price raises the cap by up
         // to that amount.

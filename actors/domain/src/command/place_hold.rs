@@ -137,7 +137,7 @@ impl Sale {
         };
         let counts: Vec<u16> = cmd.lines.iter().map(count).collect();
         let default = PurchaseOptions::default();
-        ClosedCategories(prices.exclusions(cmd.wishes.unwrap_or(&default), &counts))
+        ClosedCategories(prices.exclusions(cmd.options.unwrap_or(&default), &counts))
     }
 
     /// Prices the tickets, or returns `None` if the sale has no price list. `fill` appends each ticket's first place to
@@ -167,7 +167,7 @@ impl Sale {
             let needs_prices = |options: &PurchaseOptions| {
                 !options.tickets.is_empty() || options.codes.iter().any(|code| !code.is_empty())
             };
-            return if cmd.wishes.is_some_and(needs_prices) {
+            return if cmd.options.is_some_and(needs_prices) {
                 Err(Rejection::NoPrices)
             } else {
                 Ok(None)
@@ -189,7 +189,7 @@ impl Sale {
         }));
         let fares = self.fares(&locations, trip);
         let default = PurchaseOptions::default();
-        let options = cmd.wishes.unwrap_or(&default);
+        let options = cmd.options.unwrap_or(&default);
         let has_members = self.extensions.memberships.is_some();
         let for_member = has_members.then(|| self.member_options(cmd.hold, options));
         let for_member = for_member.flatten();
@@ -251,7 +251,7 @@ impl Sale {
         cmd: &PlaceHold<'_>,
     ) -> Result<Terms, Rejection> {
         self.check_on_sale(SaleAction::Purchase, [], self.now_ms)?;
-        if cmd.wishes.is_some_and(|options| options.trip.is_some()) {
+        if cmd.options.is_some_and(|options| options.trip.is_some()) {
             return Err(Rejection::TripInvalid);
         }
         let terms = self

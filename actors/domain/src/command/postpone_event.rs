@@ -18,7 +18,7 @@ impl Sale {
         answer_until_ms: u64,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
-        match self.after_sale_header().fate {
+        match self.after_sale_header().status {
             EventStatus::Cancelled => return Err(Rejection::EventCancelled),
             EventStatus::Postponed {
                 starts_at_ms: start,
@@ -41,7 +41,7 @@ impl Sale {
     /// Schedules a notification for every existing order, and makes these orders fully refundable.
     pub(super) fn offer_refunds(&mut self, starts_at_ms: u64, answer_until_ms: u64) {
         let orders = self.orders_placed();
-        self.after_sale.header.fate = EventStatus::Postponed {
+        self.after_sale.header.status = EventStatus::Postponed {
             starts_at_ms,
             answer_until_ms,
             orders,

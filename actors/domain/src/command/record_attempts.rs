@@ -12,7 +12,7 @@ use crate::sale::Sale;
 pub struct Attempts {
     pub destination: String,
     /// How often the sale had been reset in test mode. A report from before a reset is ignored.
-    pub trials: u32,
+    pub resets: u32,
     pub from: u32,
     /// The new values of the destination's `Position`. The messages that it passes are finished unless listed here.
     pub next: u32,
@@ -26,7 +26,7 @@ pub struct Attempts {
     pub channel: u8,
 }
 
-stored!(Attempts: destination trials from next previous finished retrying failed; added 62: delivered channel);
+stored!(Attempts: destination resets from next previous finished retrying failed; added 62: delivered channel);
 
 impl Sale {
     pub(super) fn record_attempts(&mut self, attempts: &Attempts) -> SeatsResult {
@@ -35,7 +35,7 @@ impl Sale {
         for (message, _) in messages.clone() {
             check_len(message.cause.len(), CAUSE_MAX)?;
         }
-        let is_valid = attempts.trials == self.reset_count()
+        let is_valid = attempts.resets == self.reset_count()
             && (attempts.from..=self.outbox_len()).contains(&attempts.next);
         let position = self.position_mut(&attempts.destination)?;
         if !is_valid || position.next != attempts.from {

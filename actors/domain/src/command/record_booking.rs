@@ -24,8 +24,8 @@ impl Payment {
         // Find this transfer's unmatched charge. It has no refund or dispute (`later`), and no other provider
         // (`elsewhere`).
         let charge = self.charges.iter().find(|it| {
-            it.lot == ChargeDisposition::Unmatched
-                && it.later.is_none()
+            it.disposition == ChargeDisposition::Unmatched
+                && it.history.is_none()
                 && it.elsewhere.is_none()
                 && bookings.iter().any(|(name, _)| *name == it.reference)
         })?;

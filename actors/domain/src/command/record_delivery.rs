@@ -11,7 +11,7 @@ const SET_ASIDE_MAX: usize = 1_000;
 pub struct Delivery {
     pub destination: String,
     /// How often the sale had been reset in test mode. A report from before a reset is ignored.
-    pub trials: u32,
+    pub resets: u32,
     pub from: u32,
     /// The new values of the destination's `Position`.
     pub next: u32,
@@ -20,11 +20,11 @@ pub struct Delivery {
     pub set_aside: Vec<u32>,
 }
 
-stored!(Delivery: destination trials from next previous set_aside);
+stored!(Delivery: destination resets from next previous set_aside);
 
 impl Sale {
     pub(super) fn record_delivery(&mut self, delivery: &Delivery) -> SeatsResult {
-        let is_valid = delivery.trials == self.reset_count()
+        let is_valid = delivery.resets == self.reset_count()
             && (delivery.from..=self.outbox_len()).contains(&delivery.next);
         let position = self.position_mut(&delivery.destination)?;
         if is_valid && position.next == delivery.from {

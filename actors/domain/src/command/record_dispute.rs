@@ -42,8 +42,8 @@ impl Sale {
             return no_seats();
         }
         // A charge may also pay for nothing, for example if it is unmatched or owed back.
-        let pays = charge.lot == ChargeDisposition::Pays;
-        let is_fully_owed = charge.lot == ChargeDisposition::Owed;
+        let pays = charge.disposition == ChargeDisposition::Pays;
+        let is_fully_owed = charge.disposition == ChargeDisposition::Owed;
         let owed_before = charge.owed();
         let record = self.orders.get(order);
         let is_orders_payment = record.is_some_and(|it| it.payment == name.reference);
@@ -198,24 +198,24 @@ impl Sale {
     fn adjust_refunded_totals(&mut self, related: &[OrderId], mut change: i64) {
         let now_ms = self.now_ms;
         for &order in related {
-            self.change_case(order, |case| {
+            self.change_after_sale_record(order, |record| {
                 // A decrease comes off the order's refunded total, down to 0. An increase turns disputed money into a
                 // refund, in the reversal that this command has just added.
-                let mut part = change.max(case.returned.saturating_neg()).min(0);
-                let last = case.money.as_mut().and_then(|it| it.reversals.last_mut());
+                let mut part = change.max(record.returned.saturating_neg()).min(0);
+                let last = record.money.as_mut().and_then(|it| it.reversals.last_mut());
                 if let Some(last) = last.filter(|last| change > 0 && last.at_ms == now_ms) {
                     part = change.min(last.disputed);
                     last.disputed = last.disputed.saturating_sub(part);
                     last.to_provider = last.to_provider.saturating_add(part);
                 }
-                case.returned = case.returned.saturating_add(part);
+                record.returned = record.returned.saturating_add(part);
                 change = change.saturating_sub(part);
             });
             // Other events count their whole shares as disputed.
             if change > 0 && (self.season(order).is_some() || !self.loans(order).is_empty()) {
                 let rest = core::mem::take(&mut change);
-                self.change_case(order, |case| {
-                    case.returned = case.returned.saturating_add(rest)
+                self.change_after_sale_record(order, |record| {
+                    record.returned = record.returned.saturating_add(rest)
                 });
             }
         }

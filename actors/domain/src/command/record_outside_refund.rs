@@ -90,14 +90,17 @@ impl Sale {
 
     /// Returns an order and the orders that its payment has funded through exchanges.
     pub(crate) fn orders_funded_by(&self, order: OrderId) -> Vec<OrderId> {
-        let heirs = self.case(order).into_iter().flat_map(|case| &case.heirs);
-        [&order].into_iter().chain(heirs).copied().collect()
+        let funded_orders = self
+            .after_sale_record(order)
+            .into_iter()
+            .flat_map(|record| &record.funded_orders);
+        [&order].into_iter().chain(funded_orders).copied().collect()
     }
 
     /// Works like `assign_advance` for the charge that pays for an order.
     pub(crate) fn assign_paying_advance(&mut self, order: OrderId, changes: &mut Vec<Change>) {
         let mut charges = self.payment(order).into_iter().flat_map(|it| &it.charges);
-        if let Some(index) = charges.position(|it| it.lot == ChargeDisposition::Pays) {
+        if let Some(index) = charges.position(|it| it.disposition == ChargeDisposition::Pays) {
             // Only a season ticket can fail, and its payment is never lent.
             let _seats = self.assign_advance(order, index, changes);
         }
@@ -119,7 +122,7 @@ impl Sale {
         self.change_charge(order, index, |charge| charge.offset_owed(false, now_ms));
         let charge = self.charge_at(order, index);
         // Only a charge that pays for the order, unlike an unmatched one, can affect its tickets.
-        let pays = charge.is_some_and(|it| it.lot == ChargeDisposition::Pays);
+        let pays = charge.is_some_and(|it| it.disposition == ChargeDisposition::Pays);
         let payment = self.payment(order).filter(|_| pays);
         let refundable = payment.map_or(0, Payment::refundable);
         let (amount, mut seats) = (advance(self), SeatRuns::default());

@@ -18,9 +18,9 @@ impl Sale {
         self.position_mut(destination)?;
 
         self.changing = true;
-        self.change_case(order, |case| {
-            case.receipts.retain(|(name, _)| name != destination);
-            case.receipts.push((destination.to_owned(), text.clone()));
+        self.change_after_sale_record(order, |record| {
+            record.receipts.retain(|(name, _)| name != destination);
+            record.receipts.push((destination.to_owned(), text.clone()));
         });
         no_seats()
     }

@@ -100,7 +100,7 @@ impl Sale {
         };
         if sold_voucher.is_some() {
             check_len(reference.len(), TEXT_MAX)?;
-            if self.after_sale_header().fate == EventStatus::Cancelled {
+            if self.after_sale_header().status == EventStatus::Cancelled {
                 return Err(Rejection::EventCancelled);
             }
         }

@@ -8,7 +8,7 @@ use crate::sale::Sale;
 
 impl Sale {
     pub(super) fn record_visit(&mut self, card: CardKey, visit: Visit) -> SeatsResult {
-        if self.after_sale_header().fate == EventStatus::Cancelled {
+        if self.after_sale_header().status == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
         if self.vault.terms().real_names {

@@ -36,7 +36,7 @@ impl Sale {
         let (source, amount) = (self.open_refund_card(order, &code), Fund::total(&money));
         funds.extend(vouchers);
         funds.push(Fund { source, amount });
-        self.change_case(order, |case| case.funds = funds);
+        self.change_after_sale_record(order, |record| record.funds = funds);
         Ok(self.refund(plan, changes))
     }
 }

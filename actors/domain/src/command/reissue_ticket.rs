@@ -45,7 +45,7 @@ impl Sale {
     /// Gives the tickets of reinstated orders the numbers that their holders know.
     pub fn reinstate_kept_numbers(&mut self, recorded: &SaleState, orders: &BTreeSet<OrderId>) {
         let keeps_all = !Feature::NewTicketNumbers.is_active_at(recorded.level);
-        for (ticket, generation) in recorded.gate.generations() {
+        for (ticket, generation) in recorded.ticket_codes.generations() {
             if (keeps_all || recorded.extensions.kept_numbers.get(&ticket) == Some(&generation))
                 && self.number_generation(ticket) == generation
                 && self

@@ -14,7 +14,7 @@ impl Sale {
         let (available, _) = self.tickets_left(self.now_ms);
         let (mut admitted, mut until_ms) = (Vec::new(), 0);
         let done = self.update_room(|room, now_ms| {
-            until_ms = now_ms.saturating_add(room.plan().pass_life_ms.into());
+            until_ms = now_ms.saturating_add(room.plan().pass_ttl_ms.into());
             room.admit_up_to(up_to, available, now_ms, |number| admitted.push(number));
             Ok(())
         })?;

@@ -87,19 +87,21 @@ impl Sale {
             ..Reversal::default()
         });
         self.put_money(order, money);
-        self.change_case(order, |case| {
-            case.returned = case.returned.saturating_add(amount);
+        self.change_after_sale_record(order, |record| {
+            record.returned = record.returned.saturating_add(amount);
             // The first entry is the money that the box office collected, and negative ones are its refunds.
-            if let Some((_, collected)) = case.at_partner.first_mut() {
+            if let Some((_, collected)) = record.at_partner.first_mut() {
                 *collected = collected.saturating_add(amount);
             }
-            case.at_partner.push((at_ms, amount.saturating_neg()));
+            record.at_partner.push((at_ms, amount.saturating_neg()));
         });
         self.mark_order_changed(order);
     }
 
     pub fn lease(&self, order: OrderId) -> Result<&Lease, Rejection> {
-        let lease = self.case(order).and_then(|case| case.lease.as_ref());
+        let lease = self
+            .after_sale_record(order)
+            .and_then(|record| record.lease.as_ref());
         lease.ok_or(Rejection::UnknownOrder)
     }
 
@@ -120,7 +122,7 @@ impl Sale {
     }
 
     pub(super) fn change_lease(&mut self, order: OrderId, change: impl FnMut(&mut Lease)) {
-        self.change_case(order, |case| case.lease.iter_mut().for_each(change));
+        self.change_after_sale_record(order, |record| record.lease.iter_mut().for_each(change));
     }
 
     pub(super) fn close_lease(

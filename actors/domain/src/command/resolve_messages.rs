@@ -42,7 +42,7 @@ impl Sale {
             let message = resolution.sequence.and(messages.first());
             let message = message.ok_or(Rejection::UnknownOrder)?;
             match self.outbox_entry(message.sequence.saturating_sub(1)) {
-                Some(entry) if entry.what.is_for_guest() => self.correct_guest(entry, contact)?,
+                Some(entry) if entry.topic.is_for_guest() => self.correct_guest(entry, contact)?,
                 _ => {
                     self.correct_contact(message.order.ok_or(Rejection::UnknownOrder)?, contact)?
                 }
@@ -74,14 +74,16 @@ impl Sale {
         contact: &Arc<Envelope>,
     ) -> Result<(), Rejection> {
         self.vault.check_new(contact)?;
-        let old = self.case(order).and_then(|case| case.contact);
+        let old = self
+            .after_sale_record(order)
+            .and_then(|record| record.contact);
         let entry = old.and_then(|number| self.vault.get(number));
         let entry = entry.ok_or(Rejection::UnknownOrder)?;
         let owner = (entry.partner, entry.by_staff);
 
         self.changing = true;
         let number = self.store_envelope(owner, Origin::Order { order }, contact, old, Vec::new());
-        self.change_case(order, |case| case.contact = Some(number));
+        self.change_after_sale_record(order, |record| record.contact = Some(number));
         Ok(())
     }
 }

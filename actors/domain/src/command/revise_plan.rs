@@ -85,7 +85,7 @@ impl Sale {
 
     /// Checks that the revision is based on the current state, and that the prices and the policy will be accepted.
     fn check_revised_terms(&self, revision: &PlanRevision) -> Result<(), Rejection> {
-        if self.after_sale_header().fate == EventStatus::Cancelled {
+        if self.after_sale_header().status == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
         self.check_no_import()?;

@@ -46,7 +46,7 @@ impl Sale {
             self.places_of(&tickets)
                 .zip(&priced.price.tickets)
                 .filter(|(_, ticket)| {
-                    let kind = priced.by.list.types.get(usize::from(ticket.kind));
+                    let kind = priced.price_list.list.types.get(usize::from(ticket.kind));
                     kind.is_some_and(|kind| {
                         groups
                             .types

@@ -31,7 +31,7 @@ impl Sale {
         // `moves` counts the changes of date or venue. Offer refunds if there is a new one, and buyers are affected.
         if schedule.moves > before.moves
             && (self.orders_placed() > 0 || self.seating.holds_len() > 0)
-            && self.after_sale_header().fate != EventStatus::Cancelled
+            && self.after_sale_header().status != EventStatus::Cancelled
         {
             self.offer_refunds(schedule.starts_at_ms.unwrap_or(0), schedule.refund_until_ms);
         }

@@ -47,7 +47,7 @@ impl Sale {
         keeps_passes: bool,
     ) -> Result<BTreeMap<u16, SectionStatus>, Rejection> {
         use SectionStatus::{Cancelled, Closed, Retired};
-        if self.after_sale_header().fate == EventStatus::Cancelled {
+        if self.after_sale_header().status == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
         if status == Retired {

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::service::{SeatsResult, check_len, no_seats};
-use crate::after_sale::{Case, Creditor, DEBTS_MAX, Debt, EventStatus};
+use crate::after_sale::{AfterSaleRecord, Creditor, DEBTS_MAX, Debt, EventStatus};
 use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
@@ -26,8 +26,11 @@ impl Sale {
             reference: String::new(),
         });
         let after_sale = &self.after_sale;
-        let cases = (self.profit_owed() > 0).then(|| after_sale.cases.entries());
-        let resellers = cases.into_iter().flatten().filter(|(_, it)| it.profit > 0);
+        let records = (self.profit_owed() > 0).then(|| after_sale.records.entries());
+        let resellers = records
+            .into_iter()
+            .flatten()
+            .filter(|(_, it)| it.profit > 0);
         let profits = resellers.map(|(id, _)| OrderId(id)).map(|order| Debt {
             creditor: Creditor::Reseller { order },
             amount: self.debt(Creditor::Reseller { order }),
@@ -61,11 +64,11 @@ impl Sale {
             Creditor::Voucher { key } => self
                 .voucher(key)
                 .filter(|_| !self.is_voucher_frozen(key))
-                .filter(|_| self.after_sale_header().fate == EventStatus::Cancelled),
-            Creditor::Reseller { order } => self.case(order).map(|case| {
+                .filter(|_| self.after_sale_header().status == EventStatus::Cancelled),
+            Creditor::Reseller { order } => self.after_sale_record(order).map(|record| {
                 // A bulk transfer pays profits out without marking their orders as paid, so cap the order's unmarked
                 // profit at the total that is still owed.
-                case.unmarked_profit().min(self.profit_owed()).max(0)
+                record.unmarked_profit().min(self.profit_owed()).max(0)
             }),
         };
         owed.unwrap_or(0)
@@ -78,7 +81,7 @@ impl Sale {
     /// Returns the unit of which amounts must be multiples, from the order's price list or else the current one.
     pub fn price_step(&self, order: Option<OrderId>) -> i64 {
         match order.and_then(|order| self.listed_price_of_order(order)) {
-            Some(priced) => priced.by.list.terms.step(),
+            Some(priced) => priced.price_list.list.terms.step(),
             None => self.price_list().map_or(1, |(_, it)| it.list.terms.step()),
         }
     }
@@ -89,8 +92,8 @@ impl Sale {
 
     /// Returns the resale profit that transfers have paid to sellers who are not marked as paid yet.
     fn unassigned_profit(&self) -> i64 {
-        let cases = self.after_sale.cases.entries();
-        let unmarked = sum(cases.map(|(_, case)| case.unmarked_profit()));
+        let records = self.after_sale.records.entries();
+        let unmarked = sum(records.map(|(_, record)| record.unmarked_profit()));
         unmarked.saturating_sub(self.profit_owed()).max(0)
     }
 
@@ -105,7 +108,7 @@ impl Sale {
     }
 
     fn owes_vouchers(&self) -> bool {
-        self.after_sale_header().fate == EventStatus::Cancelled
+        self.after_sale_header().status == EventStatus::Cancelled
             && self.after_sale.vouchers.iter().any(|left| *left > 0)
     }
 
@@ -130,7 +133,9 @@ impl Sale {
         for (creditor, unpaid) in left {
             match creditor {
                 Creditor::Reseller { order } => {
-                    let unmarked = self.case(order).map_or(0, Case::unmarked_profit);
+                    let unmarked = self
+                        .after_sale_record(order)
+                        .map_or(0, AfterSaleRecord::unmarked_profit);
                     let paid = unmarked.saturating_sub(unpaid);
                     // Money that a transfer has posted already is not posted again: if it covered 20 of the 30 paid,
                     // post 10.

@@ -29,7 +29,7 @@ impl Sale {
                 Some(order) => {
                     // An order that has ended may still hold money that cancelling the event refunds.
                     self.sweep_premium(order);
-                    if self.after_sale_header().fate == EventStatus::Cancelled {
+                    if self.after_sale_header().status == EventStatus::Cancelled {
                         self.release_withheld(order);
                     }
                 }
@@ -57,7 +57,7 @@ impl Sale {
     fn sweep_premium(&mut self, order: OrderId) {
         let premium = self.premium(order);
         if self.has(Feature::ResalePremiums)
-            && self.after_sale_header().fate == EventStatus::Cancelled
+            && self.after_sale_header().status == EventStatus::Cancelled
             && premium > 0
         {
             let mut reversal = self.begin_reversal(order, ReversalReason::Imposed);
@@ -69,7 +69,7 @@ impl Sale {
 
     /// Notifies a paid order of the postponement or cancellation. A cancellation also refunds it.
     fn sweep(&mut self, order: OrderId, changes: &mut Vec<Change>) {
-        if self.after_sale_header().fate != EventStatus::Cancelled {
+        if self.after_sale_header().status != EventStatus::Cancelled {
             self.notify_recipients(order, |place| OutboxTopic::GiftMoved { place });
             return self.notify(order, OutboxTopic::EventMoved);
         }

@@ -27,7 +27,7 @@ impl Sale {
         if self
             .ticket_record(ticket.number)
             .is_some_and(|it| it.is_given)
-            || self.after_sale_header().fate == EventStatus::Cancelled
+            || self.after_sale_header().status == EventStatus::Cancelled
             || self.check_unused(order, &[*ticket]).is_err()
         {
             return TicketActions::default();

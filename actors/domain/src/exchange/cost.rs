@@ -71,7 +71,7 @@ impl Sale {
         let Some(priced) = self.price_of_hold(hold) else {
             return Cost::default();
         };
-        let (list, mut price) = (&priced.by.list, Price::clone(&priced.price));
+        let (list, mut price) = (&priced.price_list.list, Price::clone(&priced.price));
         // Complimentary tickets have no fees.
         if price.total > 0 {
             for ticket in &mut price.tickets {
@@ -106,7 +106,7 @@ impl Sale {
             let target = &terms.target;
             let rule = target.audience_in(list).and(target.rule_in(list))?;
             let mut full = price.clone();
-            for off in price.off.iter().filter(|it| it.rule == rule) {
+            for off in price.discounts.iter().filter(|it| it.rule == rule) {
                 let ticket = full.tickets.get_mut(usize::from(off.ticket))?;
                 ticket.price = ticket.price.saturating_add(off.amount);
             }

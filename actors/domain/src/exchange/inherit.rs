@@ -60,7 +60,7 @@ impl Sale {
         }
         let first = (exchange.old_event, self.first_order(order));
         let starts_ms = tickets().map(|it| self.ticket_starts_ms(it)).min();
-        let referral = self.case(order).map(|it| it.referral.clone());
+        let referral = self.after_sale_record(order).map(|it| it.referral.clone());
         let earlier = self.purchase(first.1).into_iter();
         let earlier = earlier.flat_map(|it| it.parent.iter().chain(&it.earlier).copied());
         let ancestors = (first.1 != order)
@@ -79,7 +79,9 @@ impl Sale {
             starts_ms: starts_ms.unwrap_or(0),
             notice_ms: tickets().filter_map(|it| self.notice_ms(it)).min(),
             referral: referral.unwrap_or_default(),
-            email_changes: self.case(order).map_or(0, |it| it.email_changes),
+            email_changes: self
+                .after_sale_record(order)
+                .map_or(0, |it| it.email_changes),
             is_imported: self.is_imported(order),
             taken_elsewhere: self.collected_by_other_counters(order),
             link_terms: self.link_terms(order),
@@ -94,7 +96,8 @@ impl Sale {
             let &(_, order) = found.orders.last()?;
             let (old, _) = self.exchanged_from(order)?;
             // An erased contact leaves its number behind, so it does not come back.
-            let is_missing = self.is_paid(order) && self.case(order)?.contact.is_none();
+            let is_missing =
+                self.is_paid(order) && self.after_sale_record(order)?.contact.is_none();
             is_missing.then_some((order, self.orders.get(order)?.partner, old))
         }))
     }
@@ -128,11 +131,11 @@ impl Sale {
         if let Some(terms) = &old.link_terms {
             self.keep_link_terms(order, terms);
         }
-        self.change_case(order, |case| {
-            case.referral.clone_from(&old.referral);
-            case.email_changes = old.email_changes;
-            case.imported = old.is_imported.then(Box::default);
-            case.taken_elsewhere = old.taken_elsewhere;
+        self.change_after_sale_record(order, |record| {
+            record.referral.clone_from(&old.referral);
+            record.email_changes = old.email_changes;
+            record.imported = old.is_imported.then(Box::default);
+            record.taken_elsewhere = old.taken_elsewhere;
         });
     }
 }

@@ -325,7 +325,9 @@ impl Sale {
         self.post_funded(order, funds, goodwill, Cause::Exchange);
         if collected > 0 {
             let now_ms = self.now_ms;
-            self.change_case(order, |case| case.at_partner.push((now_ms, collected)));
+            self.change_after_sale_record(order, |record| {
+                record.at_partner.push((now_ms, collected))
+            });
             if !exchange.by_buyer {
                 self.add_till_entry(
                     &exchange.trade_in.tender,

@@ -29,7 +29,7 @@ impl Sale {
 
     /// Returns the decision about exchanging tickets of `order` for `new_order`, once there is one.
     pub fn rebooked(&self, order: OrderId, new_order: OrderId) -> Option<RebookDecision> {
-        let decisions = &self.case(order)?.rebooked;
+        let decisions = &self.after_sale_record(order)?.rebooked;
         decisions.iter().find(|it| it.order == new_order).copied()
     }
 
@@ -143,10 +143,11 @@ impl Sale {
         }
         let (event, order) = (cmd.new_event, cmd.new_order);
         self.changing = true;
-        self.change_case(cmd.order, |case| {
-            case.rebooked
+        self.change_after_sale_record(cmd.order, |record| {
+            record
+                .rebooked
                 .retain(|it| it.order != order || it.reversal.is_some());
-            case.rebooked.push(RebookDecision {
+            record.rebooked.push(RebookDecision {
                 event,
                 order,
                 reversal,
@@ -198,7 +199,7 @@ impl Sale {
         let mut repaid = self.recall_from(order, new);
         if due > 0 {
             let flows = [due, due.saturating_neg()].map(|amount| (self.now_ms, amount));
-            self.change_case(order, |case| case.at_partner.extend(flows));
+            self.change_after_sale_record(order, |record| record.at_partner.extend(flows));
             self.add_till_entry(&cmd.tender, Purpose::Exchange, order, due);
             repaid.by_partner = repaid.by_partner.saturating_add(due);
         }
@@ -212,8 +213,8 @@ impl Sale {
             *total = total.saturating_add(more);
         }
         self.put_money(order, money);
-        self.change_case(order, |case| {
-            case.returned = case.returned.saturating_add(repaid.amount())
+        self.change_after_sale_record(order, |record| {
+            record.returned = record.returned.saturating_add(repaid.amount())
         });
         self.mark_order_changed(order);
         self.feed_refund(order, number);

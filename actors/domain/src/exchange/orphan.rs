@@ -188,7 +188,8 @@ impl Sale {
 
     /// Returns whether money has arrived for a missing order, and all of it goes back to the buyer.
     fn is_money_returned(&self, order: OrderId) -> bool {
-        let goes_back = |it: &Charge| it.lot != ChargeDisposition::Unmatched || it.is_lost();
+        let goes_back =
+            |it: &Charge| it.disposition != ChargeDisposition::Unmatched || it.is_lost();
         self.payment(order)
             .is_some_and(|it| !it.charges.is_empty() && it.charges.iter().all(goes_back))
             && self.parked(order).is_none()

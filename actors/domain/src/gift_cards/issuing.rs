@@ -175,7 +175,7 @@ impl Sale {
     fn listed_value(&self, ticket: &Ticket) -> Option<i64> {
         let priced = self.listed_price_of_order(ticket.order)?;
         let category = self.category_at(ticket.place, priced.price.at_ms);
-        let listed = priced.by.list.list_price(category, ticket.kind?);
+        let listed = priced.price_list.list.list_price(category, ticket.kind?);
         listed.or_else(|| {
             priced
                 .price

@@ -32,7 +32,7 @@ impl Sale {
             .filter(|_| !self.sells_gift_cards())
         {
             Some(priced) if available >= priced.price.total => priced.price.total,
-            Some(priced) => priced.by.list.round_down_to_step(available.max(0)),
+            Some(priced) => priced.price_list.list.round_down_to_step(available.max(0)),
             None => 0,
         }
     }

@@ -56,10 +56,10 @@ impl SaleImage {
         // Logs written before `NetOrderPrices` count the original prices, so their cases are ignored.
         let is_net = Feature::NetOrderPrices.is_active_at(self.level);
         let after_sale = self.after_sale.iter().filter(|_| is_net);
-        let cases: BTreeMap<_, _> = after_sale.flat_map(|image| image.cases()).collect();
-        for case in cases.values().filter(|case| case.withheld() > 0) {
-            earnings.total = earnings.total.saturating_add(case.withheld());
-            earnings.tax = earnings.tax.saturating_add(case.withheld_tax());
+        let records: BTreeMap<_, _> = after_sale.flat_map(|image| image.cases()).collect();
+        for record in records.values().filter(|record| record.withheld() > 0) {
+            earnings.total = earnings.total.saturating_add(record.withheld());
+            earnings.tax = earnings.tax.saturating_add(record.withheld_tax());
         }
         // Collect one row for each ticket.
         let mut earned = Vec::new();
@@ -80,7 +80,7 @@ impl SaleImage {
                 continue;
             };
             // Scale the price down to the money that the order still has. `false` says that it is not cancelled.
-            let paid = cases.get(&order.id).and_then(|case| case.paid(false));
+            let paid = records.get(&order.id).and_then(|record| record.paid(false));
             let price = version.list.net_price(price, paid, order.channel);
             earnings.total = earnings.total.saturating_add(price.total);
             earnings.tax = earnings.tax.saturating_add(price.tax);

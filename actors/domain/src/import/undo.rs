@@ -176,12 +176,12 @@ impl Sale {
 
     /// Returns whether anything depends on an order. A cancelled one counts only if its tickets live on in another.
     fn is_used(&self, order: OrderId) -> bool {
-        let Some(case) = self.case(order) else {
+        let Some(record) = self.after_sale_record(order) else {
             return false;
         };
         if !self.is_paid(order) {
-            return !case.exchanges.is_empty()
-                || case.rebooked.iter().any(|it| it.reversal.is_some())
+            return !record.exchanges.is_empty()
+                || record.rebooked.iter().any(|it| it.reversal.is_some())
                 || self
                     .reversals(order)
                     .iter()
@@ -197,9 +197,9 @@ impl Sale {
         });
         tickets.any(|it| it.has_entered() || it.is_given || it.offer.is_some())
             || !self.reversals(order).is_empty()
-            || !case.invoices.is_empty()
-            || !case.referral.is_empty()
-            || case.lease.is_some()
+            || !record.invoices.is_empty()
+            || !record.referral.is_empty()
+            || record.lease.is_some()
             || self.is_linked_order(order)
     }
 
@@ -224,8 +224,8 @@ impl Sale {
             let erased = self
                 .contact_number(order)
                 .filter(|it| self.vault.get(*it).is_none());
-            self.change_case(order, |case| {
-                (case.funds, case.imported, case.contact) =
+            self.change_after_sale_record(order, |record| {
+                (record.funds, record.imported, record.contact) =
                     (Vec::new(), Some(Box::default()), erased);
             });
             self.put_money(order, OrderMoney::default());

@@ -17,7 +17,7 @@ impl Sale {
         let orders = || self.orders.records().map(|(order, _)| order);
         for order in orders() {
             if let Some(invariant) = self.violated_invariant(order) {
-                let detail = format!("{order:?} {:?}", self.case(order));
+                let detail = format!("{order:?} {:?}", self.after_sale_record(order));
                 claim(invariant, false, detail);
             }
         }
@@ -36,7 +36,7 @@ impl Sale {
     fn violated_invariant(&self, order: OrderId) -> Option<&'static str> {
         // `funds` pays for the current tickets. `kept` was retained from returns, such as a cancellation fee. `premium`
         // was paid above face value in a resale.
-        let funds = Fund::total(&self.case(order)?.funds);
+        let funds = Fund::total(&self.after_sale_record(order)?.funds);
         if self.is_paid(order) && self.price_of_order(order)?.price.total > funds {
             return Some("no price is above what was paid");
         }
@@ -84,7 +84,10 @@ impl Sale {
             let collected = sum(cash_flows.map(|(_, amount)| amount));
             amounts.extend(money.posted.credits());
             amounts.extend(money.posted_for_kept.credits());
-            if let Some(imported) = self.case(order).and_then(|case| case.imported.as_deref()) {
+            if let Some(imported) = self
+                .after_sale_record(order)
+                .and_then(|after_sale| after_sale.imported.as_deref())
+            {
                 amounts.extend(PostedShares::default().minus(imported).credits());
             }
             amounts.push((Account::Partner { partner }, collected.wrapping_neg()));

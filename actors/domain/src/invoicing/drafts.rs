@@ -75,9 +75,9 @@ impl Sale {
         let is_new_epoch = cursor.epoch != epoch;
         let mut orders = core::mem::take(&mut cursor.unpaid);
         if is_new_epoch {
-            let cases = self.after_sale.cases.entries();
+            let records = self.after_sale.records.entries();
             orders.extend(
-                cases
+                records
                     .filter(|(_, it)| !it.invoices.is_empty())
                     .map(|(id, _)| OrderId(id)),
             );
@@ -89,7 +89,7 @@ impl Sale {
             );
         } else {
             let entries = (cursor.outbox..self.outbox_len()).filter_map(|it| self.outbox_entry(it));
-            let issued = entries.filter(|it| matches!(it.what, OutboxTopic::Invoiced { .. }));
+            let issued = entries.filter(|it| matches!(it.topic, OutboxTopic::Invoiced { .. }));
             orders.extend(issued.filter_map(|it| self.nth_order(it.subject)));
             let entries =
                 (cursor.vault..self.vault.total_stored()).filter_map(|it| self.vault.get(it));

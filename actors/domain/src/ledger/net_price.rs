@@ -65,7 +65,7 @@ impl List {
                 low = amount.saturating_add(1);
             }
         }
-        for discount in &mut best.off {
+        for discount in &mut best.discounts {
             discount.amount = prorate(discount.amount, funds, price.total);
         }
         best

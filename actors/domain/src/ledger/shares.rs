@@ -111,7 +111,7 @@ impl Shares {
         shares.fees.whole = price.total.wrapping_sub(shares.tickets.whole);
         // Add back the discounts that the platform funds, because everybody else's share is based on the full price.
         let mut full = paid.clone();
-        for off in &price.off {
+        for off in &price.discounts {
             let rule = list.limits.get(usize::from(off.rule));
             let is_rule = |id: &String| rule.is_some_and(|rule| rule.id.eq_ignore_ascii_case(id));
             if parties.policy.platform_pays.iter().any(is_rule)
@@ -237,15 +237,15 @@ impl CachedShares {
             version,
             origin: _,
             at_ms: _,
-            open: _,
+            eligible_rules: _,
             codes: _,
             tickets,
-            off,
+            discounts,
             tax,
             total,
         } = &*self.price;
         (*total, *tax, *version, self.seller) == (price.total, price.tax, price.version, seller)
             && Arc::ptr_eq(&self.policy, policy)
-            && (tickets, off) == (&price.tickets, &price.off)
+            && (tickets, discounts) == (&price.tickets, &price.discounts)
     }
 }

@@ -121,12 +121,12 @@ impl Sale {
         let by_type = (0..=u16::MAX).zip(&price.tickets).filter(|(_, ticket)| {
             list.types
                 .get(usize::from(ticket.kind))
-                .is_some_and(|it| !it.who.members.is_empty())
+                .is_some_and(|it| !it.audience.members.is_empty())
         });
-        let by_rule = price.off.iter().filter(|off| {
+        let by_rule = price.discounts.iter().filter(|off| {
             list.limits
                 .get(usize::from(off.rule))
-                .is_some_and(|it| !it.who.members.is_empty())
+                .is_some_and(|it| !it.audience.members.is_empty())
         });
         BTreeSet::from_iter(by_type.map(|it| it.0).chain(by_rule.map(|off| off.ticket))).len()
             as u32
@@ -172,10 +172,10 @@ impl Sale {
             && self.listed_price_of_order(order).is_some_and(|it| {
                 let mut rules = it
                     .price
-                    .off
+                    .discounts
                     .iter()
-                    .filter_map(|off| it.by.list.limits.get(usize::from(off.rule)));
-                rules.any(|rule| !rule.who.members.is_empty())
+                    .filter_map(|off| it.price_list.list.limits.get(usize::from(off.rule)));
+                rules.any(|rule| !rule.audience.members.is_empty())
             })
     }
 

@@ -162,7 +162,7 @@ impl Terms {
             Kind::First { until_sold, price } => {
                 // An early-bird tier. Tickets that remain after a return (`are_rest`) keep it if they had it, even if
                 // it is sold out.
-                let left = if inputs.are_rest {
+                let left = if inputs.is_remainder {
                     usize::MAX
                 } else {
                     until_sold.saturating_sub(stock.sold) as usize
@@ -172,7 +172,7 @@ impl Terms {
                 }
                 let had_rule = |ticket: &Ticket| ticket.rules.wrapping_shr(number.into()) & 1 == 1;
                 let pricier = indexed().filter(|(_, ticket)| {
-                    ticket.price > *price && (!inputs.are_rest || had_rule(ticket))
+                    ticket.price > *price && (!inputs.is_remainder || had_rule(ticket))
                 });
                 for (at, ticket) in pricier.take(left) {
                     set_off(at, ticket.price.saturating_sub(*price));

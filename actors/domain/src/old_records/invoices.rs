@@ -26,7 +26,7 @@ impl Sale {
         if let Some(first) = self.invoices(order).first() {
             return (first.kind == InvoiceKind::CarriedOver).then(|| first.clone());
         }
-        let customer = self.case(order)?.contact?;
+        let customer = self.after_sale_record(order)?.contact?;
         // The contact's invoice address may have been erased since, so also look for a request in the outbox.
         let contact = self.contact(order);
         let is_invoiced = contact.is_some_and(|it| it.tags.invoice_to != 0)
@@ -44,7 +44,7 @@ impl Sale {
         let entries = &self.after_sale.level_2_invoicing;
         entries
             .range((number, 0)..=(number, u32::MAX))
-            .filter_map(move |(_, index)| Some((*index, self.outbox_entry(*index)?.what)))
+            .filter_map(move |(_, index)| Some((*index, self.outbox_entry(*index)?.topic)))
             .skip_while(|(_, topic)| !matches!(topic, OutboxTopic::Addressed { .. }))
     }
 
@@ -52,7 +52,7 @@ impl Sale {
     pub(crate) fn level_2_document(&self, index: u32, entry: OutboxEntry) -> Option<IssuedInvoice> {
         let order = self
             .nth_order(entry.subject)
-            .filter(|_| entry.what.is_level_2_invoicing())?;
+            .filter(|_| entry.topic.is_level_2_invoicing())?;
         let mut entries = self.level_2_entries(order);
         let is_first = entries.position(|(at, _)| at == index)? == 0;
         let remainder = self.level_2_remainder(order)?;
@@ -67,9 +67,9 @@ impl Sale {
         let amounts = if is_first {
             balance.clone()
         } else {
-            credited(entry.what)
+            credited(entry.topic)
         };
-        let kind = match entry.what {
+        let kind = match entry.topic {
             OutboxTopic::Returned { .. } if amounts.total() == 0 => return None,
             OutboxTopic::Returned { credit, .. } => InvoiceKind::Credit {
                 reversal: Box::new(Reversal {

@@ -75,14 +75,14 @@ impl Sale {
 
     /// Returns the source that holds all of `amount` for this order, if no exchange can have used any of it.
     fn sole_source(&self, order: OrderId, amount: i64) -> Option<FundSource> {
-        let case = self.case(order)?;
+        let record = self.after_sale_record(order)?;
         if let Some(payment) = self.payment(order) {
             // The heirs are the orders that this one was exchanged for.
-            let is_sole = case.heirs.is_empty() && !payment.spans_events();
+            let is_sole = record.funded_orders.is_empty() && !payment.spans_events();
             return (is_sole && payment.refundable() == amount)
                 .then_some(FundSource::Payment { order });
         }
-        let collected = sum(case.at_partner.iter().map(|(_, amount)| *amount));
+        let collected = sum(record.at_partner.iter().map(|(_, amount)| *amount));
         (self.after_sale_header().tally.exchanged == 0 && collected == amount)
             .then_some(FundSource::Partner)
     }

@@ -39,7 +39,7 @@ fn split(word: u32) -> Option<(FeedTag, u32)> {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OrderCursor {
     /// The epoch. It changes when test data is reset, and in a restore.
-    pub trials: u32,
+    pub epoch: u32,
     /// The number of new orders that have been read.
     pub placed: u32,
     /// The number of later changes that have been read.
@@ -65,8 +65,8 @@ pub(crate) struct Feed {
 /// The exported feed: its epoch (`trials`) and the order number of each change (`later`).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FeedState {
-    pub trials: u32,
-    pub later: Vec<u32>,
+    pub epoch: u32,
+    pub changes: Vec<u32>,
 }
 
 impl Feed {
@@ -80,8 +80,8 @@ impl Feed {
 
     pub(crate) fn state(&self) -> FeedState {
         FeedState {
-            trials: self.epoch,
-            later: self.changes.iter().copied().collect(),
+            epoch: self.epoch,
+            changes: self.changes.iter().copied().collect(),
         }
     }
 }
@@ -102,7 +102,7 @@ impl Orders {
     #[inline]
     pub(crate) fn feed_end(&self) -> OrderCursor {
         OrderCursor {
-            trials: self.feed.epoch,
+            epoch: self.feed.epoch,
             placed: self.len() as u32,
             changed: self.feed.changes.len() as u32,
         }
@@ -116,7 +116,7 @@ impl Orders {
     /// beginning.
     pub(crate) fn orders_after(&self, cursor: OrderCursor, max: usize) -> OrderUpdates {
         let epoch = self.feed.epoch;
-        let is_valid = cursor.trials == epoch
+        let is_valid = cursor.epoch == epoch
             && cursor.placed as usize <= self.len()
             && cursor.changed as usize <= self.feed.changes.len();
         let cursor = if is_valid {
@@ -138,7 +138,7 @@ impl Orders {
         OrderUpdates {
             orders: orders.filter_map(|number| self.nth(number)).collect(),
             next: OrderCursor {
-                trials: epoch,
+                epoch,
                 placed: end,
                 changed,
             },
@@ -147,10 +147,7 @@ impl Orders {
 
     /// Restores the feed, after the orders. Returns `false` if it refers to an unknown order.
     pub(crate) fn restore_feed(&mut self, state: FeedState) -> bool {
-        let FeedState {
-            trials: epoch,
-            later: changes,
-        } = state;
+        let FeedState { epoch, changes } = state;
         let is_valid = changes.iter().all(|word| {
             split(*word).is_some_and(|(tag, value)| {
                 tag == FeedTag::Argument || (value as usize) < self.len()

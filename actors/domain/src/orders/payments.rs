@@ -96,11 +96,11 @@ pub struct Charge {
     pub reference: PaymentReference,
     pub money: Money,
     /// How the charge is used.
-    pub lot: ChargeDisposition,
+    pub disposition: ChargeDisposition,
     /// The next refund number. Each failed or partial refund uses one up.
-    pub failed: u16,
+    pub next_refund_number: u16,
     /// The charge's partial refunds and dispute, if it has any.
-    pub later: Option<Box<ChargeHistory>>,
+    pub history: Option<Box<ChargeHistory>>,
 }
 
 /// The contents of an expired hold. A late payment still buys these seats if they are available.
@@ -167,8 +167,10 @@ impl Payment {
     /// Returns whether the payment is closed, and all its charges have been refunded or lost in disputes.
     pub fn is_closed_and_repaid(&self) -> bool {
         let is_repaid = |charge: &Charge| {
-            (charge.lot == ChargeDisposition::Refunded || charge.is_lost()) && charge.owed() == 0
-                || charge.lot == ChargeDisposition::Pays && charge.refunded() >= charge.money.amount
+            (charge.disposition == ChargeDisposition::Refunded || charge.is_lost())
+                && charge.owed() == 0
+                || charge.disposition == ChargeDisposition::Pays
+                    && charge.refunded() >= charge.money.amount
         };
         !self.is_open && self.charges.iter().all(is_repaid)
     }
@@ -178,7 +180,7 @@ impl Payment {
         let instalments = self.instalments().map(|(name, _)| name.reference);
         (self.charges.iter())
             .filter(|charge| instalments.as_ref() != Some(&charge.reference))
-            .any(|charge| charge.lot == ChargeDisposition::Unmatched && !charge.is_lost())
+            .any(|charge| charge.disposition == ChargeDisposition::Unmatched && !charge.is_lost())
     }
 
     /// Returns the provider that collected a charge.
@@ -426,9 +428,9 @@ impl Payments {
         match payment.find(name) {
             // An unmatched charge is reported again with a different amount, so it is classified again.
             Some(existing)
-                if existing.lot == ChargeDisposition::Unmatched
+                if existing.disposition == ChargeDisposition::Unmatched
                     && existing.money != money
-                    && existing.later.is_none() => {}
+                    && existing.history.is_none() => {}
             Some(_) if planted(Bug::ChargeCountedTwice) => {}
             Some(_) => return Ok(ChargeMatch::Duplicate),
             None if payment.charges.len() >= CHARGES_MAX => return Err(Rejection::TooManyPayments),
@@ -490,9 +492,9 @@ impl Payments {
                 elsewhere: (name.provider != payment.provider).then(|| Box::new(name.provider)),
                 reference: name.reference.clone(),
                 money,
-                lot: disposition,
-                failed: 0,
-                later: None,
+                disposition,
+                next_refund_number: 0,
+                history: None,
             });
         });
     }
@@ -520,7 +522,7 @@ impl Payments {
     ) -> impl Iterator<Item = &Payment> {
         self.all().filter(move |payment| {
             let charges = payment.charges.iter();
-            let mut paying = charges.filter(|charge| charge.lot == ChargeDisposition::Pays);
+            let mut paying = charges.filter(|charge| charge.disposition == ChargeDisposition::Pays);
             // A paid payment has exactly one paying charge, for the full price. No other payment has any.
             let fits = match (payment.stage, paying.next()) {
                 (Stage::Paid, Some(charge)) => {

@@ -33,8 +33,8 @@ impl PriceList {
     pub fn abridged(&self) -> PriceList {
         let mut list = self.list.clone();
         list.prices = vec![vec![None; list.types.len()]];
-        let types = list.types.iter_mut().map(|kind| &mut kind.who);
-        let all = types.chain(list.limits.iter_mut().map(|rule| &mut rule.who));
+        let types = list.types.iter_mut().map(|kind| &mut kind.audience);
+        let all = types.chain(list.limits.iter_mut().map(|rule| &mut rule.audience));
         for audience in all.filter(|audience| audience.needs_code()) {
             audience.codes = Vec::new();
             // With its codes gone, this limit is what keeps `needs_code` true.
@@ -92,8 +92,8 @@ impl PriceList {
 
     /// Returns the conditions on who may use each ticket type and each discount rule.
     fn audiences(&self) -> impl Iterator<Item = &Audience> {
-        let types = self.list.types.iter().map(|kind| &kind.who);
-        types.chain(self.list.limits.iter().map(|rule| &rule.who))
+        let types = self.list.types.iter().map(|kind| &kind.audience);
+        types.chain(self.list.limits.iter().map(|rule| &rule.audience))
     }
 
     /// Returns whether the list fits alongside stored versions with this number of rules and source bytes.

@@ -329,7 +329,7 @@ impl Prices {
         self.count_stock(self.version(), None, &[], &mut stock);
         for rule in &mut stock {
             // Without a buyer, `count_stock` marks per-buyer limits as reached (`is_had`). A new buyer has not.
-            rule.is_had = false;
+            rule.is_at_buyer_limit = false;
         }
         stock
     }
@@ -443,7 +443,7 @@ impl Prices {
         };
         let mut stock = core::mem::take(&mut self.stock);
         // The hold's own discounts (`off`) count as available to it.
-        self.count_stock(price.version, Some(buyer), &price.off, &mut stock);
+        self.count_stock(price.version, Some(buyer), &price.discounts, &mut stock);
         self.restrict_to_granted(&price, &mut stock);
         let list = self.list(price.version).map(|it| &it.list);
         let rest =
@@ -528,12 +528,14 @@ impl Prices {
         let list = &stored.list;
         let tickets = price.tickets.len();
         let mut paid = price.tickets.iter();
-        let mut off = price.off.iter();
+        let mut off = price.discounts.iter();
         paid.all(|paid| usize::from(paid.kind) < list.types.len())
             && off.all(|off| {
                 usize::from(off.rule) < list.limits.len() && usize::from(off.ticket) < tickets
             })
-            && price.off.is_sorted_by_key(|off| (off.rule, off.ticket))
+            && price
+                .discounts
+                .is_sorted_by_key(|off| (off.rule, off.ticket))
     }
 }
 
@@ -552,7 +554,7 @@ impl<'a> PriceQuery<'a> {
         Basket {
             now_ms,
             channel,
-            wishes: options,
+            options,
             spots,
             fares,
             add_ons,

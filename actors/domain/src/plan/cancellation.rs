@@ -266,7 +266,7 @@ impl Sale {
         for order in Vec::from_iter(self.due_section_refunds().take(max as usize)) {
             self.plan_mut().to_refund.remove(&order);
             // The cancellation of the whole event refunds every order itself.
-            if self.after_sale_header().fate == EventStatus::Cancelled {
+            if self.after_sale_header().status == EventStatus::Cancelled {
                 continue;
             }
             self.force_lease_end(order, changes);
@@ -284,7 +284,8 @@ impl Sale {
     }
 
     pub(crate) fn check_cancelled_sections(&self, claim: &mut InvariantReporter<'_>) {
-        if self.has_cancelled_sections && self.after_sale_header().fate != EventStatus::Cancelled {
+        if self.has_cancelled_sections && self.after_sale_header().status != EventStatus::Cancelled
+        {
             let (mut orders, _) = self.owners_in(&self.cancelled());
             orders.retain(|order| !self.extensions.plan.to_refund.contains(order));
             claim(

@@ -26,8 +26,10 @@ impl PriceWithSections {
             ..*off
         };
         // `open` is the bit mask of the rules for which the buyer was eligible, and `off` lists the discounts.
-        (self.price.at_ms, self.price.open) = (price.at_ms, price.open);
-        self.price.off.extend(price.off.iter().map(shift));
+        (self.price.at_ms, self.price.eligible_rules) = (price.at_ms, price.eligible_rules);
+        self.price
+            .discounts
+            .extend(price.discounts.iter().map(shift));
         self.price.tickets.extend(&price.tickets);
         self.sections.extend(sections);
     }
@@ -90,9 +92,9 @@ impl List {
         for ((number, rule), limits) in (0_u8..).zip(&self.terms.rules).zip(&self.limits) {
             if !rule.sections.is_empty()
                 && !limits.is_restricted()
-                && limits.who.has(channel, &PurchaseOptions::default())
+                && limits.audience.has(channel, &PurchaseOptions::default())
             {
-                new.price.open |= bit(number);
+                new.price.eligible_rules |= bit(number);
             }
         }
         let sections = Vec::from_iter(new.sections.into_iter().map(Some));
@@ -167,7 +169,7 @@ impl List {
         codes.supersede(&old.codes);
         Some(Price {
             tickets,
-            off,
+            discounts: off,
             codes,
             ..old.clone()
         })
@@ -179,9 +181,9 @@ impl List {
         let is_open = |number, rule: &Rule, now_ms| {
             let inputs = RuleInputs {
                 now_ms,
-                open: old.open,
+                eligible_rules: old.eligible_rules,
                 stock: &[],
-                are_rest: true,
+                is_remainder: true,
             };
             rule.check_open(number, &inputs).is_ok()
         };
@@ -272,20 +274,20 @@ impl List {
         add_ons: &[PriceLocation],
     ) -> UnearnedDiscounts {
         let mut by_rule: BTreeMap<u8, i64> = BTreeMap::new();
-        for off in &all.price.off {
+        for off in &all.price.discounts {
             let amount = by_rule.entry(off.rule).or_default();
             *amount = amount.saturating_add(off.amount);
         }
         // Do not count on a restricted rule that the tickets do not already have, because it may be used up.
         for (rule, limits) in (0_u8..).zip(&self.limits) {
             if limits.is_restricted() && !by_rule.contains_key(&rule) {
-                all.price.open &= !bit(rule);
+                all.price.eligible_rules &= !bit(rule);
             }
         }
         let sections: Vec<Option<u16>> = all.sections.into_iter().map(Some).collect();
         // Only the discounts are needed, so the channel, which selects the fees, does not matter.
         let earned = self.price_remaining(&all.price, &sections, ChannelId(0), &[], add_ons);
-        for off in earned.off {
+        for off in earned.discounts {
             let amount = by_rule.entry(off.rule).or_default();
             *amount = amount.saturating_sub(off.amount);
         }
@@ -328,7 +330,7 @@ impl UnearnedDiscounts {
 
     /// Reclaims as much as possible from the discounts of one price, and recomputes its totals.
     pub(crate) fn take_from(&mut self, price: &mut Price, list: &List, channel: ChannelId) {
-        for off in &mut price.off {
+        for off in &mut price.discounts {
             // Take back no more than this discount, its rule's unearned part or the total left, and reduce all three.
             let excess = self.by_rule.entry(off.rule).or_default();
             let limit = list.round_down_to_step(self.net).min(*excess);
@@ -340,7 +342,7 @@ impl UnearnedDiscounts {
                 priced.price = priced.price.saturating_add(amount);
             }
         }
-        price.off.retain(|off| off.amount > 0);
+        price.discounts.retain(|off| off.amount > 0);
         list.recompute_totals(price, channel);
     }
 }

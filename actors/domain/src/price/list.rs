@@ -44,7 +44,7 @@ pub struct TicketType {
     /// The sales period, in Unix milliseconds of log time. 0 means no bound.
     pub from_ms: u64,
     pub until_ms: u64,
-    pub who: Audience,
+    pub audience: Audience,
 }
 
 impl TicketType {
@@ -70,7 +70,7 @@ pub struct Audience {
 pub struct Limits {
     /// Usage is counted under this ID, across versions of the list.
     pub id: String,
-    pub who: Audience,
+    pub audience: Audience,
     /// The limit on the sum of all its discounts.
     pub budget: Option<i64>,
     /// The most orders that may use it.
@@ -117,7 +117,7 @@ pub enum PricingError {
 impl Limits {
     /// Returns whether the rule has promo codes or limits, so that another order might not get it.
     pub fn is_restricted(&self) -> bool {
-        self.who.needs_code()
+        self.audience.needs_code()
             || self.budget.is_some()
             || self.uses.is_some()
             || self.uses_per_buyer.is_some()
@@ -179,7 +179,7 @@ impl List {
             most: 0,
             from_ms: 0,
             until_ms: 0,
-            who: Audience::default(),
+            audience: Audience::default(),
         };
         List {
             currency: "EUR".into(),
@@ -240,9 +240,9 @@ impl List {
             })
             && are_distinct(self.limits.iter(), |a, b| a.id.eq_ignore_ascii_case(&b.id))
             && (self.types.iter())
-                .all(|kind| is_id(&kind.id) && kind.who.is_valid() && is_tax(kind.tax_ppm))
+                .all(|kind| is_id(&kind.id) && kind.audience.is_valid() && is_tax(kind.tax_ppm))
             && (self.fees.iter()).all(|fee| is_amount(&fee.amount) && is_tax(fee.tax_ppm))
-            && (self.limits.iter()).all(|limits| is_id(&limits.id) && limits.who.is_valid())
+            && (self.limits.iter()).all(|limits| is_id(&limits.id) && limits.audience.is_valid())
     }
 
     /// Returns whether every section that a rule names exists in a venue with this number of sections.
@@ -306,10 +306,10 @@ impl List {
             if !ticket_type.is_on_sale(now_ms) {
                 return Err(PricingError::NotNow { kind });
             }
-            if !ticket_type.who.admits(channel, options) {
+            if !ticket_type.audience.admits(channel, options) {
                 return Err(PricingError::ForOthers { kind });
             }
-            if ticket_type.who.needs_code() {
+            if ticket_type.audience.needs_code() {
                 codes.check_type(kind, &ticket_type.id)?;
             }
             let most = ticket_type.most;
@@ -328,8 +328,8 @@ impl List {
         codes: &EnteredCodes,
     ) -> u64 {
         let eligible = (0_u32..).zip(&self.limits).filter(|(_, limits)| {
-            limits.who.admits(channel, options)
-                && (!limits.who.needs_code() || codes.unlocks(TargetKind::Rule, &limits.id))
+            limits.audience.admits(channel, options)
+                && (!limits.audience.needs_code() || codes.unlocks(TargetKind::Rule, &limits.id))
         });
         eligible.fold(0, |mask, (rule, _)| mask | 1_u64.wrapping_shl(rule))
     }

@@ -103,7 +103,7 @@ impl Pricing<'_> {
             }
             Kind::First { until_sold, price } => {
                 // An early-bird tier. Tickets that remain after a return keep it, even if it has since sold out.
-                let is_remainder = self.inputs.are_rest;
+                let is_remainder = self.inputs.is_remainder;
                 let left = if is_remainder {
                     u32::MAX
                 } else {

@@ -22,11 +22,11 @@ pub struct Price {
     /// When the price was calculated. Repricing after a partial return uses the same time and the same `open`.
     pub at_ms: u64,
     /// A bit for each discount rule that the buyer was eligible for.
-    pub open: u64,
+    pub eligible_rules: u64,
     /// In the order of the hold's seats.
     pub tickets: Vec<PricedTicket>,
     /// The discounts, sorted by rule.
-    pub off: Vec<AppliedDiscount>,
+    pub discounts: Vec<AppliedDiscount>,
     /// Included in `total`.
     pub tax: i64,
     /// The amount that the buyer pays, including fees and taxes.
@@ -57,7 +57,7 @@ pub struct Basket<'a> {
     pub now_ms: u64,
     pub channel: ChannelId,
     /// The buyer's choices, such as ticket types and promo codes.
-    pub wishes: &'a PurchaseOptions,
+    pub options: &'a PurchaseOptions,
     /// The location of each ticket, in request order.
     pub spots: &'a [PriceLocation],
     /// The multiplier of each ticket's list price. Missing entries count as 1.
@@ -85,7 +85,7 @@ impl Price {
     /// Returns each ticket's list price, before discounts.
     pub fn list_prices(&self) -> Vec<i64> {
         let mut listed: Vec<i64> = self.tickets.iter().map(|paid| paid.price).collect();
-        for off in &self.off {
+        for off in &self.discounts {
             if let Some(price) = listed.get_mut(usize::from(off.ticket)) {
                 *price = price.saturating_add(off.amount);
             }
@@ -96,7 +96,7 @@ impl Price {
     /// Returns the discounts of each ticket.
     pub fn discounts_by_ticket(&self) -> Vec<Vec<AppliedDiscount>> {
         let mut by_ticket = vec![Vec::new(); self.tickets.len()];
-        for off in &self.off {
+        for off in &self.discounts {
             if let Some(discounts) = by_ticket.get_mut(usize::from(off.ticket)) {
                 discounts.push(*off);
             }
@@ -116,11 +116,11 @@ impl Price {
                 *index = to;
             }
         }
-        for off in &mut self.off {
+        for off in &mut self.discounts {
             let new_index = new_indexes.get(usize::from(off.ticket));
             off.ticket = new_index.copied().unwrap_or(0);
         }
-        self.off.sort_by_key(|off| (off.rule, off.ticket));
+        self.discounts.sort_by_key(|off| (off.rule, off.ticket));
         self.tickets = tickets;
     }
 }
@@ -148,7 +148,7 @@ impl List {
         let Basket {
             now_ms,
             channel,
-            wishes: options,
+            options,
             spots,
             fares,
             add_ons,
@@ -177,14 +177,14 @@ impl List {
         self.check_buyer(&kinds, options, channel, now_ms, &codes)?;
         let mut price = Price {
             at_ms: now_ms,
-            open: self.eligible_rules(options, channel, &codes),
+            eligible_rules: self.eligible_rules(options, channel, &codes),
             ..Price::default()
         };
         let inputs = RuleInputs {
             now_ms,
-            open: price.open,
+            eligible_rules: price.eligible_rules,
             stock: &stock,
-            are_rest: false,
+            is_remainder: false,
         };
         self.apply_discounts(
             &mut price,
@@ -212,7 +212,7 @@ impl List {
     ) -> Price {
         // For each ticket, a bit for each rule that discounted it.
         let mut rules = vec![0_u64; price.tickets.len()];
-        for off in &price.off {
+        for off in &price.discounts {
             if let Some(rules) = rules.get_mut(usize::from(off.ticket)) {
                 *rules |= 1_u64.wrapping_shl(off.rule.into());
             }
@@ -233,14 +233,14 @@ impl List {
             version: price.version,
             at_ms: price.at_ms,
             codes: price.codes.clone(),
-            open: price.open,
+            eligible_rules: price.eligible_rules,
             ..Price::default()
         };
         let inputs = RuleInputs {
             now_ms: price.at_ms,
-            open: price.open,
+            eligible_rules: price.eligible_rules,
             stock,
-            are_rest: true,
+            is_remainder: true,
         };
         let scratch = &mut Scratch::default();
         self.apply_discounts(&mut rest, tickets, &inputs, add_ons, scratch, &mut |_| {});
@@ -278,7 +278,7 @@ impl List {
             (indexes, tickets) = sorted.into_iter().unzip();
         }
         let original_index = |at: u16| indexes.get(usize::from(at)).copied().unwrap_or(at);
-        let off = &mut price.off;
+        let off = &mut price.discounts;
         let context = self.context(add_ons);
         // Record each discount, and report it with the ticket's index from before the sort.
         self.terms

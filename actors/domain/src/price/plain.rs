@@ -77,9 +77,9 @@ impl List {
         }
         discounts.sort_by_key(|discount| (discount.rule, discount.ticket));
         let mut rest = Price {
-            open: price.open,
+            eligible_rules: price.eligible_rules,
             codes: price.codes.clone(),
-            off: discounts,
+            discounts,
             ..self.price_without_fees(price.version, price.at_ms, tickets)
         };
         if !self.waives_fees(price, channel) {

@@ -168,7 +168,7 @@ impl CodeBook {
                 && let Some(rule) = target.rule_in(list)
             {
                 // `open` has one bit for each rule that the buyer is eligible for.
-                price.open &= !1_u64.wrapping_shl(rule.into());
+                price.eligible_rules &= !1_u64.wrapping_shl(rule.into());
             }
         }
         price.codes = codes;

@@ -56,7 +56,7 @@ impl EnteredCode {
     /// Returns whether the price has the discount or the ticket type of this code.
     pub(super) fn has_effect_on(&self, price: &Price, list: &List) -> bool {
         if let Some(rule) = self.target.rule_in(list) {
-            return price.off.iter().any(|off| off.rule == rule);
+            return price.discounts.iter().any(|off| off.rule == rule);
         }
         let tickets = price.tickets.iter();
         let mut types = tickets.filter_map(|paid| list.types.get(usize::from(paid.kind)));

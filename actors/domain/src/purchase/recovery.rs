@@ -29,7 +29,7 @@ impl Sale {
             }
         }
         self.send_share_balances(purchases.shares.clone());
-        if self.after_sale_header().fate == EventStatus::Cancelled {
+        if self.after_sale_header().status == EventStatus::Cancelled {
             for order in purchases.orders.keys() {
                 if self.order_history(*order).and_then(|it| it.ending)
                     == Some(OrderEnding::EventCancelled)

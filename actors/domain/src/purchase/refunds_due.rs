@@ -14,7 +14,7 @@ use crate::sale::Sale;
 impl Sale {
     /// Returns what another event has yet to pay out for an order's refunds.
     pub fn refund_due_elsewhere(&self, order: OrderId) -> i64 {
-        let returned = self.case(order).map_or(0, |it| it.returned);
+        let returned = self.after_sale_record(order).map_or(0, |it| it.returned);
         if returned == 0 || self.purchase_id(order).is_none() {
             return 0;
         }

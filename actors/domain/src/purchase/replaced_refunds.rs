@@ -22,8 +22,10 @@ impl Sale {
     ) -> i64 {
         let loans = self.loans_from(source);
         let mut replaced = sum(loans.iter().map(|(_, loan)| loan.on_hold));
-        let cases = orders.iter().filter_map(|order| self.case(*order));
-        let borrowers_least = unpaid.saturating_sub(sum(cases.map(|case| case.returned)));
+        let records = orders
+            .iter()
+            .filter_map(|order| self.after_sale_record(*order));
+        let borrowers_least = unpaid.saturating_sub(sum(records.map(|record| record.returned)));
         for (order, mut loan) in loans {
             let earlier = loan.repaid_before_dispute();
             let part = borrowers_least.saturating_sub(replaced).clamp(0, earlier);
@@ -48,11 +50,15 @@ impl Sale {
         let known = holders.iter().map(|order| (*order, on_hold(*order)));
         let others = holders.iter().map(|order| (*order, i64::MAX));
         for (order, most) in Vec::from_iter(known.chain(others)) {
-            let returned = self.case(order).map_or(0, |case| case.returned);
+            let returned = self
+                .after_sale_record(order)
+                .map_or(0, |record| record.returned);
             let part = rest.min(most).min(returned);
             if part > 0 {
                 rest = rest.saturating_sub(part);
-                self.change_case(order, |case| case.returned = returned.saturating_sub(part));
+                self.change_after_sale_record(order, |record| {
+                    record.returned = returned.saturating_sub(part)
+                });
                 self.mark_order_changed(order);
             }
         }

@@ -136,8 +136,8 @@ impl Sale {
         funds.retain(|fund| fund.amount > 0);
         let price = self.orders.price_of(order).map_or(0, |it| it.total);
         let is_paid_in_full = Fund::total(&funds) == price;
-        self.change_case(order, |case| {
-            (case.funds, case.at_partner) = (funds, Vec::new())
+        self.change_after_sale_record(order, |record| {
+            (record.funds, record.at_partner) = (funds, Vec::new())
         });
         if is_paid_in_full {
             self.draft_earnings(order);

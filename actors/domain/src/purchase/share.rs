@@ -75,7 +75,10 @@ impl Sale {
         let mut holders = Vec::new();
         let mut unvisited = Vec::from_iter(self.borrowed(source).map(|it| it.order));
         while let Some(order) = unvisited.pop() {
-            let exchanges = self.case(order).into_iter().flat_map(|it| &it.exchanges);
+            let exchanges = self
+                .after_sale_record(order)
+                .into_iter()
+                .flat_map(|it| &it.exchanges);
             unvisited.extend(exchanges.map(|(_, new)| *new));
             holders.push(order);
         }

@@ -76,8 +76,8 @@ impl References {
         Some((subject, calls.find(|it| it.key == request.key.0)?))
     }
 
-    pub(super) fn orders_with(&self, print: u32) -> impl Iterator<Item = OrderId> {
-        let range = (print, OrderId(0))..=(print, OrderId(u128::MAX));
+    pub(super) fn orders_with(&self, fingerprint: u32) -> impl Iterator<Item = OrderId> {
+        let range = (fingerprint, OrderId(0))..=(fingerprint, OrderId(u128::MAX));
         self.orders.range(range).map(|(_, order)| order)
     }
 

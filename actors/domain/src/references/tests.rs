@@ -55,7 +55,7 @@ fn done(sale: &mut Sale, reference: &str, command: Command<'static>) -> Outcome 
 fn hold(id: u128) -> Command<'static> {
     Command::PlaceHold(PlaceHold {
         token: None,
-        wishes: None,
+        options: None,
         hold: HoldId(id),
         buyer: BuyerId(id),
         ttl_ms: 0,

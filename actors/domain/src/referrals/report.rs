@@ -66,11 +66,14 @@ impl EventQuery for SumReferrals {
             ..ReferralPage::default()
         };
         for order in (self.first..end).filter_map(|number| sale.nth_order(number)) {
-            if let Some(case) = sale.case(order).filter(|it| !it.referral.is_empty()) {
+            if let Some(record) = sale
+                .after_sale_record(order)
+                .filter(|it| !it.referral.is_empty())
+            {
                 let partner = sale.referral_terms(order).map(|it| it.partner);
                 let sales = page
                     .sales
-                    .entry((case.referral.clone(), partner))
+                    .entry((record.referral.clone(), partner))
                     .or_default();
                 sales.add(sale.referred_sales(order, partner));
             }
@@ -83,7 +86,9 @@ impl Sale {
     fn referred_sales(&self, order: OrderId, referrer: Option<PartnerId>) -> ReferredSales {
         let money = self.money_of(order);
         let posted = money.posted.plus(&money.posted_for_kept);
-        let returned = self.case(order).map_or(0, |it| it.gone.len() as u32);
+        let returned = self
+            .after_sale_record(order)
+            .map_or(0, |it| it.gone.len() as u32);
         let tickets = self.issued_ticket_count(order).saturating_sub(returned);
         ReferredSales {
             orders: self.is_paid(order).into(),

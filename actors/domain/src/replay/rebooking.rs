@@ -134,7 +134,7 @@ impl Sale {
             Ok(seats)
         })?;
         if amount < 0 {
-            self.change_case(order, |case| case.at_partner.push((now_ms, amount)));
+            self.change_after_sale_record(order, |record| record.at_partner.push((now_ms, amount)));
             self.add_till_entry(&on_account(&cmd.tender), Purpose::Exchange, order, amount);
         }
         Ok(seats)

@@ -39,11 +39,12 @@ impl Sale {
         let by_partner = repaid
             .iter()
             .filter(|fund| fund.source == FundSource::Partner);
-        self.change_case(id, |case| {
-            case.at_partner
+        self.change_after_sale_record(id, |record| {
+            record
+                .at_partner
                 .extend(by_partner.map(|fund| (now_ms, fund.amount.saturating_neg())));
-            case.funds = funds;
-            case.returned = case.returned.saturating_add(amount);
+            record.funds = funds;
+            record.returned = record.returned.saturating_add(amount);
         });
         let currency = self.currency();
         removal.shares.debit(
@@ -74,9 +75,9 @@ impl Sale {
     /// Returns whether any ticket was returned at log level 2. Later levels record a reversal for each return, so this
     /// is the case if the order has lost more tickets than its reversals account for.
     pub(crate) fn lost_tickets_at_level_2(&self, order: OrderId) -> bool {
-        self.case(order).is_some_and(|case| {
+        self.after_sale_record(order).is_some_and(|record| {
             let removed_tickets = if self.is_paid(order) {
-                case.gone.len() as u32
+                record.gone.len() as u32
             } else {
                 self.issued_ticket_count(order)
             };

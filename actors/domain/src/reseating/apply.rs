@@ -60,7 +60,9 @@ impl Sale {
     /// Returns the section of `bought_place` for each ticket that a moved order has, or had when it was cancelled.
     pub(crate) fn bought_sections(&self, order: OrderId) -> Option<Vec<u16>> {
         let moved = self.extensions.moved.orders.get(&order)?;
-        let gone = self.case(order).map_or(&[][..], |case| &case.gone);
+        let gone = self
+            .after_sale_record(order)
+            .map_or(&[][..], |record| &record.gone);
         let left = moved
             .numbers
             .iter()
@@ -181,7 +183,9 @@ impl Sale {
 
     pub(crate) fn check_moved_orders(&self, claim: &mut InvariantReporter<'_>) {
         for (id, moved) in self.extensions.moved.orders.iter() {
-            let gone = self.case(*id).map_or(&[][..], |case| &case.gone);
+            let gone = self
+                .after_sale_record(*id)
+                .map_or(&[][..], |record| &record.gone);
             let left = moved.numbers.iter().filter(|it| !gone.contains(it));
             let mut all = Vec::from_iter(left.chain(gone).map(|it| u32::from(*it)));
             all.sort_unstable();

@@ -148,7 +148,7 @@ impl<'a> Hall<'a> {
             let times = BTreeSet::from_iter(
                 rules.map(|it| (&it.types, it.from_ms, it.until_ms, it.weekdays)),
             );
-            let has_no_rules = policy.entry.ways.is_empty();
+            let has_no_rules = policy.entry.rules.is_empty();
             if has_no_rules || times.iter().any(|(types, ..)| types.is_empty()) {
                 hall.open_to_all.insert(section);
             }

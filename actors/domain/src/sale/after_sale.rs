@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use crate::after_sale::{
-    AfterSaleHeader, Case, EventStatus, FlaggedOrder, LeaseStage, OutboxCursor, OutboxEntry,
-    OutboxTopic, TicketCounts,
+    AfterSaleHeader, AfterSaleRecord, EventStatus, FlaggedOrder, LeaseStage, OutboxCursor,
+    OutboxEntry, OutboxTopic, TicketCounts,
 };
 use crate::ids::OrderId;
 use crate::ledger::Ledger;
@@ -29,7 +29,7 @@ pub struct AfterSaleCounts {
     /// Notifications that failed permanently.
     pub set_aside: u32,
     /// The age of the oldest outbox entry that some destination has not processed.
-    pub post_behind_ms: u64,
+    pub outbox_lag_ms: u64,
 }
 
 impl Sale {
@@ -46,13 +46,14 @@ impl Sale {
     }
 
     /// Returns an order's after-sale record, which holds its returns, invoices and contact.
-    pub fn case(&self, order: OrderId) -> Option<&Case> {
-        self.after_sale.cases.get(order.0)
+    pub fn after_sale_record(&self, order: OrderId) -> Option<&AfterSaleRecord> {
+        self.after_sale.records.get(order.0)
     }
 
     /// Returns whether an order was imported, or exchanged for one that was.
     pub fn is_imported(&self, order: OrderId) -> bool {
-        self.case(order).is_some_and(|case| case.imported.is_some())
+        self.after_sale_record(order)
+            .is_some_and(|record| record.imported.is_some())
     }
 
     /// Returns the order with this number, counted from 0.
@@ -92,8 +93,8 @@ impl Sale {
             let entry = *outbox.get(index as usize)?;
             // In the excluded topics, `subject` numbers a posting, a reminder or a visitor rather than an order.
             let is_own = entry.subject == order
-                && !matches!(entry.what, OutboxTopic::Posting | OutboxTopic::Reminder)
-                && !entry.what.is_for_visitor();
+                && !matches!(entry.topic, OutboxTopic::Posting | OutboxTopic::Reminder)
+                && !entry.topic.is_for_visitor();
             is_own.then_some((index, entry))
         })
     }
@@ -126,7 +127,7 @@ impl Sale {
     /// Returns the number of orders that the batch command `SweepOrders` has yet to process after the event's status
     /// (`fate`) became postponed or cancelled.
     pub fn orders_to_sweep(&self) -> u32 {
-        let affected = match self.after_sale_header().fate {
+        let affected = match self.after_sale_header().status {
             EventStatus::AsPlanned => 0,
             EventStatus::Postponed { orders, .. } => orders,
             EventStatus::Cancelled => self.orders_placed(),
@@ -141,7 +142,7 @@ impl Sale {
             && self
                 .reminder_times()
                 .is_some_and(|(at_ms, _)| at_ms <= now_ms)
-            && self.after_sale_header().fate != EventStatus::Cancelled
+            && self.after_sale_header().status != EventStatus::Cancelled
     }
 
     /// Returns whether `SweepOrders` should be proposed now.
@@ -175,7 +176,7 @@ impl Sale {
         let leases = header
             .leases
             .iter()
-            .filter_map(|order| self.case(*order)?.lease.as_ref());
+            .filter_map(|order| self.after_sale_record(*order)?.lease.as_ref());
         let overdue =
             leases.filter(|lease| lease.stage == LeaseStage::Open && lease.until_ms < now_ms);
         let waiting = self
@@ -189,7 +190,7 @@ impl Sale {
             unusual: (self.after_sale.unusual.len() as u32).saturating_sub(header.reviewed),
             overdue_leases: overdue.count() as u32,
             set_aside: failed_counts.fold(0, u32::saturating_add),
-            post_behind_ms: ages_ms.max().unwrap_or(0),
+            outbox_lag_ms: ages_ms.max().unwrap_or(0),
         }
     }
 }

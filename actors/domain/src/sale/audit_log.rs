@@ -51,8 +51,8 @@ impl Sale {
     pub fn audit_log(&self) -> AuditLog {
         AuditLog {
             records: self.audit_log.clone(),
-            trial: self.rules().test_mode.then(|| self.reset_count()),
-            books: self.ledger().clone(),
+            test_run: self.rules().test_mode.then(|| self.reset_count()),
+            ledger: self.ledger().clone(),
         }
     }
 

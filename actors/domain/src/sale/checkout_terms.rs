@@ -41,7 +41,7 @@ impl CheckoutTerms {
 fn buyer_terms(policy: &Policy) -> Policy {
     Policy {
         returns: policy.returns.clone(),
-        handover: policy.handover,
+        transfer: policy.transfer,
         ..Policy::default()
     }
 }

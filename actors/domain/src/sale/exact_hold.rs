@@ -27,7 +27,7 @@ impl ExactSeats {
             seats: &self.seats,
             sections: &[],
             token: None,
-            wishes: None,
+            options: None,
         }
     }
 }

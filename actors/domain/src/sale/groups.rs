@@ -52,7 +52,7 @@ impl Sale {
 
     /// Returns an order's wait for its group, if it has a group ticket. It is stored in the after-sale record (`case`).
     pub fn group_membership(&self, order: OrderId) -> Option<&GroupMembership> {
-        self.case(order)?.gathering.as_deref()
+        self.after_sale_record(order)?.group_membership.as_deref()
     }
 
     /// Refuses an order that waits for its group.
@@ -97,13 +97,15 @@ impl Sale {
             group: String::new(),
             stage: GroupStage::Waiting,
         };
-        self.change_case(order, |case| case.gathering = Some(Box::new(membership)));
+        self.change_after_sale_record(order, |record| {
+            record.group_membership = Some(Box::new(membership))
+        });
     }
 
     /// Returns the order with the next group deadline, if that deadline has been reached.
     pub(crate) fn due_group_order(&self, now_ms: u64) -> Option<OrderId> {
         // Deadlines stay in the queue, and `gathered` counts those that have been processed.
-        let processed = self.after_sale_header().gathered as usize;
+        let processed = self.after_sale_header().processed_group_deadlines as usize;
         let (until_ms, order) = self.after_sale.group_deadlines.get(processed)?;
         (*until_ms <= now_ms).then_some(*order)
     }
@@ -115,7 +117,10 @@ impl Sale {
             .due_group_order(self.now_ms)
             .filter(|_| work < max_orders)
         {
-            self.after_sale.header.gathered = self.after_sale_header().gathered.saturating_add(1);
+            self.after_sale.header.processed_group_deadlines = self
+                .after_sale_header()
+                .processed_group_deadlines
+                .saturating_add(1);
             let mut to_refund = vec![order];
             let waiting =
                 (self.group_membership(order)).filter(|it| it.stage == GroupStage::Waiting);
@@ -152,8 +157,11 @@ impl Sale {
     pub(crate) fn end_group_wait(&mut self, order: OrderId, stage: GroupStage) -> bool {
         let is_waiting = self.check_not_awaiting_group(order).is_err();
         if is_waiting {
-            self.change_case(order, |case| {
-                case.gathering.iter_mut().for_each(|it| it.stage = stage);
+            self.change_after_sale_record(order, |record| {
+                record
+                    .group_membership
+                    .iter_mut()
+                    .for_each(|it| it.stage = stage);
             });
         }
         is_waiting

@@ -45,7 +45,7 @@ impl Sale {
     pub fn guest(&self, entry: OutboxEntry) -> Option<&VaultEntry> {
         let order = entry.subject;
         let ticket = |place| self.ticket(TicketNumber { order, place }).ok();
-        let place = match entry.what {
+        let place = match entry.topic {
             OutboxTopic::Admitted { until_ms } | OutboxTopic::AvailableAgain { until_ms } => {
                 let contact = self.vault.visitor(entry.subject);
                 return contact.filter(|_| self.now_ms < until_ms);
@@ -61,7 +61,9 @@ impl Sale {
             OutboxTopic::GiftMoved { place } if ticket(place).is_some() => place,
             OutboxTopic::GiftCancelled { place } => place,
             OutboxTopic::GiftCameBack { .. } => {
-                return self.vault.get(self.case(self.nth_order(order)?)?.contact?);
+                return self
+                    .vault
+                    .get(self.after_sale_record(self.nth_order(order)?)?.contact?);
             }
             OutboxTopic::GiftPassedOn { contact, .. } => return self.vault.get(contact),
             OutboxTopic::SlowPayment { .. } => return Some(self.slow_payer(entry)?.1),
@@ -78,7 +80,7 @@ impl Sale {
     ) -> Result<(), Rejection> {
         use OutboxTopic::{GiftCancelled, GiftMoved, Given};
         if matches!(
-            entry.what,
+            entry.topic,
             OutboxTopic::GiftPassedOn { .. } | OutboxTopic::GiftCameBack { .. }
         ) {
             return Err(Rejection::TicketGivenAway);
@@ -88,7 +90,7 @@ impl Sale {
         let (owner, origin) = ((current.partner, current.by_staff), current.origin);
 
         self.changing = true;
-        if let Given { place, .. } | GiftMoved { place } | GiftCancelled { place } = entry.what {
+        if let Given { place, .. } | GiftMoved { place } | GiftCancelled { place } = entry.topic {
             let ticket = TicketNumber {
                 order: entry.subject,
                 place,

@@ -38,13 +38,14 @@ pub struct IssuedInvoice {
 impl Sale {
     /// Returns an order's invoices and credit notes, oldest first.
     pub fn invoices(&self, order: OrderId) -> &[Invoice] {
-        self.case(order).map_or(&[], |case| &case.invoices)
+        self.after_sale_record(order)
+            .map_or(&[], |record| &record.invoices)
     }
 
     /// Returns the document that an entry of the outbox announces, if any.
     pub fn invoice_in_outbox(&self, index: u32) -> Option<IssuedInvoice> {
         let entry = self.outbox_entry(index)?;
-        let OutboxTopic::Invoiced { number } = entry.what else {
+        let OutboxTopic::Invoiced { number } = entry.topic else {
             return self.level_2_document(index, entry);
         };
         let order = self.nth_order(entry.subject)?;
@@ -97,7 +98,8 @@ impl Sale {
         // Remember the contact in the after-sale record (`case`) and the number of reversals (refunds, exchanges and
         // chargebacks), so that `issue_invoices` can tell what the command changed.
         let before = (
-            self.case(order).and_then(|case| case.contact),
+            self.after_sale_record(order)
+                .and_then(|record| record.contact),
             self.reversals(order).len(),
         );
         self.after_sale.to_invoice.insert(order, before);
@@ -111,7 +113,9 @@ impl Sale {
         {
             self.credit_invoice(order, first_new_reversal);
             // If the command changed the customer, cancel any existing invoice and issue a new one.
-            if let Some(customer) = self.case(order).and_then(|case| case.contact)
+            if let Some(customer) = self
+                .after_sale_record(order)
+                .and_then(|record| record.contact)
                 && Some(customer) != contact_before
                 && self
                     .contact(order)
@@ -200,16 +204,16 @@ impl Sale {
     }
 
     fn invoiced_order(&self, order: OrderId) -> InvoicedOrder {
-        let case = self.case(order);
+        let record = self.after_sale_record(order);
         let charges = || self.payment(order).into_iter().flat_map(|it| &it.charges);
         InvoicedOrder {
             is_cancelled: !self.is_paid(order),
-            is_partly_returned: case.is_some_and(|case| !case.gone.is_empty()),
+            is_partly_returned: record.is_some_and(|record| !record.gone.is_empty()),
             is_disputed: self.is_disputed(order),
-            returned: case.map_or(0, |case| case.returned),
+            returned: record.map_or(0, |record| record.returned),
             refund_due: sum(charges().map(Charge::owed)),
             refunded: sum(charges().map(Charge::refunded)),
-            resale_profit: case.map_or(0, |case| case.profit),
+            resale_profit: record.map_or(0, |record| record.profit),
         }
     }
 
@@ -230,9 +234,9 @@ impl Sale {
                 self.after_sale.last_legacy_invoice_ms = Some(entry.at_ms);
             }
         }
-        self.change_case(order, |case| {
-            case.invoices.reserve_exact(1);
-            case.invoices.push(document);
+        self.change_after_sale_record(order, |after_sale| {
+            after_sale.invoices.reserve_exact(1);
+            after_sale.invoices.push(document);
         });
     }
 }

@@ -15,11 +15,13 @@ use crate::ticket::Ticket;
 
 impl Sale {
     pub(crate) fn lineage(&self, order: OrderId) -> Option<&Lineage> {
-        self.case(order)?.lineage.as_deref()
+        self.after_sale_record(order)?.lineage.as_deref()
     }
 
     pub(crate) fn change_lineage(&mut self, order: OrderId, change: impl FnOnce(&mut Lineage)) {
-        self.change_case(order, |case| change(case.lineage.get_or_insert_default()));
+        self.change_after_sale_record(order, |record| {
+            change(record.lineage.get_or_insert_default())
+        });
     }
 
     /// Returns the purchase from which an order descends, or the order itself.
@@ -105,9 +107,9 @@ impl Sale {
         // Use the price list under which the order was sold. Without discounts (`off`), nothing can be unearned.
         let priced = self
             .listed_price_of_order(order)
-            .filter(|_| !tickets.price.off.is_empty());
+            .filter(|_| !tickets.price.discounts.is_empty());
         priced
-            .map(|priced| priced.by.list.unearned(tickets, &self.add_ons()))
+            .map(|priced| priced.price_list.list.unearned(tickets, &self.add_ons()))
             .unwrap_or_default()
     }
 
@@ -154,7 +156,7 @@ impl Sale {
         channel: ChannelId,
     ) -> Option<Price> {
         let priced = self.listed_price_of_order(order)?;
-        let list = &priced.by.list;
+        let list = &priced.price_list.list;
         let mut rest = list.price_subset(&priced.price, remaining_sections, channel);
         // Judge the discounts over all related tickets, and take what is newly unearned from this order's tickets.
         let mut all = self.shared_tickets(order, false);
@@ -215,7 +217,7 @@ impl Sale {
     /// Returns, for each order, the retained money that becomes refundable after `removal`. For a cancelled event it
     /// covers only `order`, because the cancellation visits every order.
     fn releasable(&self, order: OrderId, removal: Option<&Removal>) -> Vec<(OrderId, i64)> {
-        if self.after_sale_header().fate == EventStatus::Cancelled {
+        if self.after_sale_header().status == EventStatus::Cancelled {
             let all = self
                 .lineage(order)
                 .map(|it| it.withheld.saturating_add(it.retained));

@@ -56,7 +56,7 @@ impl Sale {
     }
 
     fn check_while_not_open(&self, action: SaleAction, phase: Phase) -> Result<(), Rejection> {
-        let is_cancelled = self.after_sale_header().fate == EventStatus::Cancelled;
+        let is_cancelled = self.after_sale_header().status == EventStatus::Cancelled;
         match action {
             SaleAction::House if phase == Phase::Announced => Ok(()),
             SaleAction::Purchase | SaleAction::House => Err(Rejection::NotOnSale { phase }),

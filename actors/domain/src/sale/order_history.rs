@@ -32,11 +32,11 @@ pub enum OrderEnding {
 impl Sale {
     pub fn order_history(&self, order: OrderId) -> Option<OrderHistory> {
         let mut successors = Vec::new();
-        if let Some(case) = self.case(order) {
-            successors.extend(case.exchanges.iter().map(|(_, new)| *new));
+        if let Some(record) = self.after_sale_record(order) {
+            successors.extend(record.exchanges.iter().map(|(_, new)| *new));
             if successors.is_empty() {
                 // Log level 2 recorded only the exchanges that a provider's payment funded.
-                successors.clone_from(&case.heirs);
+                successors.clone_from(&record.funded_orders);
             }
         }
         Some(OrderHistory {
@@ -54,24 +54,29 @@ impl Sale {
             return Some(OrderEnding::Voided);
         }
         // An ended order without an after-sale record was simply cancelled, which counts as a refund.
-        let Some(case) = self.case(order) else {
+        let Some(record) = self.after_sale_record(order) else {
             return Some(OrderEnding::Refunded);
         };
         let mut reversals = self.reversals(order).iter().enumerate();
         let (index, last) = reversals.rfind(|(_, reversal)| reversal.tickets > 0)?;
         // The last tickets may have been exchanged within this event, or rebooked for another one.
-        let (last_exchange, mut rebookings) = (case.exchanges.last(), case.rebooked.iter());
+        let (last_exchange, mut rebookings) = (record.exchanges.last(), record.rebooked.iter());
         let is_exchange = last_exchange.is_some_and(|(reversal, _)| *reversal as usize >= index)
             || rebookings.any(|it| it.reversal == Some(index as u32));
         // `Imposed` means that the buyer did not ask for the refund. `LetGo` is a buying group that was dissolved.
-        let group = case.gathering.as_ref().map(|gathering| gathering.stage);
+        let group = record
+            .group_membership
+            .as_ref()
+            .map(|membership| membership.stage);
         Some(match last.reason {
             _ if is_exchange => OrderEnding::Exchanged,
             _ if last.resale_profit.is_some() => OrderEnding::Resold,
             ReversalReason::Dispute => OrderEnding::ChargedBack,
             ReversalReason::Voided | ReversalReason::Unsold => OrderEnding::Voided,
             ReversalReason::Imposed if group == Some(GroupStage::LetGo) => OrderEnding::GroupFailed,
-            ReversalReason::Imposed if self.after_sale_header().fate == EventStatus::Cancelled => {
+            ReversalReason::Imposed
+                if self.after_sale_header().status == EventStatus::Cancelled =>
+            {
                 OrderEnding::EventCancelled
             }
             ReversalReason::Imposed | ReversalReason::Requested | ReversalReason::Goodwill => {
@@ -84,7 +89,7 @@ impl Sale {
     pub(crate) fn record_exchange(&mut self, old: OrderId, new: OrderId) {
         if self.has(Feature::OrderHistory) {
             let reversal = self.reversals(old).len().saturating_sub(1) as u32;
-            self.change_case(old, |case| case.exchanges.push((reversal, new)));
+            self.change_after_sale_record(old, |record| record.exchanges.push((reversal, new)));
         }
     }
 }

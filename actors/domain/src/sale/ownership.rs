@@ -52,7 +52,7 @@ impl Sale {
     /// Returns the number of an order's contact, also before it is paid. A paid order's may have been erased.
     pub fn contact_number(&self, order: OrderId) -> Option<u32> {
         if self.orders.get(order).is_some() {
-            self.case(order)?.contact
+            self.after_sale_record(order)?.contact
         } else {
             self.unpaid_contact(order, self.payment(order).map(|it| it.partner))
         }
@@ -75,7 +75,10 @@ impl Sale {
     pub fn exchange_family(&self, order: OrderId) -> Vec<OrderId> {
         let first = self.first_order(order);
         let family = self.descendants(first);
-        let is_derived = |order| self.case(order).is_some_and(|it| it.chosen_at_ms.is_some());
+        let is_derived = |order| {
+            self.after_sale_record(order)
+                .is_some_and(|it| it.chosen_at_ms.is_some())
+        };
         let is_first_known = !is_derived(first) || self.purchase_id(first).is_some();
         if is_first_known && family.contains(&order) {
             return family.into_iter().collect();
@@ -97,7 +100,7 @@ impl Sale {
     pub fn is_sold_in_house(&self, order: OrderId, partner: PartnerId) -> bool {
         let seller = self.policy().seller(partner);
         let first_payment = self
-            .case(self.first_order(order))
+            .after_sale_record(self.first_order(order))
             .and_then(|it| it.till.first());
         [PartnerId(0), HOUSE_BOX_OFFICE].contains(&partner)
             || self.is_imported(order)
@@ -106,15 +109,21 @@ impl Sale {
     }
 
     fn exchanged_for(&self, order: OrderId) -> impl Iterator<Item = OrderId> {
-        self.case(order).into_iter().flat_map(|case| {
-            // Log level 2 recorded only the heirs of a payment.
-            let heirs = case.heirs.iter().filter(|_| case.exchanges.is_empty());
-            case.exchanges
-                .iter()
-                .map(|(_, new)| new)
-                .chain(heirs)
-                .copied()
-        })
+        self.after_sale_record(order)
+            .into_iter()
+            .flat_map(|record| {
+                // Log level 2 recorded only the heirs of a payment.
+                let funded_orders = record
+                    .funded_orders
+                    .iter()
+                    .filter(|_| record.exchanges.is_empty());
+                record
+                    .exchanges
+                    .iter()
+                    .map(|(_, new)| new)
+                    .chain(funded_orders)
+                    .copied()
+            })
     }
 
     /// Returns an order and all that its tickets were exchanged for.

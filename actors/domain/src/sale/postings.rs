@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use crate::after_sale::{Case, Fund, FundSource, OutboxTopic};
+use crate::after_sale::{AfterSaleRecord, Fund, FundSource, OutboxTopic};
 use crate::features::Feature;
 use crate::ids::{ChannelId, OrderId, PartnerId};
 use crate::ledger::{Account, CachedShares, Cause, Currency, Leg, Parties, Shares};
@@ -22,8 +22,8 @@ impl Sale {
 
     /// Returns the sources and amounts that pay for an order's current tickets.
     pub fn funds(&self, order: OrderId) -> Vec<Fund> {
-        if let Some(case) = self.case(order) {
-            return case.funds.clone();
+        if let Some(record) = self.after_sale_record(order) {
+            return record.funds.clone();
         }
         // Many orders have no after-sale record (`case`). One source then paid the whole price: the provider's charge
         // if there is one, and otherwise the partner.
@@ -44,8 +44,8 @@ impl Sale {
 
     /// Returns the time and amount of each sum that the order's partner collected (positive) or must refund (negative).
     pub fn partner_cash_flows(&self, order: OrderId) -> Vec<(u64, i64)> {
-        if let Some(case) = self.case(order) {
-            return case.at_partner.clone();
+        if let Some(record) = self.after_sale_record(order) {
+            return record.at_partner.clone();
         }
         let at_ms = self.orders.get(order).map_or(0, |it| it.placed_at_ms);
         let funds = self.funds(order).into_iter();
@@ -60,21 +60,25 @@ impl Sale {
     }
 
     /// Updates an order's after-sale record, creating it if necessary.
-    pub(crate) fn change_case(&mut self, order: OrderId, change: impl FnOnce(&mut Case)) {
-        if self.case(order).is_none() {
-            let case = Case {
+    pub(crate) fn change_after_sale_record(
+        &mut self,
+        order: OrderId,
+        change: impl FnOnce(&mut AfterSaleRecord),
+    ) {
+        if self.after_sale_record(order).is_none() {
+            let record = AfterSaleRecord {
                 funds: self.funds(order),
                 at_partner: self.partner_cash_flows(order),
-                ..Case::default()
+                ..AfterSaleRecord::default()
             };
-            self.after_sale.cases.insert(order.0, case);
+            self.after_sale.records.insert(order.0, record);
         }
         // Keep the event-wide total of overpaid resale profit in step with this record.
         let overpaid = &mut self.after_sale.overpaid_profit;
-        self.after_sale.cases.update(order.0, |case| {
-            *overpaid = overpaid.wrapping_sub(case.overpaid_profit());
-            change(case);
-            *overpaid = overpaid.wrapping_add(case.overpaid_profit());
+        self.after_sale.records.update(order.0, |record| {
+            *overpaid = overpaid.wrapping_sub(record.overpaid_profit());
+            change(record);
+            *overpaid = overpaid.wrapping_add(record.overpaid_profit());
         });
     }
 
@@ -147,7 +151,7 @@ impl Sale {
     fn draft_cached_earnings(&mut self, order: OrderId, currency: Currency) -> Option<i64> {
         let record = self.orders.get(order)?;
         let policy = self.after_sale.policy_at(record.sold.index());
-        if !policy.suppliers.is_empty() || self.case(order).is_some() {
+        if !policy.suppliers.is_empty() || self.after_sale_record(order).is_some() {
             return None;
         }
         let price = self.orders.price_of(order)?;
@@ -208,7 +212,7 @@ impl Sale {
         if self.after_sale.ledger.has_draft()
             || self.sells_gift_cards()
             || self.payment(order).is_some()
-            || self.case(order).is_some()
+            || self.after_sale_record(order).is_some()
         {
             return None;
         }

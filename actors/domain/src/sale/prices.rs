@@ -21,7 +21,7 @@ use crate::venue::SectionPlan;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PriceWithList {
     pub price: Arc<Price>,
-    pub by: Arc<PriceList>,
+    pub price_list: Arc<PriceList>,
 }
 
 /// A request for a quote.
@@ -34,7 +34,7 @@ pub struct QuoteQuery<'a> {
     /// Used for discounts with a limit per buyer. 0 means anonymous.
     pub buyer: BuyerId,
     /// The buyer's choices, such as ticket types and promo codes.
-    pub wishes: &'a PurchaseOptions,
+    pub options: &'a PurchaseOptions,
     /// The location of each ticket, in request order.
     pub spots: &'a [PriceLocation],
 }
@@ -80,10 +80,16 @@ impl Sale {
     /// Returns the price of an order's tickets. From log level 3 on it is at most the money that pays for them.
     pub fn price_of_order(&self, id: OrderId) -> Option<PriceWithList> {
         let mut priced = self.listed_price_of_order(id)?;
-        if let Some(case) = self.case(id).filter(|_| self.has(Feature::NetOrderPrices)) {
+        if let Some(record) = self
+            .after_sale_record(id)
+            .filter(|_| self.has(Feature::NetOrderPrices))
+        {
             let channel = self.seating.sold(self.orders.get(id)?.sold)?.channel;
-            let paid = case.paid(!self.is_paid(id));
-            priced.price = priced.by.list.net_price(&priced.price, paid, channel);
+            let paid = record.paid(!self.is_paid(id));
+            priced.price = priced
+                .price_list
+                .list
+                .net_price(&priced.price, paid, channel);
         }
         Some(priced)
     }
@@ -210,7 +216,7 @@ impl Sale {
     fn priced(&self, price: &Arc<Price>) -> Option<PriceWithList> {
         Some(PriceWithList {
             price: Arc::clone(price),
-            by: self.price_list_of(price.version)?,
+            price_list: self.price_list_of(price.version)?,
         })
     }
 
@@ -227,7 +233,7 @@ impl Sale {
             partner,
             channel,
             buyer,
-            wishes: options,
+            options,
             spots,
         } = *enquiry;
         let prices = self.orders.prices().ok_or(Rejection::NoPrices)?;

@@ -213,7 +213,10 @@ impl Sale {
     }
 
     pub(crate) fn check_unleased(&self, order: OrderId) -> Result<(), Rejection> {
-        match self.case(order).and_then(|case| case.lease.as_ref()) {
+        match self
+            .after_sale_record(order)
+            .and_then(|record| record.lease.as_ref())
+        {
             Some(lease) if lease.stage == LeaseStage::Open => Err(Rejection::LeaseRunning {
                 until_ms: lease.until_ms,
             }),
@@ -306,11 +309,12 @@ impl Sale {
             remaining_price: rest,
             ..
         } = removal;
-        self.change_case(order.id, |case| {
+        self.change_after_sale_record(order.id, |after_sale| {
             if !remaining.is_empty() {
-                case.gone
+                after_sale
+                    .gone
                     .extend(tickets.iter().map(|ticket| ticket.number.place));
-                case.gone.sort_unstable();
+                after_sale.gone.sort_unstable();
             }
         });
         // Reset each removed ticket's record, except for its scan history, gift recipient and barcode.

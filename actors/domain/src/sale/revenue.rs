@@ -99,15 +99,15 @@ impl Sale {
     /// Returns the total discount on an order's current tickets.
     pub(crate) fn discount(&self, order: OrderId) -> i64 {
         let price = self.orders.price_of(order);
-        price.map_or(0, |price| sum(price.off.iter().map(|off| off.amount)))
+        price.map_or(0, |price| sum(price.discounts.iter().map(|off| off.amount)))
     }
 
     /// Reports an order's tickets and discounts at the time of its sale, and each returned ticket at its return.
     fn read_tickets(&self, order: OrderId, mut add: impl FnMut(u64, RevenueItem, i64)) {
-        let case = self.case(order);
+        let record = self.after_sale_record(order);
         // The number originally sold is the tickets that the order still has, plus those of every reversal.
         let mut tickets = if self.is_paid(order) {
-            let removed = case.map_or(0, |case| case.gone.len() as u32);
+            let removed = record.map_or(0, |record| record.gone.len() as u32);
             self.issued_ticket_count(order).saturating_sub(removed)
         } else {
             0
@@ -118,7 +118,7 @@ impl Sale {
             add(reversal.at_ms, RevenueItem::Tickets, change);
         }
         // `chosen_at_ms` marks an order from an exchange or resale. An imported purchase was sold in another system.
-        let is_purchase = case.is_none_or(|case| case.chosen_at_ms.is_none());
+        let is_purchase = record.is_none_or(|record| record.chosen_at_ms.is_none());
         if is_purchase && self.is_imported(order) && self.exchanged_from(order).is_none() {
             return;
         }

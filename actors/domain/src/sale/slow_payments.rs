@@ -49,7 +49,7 @@ impl Sale {
 
     /// Returns the payment that an `OutboxTopic::SlowPayment` is about.
     pub fn slow_payment_of(&self, entry: OutboxEntry) -> Option<&Payment> {
-        let OutboxTopic::SlowPayment { order, .. } = entry.what else {
+        let OutboxTopic::SlowPayment { order, .. } = entry.topic else {
             return None;
         };
         self.payment(OrderId(u128::from_be_bytes(order)))
@@ -58,7 +58,7 @@ impl Sale {
     /// Returns the contact for a `SlowPayment` entry and its number in the vault of encrypted personal data, unless the
     /// message is outdated.
     pub(super) fn slow_payer(&self, entry: OutboxEntry) -> Option<(u32, &VaultEntry)> {
-        let OutboxTopic::SlowPayment { order, stage } = entry.what else {
+        let OutboxTopic::SlowPayment { order, stage } = entry.topic else {
             return None;
         };
         // Of a basket's events, only the first has the payment.
@@ -71,7 +71,7 @@ impl Sale {
             | SlowPaymentStage::Reminder
             | SlowPaymentStage::Underpaid => {
                 payment.map_or_else(|| self.basket(order).is_some(), Payment::is_processing)
-                    && self.after_sale_header().fate != EventStatus::Cancelled
+                    && self.after_sale_header().status != EventStatus::Cancelled
             }
             SlowPaymentStage::Failed | SlowPaymentStage::Lapsed | SlowPaymentStage::Cancelled => {
                 true
@@ -90,7 +90,7 @@ impl Sale {
     /// Returns whether messages about a cancellation may still need the contacts of ended holds.
     pub(crate) fn is_announcing_cancellation(&self) -> bool {
         self.has(Feature::AwaitedBuyers)
-            && (self.after_sale_header().fate == EventStatus::Cancelled
+            && (self.after_sale_header().status == EventStatus::Cancelled
                 || self.has_cancelled_sections)
             && self.pending_destinations().next().is_some()
     }
@@ -237,7 +237,7 @@ impl Sale {
 
     /// Returns a slow payment that needs `SweepOrders` at this time. All do once the event is cancelled.
     pub(crate) fn slow_payment_due(&self, now_ms: u64) -> Option<&Payment> {
-        let is_cancelled = self.after_sale_header().fate == EventStatus::Cancelled;
+        let is_cancelled = self.after_sale_header().status == EventStatus::Cancelled;
         let now_ms = if is_cancelled { u64::MAX } else { now_ms };
         self.orders.payments()?.slow_due(now_ms)
     }
@@ -249,7 +249,7 @@ impl Sale {
                 return;
             };
             let (order, is_processing) = (payment.order, payment.is_processing());
-            if self.after_sale_header().fate == EventStatus::Cancelled {
+            if self.after_sale_header().status == EventStatus::Cancelled {
                 if is_processing
                     && let Ok(held) = self.seating.check_hold(payment.hold, payment.partner)
                 {

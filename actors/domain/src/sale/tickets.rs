@@ -65,8 +65,10 @@ impl Sale {
         let sold = sold.ok_or(Rejection::UnknownOrder)?;
         let price = self.orders.price_of(id);
         // The after-sale record (`case`) lists the returned tickets. Only mutation tests plant the bug of ignoring it.
-        let case = self.case(id).filter(|_| !planted(Bug::TicketsRenumbered));
-        let removed = case.map_or(&[][..], |case| &case.gone);
+        let after_sale = self
+            .after_sale_record(id)
+            .filter(|_| !planted(Bug::TicketsRenumbered));
+        let removed = after_sale.map_or(&[][..], |after_sale| &after_sale.gone);
         // Skip the indexes of returned tickets, so that the others keep their numbers.
         let moved = self.moved_ticket_numbers(id);
         let numbers = (0..=u16::MAX)
@@ -119,7 +121,9 @@ impl Sale {
     pub fn issued_ticket_count(&self, order: OrderId) -> u32 {
         let record = self.orders.get(order);
         let sold = record.and_then(|record| self.seating.sold(record.sold));
-        let removed = self.case(order).map_or(0, |case| case.gone.len() as u32);
+        let removed = self
+            .after_sale_record(order)
+            .map_or(0, |after_sale| after_sale.gone.len() as u32);
         sold.map_or(0, |sold| {
             self.seating.tickets_in(&sold.seats).saturating_add(removed)
         })
@@ -189,7 +193,7 @@ impl Sale {
             .ticket_record(ticket.number)
             .is_some_and(|record| record.offer.is_some());
         let is_disputed = self.is_disputed(ticket.order) && !planted(Bug::DisputedEnters);
-        if self.after_sale_header().fate == EventStatus::Cancelled
+        if self.after_sale_header().status == EventStatus::Cancelled
             || self.is_section_cancelled(ticket)
         {
             return Some(Reason::Canceled);

@@ -14,13 +14,16 @@ use crate::till::{Purpose, Tender, TillEntry, counter_of};
 impl Sale {
     /// Returns an order's till entries, oldest first.
     pub fn till_entries(&self, order: OrderId) -> std::slice::Iter<'_, TillEntry> {
-        self.case(order)
-            .map(|case| case.till.iter())
+        self.after_sale_record(order)
+            .map(|record| record.till.iter())
             .unwrap_or_default()
     }
 
     pub fn all_till_entries(&self) -> impl Iterator<Item = &TillEntry> {
-        self.after_sale.cases.iter().flat_map(|case| &case.till)
+        self.after_sale
+            .records
+            .iter()
+            .flat_map(|record| &record.till)
     }
 
     /// Returns the number on an order's tickets, counted from 1.
@@ -89,9 +92,9 @@ impl Sale {
             amount,
             tender: tender.clone(),
         };
-        self.change_case(order, |case| {
-            case.till.reserve_exact(1);
-            case.till.push(entry);
+        self.change_after_sale_record(order, |after_sale| {
+            after_sale.till.reserve_exact(1);
+            after_sale.till.push(entry);
         });
         // The ledger has booked the amount to the order's partner. If another counter handled the money, transfer the
         // amount to that counter's account.
@@ -100,14 +103,14 @@ impl Sale {
             self.draft(Account::Partner { partner: seller }, amount);
             self.draft(Account::Partner { partner }, amount.saturating_neg());
             self.post(Cause::Transfer, order);
-            self.change_case(order, |case| {
-                let taken = case.taken_elsewhere.saturating_add(amount.max(0));
-                let funds = case.funds.iter();
+            self.change_after_sale_record(order, |after_sale| {
+                let taken = after_sale.taken_elsewhere.saturating_add(amount.max(0));
+                let funds = after_sale.funds.iter();
                 let direct = funds.filter(|it| it.source == FundSource::Partner);
                 // Record the amount only if other counters collected all of the order's direct payments. If the partner
                 // collected a part itself, it pays the refunds that it requests, and no other counter owes them.
                 if sum(direct.map(|fund| fund.amount)) <= taken {
-                    case.taken_elsewhere = taken;
+                    after_sale.taken_elsewhere = taken;
                 }
             });
         }
@@ -115,6 +118,7 @@ impl Sale {
 
     /// Returns the amount that a counter other than the order's partner collected for it.
     pub fn collected_by_other_counters(&self, order: OrderId) -> i64 {
-        self.case(order).map_or(0, |case| case.taken_elsewhere)
+        self.after_sale_record(order)
+            .map_or(0, |record| record.taken_elsewhere)
     }
 }

@@ -17,7 +17,7 @@ impl Sale {
 
     /// Returns the buyer's contact details, unless they are missing or erased.
     pub fn contact(&self, order: OrderId) -> Option<&Arc<Envelope>> {
-        self.vault.envelope(self.case(order)?.contact)
+        self.vault.envelope(self.after_sale_record(order)?.contact)
     }
 
     /// Returns the details of the ticket's holder, unless they are missing or erased.
@@ -36,12 +36,12 @@ impl Sale {
     /// Returns the time from which retention counts: the event's start, its end or the end of its entry, whichever is last.
     /// `starts_at_ms` is the start that the cluster map has.
     pub fn retention_starts_ms(&self, starts_at_ms: u64) -> u64 {
-        let postponed_ms = match self.after_sale_header().fate {
+        let postponed_ms = match self.after_sale_header().status {
             EventStatus::Postponed { starts_at_ms, .. } => starts_at_ms,
             EventStatus::AsPlanned | EventStatus::Cancelled => 0,
         };
         let schedule = self.after_sale_header().schedule;
-        let entry_rules = self.policy().entry.ways.iter();
+        let entry_rules = self.policy().entry.rules.iter();
         entry_rules
             .flat_map(|rule| [rule.from_ms, rule.until_ms])
             .filter(|at_ms| *at_ms < TIME_MAX_MS)

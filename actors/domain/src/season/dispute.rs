@@ -86,8 +86,8 @@ impl Sale {
     pub(super) fn drop_refunds_on_hold(&mut self, order: OrderId, season: &Season) {
         if season.is_disputed() && !season.is_coordinator() {
             let amount = sum(self.reversals(order).iter().map(|it| it.on_hold));
-            self.change_case(order, |case| {
-                case.returned = case.returned.saturating_sub(amount)
+            self.change_after_sale_record(order, |record| {
+                record.returned = record.returned.saturating_sub(amount)
             });
             self.mark_order_changed(order);
         }

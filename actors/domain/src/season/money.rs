@@ -103,9 +103,9 @@ impl Sale {
             source: FundSource::Share { id: order },
             amount: share.left,
         };
-        self.change_case(order, |case| {
-            case.funds = Vec::from_iter((fund.amount > 0).then_some(fund));
-            case.at_partner.clear();
+        self.change_after_sale_record(order, |record| {
+            record.funds = Vec::from_iter((fund.amount > 0).then_some(fund));
+            record.at_partner.clear();
         });
         self.draft(Account::Clearing, fund.amount);
         self.draft_earnings(order);

@@ -45,7 +45,7 @@ impl Sale {
         self.check_unpinned_hold(hold, partner)?;
         self.check_no_exchange_into(order)?;
         self.check_no_basket_into(order)?;
-        if self.after_sale_header().fate == EventStatus::Cancelled {
+        if self.after_sale_header().status == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
         self.check_checkout(held.hold())?;
@@ -257,8 +257,8 @@ impl Sale {
     ) -> Result<SeatRuns, Rejection> {
         let is_decided = |it: &&Season| it.round == round && it.stage == Stage::Decided;
         if let Some(mut season) = self.season(order).filter(is_decided).cloned() {
-            // `AtRest` means that no purchase or cancellation is in progress.
-            season.stage = Stage::AtRest;
+            // `Settled` means that no purchase or cancellation is in progress.
+            season.stage = Stage::Settled;
             self.put_season(order, season);
         }
         // A chargeback that arrived during the round can only be acted on now.

@@ -39,7 +39,7 @@ impl EventQuery for GetOverview {
         let offers = &sale.extensions.renewals.offers;
         Ok(Overview {
             is_over: sale.phase() == Phase::Closed
-                || sale.after_sale_header().fate == EventStatus::Cancelled,
+                || sale.after_sale_header().status == EventStatus::Cancelled,
             shows_season_code: sale.options().shows_season_code,
             renewal: offers.period.clone(),
             offered: offers.all.len() as u32,
@@ -89,7 +89,7 @@ impl EventQuery for GetPart {
             places,
             total: priced.as_ref().map_or(0, |it| it.price.total),
             currency: priced
-                .map(|it| it.by.list.currency.clone())
+                .map(|it| it.price_list.list.currency.clone())
                 .unwrap_or_default(),
         })
     }

@@ -341,7 +341,7 @@ impl Round {
             sale.announce_dispute(self.order);
         } else {
             sale.settle_part((self.order, &mut season), refusal.is_none(), cx.changes)?;
-            season.stage = Stage::AtRest;
+            season.stage = Stage::Settled;
             sale.put_season(self.order, season);
         }
         Ok(())
@@ -375,7 +375,7 @@ impl Round {
         if sale.season(order) != self.record(sale) {
             return Err(Rejection::OrderIdInUse);
         }
-        if sale.after_sale_header().fate == EventStatus::Cancelled {
+        if sale.after_sale_header().status == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
         let held = sale.seating.check_hold(hold, partner)?;
@@ -410,7 +410,7 @@ impl Round {
         let amount = season.take_shares();
         sale.repay_season(order, &season, amount);
         season.round = season.round.max(self.number);
-        (season.stage, season.refusal) = (Stage::AtRest, None);
+        (season.stage, season.refusal) = (Stage::Settled, None);
         sale.put_season(order, season);
         Ok(())
     }

@@ -62,9 +62,9 @@ impl Seating {
 
     /// Returns the time beyond which a hold cannot be extended.
     pub(crate) fn latest_deadline_ms(&self, hold: &Hold) -> u64 {
-        let (_, life_max_ms) = self.hold_times(hold.channel);
+        let (_, lifetime_max_ms) = self.hold_times(hold.channel);
         hold.placed_at_ms
-            .saturating_add(life_max_ms.into())
+            .saturating_add(lifetime_max_ms.into())
             .max(hold.deadline_ms)
     }
 }

@@ -84,10 +84,11 @@ impl Seating {
 
     /// Returns whether a hold's lifetime exceeds the maximum that its channel can request.
     pub(crate) fn is_overlong(&self, hold: &Hold) -> bool {
-        let (_, life_max_ms) = self.hold_times(hold.channel);
+        let (_, lifetime_max_ms) = self.hold_times(hold.channel);
         // The rules may have been tightened since it was placed.
-        let life_max_ms = life_max_ms.max(crate::rules::SaleRules::default().hold_life_max_ms);
-        hold.deadline_ms.saturating_sub(hold.placed_at_ms) > u64::from(life_max_ms)
+        let lifetime_max_ms =
+            lifetime_max_ms.max(crate::rules::SaleRules::default().hold_lifetime_max_ms);
+        hold.deadline_ms.saturating_sub(hold.placed_at_ms) > u64::from(lifetime_max_ms)
     }
 
     /// Returns the log time at which the next hold expires.
@@ -129,12 +130,12 @@ impl Seating {
         now_ms: u64,
     ) -> Result<u64, Rejection> {
         let hold = &held.hold;
-        let (default_ms, life_max_ms) = self.hold_times(hold.channel);
+        let (default_ms, lifetime_max_ms) = self.hold_times(hold.channel);
         let ttl_ms = if ttl_ms == 0 { default_ms } else { ttl_ms };
         let deadline_ms = now_ms
             .saturating_add(u64::from(ttl_ms))
             .max(hold.deadline_ms);
-        let latest_deadline_ms = hold.placed_at_ms.saturating_add(life_max_ms.into());
+        let latest_deadline_ms = hold.placed_at_ms.saturating_add(lifetime_max_ms.into());
         // A hold that is already beyond the maximum may keep its deadline, but not extend it.
         if deadline_ms > latest_deadline_ms.max(hold.deadline_ms) && !planted(Bug::ExtensionPastCap)
         {
@@ -188,8 +189,8 @@ impl Seating {
     /// Adds a hold and its deadline.
     #[inline]
     pub(super) fn insert_hold(&mut self, hold: Hold) {
-        let life_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
-        let has_default_ttl = life_ms == u64::from(self.rules.hold_ttl_ms);
+        let lifetime_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
+        let has_default_ttl = lifetime_ms == u64::from(self.rules.hold_ttl_ms);
         let slot = self
             .deadlines
             .insert(hold.deadline_ms, hold.id, has_default_ttl);

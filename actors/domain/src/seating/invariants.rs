@@ -156,10 +156,10 @@ impl Seating {
         let detail = format!("{next:?} at {now_ms}");
         claim("nothing due remains", none_due, detail);
         for hold in holds() {
-            let life_ms = hold.deadline_ms - hold.placed_at_ms.min(hold.deadline_ms);
+            let lifetime_ms = hold.deadline_ms - hold.placed_at_ms.min(hold.deadline_ms);
             claim(
                 "a hold's lifetime is positive",
-                life_ms > 0,
+                lifetime_ms > 0,
                 format!("{:?}", hold.id),
             );
         }

@@ -270,10 +270,10 @@ impl Seating {
 
     /// Returns the default and the maximum lifetime of a hold in this channel.
     pub(super) fn hold_times(&self, channel: ChannelId) -> (u32, u32) {
-        let life_max_ms = self.rules.hold_life_max_ms;
+        let lifetime_max_ms = self.rules.hold_lifetime_max_ms;
         match self.corporate(channel) {
-            Some(terms) => (terms.hold_ms, terms.hold_ms.max(life_max_ms)),
-            None => (self.default_ttl_ms(channel), life_max_ms),
+            Some(terms) => (terms.hold_ms, terms.hold_ms.max(lifetime_max_ms)),
+            None => (self.default_ttl_ms(channel), lifetime_max_ms),
         }
     }
 

@@ -96,9 +96,9 @@ impl Seating {
             0 => self.default_ttl_ms(channel),
             ttl_ms => ttl_ms,
         };
-        if ttl_ms > self.rules.hold_life_max_ms {
-            let life_max_ms = u64::from(self.rules.hold_life_max_ms);
-            let latest_deadline_ms = now_ms.saturating_add(life_max_ms);
+        if ttl_ms > self.rules.hold_lifetime_max_ms {
+            let lifetime_max_ms = u64::from(self.rules.hold_lifetime_max_ms);
+            let latest_deadline_ms = now_ms.saturating_add(lifetime_max_ms);
             return Err(Rejection::ExtensionTooLong { latest_deadline_ms });
         }
         self.check_places(params)?;

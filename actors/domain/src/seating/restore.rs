@@ -16,7 +16,7 @@ use crate::seating::sold::{SoldNumber, SoldSeats};
 impl Seating {
     /// Adds a hold if its times are valid at `now_ms` and nothing else has claimed its seats.
     pub(crate) fn restore_hold(&mut self, hold: Hold, now_ms: u64) -> bool {
-        let life_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
+        let lifetime_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
         // A lifetime fits in 32 bits, except for staff reservations, which have no buyer, and for holds that a
         // two-phase commit has pinned.
         let may_be_reservation = Feature::HouseSeats.is_active_at(self.level)
@@ -24,7 +24,7 @@ impl Seating {
             && hold.deadline_ms <= crate::bounds::TIME_MAX_MS;
         let has_valid_times = hold.deadline_ms > now_ms
             && hold.placed_at_ms <= now_ms
-            && (life_ms <= u64::from(u32::MAX)
+            && (lifetime_ms <= u64::from(u32::MAX)
                 || may_be_reservation
                 || hold.deadline_ms == crate::bounds::PINNED_MS);
         let is_valid = has_valid_times

@@ -24,7 +24,7 @@ pub struct ChannelLimits {
     pub buyer_limit: u32,
     pub hold_seats_max: u32,
     pub hold_ttl_ms: u32,
-    pub hold_life_max_ms: u32,
+    pub hold_lifetime_max_ms: u32,
 }
 
 impl Seating {
@@ -104,7 +104,7 @@ impl Seating {
 
     pub(crate) fn channel_limits(&self, channel: ChannelId) -> ChannelLimits {
         let corporate = self.corporate(channel);
-        let (hold_ttl_ms, hold_life_max_ms) = self.hold_times(channel);
+        let (hold_ttl_ms, hold_lifetime_max_ms) = self.hold_times(channel);
         ChannelLimits {
             quota_left: if self.rules.channels.is_empty() {
                 u32::MAX
@@ -115,7 +115,7 @@ impl Seating {
             buyer_limit: corporate.map_or(self.rules.buyer_limit, |_| 0),
             hold_seats_max: corporate.map_or(self.rules.hold_seats_max, |terms| terms.tickets_max),
             hold_ttl_ms,
-            hold_life_max_ms,
+            hold_lifetime_max_ms,
         }
     }
 }

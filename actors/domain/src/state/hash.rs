@@ -61,8 +61,8 @@ impl SaleState {
     fn hash_without_extensions(&self) -> u64 {
         let mut base = self.legacy_hash();
         // `trail` is the audit log. Seeding with the previous hash chains the parts together.
-        if !self.trail.is_empty() {
-            base = xxh3_64_with_seed(&self.trail.to_bytes(), base);
+        if !self.audit_log.is_empty() {
+            base = xxh3_64_with_seed(&self.audit_log.to_bytes(), base);
         }
         // `legacy_hash` sorts the ended holds, so their actual order is hashed here if it differs.
         if self.ended != self.legacy_ended_holds() {
@@ -70,14 +70,14 @@ impl SaleState {
             base = xxh3_64_with_seed(&order, base);
         }
         let has_prices = !self.prices.lists.is_empty();
-        let has_ticket_codes = self.gate != TicketCodes::default();
+        let has_ticket_codes = self.ticket_codes != TicketCodes::default();
         let has_payments = !self.payments.is_empty();
         let has_feed = self.feed != FeedState::default();
         let has_seasons = !self.seasons.is_empty();
         // Without any of the remaining newer fields, the hash stays what earlier releases computed.
         if self.purposes.is_empty()
             && self.note.is_empty()
-            && self.office.is_none()
+            && self.after_sale.is_none()
             && self.vault.is_none()
             && !has_prices
             && !has_ticket_codes
@@ -104,20 +104,20 @@ impl SaleState {
             prices::hash_prices(&self.prices, &mut words);
         }
         if has_ticket_codes {
-            hash_ticket_codes(&self.gate, &mut words);
+            hash_ticket_codes(&self.ticket_codes, &mut words);
         }
         if has_payments {
             hash_all(&self.payments, &mut words, payments::hash_payment);
         }
         if has_feed {
             // `trials` counts the test-mode resets.
-            let FeedState { trials, later } = &self.feed;
-            words.add(u64::from(*trials));
-            hash_all(later, &mut words, |number, words| {
+            let FeedState { epoch, changes } = &self.feed;
+            words.add(u64::from(*epoch));
+            hash_all(changes, &mut words, |number, words| {
                 words.add(u64::from(*number))
             });
         }
-        if let Some(after_sale) = &self.office {
+        if let Some(after_sale) = &self.after_sale {
             after_sale.put(&mut words.buffer);
         }
         if has_seasons {
@@ -160,12 +160,12 @@ impl SaleState {
             // The first release lacked the remaining fields, so `hash` covers them.
             purposes: _,
             note: _,
-            trail: _,
+            audit_log: _,
             prices: _,
-            gate: _,
+            ticket_codes: _,
             payments: _,
             feed: _,
-            office: _,
+            after_sale: _,
             seasons: _,
             vault: _,
             extensions: _,
@@ -267,7 +267,7 @@ fn hash_seat(
 fn hash_rules(rules: &SaleRules, words: &mut WordHasher) {
     let SaleRules {
         hold_ttl_ms,
-        hold_life_max_ms,
+        hold_lifetime_max_ms,
         buyer_limit,
         hold_seats_max,
         shared_buyers: _,
@@ -276,7 +276,7 @@ fn hash_rules(rules: &SaleRules, words: &mut WordHasher) {
     } = rules;
     for word in [
         *hold_ttl_ms,
-        *hold_life_max_ms,
+        *hold_lifetime_max_ms,
         *buyer_limit,
         *hold_seats_max,
         u32::from(*test_mode),

@@ -45,13 +45,13 @@ pub enum StateError {
     /// A price list is inconsistent, or a price does not match its list or hold.
     Prices,
     /// A reissued ticket does not exist.
-    Gate,
+    TicketCodes,
     /// The audit records are out of order, or ahead of log time.
-    Trail,
+    AuditLog,
     Payments,
     Feed,
     /// The after-sale state is invalid.
-    Office,
+    AfterSale,
     /// A season ticket is a duplicate, or does not match its hold or order.
     Seasons,
     Vault,
@@ -73,10 +73,10 @@ impl core::fmt::Display for StateError {
             StateError::Ended => write!(f, "the list of ended holds is not valid"),
             StateError::Idempotency => write!(f, "the idempotency table is not valid"),
             StateError::Purposes => write!(f, "the purposes of blocked seats are not valid"),
-            StateError::Trail => write!(f, "the audit records are not valid"),
+            StateError::AuditLog => write!(f, "the audit records are not valid"),
             StateError::Prices => write!(f, "the prices are not valid"),
-            StateError::Gate => write!(f, "the reissued tickets are not valid"),
-            StateError::Office => write!(f, "the after-sale records are not valid"),
+            StateError::TicketCodes => write!(f, "the reissued tickets are not valid"),
+            StateError::AfterSale => write!(f, "the after-sale records are not valid"),
             StateError::Seasons => write!(f, "the season tickets are not valid"),
             StateError::Vault => write!(f, "the encrypted personal data is not valid"),
             StateError::Feed => write!(f, "the order changes are not valid"),
@@ -110,12 +110,12 @@ impl Sale {
             room,
             purposes,
             note,
-            trail: audit_log,
+            audit_log,
             prices,
-            gate: ticket_codes,
+            ticket_codes,
             payments,
             feed,
-            office: after_sale,
+            after_sale,
             seasons,
             vault,
             extensions,
@@ -132,14 +132,14 @@ impl Sale {
         }
         // The inventory defines which places form a ticket, so it must be set before anything is counted. It comes from
         // the newest policy in the event-wide settings (`desk`).
-        if let Some((_, policy)) = after_sale.as_ref().and_then(|it| it.desk.policies.last()) {
+        if let Some((_, policy)) = after_sale.as_ref().and_then(|it| it.header.policies.last()) {
             let section_roles = policy
                 .is_sound()
                 .then(|| sale.seating.check_inventory(&policy.inventory, &venue));
             sale.seating.set_roles(
                 section_roles
                     .and_then(Result::ok)
-                    .ok_or(StateError::Office)?,
+                    .ok_or(StateError::AfterSale)?,
             );
         }
         // Rebuild the seat states from blocks, holds and orders, and then compare them with the stored bitmaps.
@@ -157,10 +157,10 @@ impl Sale {
         }
         // The standing places of cancelled tickets stay taken while their visitors are inside. Each order's after-sale
         // record (*case*) lists them.
-        let cases = after_sale.iter().flat_map(|it| &it.cases);
-        for run in cases.flat_map(|(_, case)| case.occupied()) {
+        let records = after_sale.iter().flat_map(|it| &it.records);
+        for run in records.flat_map(|(_, after_sale_record)| after_sale_record.occupied()) {
             if !sale.seating.occupy_standing(*run) {
-                return Err(StateError::Office);
+                return Err(StateError::AfterSale);
             }
         }
         let mut sections = (0..).zip(&planes);
@@ -184,7 +184,7 @@ impl Sale {
         if let Some(room) = room {
             let secret = after_sale
                 .as_ref()
-                .and_then(|it| it.desk.room_options.alias_secret);
+                .and_then(|it| it.header.room_options.alias_secret);
             let room = WaitingRoom::restore(hash_seed, room, secret).map_err(StateError::Room)?;
             sale.room = Some(Box::new(room));
         }
@@ -195,7 +195,7 @@ impl Sale {
         let audit_times = audit_log.iter().map(|record| record.at_ms);
         // Appending the current time also rejects records from the future.
         if !audit_times.chain([now_ms]).is_sorted() {
-            return Err(StateError::Trail);
+            return Err(StateError::AuditLog);
         }
         sale.audit_log = audit_log.into_iter().collect();
         if !(sale.orders).restore_prices(prices, hash_seed, &sale.seating) {
@@ -204,17 +204,17 @@ impl Sale {
         sale.has_after_sale = after_sale.is_some() || sale.orders.prices().is_some();
         if let Some(after_sale) = after_sale {
             if !after_sale.is_valid() {
-                return Err(StateError::Office);
+                return Err(StateError::AfterSale);
             }
             for forfeit in &after_sale.forfeits {
-                let prices = sale.orders.prices_mut().ok_or(StateError::Office)?;
+                let prices = sale.orders.prices_mut().ok_or(StateError::AfterSale)?;
                 prices.forfeit(forfeit.clone());
             }
             *sale.after_sale = AfterSale::new(hash_seed, after_sale);
         }
         let ticket_count = |number| Some(sale.issued_ticket_count(sale.orders.nth(number)?));
         if !ticket_codes.is_valid(ticket_count) {
-            return Err(StateError::Gate);
+            return Err(StateError::TicketCodes);
         }
         sale.ticket_codes = ticket_codes;
         if !sale.orders.restore_feed(feed) {

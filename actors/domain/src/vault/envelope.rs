@@ -18,7 +18,7 @@ pub struct Envelope {
     /// The fields, encrypted under that key.
     pub sealed: Vec<u8>,
     /// A keyed hash of the exact contents, for testing equality.
-    pub print: Tag,
+    pub fingerprint: Tag,
     pub tags: Tags,
 }
 
@@ -44,7 +44,7 @@ pub struct Tags {
     pub answers_at: Option<u16>,
 }
 
-stored!(Envelope: master key sealed print tags);
+stored!(Envelope: master key sealed fingerprint tags);
 
 /// In the place of `invoice_to`, these bits announce `answers_at`, which is in the remaining ones.
 const ANSWERS: Tag = Tag::MAX << 16;
@@ -122,7 +122,7 @@ impl Envelope {
     /// outlive an erasure and must not identify a person.
     pub(crate) fn for_request_hash(&self) -> Envelope {
         Envelope {
-            print: self.print & 0xffff,
+            fingerprint: self.fingerprint & 0xffff,
             ..Envelope::default()
         }
     }

@@ -96,8 +96,7 @@ impl WaitingRoom {
             VisitorPhase::Admitted => {
                 let spent = self.passes.remove(&number).map_or(0, |pass| pass.spent);
                 if spent == 0 {
-                    self.visitor_counts.at_the_desk =
-                        self.visitor_counts.at_the_desk.saturating_sub(1);
+                    self.visitor_counts.active = self.visitor_counts.active.saturating_sub(1);
                 }
                 self.drop_stale_expiries();
             }

@@ -59,7 +59,7 @@ pub struct AdmissionLimits {
     /// The maximum number of admissions per minute.
     pub per_minute: Option<u32>,
     /// The maximum number of visitors with an unused pass.
-    pub at_the_desk: Option<u32>,
+    pub max_active: Option<u32>,
     /// The maximum 99th-percentile latency of holds.
     pub hold_ms: u32,
 }
@@ -68,7 +68,7 @@ impl Default for AdmissionLimits {
     fn default() -> AdmissionLimits {
         AdmissionLimits {
             per_minute: None,
-            at_the_desk: None,
+            max_active: None,
             hold_ms: 250,
         }
     }
@@ -82,7 +82,7 @@ pub struct LoadSample<'a> {
     /// The number of visitors admitted. Each gets a *pass*, which lets them hold tickets.
     pub released: u64,
     /// The number of visitors with an unused pass.
-    pub at_the_desk: u64,
+    pub active: u64,
     /// The admission time of each visitor who has used their pass since the last sample.
     pub used: &'a [u64],
     /// The number of passes used, and of tickets taken with them.
@@ -95,20 +95,20 @@ pub struct LoadSample<'a> {
     /// The latency of holds since the last sample, or 0 if there were none.
     pub hold_p99_ms: u32,
     /// The lifetime of a pass, and the number of tickets that it covers.
-    pub pass_life_ms: u32,
+    pub pass_ttl_ms: u32,
     pub pass_tickets: u16,
     /// The number of visitors who were admitted within the last `choosing_ms`.
     pub let_in_lately: u64,
 }
 
 /// Returns how long a newly admitted visitor is expected to need to choose seats.
-pub fn choosing_ms(pass_life_ms: u32) -> u64 {
-    ratio(pass_life_ms.into(), CHOOSING_SHARE, WHOLE).min(CHOOSING_MAX_MS)
+pub fn choosing_ms(pass_ttl_ms: u32) -> u64 {
+    ratio(pass_ttl_ms.into(), CHOOSING_SHARE, WHOLE).min(CHOOSING_MAX_MS)
 }
 
 impl LoadSample<'_> {
     fn choosing_ms(&self) -> u64 {
-        choosing_ms(self.pass_life_ms)
+        choosing_ms(self.pass_ttl_ms)
     }
 }
 
@@ -193,7 +193,7 @@ impl AdmissionPacer {
         self.show_ups.set_choosing_time(sample.choosing_ms());
         self.show_ups.advance(sample.at_ms);
         if self.was_paused {
-            self.show_ups.drop_interrupted(sample.pass_life_ms);
+            self.show_ups.drop_interrupted(sample.pass_ttl_ms);
         }
         for admitted_ms in sample.used {
             self.show_ups.use_pass(*admitted_ms);
@@ -246,7 +246,7 @@ impl AdmissionPacer {
             self.show_ups.use_pass(*admitted_ms);
         }
         self.show_ups.skip_time(sample.at_ms);
-        self.show_ups.drop_interrupted(sample.pass_life_ms);
+        self.show_ups.drop_interrupted(sample.pass_ttl_ms);
         // Move the reference times forward, as if the pause had not happened.
         let halted_ms = sample.at_ms.saturating_sub(last_ms);
         self.began_ms = self.began_ms.saturating_add(halted_ms);
@@ -305,8 +305,8 @@ impl AdmissionPacer {
 
     /// Returns how many more visitors the ticket supply and the operator's ceiling allow.
     fn headroom(&self, sample: &LoadSample<'_>) -> u64 {
-        let by_operator = self.ceilings.at_the_desk.map_or(u64::MAX, |limit| {
-            u64::from(limit).saturating_sub(sample.at_the_desk)
+        let by_operator = self.ceilings.max_active.map_or(u64::MAX, |limit| {
+            u64::from(limit).saturating_sub(sample.active)
         });
         if sample.free == 0 {
             return 0;
@@ -327,7 +327,7 @@ impl AdmissionPacer {
         let excess = ratio(self.capacity, EXCESS_MS, WHOLE.saturating_mul(1000));
         let excess = excess.min(ratio(sample.uses, EXCESS_SHARE_MAX, WHOLE));
         // The estimate does not know about expired passes, so cap it by the actual number of unused ones.
-        let expected = self.show_ups.expected().min(sample.at_the_desk);
+        let expected = self.show_ups.expected().min(sample.active);
         let more = passes.saturating_add(excess).saturating_sub(expected);
         by_operator.min(ratio(more, ONE, self.turnout()))
     }
@@ -350,12 +350,12 @@ impl AdmissionPacer {
     /// Returns how many visitors with an unused pass may still be choosing.
     fn still_choosing(&self, sample: &LoadSample<'_>) -> u64 {
         if sample.at_ms >= self.began_ms.saturating_add(sample.choosing_ms()) {
-            self.show_ups.choosing().min(sample.at_the_desk)
+            self.show_ups.choosing().min(sample.active)
         } else if self.was_paused {
             // `let_in_lately` uses log time, which kept running during the pause.
-            sample.at_the_desk
+            sample.active
         } else {
-            sample.at_the_desk.min(sample.let_in_lately)
+            sample.active.min(sample.let_in_lately)
         }
     }
 

@@ -31,10 +31,10 @@ impl WaitingRoom {
 
     /// Returns the recent admission rate, in thousandths of a visitor per second.
     pub fn recent_rate(&self, now_ms: u64) -> u64 {
-        let life_ms = u64::from(self.plan.pass_life_ms);
+        let lifetime_ms = u64::from(self.plan.pass_ttl_ms);
         // Only expiry times are stored. A pass issued after `now - RECENT_MS` expires after that time plus its
         // lifetime.
-        let since = now_ms.saturating_add(life_ms).saturating_sub(RECENT_MS);
+        let since = now_ms.saturating_add(lifetime_ms).saturating_sub(RECENT_MS);
         let admitted = self.count_expiring_after(since);
         // Convert from visitors per millisecond to thousandths of a visitor per second.
         admitted
@@ -45,7 +45,7 @@ impl WaitingRoom {
 
     /// Returns the rate at which a new leader resumes: `recent_rate`, without the time before the first active pass.
     pub fn resume_rate(&self, now_ms: u64) -> u64 {
-        let ends_ms = now_ms.saturating_add(self.plan.pass_life_ms.into());
+        let ends_ms = now_ms.saturating_add(self.plan.pass_ttl_ms.into());
         let first = self.expiries.front();
         let age_ms = first.map_or(RECENT_MS, |(first_ms, _)| ends_ms.saturating_sub(*first_ms));
         self.recent_rate(now_ms)
@@ -59,7 +59,7 @@ impl WaitingRoom {
     /// They are expected to exceed their party size as much as earlier visitors did. The estimate is 0 until most passes
     /// have been used, because the first buyers may all be bots.
     pub fn unwanted_tickets(&self, now_ms: u64) -> u64 {
-        let unused = self.visitor_counts.at_the_desk;
+        let unused = self.visitor_counts.active;
         if (self.passes.len() as u64).saturating_sub(unused) < unused.max(PARTIES_MIN) {
             return 0;
         }
@@ -92,9 +92,9 @@ impl WaitingRoom {
 
     /// Returns the expiry of a pass whose time to choose ends now.
     fn choosing_expiry_ms(&self, now_ms: u64) -> u64 {
-        let life_ms = self.plan.pass_life_ms;
-        let ends_ms = now_ms.saturating_add(life_ms.into());
-        ends_ms.saturating_sub(super::pace::choosing_ms(life_ms))
+        let lifetime_ms = self.plan.pass_ttl_ms;
+        let ends_ms = now_ms.saturating_add(lifetime_ms.into());
+        ends_ms.saturating_sub(super::pace::choosing_ms(lifetime_ms))
     }
 
     /// Counts the passes that expire after a time, and so were issued less than one pass lifetime before it.
@@ -178,7 +178,7 @@ impl WaitingRoom {
         };
         // `at_the_desk` counts the active passes with no tickets charged, so the first charge removes this one.
         if pass.spent == 0 && tickets > 0 {
-            self.visitor_counts.at_the_desk = self.visitor_counts.at_the_desk.saturating_sub(1);
+            self.visitor_counts.active = self.visitor_counts.active.saturating_sub(1);
         }
         pass.spent = pass.spent.saturating_add(tickets);
     }
@@ -197,7 +197,7 @@ impl WaitingRoom {
         };
         // If all its tickets come back, the pass counts as unused again.
         if pass.spent > 0 && pass.spent <= tickets {
-            self.visitor_counts.at_the_desk = self.visitor_counts.at_the_desk.saturating_add(1);
+            self.visitor_counts.active = self.visitor_counts.active.saturating_add(1);
         }
         pass.spent = pass.spent.saturating_sub(tickets);
     }
@@ -208,7 +208,7 @@ impl WaitingRoom {
         };
         let phase = match pass.spent {
             0 => {
-                self.visitor_counts.at_the_desk = self.visitor_counts.at_the_desk.saturating_sub(1);
+                self.visitor_counts.active = self.visitor_counts.active.saturating_sub(1);
                 self.visitor_counts.expired = self.visitor_counts.expired.saturating_add(1);
                 VisitorPhase::Expired
             }

@@ -226,7 +226,7 @@ impl WaitingRoom {
             joined,
             waiting,
             released: _,
-            at_the_desk: _,
+            active: _,
             served,
             expired,
             left,
@@ -277,8 +277,7 @@ impl WaitingRoom {
                     self.expiries.push_back((ends_ms, *number));
                     // `at_the_desk` counts the admitted visitors with an unused pass.
                     if spent == 0 {
-                        self.visitor_counts.at_the_desk =
-                            self.visitor_counts.at_the_desk.saturating_add(1);
+                        self.visitor_counts.active = self.visitor_counts.active.saturating_add(1);
                     }
                 }
                 None if visitor.phase() != VisitorPhase::Admitted => {}

@@ -23,7 +23,7 @@ impl Party {
             seats: &[],
             sections: &[],
             token: None,
-            wishes: None,
+            options: None,
         }
     }
 
@@ -253,7 +253,7 @@ impl Sale {
                 let cmd = PlaceHold {
                     lines: core::slice::from_ref(line),
                     sections: section_list.as_slice(),
-                    wishes: Some(&options),
+                    options: Some(&options),
                     ..party.to_hold()
                 };
                 let pick = |sale: &mut Sale, cmd: &PlaceHold<'_>| {

@@ -51,7 +51,7 @@ fn any_rules(rng: &mut Rng) -> SaleRules {
     let channels = channels.collect();
     SaleRules {
         hold_ttl_ms: any_int(rng) as u32,
-        hold_life_max_ms: u32::MAX - rng.below(3) as u32,
+        hold_lifetime_max_ms: u32::MAX - rng.below(3) as u32,
         buyer_limit: any_int(rng) as u32,
         hold_seats_max: any_int(rng) as u32,
         shared_buyers: rng.one_in(2),

@@ -127,7 +127,7 @@ pub fn rules(rng: &mut Rng, venue: &Venue) -> SaleRules {
         .collect();
     SaleRules {
         hold_ttl_ms: 1 + rng.below(2_000) as u32,
-        hold_life_max_ms: 2_000 + rng.below(4_000) as u32,
+        hold_lifetime_max_ms: 2_000 + rng.below(4_000) as u32,
         buyer_limit: if rng.one_in(2) {
             0
         } else {

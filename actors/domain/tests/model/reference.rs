@@ -307,11 +307,11 @@ impl Reference {
         });
         let total = capacities.sum::<u64>() - self.retired.len() as u64;
         let bad_channel = |channel: &ChannelRules| {
-            channel.floor > channel.cap || channel.hold_ttl_ms > rules.hold_life_max_ms
+            channel.floor > channel.cap || channel.hold_ttl_ms > rules.hold_lifetime_max_ms
         };
         let sorted = rules.channels.is_sorted_by(|a, b| a.channel < b.channel);
         if rules.hold_ttl_ms == 0
-            || rules.hold_ttl_ms > rules.hold_life_max_ms
+            || rules.hold_ttl_ms > rules.hold_lifetime_max_ms
             || rules.hold_seats_max == 0
             || !sorted
             || rules.channels.iter().any(bad_channel)
@@ -484,7 +484,7 @@ impl Reference {
         let at = self.find_hold(step, id)?;
         let deadline_ms = self.now_ms + self.ttl_ms(self.holds[at].channel, ttl_ms);
         let latest_deadline_ms =
-            self.holds[at].placed_at_ms + u64::from(self.rules.hold_life_max_ms);
+            self.holds[at].placed_at_ms + u64::from(self.rules.hold_lifetime_max_ms);
         if deadline_ms > self.holds[at].deadline_ms {
             if deadline_ms > latest_deadline_ms {
                 return Err(Rejection::ExtensionTooLong { latest_deadline_ms });
@@ -634,8 +634,8 @@ impl Reference {
             });
         }
         let ttl_ms = self.ttl_ms(step.channel, ttl_ms);
-        if ttl_ms > u64::from(self.rules.hold_life_max_ms) {
-            let latest_deadline_ms = self.now_ms + u64::from(self.rules.hold_life_max_ms);
+        if ttl_ms > u64::from(self.rules.hold_lifetime_max_ms) {
+            let latest_deadline_ms = self.now_ms + u64::from(self.rules.hold_lifetime_max_ms);
             return Err(Rejection::ExtensionTooLong { latest_deadline_ms });
         }
         self.check_seats(seats)?;

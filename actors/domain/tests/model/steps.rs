@@ -106,7 +106,7 @@ impl Action {
                 sections,
             } => Command::PlaceHold(PlaceHold {
                 token: None,
-                wishes: None,
+                options: None,
                 hold: HoldId(*hold),
                 buyer: BuyerId(*buyer),
                 ttl_ms: *ttl_ms,

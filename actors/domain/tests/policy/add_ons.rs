@@ -68,7 +68,7 @@ fn each_qualifying_ticket_allows_one_add_on_across_orders_and_holds() {
             lines: &camping(quantity),
             seats: &[],
             sections: &[],
-            wishes: None,
+            options: None,
             by_post: false,
         };
         assert_eq!(event.apply(Command::ChangeHold(change)).err(), refusal);
@@ -99,7 +99,7 @@ fn preview_of_a_cancellation_includes_later_add_ons() {
         .unwrap();
     event.run(crate::policy::plan::cancel(sunday));
     event.run(Service::SweepOrders);
-    let refunded = [passes, camping].map(|it| event.sale.case(it).unwrap().returned);
+    let refunded = [passes, camping].map(|it| event.sale.after_sale_record(it).unwrap().returned);
     assert_eq!(
         Vec::from_iter(preview.orders.iter().map(|it| it.refund)),
         refunded
@@ -147,7 +147,7 @@ fn staff_refund_of_a_ticket_refunds_an_unused_add_on_and_voids_a_used_one() {
     assert!(event.enters(later, 1, "camp", "2083-07-09T13:00+02:00"));
     for place in [0, 1] {
         take_back(&mut event, passes, place);
-        assert_eq!(event.sale.case(later).unwrap().returned, 3_700);
+        assert_eq!(event.sale.after_sale_record(later).unwrap().returned, 3_700);
     }
     assert_eq!(event.sale.tickets(later), Err(Rejection::OrderCancelled));
 }

@@ -36,7 +36,7 @@ fn change(hold: HoldId, lines: &[HoldLine]) -> ChangeHold<'_> {
         lines,
         seats: &[],
         sections: &[],
-        wishes: None,
+        options: None,
         by_post: false,
     }
 }
@@ -85,7 +85,7 @@ fn change_equals_a_release_and_a_new_hold_or_changes_nothing() {
                 ..PurchaseOptions::default()
             };
             let change = ChangeHold {
-                wishes: Some(&options),
+                options: Some(&options),
                 ..change(hold, &lines)
             };
             // The model releases the hold and places a new one with the same contents.
@@ -245,8 +245,8 @@ fn with_high_demand(policy: &str) -> Shop {
     let mut shop = with_real_names(NEWEST_LEVEL, policy);
     // Set the flag directly, because its command requires a waiting room, which is irrelevant here.
     let mut state = shop.sale.export();
-    let after_sale = state.office.as_mut().unwrap();
-    after_sale.desk.room_options.is_high_demand = true;
+    let after_sale = state.after_sale.as_mut().unwrap();
+    after_sale.header.room_options.is_high_demand = true;
     shop.sale = onsale_domain::Sale::restore(state).unwrap();
     shop
 }

@@ -49,7 +49,7 @@ fn hold(shop: &mut Shop, quantity: u16) -> HoldId {
         seats: &[],
         sections: &[],
         token: None,
-        wishes: None,
+        options: None,
     }));
     hold
 }

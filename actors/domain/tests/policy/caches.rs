@@ -75,7 +75,7 @@ fn a_sale_with_caches_decides_like_one_without() {
                 seats: &[],
                 sections: &[],
                 token: None,
-                wishes: (rng.below(3) == 0).then_some(&children),
+                options: (rng.below(3) == 0).then_some(&children),
             };
             replicas.run(2 * number, Command::PlaceHold(place));
             let end = match rng.below(4) {

@@ -65,7 +65,7 @@ fn purge_after_days(shop: &mut Shop, days: u64) -> u32 {
 fn confirmations(sale: &Sale) -> usize {
     let entries = (0..).map_while(|number| sale.outbox_entry(number));
     entries
-        .filter(|entry| matches!(entry.what, OutboxTopic::Addressed { .. }))
+        .filter(|entry| matches!(entry.topic, OutboxTopic::Addressed { .. }))
         .count()
 }
 
@@ -73,7 +73,7 @@ fn confirmations(sale: &Sale) -> usize {
 pub fn guest_messages(sale: &Sale) -> Vec<(OutboxTopic, Arc<Envelope>)> {
     let entries = (0..).map_while(|number| sale.outbox_entry(number));
     entries
-        .filter_map(|entry| Some((entry.what, Arc::clone(&sale.guest(entry)?.envelope))))
+        .filter_map(|entry| Some((entry.topic, Arc::clone(&sale.guest(entry)?.envelope))))
         .collect()
 }
 
@@ -204,8 +204,8 @@ fn ticket_is_sent_again_once_when_it_gets_a_name() {
             by_staff: false,
         });
     }
-    let topics =
-        (before..shop.sale.outbox_len()).map(|number| shop.sale.outbox_entry(number).unwrap().what);
+    let topics = (before..shop.sale.outbox_len())
+        .map(|number| shop.sale.outbox_entry(number).unwrap().topic);
     assert_eq!(Vec::from_iter(topics), [OutboxTopic::HolderNamed { place }]);
 }
 
@@ -256,7 +256,7 @@ fn visitors_are_notified_of_their_turn_and_of_returned_tickets() {
         open_at_ms: shop.now_ms + 1,
         seed: Seed([1; 32]),
         waits_for_beacon: false,
-        pass_life_ms: 60_000,
+        pass_ttl_ms: 60_000,
         pass_tickets: 3,
         ceilings: Default::default(),
         lanes: vec![LaneRules {

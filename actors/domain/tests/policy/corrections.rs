@@ -158,5 +158,5 @@ fn correction_before_payment_reaches_the_order() {
     assert_eq!(owned(&shop, "typo"), None);
     shop.pay(order);
     assert_eq!(shop.sale.contact(order), Some(&email("ada")));
-    assert_eq!(shop.sale.case(order).unwrap().email_changes, 1);
+    assert_eq!(shop.sale.after_sale_record(order).unwrap().email_changes, 1);
 }

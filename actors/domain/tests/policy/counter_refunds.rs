@@ -35,7 +35,7 @@ fn envelope() -> Option<Arc<Envelope>> {
         master: 1,
         key: vec![2],
         sealed: vec![3],
-        print: 4,
+        fingerprint: 4,
         ..Envelope::default()
     }))
 }

@@ -1,6 +1,6 @@
 //! Tests entry rules, and scans that offline devices upload later.
 //!
-//! An `EntryViolation` is the reason why a scan is refused. In it, a `way` is the index of an entry rule, and `NoWay` means
+//! An `EntryViolation` is the reason why a scan is refused. In it, a `way` is the index of an entry rule, and `NoRule` means
 //! that no rule covers the ticket.
 
 use onsale_domain::TicketNumber;
@@ -79,7 +79,7 @@ fn refusal_reports_the_closest_matching_rule() {
     );
     assert_eq!(
         check_entry(rules, "adult", &[scan("northwest", START_MS)]),
-        Err(EntryViolation::Door { way: 1 })
+        Err(EntryViolation::Door { rule: 1 })
     );
     assert_eq!(
         check_entry(rules, "adult", &[scan("north", 1), scan("south", START_MS)]),
@@ -87,11 +87,11 @@ fn refusal_reports_the_closest_matching_rule() {
     );
     assert_eq!(
         check_entry(rules, "child", &[scan("north", START_MS)]),
-        Err(EntryViolation::NoWay)
+        Err(EntryViolation::NoRule)
     );
     assert_eq!(
         check_entry("{ sections = \"B\" }", "adult", &[scan("a", 1)]),
-        Err(EntryViolation::NoWay)
+        Err(EntryViolation::NoRule)
     );
 }
 

@@ -97,7 +97,7 @@ fn pending_gift_is_refunded_to_its_giver_and_its_invitee_gets_no_code() {
     let before = shop.sale.outbox_len();
     postpone(&mut shop);
     let mut entries = (before..shop.sale.outbox_len()).filter_map(|it| shop.sale.outbox_entry(it));
-    assert!(entries.all(|entry| !entry.what.is_for_guest()));
+    assert!(entries.all(|entry| !entry.topic.is_for_guest()));
     assert!(shop.refund(order, &[]).unwrap() > 0);
     assert_eq!(
         shop.apply(accept(order, gift)),

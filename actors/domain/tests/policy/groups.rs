@@ -98,7 +98,7 @@ fn incomplete_group_is_fully_refunded_at_its_founders_deadline() {
     );
     sweep(&mut event);
     assert_eq!(
-        orders.map(|order| event.sale.case(order).unwrap().returned),
+        orders.map(|order| event.sale.after_sale_record(order).unwrap().returned),
         // The ticket price and the fee, in cents.
         [15_200; 3]
     );

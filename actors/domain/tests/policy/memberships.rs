@@ -73,7 +73,7 @@ fn check_out(shop: &mut Shop, quantity: u16) -> Result<OrderId, Rejection> {
         seats: &[],
         sections: &[],
         token: None,
-        wishes: None,
+        options: None,
     }))?;
     let (order, provider) = (OrderId(hold.0), charge().provider);
     shop.run(Command::StartPayment {

@@ -121,7 +121,7 @@ fn replaced_policy_drops_its_long_calendar_and_its_tickets_still_admit() {
             .policy_of_order(order)
             .unwrap()
             .entry
-            .ways
+            .rules
             .is_empty()
     );
     assert!(!event.enters(order, 0, "door", "2083-03-02T10:00+01:00"));

@@ -111,15 +111,17 @@ impl Case {
                     "entry = [{ types = 'child' }, { sections = 'A', types = 'adult' }]",
                 );
                 // End either the adults' rule, which covers our tickets, or the children's.
-                policy.entry.ways[usize::from(situation == "entry ended")].until_ms = now_ms;
+                policy.entry.rules[usize::from(situation == "entry ended")].until_ms = now_ms;
             }
             "other type" => policy = policy_with("entry.types = 'child'"),
             "other section" => policy = policy_with("entry.sections = 'B'"),
             // The rule allows only Sundays (bit 6). It is Monday, and the rule ends on Friday.
             "weekday passed" => {
                 policy = policy_with("entry.types = 'adult'");
-                (policy.entry.ways[0].weekdays, policy.entry.ways[0].until_ms) =
-                    (1 << 6, now_ms + 4 * DAY_MS);
+                (
+                    policy.entry.rules[0].weekdays,
+                    policy.entry.rules[0].until_ms,
+                ) = (1 << 6, now_ms + 4 * DAY_MS);
             }
             "a day later" => policy.starts_at_ms = now_ms - DAY_MS,
             "before window" | "after window" => {
@@ -157,7 +159,7 @@ impl Case {
                     open_at_ms: now_ms + 1,
                     seed: Seed([1; 32]),
                     waits_for_beacon: false,
-                    pass_life_ms: 600_000,
+                    pass_ttl_ms: 600_000,
                     pass_tickets: 4,
                     ceilings: Default::default(),
                     lanes: vec![LaneRules {
@@ -256,7 +258,7 @@ impl Case {
                     partner: PARTNER,
                     channel,
                     buyer: BUYER,
-                    wishes: &PurchaseOptions::default(),
+                    options: &PurchaseOptions::default(),
                     spots: &[PriceLocation {
                         category: 0,
                         section: Some(0),
@@ -284,7 +286,7 @@ impl Case {
             seats: &[],
             sections: &[],
             token: None,
-            wishes: None,
+            options: None,
         };
         // The key has the layout of a UUIDv7: time, version, unique bits.
         let key = IdempotencyKey(u128::from(self.shop.now_ms) << 80 | 7 << 76 | 900);

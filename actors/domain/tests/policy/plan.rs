@@ -222,7 +222,10 @@ fn cancelled_day_refunds_its_tickets_and_optionally_passes_with_their_add_ons() 
             sections_of(&event, order),
             Vec::from_iter(remaining.iter().map(|it| event.section(it)))
         );
-        assert_eq!(event.sale.case(order).unwrap().returned, euros * 100);
+        assert_eq!(
+            event.sale.after_sale_record(order).unwrap().returned,
+            euros * 100
+        );
         event.run(set(sunday, SectionStatus::Open, false));
         assert_eq!(["Sunday", "Weekend"].map(|it| event.left(it)), [0, 0]);
     }
@@ -245,10 +248,10 @@ fn kept_pass_is_notified_once_of_each_cancelled_day() {
         ("Friday", 2, 0),
     ] {
         event.run(set(event.section(day), SectionStatus::Cancelled, true));
-        let outbox = event.sale.export().office.unwrap().news;
+        let outbox = event.sale.export().after_sale.unwrap().outbox;
         let sent = outbox
             .iter()
-            .filter(|it| it.what == onsale_domain::after_sale::OutboxTopic::PassShortened);
+            .filter(|it| it.topic == onsale_domain::after_sale::OutboxTopic::PassShortened);
         assert_eq!(Vec::from_iter(sent.map(|it| it.subject)), vec![1; notices]);
         assert_eq!(
             event.sale.cancelled_days(event.section("Weekend")).count(),

@@ -86,7 +86,7 @@ fn add_ons_count_only_for_rules_that_ask_for_them() {
                 partner: PARTNER,
                 channel: ChannelId(1),
                 buyer: BuyerId(1),
-                wishes: &PurchaseOptions {
+                options: &PurchaseOptions {
                     tickets: tickets.into(),
                     ..PurchaseOptions::default()
                 },
@@ -199,7 +199,7 @@ fn quote_without_a_section_uses_the_slots_on_sale() {
             partner: PARTNER,
             channel: ChannelId(1),
             buyer: BuyerId(1),
-            wishes: &PurchaseOptions::default(),
+            options: &PurchaseOptions::default(),
             spots: &[PriceLocation {
                 category: 0,
                 section: None,

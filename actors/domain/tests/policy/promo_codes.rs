@@ -71,7 +71,7 @@ fn hold_one(shop: &mut Shop, kind: &str, codes: &str) -> Result<(i64, Vec<CodeSt
         seats: &[],
         sections: &[],
         token: None,
-        wishes: Some(&options),
+        options: Some(&options),
     }))?;
     let price = shop.sale.price_of_hold(hold).unwrap().price;
     Ok((
@@ -246,7 +246,7 @@ fn large_list_can_change_any_number_of_times_from_level_3() {
     // Only the ten orders after the upgrade are counted. Old versions are abridged, but must give the same refunds.
     assert_eq!(uses(shop, "coupon", "TEN"), 10);
     let oldest = shop.sale.price_of_order(orders[0]).unwrap();
-    assert!(oldest.by.is_abridged());
+    assert!(oldest.price_list.is_abridged());
     let refunds: Vec<_> = orders
         .iter()
         .map(|order| shop.refund(*order, &[0]).unwrap())

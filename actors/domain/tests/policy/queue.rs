@@ -52,7 +52,7 @@ fn with_lobby(level: u32) -> Shop {
         open_at_ms: shop.now_ms + 1,
         seed: Seed([1; 32]),
         waits_for_beacon: false,
-        pass_life_ms: 60_000,
+        pass_ttl_ms: 60_000,
         pass_tickets: 8,
         ceilings: Default::default(),
         lanes: vec![LaneRules {

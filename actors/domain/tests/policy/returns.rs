@@ -181,7 +181,7 @@ fn postponement_offers_earlier_buyers_a_refund_until_the_deadline() {
     shop.run(Service::SweepOrders);
     let notices = (0..)
         .map_while(|at| shop.sale.outbox_entry(at))
-        .filter(|entry| entry.what == OutboxTopic::EventMoved);
+        .filter(|entry| entry.topic == OutboxTopic::EventMoved);
     assert_eq!((notices.count(), shop.owed(order)), (1, 0));
     assert_eq!(shop.refund(order, &[0]), Ok(11_000));
     assert!(shop.refund(later, &[]).is_err());

@@ -49,7 +49,9 @@ fn total(shop: &Shop, order: OrderId) -> i64 {
 
 /// Returns the refunded amount from the order's `case`, its after-sale record.
 fn total_refunded(shop: &Shop, order: OrderId) -> i64 {
-    shop.sale.case(order).map_or(0, |case| case.returned)
+    shop.sale
+        .after_sale_record(order)
+        .map_or(0, |record| record.returned)
 }
 
 fn buy_in_cash(shop: &mut Shop, quantity: u16, code: &str) -> OrderId {
@@ -283,7 +285,7 @@ fn a_lost_dispute_takes_back_the_resale_profit() {
         let buyer = resell(&mut shop, seller, 20_000).unwrap();
         shop.sale.raise_level(dispute_level);
         lose_dispute(&mut shop, buyer, 20_000);
-        assert_eq!(shop.sale.case(seller).unwrap().profit, profit);
+        assert_eq!(shop.sale.after_sale_record(seller).unwrap().profit, profit);
         assert_eq!(
             shares(&shop).iter().any(|it| it.0 == Account::Organiser),
             profit > 0

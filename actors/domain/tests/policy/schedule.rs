@@ -24,7 +24,7 @@ fn end_entry(shop: &mut Shop, ends_ms: &[u64]) {
         ..EntryRule::default()
     };
     let mut policy = Policy::default();
-    policy.entry.ways = (0..).zip(ends_ms).map(rule).collect();
+    policy.entry.rules = (0..).zip(ends_ms).map(rule).collect();
     shop.run(Service::SetPolicy {
         policy: Arc::new(policy),
     });
@@ -90,7 +90,7 @@ fn best_available_skips_sections_whose_entry_has_ended() {
             seats: &[],
             sections: &[],
             token: None,
-            wishes: None,
+            options: None,
         };
         shop.apply(Command::PlaceHold(place))?;
         Ok(shop.sale.hold(hold).unwrap().seats.as_slice()[0].section)

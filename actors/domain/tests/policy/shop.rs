@@ -174,7 +174,7 @@ impl Shop {
             seats: &[],
             sections: &[],
             token: None,
-            wishes: Some(&options),
+            options: Some(&options),
         };
         self.run(Command::PlaceHold(place));
         hold

@@ -79,7 +79,7 @@ fn cancelled_section_ends_the_wait_for_a_transfer() {
     let stage = onsale_domain::after_sale::SlowPaymentStage::Cancelled;
     let order = order.0.to_be_bytes();
     let topic = onsale_domain::after_sale::OutboxTopic::SlowPayment { order, stage };
-    assert_eq!(last.what, topic);
+    assert_eq!(last.topic, topic);
 }
 
 #[test]

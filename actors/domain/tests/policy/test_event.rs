@@ -252,7 +252,7 @@ impl TestEvent {
             seats: &seats,
             sections: &sections,
             token: None,
-            wishes: Some(&options),
+            options: Some(&options),
         };
         self.apply(Command::PlaceHold(place)).map(|_| hold)
     }
@@ -280,7 +280,10 @@ impl TestEvent {
     /// Returns the tickets at `places` (all, if empty) under the policy. The result is the amount refunded.
     pub fn refund(&mut self, order: OrderId, places: &[u16]) -> Result<i64, Rejection> {
         // An order's `case` is its after-sale record, and `returned` its refunds so far.
-        let returned = |sale: &Sale| sale.case(order).map_or(0, |case| case.returned);
+        let returned = |sale: &Sale| {
+            sale.after_sale_record(order)
+                .map_or(0, |record| record.returned)
+        };
         let (before, places) = (returned(&self.sale), places.to_vec());
         self.apply(Service::ReturnTickets {
             order,

@@ -27,7 +27,7 @@ pub fn envelope(text: &str, set: fn(&mut Tags, Tag)) -> Arc<Envelope> {
         master: 1,
         key: vec![1],
         sealed: vec![2],
-        print: hash_key(text),
+        fingerprint: hash_key(text),
         tags,
     })
 }
@@ -164,7 +164,7 @@ fn repeated_request_creates_one_reminder() {
         let contact = envelope(email, |tags, tag| tags.mail = tag);
         shop.run(AskReminder { contact });
     }
-    let prints = (0..).map_while(|number| Some(shop.sale.reminder(number)?.envelope.print));
+    let prints = (0..).map_while(|number| Some(shop.sale.reminder(number)?.envelope.fingerprint));
     assert_eq!(
         Vec::from_iter(prints),
         ["ADA@example.org", "bob@example.org"].map(hash_key)

@@ -31,7 +31,7 @@ pub fn room(now_ms: u64, pass_tickets: u16) -> Plan {
         open_at_ms: now_ms + 1_000,
         seed: Seed([1; 32]),
         waits_for_beacon: false,
-        pass_life_ms: 600_000,
+        pass_ttl_ms: 600_000,
         pass_tickets,
         ceilings: AdmissionLimits::default(),
         lanes: vec![LaneRules {

@@ -83,7 +83,7 @@ fn ledger_that_differed_before_the_upgrade_changes_the_digest_after_it() {
     let sale = sell_two(WITHOUT_LEDGER, 0).sale;
     for (case, corrupt) in corruptions.into_iter().enumerate() {
         let mut state = sale.export();
-        corrupt(state.office.as_mut().unwrap());
+        corrupt(state.after_sale.as_mut().unwrap());
         let damaged = Sale::restore(state).unwrap();
         for (level, agree) in [(WITHOUT_LEDGER, true), (WITH_LEDGER, false)] {
             let [left, right] =
@@ -119,7 +119,7 @@ fn restored_replica_agrees_after_an_erasure_a_refund_and_a_reopening() {
         master: 1,
         key: vec![1],
         sealed: vec![2],
-        print: 3,
+        fingerprint: 3,
         ..Envelope::default()
     }));
     for command in [

@@ -15,7 +15,7 @@ use onsale_domain::waiting_room::{
 
 pub(super) const LOBBY_MS: u64 = 1_000_000;
 pub(super) const OPEN_MS: u64 = 1_600_000;
-const LIFE_MS: u32 = 600_000;
+const PASS_TTL_MS: u32 = 600_000;
 
 pub(super) fn open_lane(weight: u16) -> LaneRules {
     LaneRules {
@@ -38,7 +38,7 @@ fn plan(lanes: &[LaneRules]) -> Plan {
         open_at_ms: OPEN_MS,
         seed: Seed([7; 32]),
         waits_for_beacon: false,
-        pass_life_ms: LIFE_MS,
+        pass_ttl_ms: PASS_TTL_MS,
         pass_tickets: 4,
         ceilings: AdmissionLimits::default(),
         lanes: lanes.to_vec(),
@@ -177,11 +177,11 @@ fn pass_is_limited_in_tickets_and_time() {
     assert_eq!(refused, Err(Refusal::PassSpent { left: 1 }));
     room.credit_tickets(VisitorId(0), PartnerId(1), 3);
     // `at_the_desk` counts the passes with no tickets charged, which is all three again.
-    assert_eq!(room.visitor_counts().at_the_desk, 3);
+    assert_eq!(room.visitor_counts().active, 3);
     spend(&mut room, 0, 4).unwrap();
     spend(&mut room, 1, 1).unwrap();
-    assert_eq!(room.visitor_counts().at_the_desk, 1);
-    let end_ms = OPEN_MS + u64::from(LIFE_MS);
+    assert_eq!(room.visitor_counts().active, 1);
+    let end_ms = OPEN_MS + u64::from(PASS_TTL_MS);
     assert_eq!(room.next_event_ms(), Some(end_ms));
     room.run_timers(end_ms);
     assert_eq!(spend(&mut room, 1, 1), Err(Refusal::PassExpired));
@@ -192,7 +192,7 @@ fn pass_is_limited_in_tickets_and_time() {
     );
     let counts = room.visitor_counts();
     assert_eq!((counts.served, counts.expired), (2, 1));
-    assert_eq!(counts.at_the_desk, 0);
+    assert_eq!(counts.active, 0);
 }
 
 #[test]
@@ -338,7 +338,7 @@ fn invalid_plans_are_refused() {
         ..good.clone()
     });
     invalid(Plan {
-        pass_life_ms: 0,
+        pass_ttl_ms: 0,
         ..good.clone()
     });
     invalid(Plan {

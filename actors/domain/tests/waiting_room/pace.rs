@@ -50,7 +50,7 @@ struct Scenario {
     turnout: f64,
     /// The mean delay between admission and hold, on top of a minimum of one second.
     delay_ms: f64,
-    pass_life_ms: u32,
+    pass_ttl_ms: u32,
     ceilings: AdmissionLimits,
 }
 
@@ -84,7 +84,7 @@ fn simulate(case: &Scenario) -> Stats {
     let mut sample = LoadSample {
         waiting: 100_000_000,
         free: case.stock,
-        pass_life_ms: case.pass_life_ms,
+        pass_ttl_ms: case.pass_ttl_ms,
         pass_tickets: 4,
         ..LoadSample::default()
     };
@@ -116,7 +116,7 @@ fn simulate(case: &Scenario) -> Stats {
         }
         while expiries.front().is_some_and(|end_ms| *end_ms <= now_ms) {
             expiries.pop_front();
-            sample.at_the_desk -= 1;
+            sample.active -= 1;
         }
         // The sale serves as many as its capacity allows. Little unused capacity carries over.
         serving_budget = f64::min(
@@ -139,7 +139,7 @@ fn simulate(case: &Scenario) -> Stats {
                     buyers_admitted_at.push(admitted_ms);
                     sample.tickets += tickets;
                     sample.free -= tickets;
-                    sample.at_the_desk -= 1;
+                    sample.active -= 1;
                 }
             }
         }
@@ -183,13 +183,13 @@ fn simulate(case: &Scenario) -> Stats {
                 let delay_ms = 1000.0 + rng.exponential(case.delay_ms);
                 arrivals.push(Reverse((now_ms + delay_ms as u64, now_ms)));
             } else {
-                expiries.push_back(now_ms + u64::from(case.pass_life_ms));
+                expiries.push_back(now_ms + u64::from(case.pass_ttl_ms));
             }
         }
         sample.released += admitted;
         sample.waiting -= admitted;
-        sample.at_the_desk += admitted;
-        stats.peak_shoppers = stats.peak_shoppers.max(sample.at_the_desk);
+        sample.active += admitted;
+        stats.peak_shoppers = stats.peak_shoppers.max(sample.active);
         let per_minute = slide(&mut last_minute, 60_000, now_ms, admitted);
         stats.peak_per_minute = stats.peak_per_minute.max(per_minute);
     }
@@ -208,10 +208,10 @@ fn scenario(turnout: f64) -> Scenario {
         turnout,
         delay_ms: 6_000.0,
         // Ten times the usual delay, like the default for people.
-        pass_life_ms: 60_000,
+        pass_ttl_ms: 60_000,
         ceilings: AdmissionLimits {
             per_minute: None,
-            at_the_desk: None,
+            max_active: None,
             hold_ms: HOLD_TARGET_MS,
         },
     }
@@ -257,7 +257,7 @@ fn long_pass_lifetime_delays_the_sell_out_only_once() {
     const CHOOSING_MS: u64 = 120_000;
     for turnout in [0.05, 0.5, 0.95] {
         let stats = simulate(&Scenario {
-            pass_life_ms: 600_000,
+            pass_ttl_ms: 600_000,
             ..scenario(turnout)
         });
         let late_ms = stats.sold_out_ms - stats.ideal_ms;
@@ -273,7 +273,7 @@ fn seats_are_kept_for_people_who_are_still_choosing() {
     let mut sample = LoadSample {
         waiting: 1_000_000,
         free: 20_000,
-        pass_life_ms: 600_000,
+        pass_ttl_ms: 600_000,
         pass_tickets: 4,
         ..LoadSample::default()
     };
@@ -288,7 +288,7 @@ fn seats_are_kept_for_people_who_are_still_choosing() {
         });
         let bots = up_to / 5 - sample.released / 5;
         used = vec![sample.at_ms; bots as usize];
-        sample.at_the_desk += up_to - sample.released - bots;
+        sample.active += up_to - sample.released - bots;
         sample.released = up_to;
         sample.uses += bots;
         sample.tickets += 4 * bots;
@@ -304,10 +304,10 @@ fn new_leader_reserves_seats_for_admitted_visitors() {
         at_ms: 5_000_000,
         waiting: 1_000_000,
         released: 9_000,
-        at_the_desk: 300,
+        active: 300,
         let_in_lately: 900,
         free: 1_000,
-        pass_life_ms: 600_000,
+        pass_ttl_ms: 600_000,
         pass_tickets: 4,
         ..LoadSample::default()
     };
@@ -348,7 +348,7 @@ fn large_passes_slow_a_small_event_only_at_first() {
     let mut sample = LoadSample {
         waiting: 1_000,
         free: 640,
-        pass_life_ms: 600_000,
+        pass_ttl_ms: 600_000,
         pass_tickets: 100,
         ..LoadSample::default()
     };
@@ -361,7 +361,7 @@ fn large_passes_slow_a_small_event_only_at_first() {
         sample.uses += done as u64;
         sample.tickets = 2 * sample.uses;
         sample.free = 640_u64.saturating_sub(sample.tickets);
-        sample.at_the_desk = choosing.len() as u64;
+        sample.active = choosing.len() as u64;
         sample.let_in_lately = sample.released;
         let up_to = pacer.sample(&LoadSample {
             used: &used,
@@ -377,7 +377,7 @@ fn large_passes_slow_a_small_event_only_at_first() {
 fn ceilings_are_never_exceeded() {
     let ceilings = AdmissionLimits {
         per_minute: Some(1_200),
-        at_the_desk: Some(90),
+        max_active: Some(90),
         hold_ms: HOLD_TARGET_MS,
     };
     let stats = simulate(&Scenario {
@@ -423,7 +423,7 @@ fn stalled_sale_gets_few_visitors() {
 /// New visitors replace those whose passes have expired, however few have bought so far.
 #[test]
 fn expired_passes_reserve_no_seats() {
-    const PASS_LIFE_MS: u64 = 10_000;
+    const PASS_TTL_MS: u64 = 10_000;
     let mut pacer = AdmissionPacer::new(scenario(1.0).ceilings);
     let mut admissions: Vec<(u64, u64)> = Vec::new();
     let mut sample = LoadSample {
@@ -433,9 +433,9 @@ fn expired_passes_reserve_no_seats() {
     };
     for _ in 0..240 {
         sample.at_ms += SAMPLE_MS;
-        let has_pass = |(then_ms, _): &&(u64, u64)| then_ms + PASS_LIFE_MS > sample.at_ms;
+        let has_pass = |(then_ms, _): &&(u64, u64)| then_ms + PASS_TTL_MS > sample.at_ms;
         let with_pass = admissions.iter().filter(has_pass);
-        sample.at_the_desk = with_pass.map(|(_, admitted)| admitted).sum();
+        sample.active = with_pass.map(|(_, admitted)| admitted).sum();
         let up_to = pacer.sample(&sample);
         admissions.push((sample.at_ms, up_to - sample.released));
         sample.released = up_to;
@@ -482,7 +482,7 @@ fn target_rate_excludes_visitors_who_are_held_back_deliberately() {
     for _ in 0..80 {
         sample.at_ms += SAMPLE_MS;
         let up_to = pacer.sample(&sample);
-        sample.at_the_desk += up_to - sample.released;
+        sample.active += up_to - sample.released;
         sample.released = up_to;
     }
     assert_eq!(sample.released, 1_010, "all available seats are promised");
@@ -521,15 +521,15 @@ fn target_rate_excludes_visitors_who_are_held_back_deliberately() {
 /// `is_reported`. Every second visitor buys ten seconds after admission, excluding the halt, unless their pass has
 /// expired. The sale serves 100 per second.
 fn admitted_after_halt(halt_ms: u64, is_reported: bool) -> u64 {
-    const LIFE_MS: u64 = 60_000;
+    const LIFETIME_MS: u64 = 60_000;
     let mut pacer = AdmissionPacer::new(AdmissionLimits {
-        at_the_desk: Some(100_000),
+        max_active: Some(100_000),
         ..AdmissionLimits::default()
     });
     let mut sample = LoadSample {
         waiting: 10_000_000,
         free: 10_000_000,
-        pass_life_ms: LIFE_MS as u32,
+        pass_ttl_ms: LIFETIME_MS as u32,
         pass_tickets: 1,
         ..LoadSample::default()
     };
@@ -548,7 +548,7 @@ fn admitted_after_halt(halt_ms: u64, is_reported: bool) -> u64 {
         if !is_halted
             && choosing.len() == 40
             && let Some((since_ms, buyers)) = choosing.pop_front()
-            && sample.at_ms < since_ms + LIFE_MS
+            && sample.at_ms < since_ms + LIFETIME_MS
         {
             used = vec![since_ms; buyers];
         }
@@ -591,9 +591,9 @@ fn leader_elected_during_a_halt_reserves_seats_for_admitted_visitors() {
         at_ms: 5_000_000,
         waiting: 1_000_000,
         released: 9_000,
-        at_the_desk: 300,
+        active: 300,
         free: 1_000,
-        pass_life_ms: 600_000,
+        pass_ttl_ms: 600_000,
         pass_tickets: 4,
         ..LoadSample::default()
     };

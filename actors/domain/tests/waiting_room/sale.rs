@@ -111,7 +111,7 @@ impl TestEvent {
         let lines = [HoldLine::General { section, quantity }];
         let place = PlaceHold {
             token: None,
-            wishes: None,
+            options: None,
             hold: HoldId(hold),
             buyer: BuyerId(buyer),
             ttl_ms: 0,
@@ -134,7 +134,7 @@ fn plan() -> Plan {
         open_at_ms: OPEN_MS,
         seed: Seed([1; 32]),
         waits_for_beacon: false,
-        pass_life_ms: 600_000,
+        pass_ttl_ms: 600_000,
         pass_tickets: 4,
         ceilings: AdmissionLimits::default(),
         lanes: vec![LaneRules {
@@ -202,9 +202,9 @@ fn pass_is_spent_by_holds_and_credited_on_release() {
 #[test]
 fn expired_hold_is_credited_to_a_valid_pass() {
     let mut event = TestEvent::new();
-    let pass_life_ms = 60 * 60_000;
+    let pass_ttl_ms = 60 * 60_000;
     let plan = Plan {
-        pass_life_ms,
+        pass_ttl_ms,
         ..plan()
     };
     event.apply(1, Command::OpenRoom(Box::new(plan))).unwrap();
@@ -471,7 +471,7 @@ fn changed_hold_needs_the_pass_only_for_additional_tickets() {
             }],
             seats: &[],
             sections: &[],
-            wishes: None,
+            options: None,
             by_post: false,
         };
         assert_eq!(event.apply(1, Command::ChangeHold(change)), expected);

@@ -40,7 +40,7 @@ pub(super) fn encode(place_hold: &PlaceHold<'_>, out: &mut Vec<u8>) -> Result<()
         mut seats,
         mut sections,
         token,
-        wishes: options,
+        options,
     } = *place_hold;
     if let Some(Token { ends_ms, tickets }) = token {
         out.extend_from_slice(&ends_ms.to_le_bytes());
@@ -183,6 +183,6 @@ pub(super) fn decode<'a>(
         seats,
         sections,
         token: None,
-        wishes: options,
+        options,
     })
 }

@@ -71,7 +71,7 @@ fn default_ttl_changes_the_hold_but_not_its_hash() {
             seats: &[],
             sections: &[],
             token,
-            wishes: None,
+            options: None,
         };
         let plain = encoded(&request(Command::PlaceHold(hold)));
         let (header, body) = split(&plain).unwrap();
@@ -139,7 +139,7 @@ fn every_command_round_trips() {
     ];
     let place_hold = PlaceHold {
         token: None,
-        wishes: None,
+        options: None,
         hold: HoldId(1),
         buyer: BuyerId(2),
         ttl_ms: 60_000,
@@ -163,7 +163,7 @@ fn every_command_round_trips() {
     };
     for options in [PurchaseOptions::default(), all_options] {
         round_trip(Command::PlaceHold(PlaceHold {
-            wishes: Some(&options),
+            options: Some(&options),
             ..place_hold
         }));
     }
@@ -250,7 +250,7 @@ fn every_command_round_trips() {
         open_at_ms: 2_000,
         seed: Seed([9; 32]),
         waits_for_beacon: true,
-        pass_life_ms: 600_000,
+        pass_ttl_ms: 600_000,
         pass_tickets: 4,
         ceilings: AdmissionLimits::default(),
         lanes: vec![lane(Some(ChannelId(3)), Some(1)), lane(None, None)],
@@ -270,7 +270,7 @@ fn every_command_round_trips() {
         is_closed: true,
         ceilings: AdmissionLimits {
             per_minute: Some(0),
-            at_the_desk: Some(9),
+            max_active: Some(9),
             hold_ms: 1,
         },
         weights: &[],
@@ -345,7 +345,7 @@ fn every_kind_of_rule() -> List {
     };
     let limits = |at: usize| Limits {
         id: format!("rule {at}"),
-        who: buyers.clone(),
+        audience: buyers.clone(),
         budget: (at == 1).then_some(100_000),
         uses: (at == 2).then_some(5),
         uses_per_buyer: (at == 4).then_some(2),
@@ -403,7 +403,7 @@ fn level_1_record_cannot_carry_newer_fields() {
         seats: &[],
         sections: &[],
         token: None,
-        wishes: Some(&options),
+        options: Some(&options),
     });
     for command in [long, with_options] {
         let mut bytes = encoded(&request(command));
@@ -467,7 +467,7 @@ fn hash_of_a_referenced_hold_omits_only_its_attempt() {
         let commands = [
             Command::PlaceHold(PlaceHold {
                 token: None,
-                wishes: None,
+                options: None,
                 hold,
                 buyer,
                 ttl_ms: 0,

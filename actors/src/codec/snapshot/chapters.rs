@@ -76,12 +76,12 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
         room,
         purposes,
         note,
-        trail: audit_log,
+        audit_log,
         prices,
-        gate: ticket_codes,
+        ticket_codes,
         payments,
         feed,
-        office: after_sale,
+        after_sale,
         seasons,
         vault,
         extensions,
@@ -140,16 +140,16 @@ pub fn write(state: &SaleState) -> Vec<log::Chapter> {
         chapters.push(chapter(PAYMENTS, &log::PaymentsChapter { payments }));
     }
     if *feed != FeedState::default() {
-        let FeedState { trials, later } = feed;
+        let FeedState { epoch, changes } = feed;
         let feed = log::FeedChapter {
-            trials: *trials,
-            later: later.clone(),
+            epoch: *epoch,
+            changes: changes.clone(),
         };
         chapters.push(chapter(FEED, &feed));
     }
     if let Some(after_sale) = after_sale {
-        let office = after_sale.to_bytes().into();
-        chapters.push(chapter(AFTER_SALE, &log::OfficeChapter { office }));
+        let state = after_sale.to_bytes().into();
+        chapters.push(chapter(AFTER_SALE, &log::OfficeChapter { state }));
     }
     if !seasons.is_empty() {
         let seasons = seasons.to_bytes().into();
@@ -229,7 +229,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError>
     let stored_rules = stored_rules.as_ref().and_then(rules::from_proto);
     let phase = Phase::from_number(u64::from(phase));
     let room = stored_room.map(|stored| waiting_room::from_proto(&stored).ok_or(invalid("room")));
-    let log::FeedChapter { trials, later } = stored_feed.unwrap_or_default();
+    let log::FeedChapter { epoch, changes } = stored_feed.unwrap_or_default();
     let log::PaymentsChapter { payments } = stored_payments.unwrap_or_default();
     let log::PurposesChapter { purposes } = purposes.unwrap_or_default();
     let purposes: Option<_> = purposes.iter().map(purpose_from_proto).collect();
@@ -262,16 +262,17 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError>
         room: room.transpose()?,
         purposes: purposes.ok_or(invalid("purposes"))?,
         note,
-        trail: match audit_log {
-            Some(stored) => Stored::from_bytes(&stored.records).ok_or(invalid("trail"))?,
+        audit_log: match audit_log {
+            Some(stored) => Stored::from_bytes(&stored.records).ok_or(invalid("audit_log"))?,
             None => Vec::new(),
         },
         prices: prices_from_proto(&stored_prices.unwrap_or_default()).ok_or(invalid("prices"))?,
-        gate: codes_from_proto(&ticket_codes.unwrap_or_default()).ok_or(invalid("gate"))?,
+        ticket_codes: codes_from_proto(&ticket_codes.unwrap_or_default())
+            .ok_or(invalid("ticket_codes"))?,
         payments: unpack(&payments, payment).ok_or(invalid("payments"))?,
-        feed: FeedState { trials, later },
-        office: after_sale
-            .map(|stored| Stored::from_bytes(&stored.office).ok_or(invalid("office")))
+        feed: FeedState { epoch, changes },
+        after_sale: after_sale
+            .map(|stored| Stored::from_bytes(&stored.state).ok_or(invalid("after_sale")))
             .transpose()?,
         vault,
         extensions,

@@ -53,9 +53,9 @@ pub(super) fn put_payment(payment: &Payment, out: &mut Vec<u8>) {
             elsewhere: other_provider,
             reference,
             money,
-            lot: disposition,
-            failed: failed_refunds,
-            later: extension,
+            disposition,
+            next_refund_number: failed_refunds,
+            history: extension,
         } = charge;
         put_word(
             other_provider.as_deref().unwrap_or(&ShortString::default()),
@@ -114,15 +114,15 @@ fn charge(fields: &mut FieldReader<'_>) -> Option<Charge> {
             .map(Box::new),
         reference: reference(fields)?,
         money: money(fields)?,
-        lot: match read_tag(fields, &mut extension)? {
+        disposition: match read_tag(fields, &mut extension)? {
             1 => ChargeDisposition::Pays,
             2 => ChargeDisposition::Owed,
             3 => ChargeDisposition::Refunded,
             4 => ChargeDisposition::Unmatched,
             _ => return None,
         },
-        later: extension,
-        failed: fields.u16()?,
+        history: extension,
+        next_refund_number: fields.u16()?,
     })
 }
 

@@ -98,7 +98,7 @@ impl Fixture {
             seats: &[],
             sections: &[],
             token: None,
-            wishes: None,
+            options: None,
         }));
     }
 
@@ -157,7 +157,7 @@ impl Fixture {
             open_at_ms: START_MS + 6_000,
             seed: Seed([7; 32]),
             waits_for_beacon: false,
-            pass_life_ms: 600_000,
+            pass_ttl_ms: 600_000,
             pass_tickets: 4,
             ceilings: AdmissionLimits::default(),
             lanes: vec![lane],
@@ -269,7 +269,7 @@ fn promo_codes_and_their_uses_are_restored() {
     use onsale_domain::promo_codes::{Target, TargetKind};
 
     let (mut fixture, mut list) = (Fixture::new(), List::plain(&[10, 10]));
-    list.types[0].who.uses_per_code = Some(1);
+    list.types[0].audience.uses_per_code = Some(1);
     fixture.sale.raise_level(3);
     fixture.apply(Command::SetPrices(Arc::new(PriceList {
         list,
@@ -296,7 +296,7 @@ fn promo_codes_and_their_uses_are_restored() {
         seats: &[],
         sections: &[],
         token: None,
-        wishes: Some(&PurchaseOptions {
+        options: Some(&PurchaseOptions {
             codes: Vec::from_iter(ShortString::new("a1")),
             ..PurchaseOptions::default()
         }),

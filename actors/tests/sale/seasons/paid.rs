@@ -377,7 +377,10 @@ fn lost_dispute_reverses_voided_parts_without_a_refund(level: u32) {
         assert_eq!(sim.settle_refunds(), [0; 0]);
         for sale in &sim.sales {
             assert_eq!(sale.ledger().balances().count(), 0);
-            assert_eq!(sale.case(order).map(|case| case.returned), Some(0));
+            assert_eq!(
+                sale.after_sale_record(order).map(|record| record.returned),
+                Some(0)
+            );
         }
     }
 }
@@ -410,7 +413,11 @@ fn an_open_dispute_reaches_the_other_events_despite_any_crash(level: u32) {
             sim.finish();
             sim.apply_ok(0, ended);
             assert_eq!(sim.settle_refunds().iter().sum::<i64>(), refunded);
-            let returned = [0, 1].map(|event| sim.sales[event].case(ORDER).map(|it| it.returned));
+            let returned = [0, 1].map(|event| {
+                sim.sales[event]
+                    .after_sale_record(ORDER)
+                    .map(|it| it.returned)
+            });
             assert_eq!(returned, [Some(100), Some(refunded)], "{crashes:?}");
         }
     }

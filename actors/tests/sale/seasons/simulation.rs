@@ -138,7 +138,7 @@ impl Simulation {
             seats: &[],
             sections: &[],
             token: None,
-            wishes: None,
+            options: None,
         };
         self.apply_ok(event, Command::PlaceHold(request));
     }

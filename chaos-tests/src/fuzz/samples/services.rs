@@ -79,13 +79,13 @@ pub(super) fn all() -> Vec<Service> {
     let inventory = Policy { source: text("#"), ..policy(INVENTORY_POLICY).expect("a valid policy") };
     let policy = Policy { source: text("#"), ..policy(POLICY).expect("a valid policy") };
     let tags = Tags { subject: 5, name: 6, mail: 7, mailbox: 8, phone: 9, paper_to: 10, invoice_to: 11, document: 12, answers_at: None, words: vec![13] };
-    let contact = Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], print: 4, tags });
+    let contact = Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], fingerprint: 4, tags });
     let ticket = |place| TicketNumber { order: 0, place };
     let (deal, provider) = (Deal::Resale { ticket: ticket(1), price: 900 }, charge().provider);
     let ask = onsale_domain::command::MakeDeal { order: OrderId(33), hold: HoldId(34), buyer: BuyerId(35), deal, payer: Payer::Provider { provider } };
     let scan = Scan { id: 7, at_ms: 8, gate: text("north"), is_offline: true, ..Scan::default() };
     let message = onsale_domain::after_sale::UndeliveredMessage { sequence: 3, previous: 2, order: Some(order), attempts: 1, due_ms: 4, cause: Arc::new(text("450")) };
-    let delivery = Delivery { destination: text("shop"), trials: 0, from: 0, next: 3, previous: 2, set_aside: vec![1] };
+    let delivery = Delivery { destination: text("shop"), resets: 0, from: 0, next: 3, previous: 2, set_aside: vec![1] };
     vec![
         SetPolicy { policy: Arc::new(policy) },
         SetPolicyWithOptions { policy: Arc::default(), options: Arc::default() },
@@ -226,7 +226,8 @@ pub(super) fn refunds() -> [Service; 4] {
 #[rustfmt::skip] // A table.
 pub(super) fn contacts() -> [Service; 8] {
     let order = OrderId(31);
-    let person = || Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], print: 4, tags: Tags::default() });
+    let person =
+        || Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], fingerprint: 4, tags: Tags::default() });
     [
         Service::DescribeBuyer {
             order, hold: Some(HoldId(2)), contact: person(), holders: vec![(1, person())], group: 7,
@@ -244,7 +245,8 @@ pub(super) fn contacts() -> [Service; 8] {
 
 #[rustfmt::skip] // A table.
 pub(super) fn waiting() -> [Service; 9] {
-    let person = || Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], print: 4, tags: Tags::default() });
+    let person =
+        || Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], fingerprint: 4, tags: Tags::default() });
     [
         Service::SetRoomOptions { high_demand: Some(true), message: Some(vec![("en".into(), "Hi".into())]), alias_secret: [6; 32] },
         Service::EndTurn { visitor: VisitorId(5) },
@@ -265,7 +267,8 @@ pub(super) fn waiting() -> [Service; 9] {
 pub(super) fn counter_sales() -> [Service; 3] {
     use onsale_domain::command::{CategoryChoice, CounterCart, HoldLine};
 
-    let contact = Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], print: 4, tags: Tags::default() });
+    let contact =
+        Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], fingerprint: 4, tags: Tags::default() });
     let lines = vec![
         HoldLine::Seats { count: 1 },
         HoldLine::BestAvailable { quantity: 2, category: CategoryChoice::Exactly(1), section_count: 0, accessible: false, split: true },
@@ -284,7 +287,7 @@ pub(super) fn imports() -> [Service; 5] {
     use onsale_domain::ids::{ChannelId, PartnerId, SaleId};
     use onsale_domain::import::{ImportedOrder, ImportedTicket, Item, Places, Step};
 
-    let holder = Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], print: 4, tags: Tags::default() });
+    let holder = Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], fingerprint: 4, tags: Tags::default() });
     let order = ImportedOrder {
         id: OrderId(77), partner: PartnerId(1), channel: ChannelId(2), reference: Default::default(),
         places: Places::Best { section: None }, price_version: 1, tickets: vec![ImportedTicket { kind: 0, price: 5, barcode: 6 }],

@@ -140,11 +140,11 @@ impl Reference {
         let seats: u64 = self.totals.iter().map(|seats| u64::from(*seats)).sum();
         let floors: u64 = rules.channels.iter().map(|it| u64::from(it.floor)).sum();
         let is_invalid = |channel: &ChannelRules| {
-            channel.floor > channel.cap || channel.hold_ttl_ms > rules.hold_life_max_ms
+            channel.floor > channel.cap || channel.hold_ttl_ms > rules.hold_lifetime_max_ms
         };
         let is_sorted = rules.channels.is_sorted_by(|a, b| a.channel < b.channel);
         if rules.hold_ttl_ms == 0
-            || rules.hold_ttl_ms > rules.hold_life_max_ms
+            || rules.hold_ttl_ms > rules.hold_lifetime_max_ms
             || rules.hold_seats_max == 0
             || !is_sorted
             || rules.channels.iter().any(is_invalid)

@@ -36,10 +36,10 @@ impl Reference {
             return Err(Rejection::TooManySeats { asked: total, max });
         }
         let ttl_ms = self.ttl_ms(call.channel, request.ttl_ms);
-        let life_max_ms = u64::from(self.rules.hold_life_max_ms);
-        if ttl_ms > life_max_ms {
+        let lifetime_max_ms = u64::from(self.rules.hold_lifetime_max_ms);
+        if ttl_ms > lifetime_max_ms {
             return Err(Rejection::ExtensionTooLong {
-                latest_deadline_ms: self.now_ms + life_max_ms,
+                latest_deadline_ms: self.now_ms + lifetime_max_ms,
             });
         }
         self.sorted_seats(&request.seats)?;

@@ -26,7 +26,7 @@ pub const GENERATORS: &[Generator] = &[
 
 const LIMITS: AdmissionLimits = AdmissionLimits {
     per_minute: Some(600),
-    at_the_desk: None,
+    max_active: None,
     hold_ms: 60_000,
 };
 
@@ -139,7 +139,7 @@ fn open_room(d: &Draw<'_>) -> Option<()> {
         open_at_ms: open_at_ms + 500,
         seed: Seed([3; 32]),
         waits_for_beacon: true,
-        pass_life_ms: 600_000,
+        pass_ttl_ms: 600_000,
         pass_tickets: 4,
         ceilings: LIMITS,
         lanes: vec![LaneRules {
@@ -173,7 +173,7 @@ fn buy_after_waiting(d: &Draw<'_>, visitor: VisitorId) -> Option<()> {
         seats: &[],
         sections: &[],
         token,
-        wishes: None,
+        options: None,
     }))?;
     d.confirm(hold)?;
     d.send(Service::EndTurn { visitor })

@@ -117,7 +117,7 @@ fn buy_new_place(d: &Draw<'_>) -> Option<()> {
         seats: seat.as_slice(),
         sections: &[],
         token: None,
-        wishes: None,
+        options: None,
     }))?;
     d.confirm(hold).map(drop)
 }

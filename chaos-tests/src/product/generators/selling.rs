@@ -171,7 +171,7 @@ fn change_hold(d: &Draw<'_>) -> Option<()> {
         }],
         seats: &[],
         sections: &[],
-        wishes: Some(&d.options()),
+        options: Some(&d.options()),
         by_post: false,
     }))?;
     let seats = SeatRuns::One(standing(1));

@@ -126,7 +126,7 @@ fn handle_envelope(d: &Draw<'_>) -> Option<()> {
         0 => Service::EraseEnvelopes { numbers: vec![number] },
         1 => Service::NoteReading { reading: DisclosureKind::Export, numbers: vec![number] },
         2 => Service::RecordCheck { envelope: number, is_match: d.one_in(2) },
-        3 => Service::RewrapEnvelopes { keys: vec![((number, entry.envelope.print), vec![7])] },
+        3 => Service::RewrapEnvelopes { keys: vec![((number, entry.envelope.fingerprint), vec![7])] },
         4 => Service::ExpireEnvelopes { starts_at_ms: d.sale.policy().starts_at_ms },
         _ => Service::SetPrivacy { terms: Arc::new(vault.terms().clone()) },
     })
@@ -134,13 +134,13 @@ fn handle_envelope(d: &Draw<'_>) -> Option<()> {
 
 #[rustfmt::skip] // A table.
 fn notify(d: &Draw<'_>) -> Option<()> {
-    let (destination, trials) = (DESTINATION.to_owned(), d.sale.reset_count());
+    let (destination, resets) = (DESTINATION.to_owned(), d.sale.reset_count());
     let (from, next) = (d.sale.pending_destinations().next()?.next, d.sale.outbox_len());
     d.send(match d.below(6) {
         0 => Service::RecordDelivery {
-            delivery: Delivery { destination, trials, from, next, previous: from, set_aside: vec![next] },
+            delivery: Delivery { destination, resets, from, next, previous: from, set_aside: vec![next] },
         },
-        1 => Service::RecordAttempts { attempts: Attempts { destination, trials, from, next, ..Attempts::default() } },
+        1 => Service::RecordAttempts { attempts: Attempts { destination, resets, from, next, ..Attempts::default() } },
         2 => Service::ResolveMessages { resolution: Resolution { destination, ..Resolution::default() } },
         3 => Service::RewindPost { destination, next: from / 2 },
         4 => Service::RecordReceipt { order: d.order()?, destination, text: "received".into() },

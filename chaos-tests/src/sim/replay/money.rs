@@ -73,5 +73,5 @@ fn disposition(
 ) -> Option<ChargeDisposition> {
     let charges = sale.payment(order)?.charges.iter();
     let mut matching = charges.filter(|charge| charge.reference == *reference);
-    matching.next().map(|charge| charge.lot)
+    matching.next().map(|charge| charge.disposition)
 }

@@ -129,7 +129,7 @@ pub fn draw(plan: &Plan, sale: u64) -> RoomPlan {
         open_at_ms: lobby_at_ms + lobby_ms,
         seed: Seed(rng.random()),
         waits_for_beacon: false,
-        pass_life_ms: rng.random_range(2_000..=15_000),
+        pass_ttl_ms: rng.random_range(2_000..=15_000),
         pass_tickets: rng.random_range(PARTY_MAX..=6),
         ceilings: admission_limits(&mut rng),
         lanes: lanes(&mut rng),
@@ -151,7 +151,7 @@ pub fn draw(plan: &Plan, sale: u64) -> RoomPlan {
 fn admission_limits(rng: &mut StdRng) -> AdmissionLimits {
     AdmissionLimits {
         per_minute: rng.random_bool(0.3).then(|| rng.random_range(30..=600)),
-        at_the_desk: rng.random_bool(0.3).then(|| rng.random_range(1..=10)),
+        max_active: rng.random_bool(0.3).then(|| rng.random_range(1..=10)),
         ..AdmissionLimits::default()
     }
 }

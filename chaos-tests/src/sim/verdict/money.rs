@@ -69,8 +69,8 @@ pub fn discount_usage(sale: &Sale) -> BTreeMap<String, DiscountUsage> {
             continue;
         };
         // `off` lists the order's discount amounts, grouped by rule. `by.list` is the price list that it was priced by.
-        for entries in priced.price.off.chunk_by(|a, b| a.rule == b.rule) {
-            let limits = &priced.by.list.limits[usize::from(entries[0].rule)];
+        for entries in priced.price.discounts.chunk_by(|a, b| a.rule == b.rule) {
+            let limits = &priced.price_list.list.limits[usize::from(entries[0].rule)];
             let sum = discounts
                 .entry(limits.id.clone())
                 .or_insert_with(|| DiscountUsage {
@@ -208,7 +208,7 @@ fn charge_error(
     if is_reversed_outside(actual) {
         // The money was refunded or disputed directly at the provider, so refunds cannot be counted. Instead, some
         // money must remain if and only if the sale still counts on it.
-        let pays = charge.lot == ChargeDisposition::Pays && order.is_some();
+        let pays = charge.disposition == ChargeDisposition::Pays && order.is_some();
         let expects_money = pays || charge.unmatched() > 0;
         let is_right = if expects_money {
             actual.remaining_amount() > 0 && actual.dispute.is_none()
@@ -221,7 +221,7 @@ fn charge_error(
     let refunds = actual.refunds.iter().filter(|refund| is_effective(refund));
     // Compare what the sale did with the charge against the provider's number of refunds that did not fail: one for a
     // refunded charge, and none for a charge that pays for an order or waits for staff.
-    match (charge.lot, refunds.count()) {
+    match (charge.disposition, refunds.count()) {
         (ChargeDisposition::Refunded, 1) | (ChargeDisposition::Unmatched, 0) => None,
         (ChargeDisposition::Pays, 0) => match order {
             None => Some("it pays for an order that is not there"),

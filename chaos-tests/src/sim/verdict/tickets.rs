@@ -174,7 +174,7 @@ impl TicketsView {
             is_cash && Money { currency, amount }.currency() == "EUR"
         });
         let mut view = TicketsView {
-            is_cancelled: sale.after_sale_header().fate == EventStatus::Cancelled,
+            is_cancelled: sale.after_sale_header().status == EventStatus::Cancelled,
             imbalance: sale.ledger().imbalance(),
             revenue_cents: revenue.map(|leg| leg.amount).sum(),
             ..TicketsView::default()

@@ -161,7 +161,7 @@ impl Client {
     fn hold(&mut self, line: HoldLine, seats: &[SeatRef]) -> Option<Vec<SeatRun>> {
         let hold = PlaceHold {
             token: None,
-            wishes: None,
+            options: None,
             hold: HoldId(self.requests + 1),
             buyer: BuyerId(1),
             ttl_ms: 0,

@@ -120,7 +120,7 @@ impl PriceList {
 
     /// Returns a clause for each limit on who may use the rule, and how often.
     fn restrictions(&self, rule: &Rule, limits: &Limits) -> Vec<Option<String>> {
-        let audience = &limits.who;
+        let audience = &limits.audience;
         let codes = match audience.codes.len() {
             0 if audience.needs_code() => "needs a generated or imported promo code".to_owned(),
             0 => "no promo code needed".to_owned(),

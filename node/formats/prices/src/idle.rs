@@ -32,8 +32,12 @@ impl PriceList {
                 warnings.push(message!("terms.idle", id, reason));
             }
         }
-        let types = list.types.iter().map(|kind| (&kind.id, &kind.who));
-        let all = types.chain(list.limits.iter().map(|limits| (&limits.id, &limits.who)));
+        let types = list.types.iter().map(|kind| (&kind.id, &kind.audience));
+        let all = types.chain(
+            list.limits
+                .iter()
+                .map(|limits| (&limits.id, &limits.audience)),
+        );
         warnings.extend(all.filter(|(_, audience)| has_joined_codes(audience)).map(|(id, _)| {
             format!("{id:?} has a single promo code with spaces in it. For several codes, write a list, like [\"X\", \"Y\"]")
         }));

@@ -163,7 +163,7 @@ impl Parser<'_> {
             groups: self.table(fields.get("groups"), Self::groups),
             entry,
             returns: self.table(fields.get("returns"), Self::returns),
-            handover: self.choice(transfer, &transfer_modes).unwrap_or_default(),
+            transfer: self.choice(transfer, &transfer_modes).unwrap_or_default(),
             sellers: self.rows(fields.get("sellers"), PARTNERS_MAX, Self::seller),
             referrals: self.rows(fields.get("referrals"), PARTNERS_MAX, Self::referral),
             suppliers: self.rows(fields.get("suppliers"), ROWS_MAX, Self::supplier),

@@ -153,7 +153,7 @@ impl PriceList {
             sold: request.sold,
             budget: limits.budget,
             // Whether this buyer has used the rule up.
-            is_had: limits.uses_per_buyer.is_some_and(|max| request.used >= max),
+            is_at_buyer_limit: limits.uses_per_buyer.is_some_and(|max| request.used >= max),
         });
         let locations = request.tickets.iter().enumerate().map(locate);
         let kinds = request.tickets.iter().map(|it| it.kind.unwrap_or_default());
@@ -205,7 +205,7 @@ impl Preview {
         let basket = Basket {
             now_ms: self.now_ms,
             channel,
-            wishes: &self.options,
+            options: &self.options,
             spots: &self.locations,
             fares: &self.fares,
             add_ons: &[],
@@ -285,8 +285,8 @@ fn purchase_options(
     request: &QuoteRequest<'_>,
     list: &List,
 ) -> Result<PurchaseOptions, QuoteError> {
-    let type_audiences = list.types.iter().map(|kind| &kind.who);
-    let audiences = type_audiences.chain(list.limits.iter().map(|limits| &limits.who));
+    let type_audiences = list.types.iter().map(|kind| &kind.audience);
+    let audiences = type_audiences.chain(list.limits.iter().map(|limits| &limits.audience));
     let types = Vec::from_iter(list.types.iter().map(|kind| &kind.id));
     let members = Vec::from_iter(audiences.clone().flat_map(|it| &it.members));
     // A list may have many promo codes, so collect them only if the request has one to look up.

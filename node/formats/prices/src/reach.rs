@@ -12,12 +12,16 @@ pub fn contradiction(rule: &Rule, audience: &Audience, types: &[TicketType]) -> 
     let ends_before = |until_ms: u64, from_ms: u64| (1..=from_ms).contains(&until_ms);
     // Explains why a ticket type is never sold at the times, or to the audience (`who`), that the rule requires.
     let obstacle = |kind: &TicketType| {
-        let classes = kind.who.members.iter().map(|it| it.to_ascii_lowercase());
+        let classes = kind
+            .audience
+            .members
+            .iter()
+            .map(|it| it.to_ascii_lowercase());
         let detail = if ends_before(rule.until_ms, kind.from_ms)
             || ends_before(kind.until_ms, rule.from_ms)
         {
             "during its period. Change `from` or `until`"
-        } else if excludes(&channels, kind.who.channels.iter().copied()) {
+        } else if excludes(&channels, kind.audience.channels.iter().copied()) {
             "in its channels. Change `channels`"
         } else if excludes(&members, classes) {
             "to its members. Change `members`"

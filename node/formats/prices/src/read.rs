@@ -275,7 +275,7 @@ fn ticket_types(
             most: max.unwrap_or(0) as u16,
             from_ms,
             until_ms,
-            who: rule::audience(&mut fields, reader),
+            audience: rule::audience(&mut fields, reader),
         });
         fields.finish(reader);
     }

@@ -116,7 +116,7 @@ pub fn read(
     let reopens = fields.get("reopens");
     let limits = Limits {
         id: id.unwrap_or_default(),
-        who: audience(&mut fields, reader),
+        audience: audience(&mut fields, reader),
         budget: budget.and_then(|budget| reader.amount(budget, scope.currency)),
         uses: uses.and_then(|uses| reader.count(uses, LIMIT_RANGE)),
         uses_per_buyer: uses_per_buyer.and_then(|uses| reader.count(uses, LIMIT_RANGE)),
@@ -125,7 +125,7 @@ pub fn read(
     };
     // Warn of settings that have no effect, unless there was an error, whose placeholders could cause false warnings.
     if reader.error_count() == errors {
-        if let Some(reason) = reach::contradiction(&rule, &limits.who, scope.types) {
+        if let Some(reason) = reach::contradiction(&rule, &limits.audience, scope.types) {
             let message = format!("the rule {:?} can never apply: {reason}", limits.id);
             reader.warn(value.span(), message);
         }

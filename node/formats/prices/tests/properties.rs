@@ -62,7 +62,7 @@ fn total(list: &List, tickets: &[Ticket]) -> i64 {
     let basket = Basket {
         now_ms: 1,
         channel: ChannelId(0),
-        wishes: &PurchaseOptions {
+        options: &PurchaseOptions {
             tickets: tickets.iter().map(choice).collect(),
             ..PurchaseOptions::default()
         },

@@ -21,7 +21,7 @@ pub fn gate_name(policy: &CheckInPolicy, earlier: &[Scan], scan: &Scan) -> Strin
 
 /// Returns `None` if the name already matches a door, or matches none in any spelling.
 fn respell(policy: &CheckInPolicy, gate: &str) -> Option<String> {
-    let rules = || policy.ways.iter().filter(|rule| !rule.doors.is_empty());
+    let rules = || policy.rules.iter().filter(|rule| !rule.doors.is_empty());
     if rules().next().is_none() || rules().any(|rule| rule.is_at_gate(gate)) {
         return None;
     }
@@ -62,7 +62,7 @@ mod tests {
             ..EntryRule::default()
         };
         let policy = CheckInPolicy {
-            ways: vec![rule],
+            rules: vec![rule],
             ..CheckInPolicy::default()
         };
         let scan = |gate: &str| Scan {

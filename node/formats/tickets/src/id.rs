@@ -12,7 +12,7 @@ pub struct TicketId {
     /// Increases when the ticket is reissued, which invalidates its earlier codes.
     pub generation: u16,
     /// A fingerprint of the order: the low bits of its ID. Order numbers are reused after a test sale is reset.
-    pub print: u32,
+    pub fingerprint: u32,
 }
 
 const FINGERPRINT_MASK: u128 = 0xff_ffff;
@@ -22,7 +22,7 @@ impl From<&Ticket> for TicketId {
         TicketId {
             number: ticket.number,
             generation: ticket.generation,
-            print: TicketId::fingerprint(ticket.order),
+            fingerprint: TicketId::fingerprint(ticket.order),
         }
     }
 }
@@ -34,7 +34,7 @@ impl TicketId {
 
     /// Returns whether the fingerprint matches this order.
     pub fn matches_order(&self, order: onsale_domain::ids::OrderId) -> bool {
-        u128::from(self.print) == order.0 & FINGERPRINT_MASK
+        u128::from(self.fingerprint) == order.0 & FINGERPRINT_MASK
     }
 
     /// Reads a number as people type it: `1042-3`, `1042/3`, `1042 3`.
@@ -58,7 +58,7 @@ impl TicketId {
 impl fmt::Display for TicketId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let number = TicketId::short(self.number);
-        write!(f, "{number}-{}-{:06x}", self.generation, self.print)
+        write!(f, "{number}-{}-{:06x}", self.generation, self.fingerprint)
     }
 }
 
@@ -74,7 +74,7 @@ impl FromStr for TicketId {
             Some(TicketId {
                 number: TicketNumber { order, place },
                 generation: parts.next()?.parse().ok()?,
-                print: u32::from_str_radix(parts.next()?, 16).ok()?,
+                fingerprint: u32::from_str_radix(parts.next()?, 16).ok()?,
             })
         };
         let id: Option<TicketId> = parse();

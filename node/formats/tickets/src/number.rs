@@ -60,7 +60,7 @@ impl TicketId {
     /// Returns whether a text is this ticket's current number or an earlier one, or `None` if it is neither.
     fn is_current_number(&self, event_id: u64, text: &str, generation: u16) -> Option<bool> {
         let (number, typed) = split(text).filter(|(number, _)| *number == self.number)?;
-        let letters = check_letters(event_id, number, self.print);
+        let letters = check_letters(event_id, number, self.fingerprint);
         let mut all = (0..=generation).rev().take(ENDINGS);
         Some(all.find(|it| typed.is_empty() || typed == letters(*it))? == generation)
     }
@@ -105,7 +105,7 @@ impl TicketId {
         let id = TicketId {
             number,
             generation: 0,
-            print: fingerprint,
+            fingerprint,
         };
         let generation = sale.number_generation(number);
         Some((number, id.is_current_number(event_id, text, generation)?))
@@ -207,7 +207,13 @@ mod tests {
         assert!(
             id.matches_display_number(7, "1042 3 zlrdd") && id.matches_display_number(7, "1042-3")
         );
-        assert!(!TicketId { print: 1, ..id }.matches_display_number(7, "1042-3-ZLRDD"));
+        assert!(
+            !TicketId {
+                fingerprint: 1,
+                ..id
+            }
+            .matches_display_number(7, "1042-3-ZLRDD")
+        );
         for event_id in 8..400 {
             assert!(!id.matches_display_number(event_id, "1042-3-ZLRDD"));
         }

@@ -56,7 +56,7 @@ impl Scanner {
         let mut scanner = Scanner {
             keys: CodeKeys::from_bundle(&kit)?,
             policy: CheckInPolicy {
-                ways: kit.ways.into_iter().map(|rule| rule.0).collect(),
+                rules: kit.ways.into_iter().map(|rule| rule.0).collect(),
                 offsets: kit.offsets,
             },
             is_cancelled: kit.is_cancelled,

@@ -189,7 +189,7 @@ fn check_ticket(
 ) -> Verdict {
     if let (Claim::Code(code), Ok(current)) = (claim, ticket.id.parse::<TicketId>()) {
         // `print` is the order's fingerprint. It differs if the number was reused after a test sale was reset.
-        if code.ticket.print != current.print {
+        if code.ticket.fingerprint != current.fingerprint {
             return Verdict::refusal(Reason::Invalid, message!("gate.reset"));
         }
         if code.ticket.generation != current.generation {
@@ -249,8 +249,8 @@ fn advice(
         message!("gate.entered", last.gate, duration(last.at_ms))
     });
     match violation {
-        EntryViolation::Door { way: rule } => {
-            message!("gate.door", any_of(&policy.ways[rule].doors))
+        EntryViolation::Door { rule } => {
+            message!("gate.door", any_of(&policy.rules[rule].doors))
         }
         EntryViolation::Pause { until_ms } => message!("gate.pause", entered, duration(until_ms)),
         EntryViolation::Early { from_ms } => message!("gate.early", duration(from_ms)),
@@ -274,6 +274,6 @@ fn advice(
         }
         EntryViolation::Used => entered,
         EntryViolation::Late { until_ms } => message!("gate.late", duration(until_ms)),
-        EntryViolation::NoWay => message!("gate.way").into(),
+        EntryViolation::NoRule => message!("gate.way").into(),
     }
 }

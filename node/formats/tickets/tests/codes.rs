@@ -81,7 +81,7 @@ fn ticket(generation: u16) -> TicketId {
             place: 2,
         },
         generation,
-        print: 0x9f_3a21,
+        fingerprint: 0x9f_3a21,
     }
 }
 

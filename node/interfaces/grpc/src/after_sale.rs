@@ -149,13 +149,13 @@ fn get_case(
     if order.partner != partner {
         return Err(status::rejected(Rejection::OrderOfAnotherPartner, 0));
     }
-    let case = sale.case(id).cloned().unwrap_or_default();
+    let record = sale.after_sale_record(id).cloned().unwrap_or_default();
     Ok(pb::GetCaseResponse {
-        returned: case.returned,
+        returned: record.returned,
         returned_by_partner: sale.refunded_by_partner(id),
-        resale_profit: case.profit,
+        resale_profit: record.profit,
         is_disputed: sale.is_disputed(id),
-        receipts: case.receipts.into_iter().collect(),
+        receipts: record.receipts.into_iter().collect(),
     })
 }
 

@@ -35,9 +35,9 @@ impl Position {
         let numbers: Vec<u64> = parts.map_while(|part| part.parse().ok()).collect();
         let narrow = |number: u64| u32::try_from(number).unwrap_or(u32::MAX);
         match numbers[..] {
-            [event_id, trials, placed, changed] if event_id == event.0 => {
+            [event_id, epoch, placed, changed] if event_id == event.0 => {
                 position.cursor = OrderCursor {
-                    trials: narrow(trials),
+                    epoch: narrow(epoch),
                     placed: narrow(placed),
                     changed: narrow(changed),
                 };
@@ -56,12 +56,12 @@ impl Position {
     /// Formats the position.
     pub fn encode(self, SaleId(event): SaleId) -> String {
         let OrderCursor {
-            trials,
+            epoch,
             placed,
             changed,
         } = self.cursor;
         let history = self.history_hash.unwrap_or_default();
-        format!("{event}.{trials}.{placed}.{changed}.h{history}")
+        format!("{event}.{epoch}.{placed}.{changed}.h{history}")
     }
 
     /// Returns whether this replica has passed the position. If not, it is behind or history was rewound.

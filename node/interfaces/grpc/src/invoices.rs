@@ -79,7 +79,7 @@ pub(crate) fn issued(
     history: Option<History>,
 ) -> Vec<pb::Invoice> {
     let (documents, priced) = (sale.filed_invoices(order), sale.price_of_order(order));
-    let list = priced.as_ref().map(|priced| &priced.by.list);
+    let list = priced.as_ref().map(|priced| &priced.price_list.list);
     let drafts = sale.invoice_drafts(order, documents, false);
     let mut messages = Vec::<pb::Invoice>::new();
     for (index, invoice) in sale.invoices(order).iter().enumerate() {

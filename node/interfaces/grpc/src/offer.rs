@@ -182,7 +182,7 @@ fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
         post_cutoff_ms: sale.options().limits.post_cutoff_ms(),
         hold_seats_max: limits.hold_seats_max,
         hold_ttl_ms: limits.hold_ttl_ms,
-        hold_life_max_ms: limits.hold_life_max_ms,
+        hold_life_max_ms: limits.hold_lifetime_max_ms,
         has_inventory: *sale.inventory() != Inventory::default(),
         has_groups: sale.policy().groups.is_some(),
         // `add_node_settings` keeps only the destinations that deliver paper tickets.
@@ -224,8 +224,8 @@ fn add_tickets(offer: &mut pb::SaleOffer, tickets: &Offer) {
     if let Some(list) = tickets.list() {
         offer.currency.clone_from(&list.currency);
         offer.decimals = list.decimals.into();
-        offer.takes_codes = list.types.iter().any(|kind| kind.who.needs_code())
-            || list.limits.iter().any(|rule| rule.who.needs_code());
+        offer.takes_codes = list.types.iter().any(|kind| kind.audience.needs_code())
+            || list.limits.iter().any(|rule| rule.audience.needs_code());
     }
 }
 
@@ -239,7 +239,7 @@ fn type_offer(kind: &TicketType) -> pb::TypeOffer {
             .map(|(language, name)| pb::LocalName { language, name })
             .collect(),
         most: kind.most.into(),
-        is_for_members: !kind.who.members.is_empty(),
+        is_for_members: !kind.audience.members.is_empty(),
         until_ms: kind.until_ms,
     }
 }

@@ -118,7 +118,7 @@ impl EncryptedDetails {
         let order = sale.order(id).ok_or(Rejection::UnknownOrder)?;
         let is_read_only = order.partner != partner;
         let actions_at_ms = actions_at_ms.filter(|_| !is_read_only);
-        let case = sale.case(id).cloned().unwrap_or_default();
+        let after_sale = sale.after_sale_record(id).cloned().unwrap_or_default();
         let tickets = sale.tickets(id).unwrap_or_default();
         let envelope = |number: Option<u32>| sale.vault().envelope(number).cloned();
         // Returns the public ID of a vault entry, or an empty string if there is none or it was erased.
@@ -181,11 +181,11 @@ impl EncryptedDetails {
             payment: sale
                 .payment(id)
                 .and_then(|_| onsale_actors::codec::payment::status(sale, id, partner).ok()),
-            contact_entry: entry_id(case.contact),
+            contact_entry: entry_id(after_sale.contact),
             tickets: actions.collect(),
-            email_changes: case.email_changes,
+            email_changes: after_sale.email_changes,
             is_read_only,
-            other_dates: case
+            other_dates: after_sale
                 .rebooked
                 .iter()
                 .filter(|it| it.reversal.is_some())
@@ -194,16 +194,16 @@ impl EncryptedDetails {
                     order_id: it.order.0.to_be_bytes().to_vec().into(),
                 })
                 .collect(),
-            returned: case.returned,
+            returned: after_sale.returned,
             refund_due_elsewhere: sale.refund_due_elsewhere(id),
-            resale_profit: case.profit,
+            resale_profit: after_sale.profit,
             add_ons_allowed: (sale.add_ons_allowed(id).into_iter())
                 .filter(|_| !is_read_only)
                 .map(|(section, count)| (section.into(), count))
                 .collect(),
             has_linked_orders: !sale.party_orders(id).is_empty(),
             is_disputed: sale.is_disputed(id),
-            receipts: case.receipts.into_iter().collect(),
+            receipts: after_sale.receipts.into_iter().collect(),
             renewal_event_id: renewal.map_or(0, |it| it.event.0),
             renewal_code: renewal_code.unwrap_or_default().into(),
             season_event_id: season.map_or(0, |season| season.terms.first.0),
@@ -211,20 +211,26 @@ impl EncryptedDetails {
                 basket.parts.iter().map(|part| part.event.0).collect()
             }),
             has_new_seats: sale.moved_ticket_numbers(id).is_some(),
-            is_waiting_for_group: case
-                .gathering
+            is_waiting_for_group: after_sale
+                .group_membership
                 .as_ref()
                 .is_some_and(|it| it.stage == GroupStage::Waiting),
-            group: case.gathering.map(|it| it.group).unwrap_or_default(),
-            is_event_cancelled: sale.after_sale_header().fate == EventStatus::Cancelled,
+            group: after_sale
+                .group_membership
+                .map(|it| it.group)
+                .unwrap_or_default(),
+            is_event_cancelled: sale.after_sale_header().status == EventStatus::Cancelled,
             is_rotating_only: sale.is_rotating_only(id),
             ..Default::default()
         };
         let recipients = tickets.iter().map(|ticket| envelope(recipient(ticket)));
-        let customers = case.invoices.iter().map(|it| envelope(Some(it.customer)));
+        let customers = after_sale
+            .invoices
+            .iter()
+            .map(|it| envelope(Some(it.customer)));
         Ok(EncryptedDetails {
             details,
-            contact: envelope(case.contact),
+            contact: envelope(after_sale.contact),
             recipients: recipients.collect(),
             customers: customers.collect(),
             answers: sale.answers(id),

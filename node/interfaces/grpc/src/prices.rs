@@ -100,7 +100,7 @@ impl PricesService for Prices {
                     partner: reader.partner,
                     channel,
                     buyer,
-                    wishes: &options,
+                    options: &options,
                     spots: &spots,
                 };
                 let quote = sale.quote(&query, &allowances, on_step);
@@ -118,11 +118,11 @@ impl PricesService for Prices {
         }
         let (_, priced, mut skipped) = quote.map_err(|reason| status::rejected(reason, 0))?;
         // `limits` are the price list's rules, and a rule's `who` says which buyers qualify.
-        let rules = &priced.by.list.limits;
+        let rules = &priced.price_list.list.limits;
         // A rule may be named after its promo code, so hide such a rule from a buyer who does not qualify (`NotOpen`).
         skipped.retain(|(rule, reason)| {
             let rule = &rules[usize::from(*rule)];
-            let codes = &rule.who.codes;
+            let codes = &rule.audience.codes;
             *reason != Skip::NotOpen || codes.binary_search(&rule.id.to_uppercase()).is_err()
         });
         let skipped = skipped.into_iter().map(|(rule, reason)| SkippedRule {
@@ -194,7 +194,7 @@ fn list_message(version: u32, price_list: &PriceList, channel: ChannelId) -> Get
         most: kind.most.into(),
         from_ms: kind.from_ms,
         until_ms: kind.until_ms,
-        restricted: kind.who != Default::default(),
+        restricted: kind.audience != Default::default(),
     });
     let prices = list.prices.iter().map(|row| {
         let prices = list.types.iter().zip(row);

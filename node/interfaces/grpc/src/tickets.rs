@@ -262,7 +262,7 @@ fn ticket_message(
     let (ticket, record) = (&draft.ticket, draft.record);
     let id = TicketId::from(ticket);
     let kind = ticket.kind.unwrap_or(0);
-    let ticket_type = priced.and_then(|priced| priced.by.list.types.get(usize::from(kind)));
+    let ticket_type = priced.and_then(|priced| priced.price_list.list.types.get(usize::from(kind)));
     let code = render.map(|_| key.code(id, kind)).unwrap_or_default();
     let rotating = key.rotating(id);
     let without_codes = Ticket {

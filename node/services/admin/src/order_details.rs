@@ -7,7 +7,7 @@ use onsale_api::prices::price_message;
 use onsale_api::responses::{self, CaseReceipt, CaseReversal, CaseTicket, NamedAmount};
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
-use onsale_domain::after_sale::{Case, Creditor, ReversalReason};
+use onsale_domain::after_sale::{AfterSaleRecord, Creditor, ReversalReason};
 use onsale_domain::ids::{OrderId, SeatRef};
 use onsale_domain::order::{Order, OrderState};
 use onsale_domain::rejection::Rejection;
@@ -24,7 +24,7 @@ use serde_json::Value;
 pub struct WholeOrder {
     pub order: Order,
     /// The order's after-sale record: its returns, exchanges and receipts.
-    pub case: Case,
+    pub after_sale: AfterSaleRecord,
     pub contact: Option<Arc<Envelope>>,
     pub priced: Option<PriceWithList>,
     pub tickets: Vec<WholeTicket>,
@@ -99,7 +99,7 @@ impl WholeOrder {
             onsale_actors::codec::payment::status(sale, id, order.partner).unwrap_or_default();
         Some(WholeOrder {
             order,
-            case: sale.case(id).cloned().unwrap_or_default(),
+            after_sale: sale.after_sale_record(id).cloned().unwrap_or_default(),
             contact: sale.contact(id).cloned(),
             priced: sale.price_of_order(id),
             tickets: tickets.collect(),
@@ -133,7 +133,11 @@ impl WholeOrder {
         map: &SeatMap,
         decryptor: &Decryptor,
     ) -> Result<Vec<CaseReversal>, Rejection> {
-        let reversals = self.case.money.iter().flat_map(|money| &money.reversals);
+        let reversals = self
+            .after_sale
+            .money
+            .iter()
+            .flat_map(|money| &money.reversals);
         let rows = reversals.zip(&self.notes).map(|(reversal, note)| {
             let note = decryptor.decrypt(note.as_ref())?.note;
             let seats = reversal.seats.iter();
@@ -151,13 +155,18 @@ impl WholeOrder {
 
     /// Returns the order without its reversals and the buyer's addresses. With a key, it includes the barcodes.
     pub fn details(&self, event_id: u64, map: &SeatMap, key: Option<&EventKey>) -> responses::Case {
-        let WholeOrder { order, case, .. } = self;
+        let WholeOrder {
+            order,
+            after_sale: record,
+            ..
+        } = self;
         let priced = self.priced.as_ref();
         let price = priced.map(|priced| price_message(priced, order.channel));
         let price = price.unwrap_or_default();
         let tickets = self.tickets.iter().enumerate().map(|(index, item)| {
             // `by` is the price list by which the order was priced.
-            let kind = priced.and_then(|it| it.by.list.types.get(usize::from(item.ticket.kind?)));
+            let kind =
+                priced.and_then(|it| it.price_list.list.types.get(usize::from(item.ticket.kind?)));
             CaseTicket {
                 number: TicketId::short(item.ticket.number),
                 typed_number: item.typed_number(event_id),
@@ -173,7 +182,7 @@ impl WholeOrder {
                     .map(|key| item.code(key)),
             }
         });
-        let (fees, receipts) = (price.fees.iter(), case.receipts.iter());
+        let (fees, receipts) = (price.fees.iter(), record.receipts.iter());
         let fees = fees.map(|fee| NamedAmount {
             name: fee.name.clone(),
             amount: fee.amount,
@@ -188,7 +197,7 @@ impl WholeOrder {
             state: match order.state {
                 OrderState::Cancelled => "cancelled",
                 // `gone` lists the tickets that were removed from the order.
-                OrderState::Paid if case.gone.is_empty() => "paid",
+                OrderState::Paid if record.gone.is_empty() => "paid",
                 OrderState::Paid => "partly returned",
             }
             .into(),
@@ -197,14 +206,14 @@ impl WholeOrder {
             total: price.total,
             tax: price.tax,
             fees: fees.collect(),
-            returned: case.returned,
+            returned: record.returned,
             refund_due: self.refund_due,
             refunded: self.refunded,
             refund_owed: self.refund_owed,
             kept: self.kept,
             refundable: self.refundable,
             resale_premium: self.premium,
-            resale_profit: case.profit,
+            resale_profit: record.profit,
             is_disputed: self.is_disputed,
             tickets: tickets.collect(),
             receipts: receipts.collect(),

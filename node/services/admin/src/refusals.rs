@@ -276,7 +276,7 @@ mod tests {
             lobby_at_ms: NOW_MS,
             open_at_ms: NOW_MS + MINUTE_MS,
             waits_for_beacon: false,
-            pass_life_ms: 1,
+            pass_ttl_ms: 1,
             pass_tickets: 1,
             ceilings: AdmissionLimits::default(),
             lanes: vec![everybody],

@@ -135,7 +135,7 @@ pub struct NewRoom {
     /// Whether the shuffle waits for a public random value to mix into the seed.
     pub waits_for_beacon: bool,
     /// How long an admitted visitor's pass is valid.
-    pub pass_life_ms: u32,
+    pub pass_ttl_ms: u32,
     pub pass_tickets: u16,
     /// The operator's limits on admission.
     pub ceilings: AdmissionLimits,

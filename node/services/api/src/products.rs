@@ -256,7 +256,7 @@ fn describe(
     let days = related.iter().flat_map(|day| sale.product(*day).periods);
     let available = sections.iter().map(|it| sale.available_places(*it)).min();
     let doors = unanimous(sale.entry_rules(id).map(|rule| &rule.doors));
-    let entry = if sale.policy().entry.ways.is_empty() {
+    let entry = if sale.policy().entry.rules.is_empty() {
         EntryLimit::Once
     } else {
         unanimous(sale.entry_rules(id).map(EntryLimit::of)).unwrap_or(EntryLimit::Custom)

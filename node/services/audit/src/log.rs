@@ -60,7 +60,7 @@ impl AuditLog {
             name: format!("event/{event_id}/changes/{}", first.at_ms),
             records: Records::Changes(event_id, Arc::clone(log)),
         });
-        let money = log.books.posting(0).map(|first| AuditLog {
+        let money = log.ledger.posting(0).map(|first| AuditLog {
             name: ledger_name(event_id, log, first.at_ms),
             records: Records::Money(event_id, Arc::clone(log)),
         });
@@ -71,7 +71,7 @@ impl AuditLog {
         match &self.records {
             Records::Cluster(log) => log.len(),
             Records::Changes(_, log) => log.records_len(),
-            Records::Money(_, log) => log.books.postings_len(),
+            Records::Money(_, log) => log.ledger.postings_len(),
         }
     }
 
@@ -111,7 +111,7 @@ impl AuditLog {
         Some(match &self.records {
             Records::Cluster(log) => log.get(index)?.at_ms,
             Records::Changes(_, log) => log.record(index)?.at_ms,
-            Records::Money(_, log) => log.books.posting(index.try_into().ok()?)?.at_ms,
+            Records::Money(_, log) => log.ledger.posting(index.try_into().ok()?)?.at_ms,
         })
     }
 
@@ -133,8 +133,8 @@ impl AuditLog {
             Records::Cluster(log) => cluster_line(log.get(index)?),
             Records::Changes(event_id, log) => command_line(*event_id, log.record(index)?),
             Records::Money(event_id, log) => {
-                let posting = log.books.posting(index.try_into().ok()?)?;
-                posting_line(*event_id, &log.books, posting)
+                let posting = log.ledger.posting(index.try_into().ok()?)?;
+                posting_line(*event_id, &log.ledger, posting)
             }
         };
         Some(Line {
@@ -182,7 +182,7 @@ pub fn read_name(name: &str) -> Option<(u64, Name)> {
 }
 
 fn ledger_name(event_id: u64, log: &SaleLog, began_ms: u64) -> String {
-    let Some(run) = log.trial else {
+    let Some(run) = log.test_run else {
         return format!("event/{event_id}/money/{began_ms}");
     };
     // A ledger's name must stay fixed once it has a tree head. So use 0, not the time of the event's first change,

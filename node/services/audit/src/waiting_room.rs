@@ -325,7 +325,7 @@ mod tests {
             open_at_ms: 1_000,
             seed: Seed([7; 32]),
             waits_for_beacon: true,
-            pass_life_ms: 600_000,
+            pass_ttl_ms: 600_000,
             pass_tickets: 4,
             ceilings: AdmissionLimits::default(),
             lanes: vec![lane],

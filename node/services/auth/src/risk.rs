@@ -35,7 +35,7 @@ pub struct HoldEnded {
     pub partner: PartnerId,
     /// A buyer and a visitor with the same ID are the same person.
     pub buyer: BuyerId,
-    pub fate: HoldOutcome,
+    pub outcome: HoldOutcome,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -120,7 +120,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
             erase(&mut sale, erased);
             opened.extend((sale.phase() != Phase::Announced).then_some(event));
             let is_cancelled =
-                |sale: &Sale| sale.after_sale_header().fate == EventStatus::Cancelled;
+                |sale: &Sale| sale.after_sale_header().status == EventStatus::Cancelled;
             let was_cancelled = changed.as_ref().is_some_and(is_cancelled) && !is_cancelled(&sale);
             let undone = rewound.events.entry(event).or_default();
             let mut state =
@@ -446,17 +446,17 @@ fn carry_forward(
     state.revision.0 = newest.revision().0.saturating_add(REVISION_JUMP);
     if Feature::OrderFeed.is_active_at(state.level) {
         // A new epoch restarts every order feed from the first order.
-        state.feed.trials = new_feed_epoch()?;
+        state.feed.epoch = new_feed_epoch()?;
     }
-    state.gate.secret = state.gate.secret.or(newest.ticket_secret());
+    state.ticket_codes.secret = state.ticket_codes.secret.or(newest.ticket_secret());
     // Keep later reissues, so that replaced ticket codes stay invalid. After a reset of test data, the order numbers
     // refer to other orders.
     if let Some(last) = last.filter(|last| last.reset_count() == sale.reset_count()) {
-        let reissued = Arc::unwrap_or_clone(last.image().state().gate.reissued).into_iter();
+        let reissued = Arc::unwrap_or_clone(last.image().state().ticket_codes.reissued).into_iter();
         let reissued = reissued.filter(|it| (it.ticket.order as usize) < state.orders.len());
-        state.gate.reissued = Arc::new(reissued.collect());
+        state.ticket_codes.reissued = Arc::new(reissued.collect());
         if Feature::NewTicketNumbers.is_active_at(state.level) {
-            let kept = state.gate.reissued.iter();
+            let kept = state.ticket_codes.reissued.iter();
             let kept = kept.filter(|it| last.number_generation(it.ticket) == 0);
             let kept = kept.map(|it| (it.ticket, it.generation)).collect();
             state.extensions.kept_numbers = Arc::new(kept);

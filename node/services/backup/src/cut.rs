@@ -245,10 +245,10 @@ impl LogFacts {
             }
             // A record with purchase options declares a minimum log level (`says_from`), so the others need not be
             // decoded.
-            if record::split(bytes).is_some_and(|(header, _)| header.says_from > 0)
+            if record::split(bytes).is_some_and(|(header, _)| header.body_level > 0)
                 && let Ok(request) = record::decode(bytes, &mut scratch)
                 && let Command::PlaceHold(hold) = request.command
-                && let Some(options) = hold.wishes
+                && let Some(options) = hold.options
                 && (!options.codes.is_empty()
                     || !options.member.is_empty()
                     || options.trip.is_some())
@@ -268,7 +268,7 @@ impl LogFacts {
                 && let Ok(request) = record::decode(bytes, &mut scratch)
                 && let Command::ChangeHold(change) = request.command
                 // A change without lines leaves the recorded options as they are.
-                && let Some(options) = change.wishes.filter(|_| !change.lines.is_empty())
+                && let Some(options) = change.options.filter(|_| !change.lines.is_empty())
             {
                 self.options.insert((event, change.hold), options.clone());
             }

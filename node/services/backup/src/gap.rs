@@ -69,7 +69,7 @@ pub(crate) fn between(
         });
     }
     // Tickets that were transferred to another person after the restore point. A transfer reissues the ticket's code.
-    for reissue in last.image().state().gate.reissued.iter() {
+    for reissue in last.image().state().ticket_codes.reissued.iter() {
         let is_transferred = |sale: &Sale| {
             sale.ticket_record(reissue.ticket)
                 .is_some_and(|record| record.is_given)
@@ -112,7 +112,9 @@ fn exchange_obstacle(base: Option<&Sale>, last: &Sale, id: OrderId) -> Option<&'
             .filter(|it| it.purpose == Purpose::Exchange);
         paid.count()
             + usize::from(sale.exchanged_from(id).is_some())
-            + sale.case(id).map_or(0, |case| case.rebooked.len())
+            + sale
+                .after_sale_record(id)
+                .map_or(0, |record| record.rebooked.len())
     };
     (exchanges(last) > base.map_or(0, exchanges))
         .then_some("it is half of an exchange at the counter")
@@ -124,7 +126,7 @@ fn purchase_obstacle(sale: &Sale, id: OrderId) -> Option<&'static str> {
         |source| [FundSource::Partner, FundSource::Payment { order: id }].contains(&source);
     let funds = sale.funds(id);
     // `case` is the order's after-sale record. A payment has a `deal` if it is for anything but a plain purchase.
-    let (case, payment) = (sale.case(id), sale.payment(id));
+    let (record, payment) = (sale.after_sale_record(id), sale.payment(id));
     if funds.len() > 1
         || sale.season(id).is_some()
         || sale.purchase(id).is_some()
@@ -132,9 +134,11 @@ fn purchase_obstacle(sale: &Sale, id: OrderId) -> Option<&'static str> {
         || payment.is_some_and(|it| it.deal.is_some())
     {
         Some("it is an exchange, a resale or a season ticket, or a voucher paid for it")
-    } else if case.is_some_and(|case| case.lease.is_some() || case.gathering.is_some()) {
+    } else if record
+        .is_some_and(|record| record.lease.is_some() || record.group_membership.is_some())
+    {
         Some("it is a lease or a group purchase")
-    } else if case.is_some_and(|case| !case.gone.is_empty()) {
+    } else if record.is_some_and(|record| !record.gone.is_empty()) {
         Some("some of its tickets were returned")
     } else if sale.reversals(id).iter().any(|it| it.tickets == 0) {
         Some("it had a goodwill refund")
@@ -160,7 +164,7 @@ fn cancel_obstacle(sale: &Sale, id: OrderId) -> Option<&'static str> {
 
 fn order_change(kind: Acknowledged, sale: &Sale, order: &Order) -> Reinstate {
     let price = sale.price_of_order(order.id).map(|priced| {
-        let types = &priced.by.list.types;
+        let types = &priced.price_list.list.types;
         let kinds = priced.price.tickets.iter();
         let kinds = kinds.filter_map(|ticket| types.get(usize::from(ticket.kind)));
         let payment = sale.payment(order.id);
@@ -171,7 +175,7 @@ fn order_change(kind: Acknowledged, sale: &Sale, order: &Order) -> Reinstate {
         });
         ReinstatedPrice {
             total: priced.price.total,
-            currency: priced.by.list.currency.clone(),
+            currency: priced.price_list.list.currency.clone(),
             ticket_types: kinds.map(|kind| kind.id.clone()).collect(),
             codes: Vec::new(),
             member: String::new(),

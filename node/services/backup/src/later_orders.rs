@@ -103,7 +103,7 @@ pub fn keep_events_live(restore: &mut RestoreState, notes: &mut Vec<String>) -> 
             {
                 // The audit log (`trail`) stays as it was at the restore point.
                 let mut state = settings_of(last)?;
-                state.trail = base.trail;
+                state.audit_log = base.audit_log;
                 // Without its records, a peer's recap would bring test orders back.
                 state.extensions.protocol = base.extensions.protocol;
                 let encoded = snapshot::write(&state, level);
@@ -132,13 +132,13 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
     };
     // Without orders and holds, only the blocked seats remain in the seat bitmaps (`planes`).
     rebuild_planes(&mut state);
-    state.feed.trials = last.feed.trials;
+    state.feed.epoch = last.feed.epoch;
     state.prices.lists = last.prices.lists;
     state.prices.codes = last.prices.codes;
     // Of the after-sale state (`office`), keep the newest policy, in force from order 0, and the notification
     // destinations, with their delivery progress reset.
-    state.office = last.office.map(|after_sale| {
-        let mut header = after_sale.desk;
+    state.after_sale = last.after_sale.map(|after_sale| {
+        let mut header = after_sale.header;
         for position in &mut header.positions {
             *position = onsale_domain::after_sale::OutboxCursor {
                 destination: std::mem::take(&mut position.destination),
@@ -153,7 +153,7 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
             ..AfterSaleHeader::default()
         };
         AfterSaleState {
-            desk: header,
+            header,
             ..AfterSaleState::default()
         }
     });

@@ -421,7 +421,10 @@ fn set_back(state: &mut SaleState, now_ms: u64) {
     for payment in &mut state.payments {
         clamp(&mut payment.asked_at_ms);
     }
-    state.trail.iter_mut().for_each(|it| clamp(&mut it.at_ms));
+    state
+        .audit_log
+        .iter_mut()
+        .for_each(|it| clamp(&mut it.at_ms));
     for item in state.vault.iter_mut().flat_map(|it| &mut it.kept).flatten() {
         clamp(&mut item.at_ms);
         clamp(&mut item.missed_ms);
@@ -432,23 +435,23 @@ fn set_back(state: &mut SaleState, now_ms: u64) {
     if is_early && state.phase == Phase::Open {
         state.phase = Phase::Paused;
     }
-    let Some(after_sale) = &mut state.office else {
+    let Some(after_sale) = &mut state.after_sale else {
         return;
     };
-    clamp(&mut after_sale.desk.waitlist_next_ms);
-    after_sale.desk.closed_ms.retain(|at_ms| *at_ms <= now_ms);
+    clamp(&mut after_sale.header.waitlist_next_ms);
+    after_sale.header.closed_ms.retain(|at_ms| *at_ms <= now_ms);
     for posting in &mut after_sale.postings {
         clamp(&mut posting.at_ms);
     }
-    for notification in &mut after_sale.news {
+    for notification in &mut after_sale.outbox {
         clamp(&mut notification.at_ms);
     }
-    for position in &mut after_sale.desk.positions {
+    for position in &mut after_sale.header.positions {
         for message in position.retrying.iter_mut() {
             clamp(&mut message.due_ms);
         }
     }
-    for (_, ticket) in &mut after_sale.stubs {
+    for (_, ticket) in &mut after_sale.ticket_records {
         clamp(&mut ticket.reissued_ms);
         ticket.scans.iter_mut().for_each(|it| clamp(&mut it.at_ms));
     }

@@ -90,9 +90,14 @@ impl Recording {
             Arc::make_mut(last).remove_secret();
         }
         let [base, recorded] = [base, recorded].map(|mut state| {
-            state.gate.secret = state.gate.secret.map(record::fingerprint);
+            state.ticket_codes.secret = state.ticket_codes.secret.map(record::fingerprint);
             state.extensions.season_cards = Arc::new(state.extensions.season_cards.without_keys());
-            (state.successes, state.rejections, state.trail, state.room) = Default::default();
+            (
+                state.successes,
+                state.rejections,
+                state.audit_log,
+                state.room,
+            ) = Default::default();
             state
         });
         continues(&base, &recorded).then_some(Recording { base, recorded })
@@ -168,8 +173,11 @@ impl Recording {
         if let Some(recorded) = &self.recorded.extensions.gift_cards
             && !plan.report.changes_nothing()
         {
-            let cases = plan.records.values().filter_map(|it| it.case.as_ref());
-            let originals = cases.filter_map(|it| it.lineage.as_ref()?.first);
+            let records = plan
+                .records
+                .values()
+                .filter_map(|it| it.after_sale.as_ref());
+            let originals = records.filter_map(|it| it.lineage.as_ref()?.first);
             let orders = plan.records.keys().copied().chain(originals).collect();
             let base = self.base.extensions.gift_cards.as_deref();
             Arc::make_mut(extensions.gift_cards.get_or_insert_default())
@@ -314,7 +322,10 @@ fn extend_feed(merged: &mut Sale, plan: &plan::Plan, current: &SaleState) {
     for (id, record) in &plan.records {
         merged.feed_reinstated(*id, record.tickets.keys().copied());
     }
-    let before = current.office.as_ref().and_then(|it| it.desk.schedule);
+    let before = current
+        .after_sale
+        .as_ref()
+        .and_then(|it| it.header.schedule);
     let moves = merged.after_sale_header().schedule.map_or(0, |it| it.moves);
     if moves > before.map_or(0, |it| it.moves) {
         merged.feed_date_change(moves);

@@ -188,7 +188,7 @@ pub(crate) async fn restore_into(
     let contents = Contents {
         node: node.clone(),
         map: state.map,
-        trail: state.audit,
+        audit_log: state.audit,
         states: states
             .map(|(group, snapshot)| Ok((group, backup.scratch.encode(snapshot)?)))
             .collect::<anyhow::Result<_>>()?,

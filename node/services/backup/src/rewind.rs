@@ -53,10 +53,10 @@ pub fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mut Undon
         // Kept or advanced by `carry_over::carry_forward`.
         revision: _,
         feed: FeedState {
-            trials: _,
-            later: _,
+            epoch: _,
+            changes: _,
         },
-        gate: TicketCodes {
+        ticket_codes: TicketCodes {
             secret: _,
             reissued: _,
         },
@@ -66,7 +66,7 @@ pub fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mut Undon
         seasons: _,
         // The functions below have a rule for each part of these.
         prices,
-        office,
+        after_sale,
         vault,
         // Undone.
         rules,
@@ -76,13 +76,13 @@ pub fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mut Undon
         holds,
         room,
         note,
-        trail: audit,
+        audit_log: audit,
         // `extensions::rewind` has their rules.
         extensions: _,
     } = state;
     compare_price_lists(prices, &last.prices, undone);
     let empty = AfterSaleState::default();
-    let [base, later] = [&*office, &last.office].map(|it| it.as_ref().unwrap_or(&empty));
+    let [base, later] = [&*after_sale, &last.after_sale].map(|it| it.as_ref().unwrap_or(&empty));
     compare_after_sale(base, later, undone);
     if let Some(later) = &last.vault {
         personal_data(vault, later, undone);
@@ -110,7 +110,7 @@ pub fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mut Undon
             && !existing.contains(&(hold.id, hold.deadline_ms))
         {
             let is_long =
-                hold.deadline_ms > hold.placed_at_ms + u64::from(last.rules.hold_life_max_ms);
+                hold.deadline_ms > hold.placed_at_ms + u64::from(last.rules.hold_lifetime_max_ms);
             undone.list_and_pause("reservations", is_long);
             undone.record_if_changed("unpaid holds", !is_long);
         }
@@ -124,7 +124,7 @@ pub fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mut Undon
     let is_reset = last.orders.len() < orders.len() || pairs.any(|(old, new)| old.id != new.id);
     undone.record_if_changed("reset of test orders", rules.test_mode && is_reset);
     undone.record_if_changed("note", *note != last.note);
-    undone.record_if_changed("audit records", audit.len() != last.trail.len());
+    undone.record_if_changed("audit records", audit.len() != last.audit_log.len());
 }
 
 fn compare_price_lists(base: &PricesState, last: &PricesState, undone: &mut UndoneChanges) {
@@ -179,7 +179,7 @@ fn compare_sale_rules(base: &SaleRules, last: &SaleRules, undone: &mut UndoneCha
         channels,
         // These do not limit what is sold.
         hold_ttl_ms: _,
-        hold_life_max_ms: _,
+        hold_lifetime_max_ms: _,
     } = base;
     // A limit of 0 is no limit, so `wrapping_sub` turns it into the largest value.
     let is_stricter = last.buyer_limit.wrapping_sub(1) < buyer_limit.wrapping_sub(1)
@@ -193,29 +193,29 @@ fn compare_sale_rules(base: &SaleRules, last: &SaleRules, undone: &mut UndoneCha
 
 fn compare_after_sale(base: &AfterSaleState, last: &AfterSaleState, undone: &mut UndoneChanges) {
     let AfterSaleState {
-        desk: header,
+        header,
         // Unsent messages are reinstated.
-        news: outbox,
+        outbox,
         // Listed with their contacts, in `personal_data`.
         reminders: _,
         // Counts recent orders for the fraud checks, which go on from the restore point.
-        watched: _,
+        payment_tries: _,
         // Reinstated.
         custodians: _,
         postings: _,
-        cases: _,
-        stubs: _,
+        records: _,
+        ticket_records: _,
         vouchers: _,
         voucher_labels: _,
         transfers: _,
         unusual: _,
         forfeits: _,
         groups: _,
-        gatherings: _,
+        group_deadlines: _,
     } = base;
     let AfterSaleHeader {
         policies,
-        fate: status,
+        status,
         reviewed,
         positions,
         closed_ms,
@@ -226,7 +226,7 @@ fn compare_after_sale(base: &AfterSaleState, last: &AfterSaleState, undone: &mut
         // The leader's progress. It does that work again.
         swept: _,
         reminded: _,
-        gathered: _,
+        processed_group_deadlines: _,
         waitlist_next_ms: _,
         // Reinstated.
         leases: _,
@@ -235,17 +235,17 @@ fn compare_after_sale(base: &AfterSaleState, last: &AfterSaleState, undone: &mut
         imports: _,
         rebookings: _,
     } = header;
-    let has_new_messages = !last.desk.positions.is_empty() && outbox.len() != last.news.len();
+    let has_new_messages = !last.header.positions.is_empty() && outbox.len() != last.outbox.len();
     undone.record_if_changed("history of sent messages", has_new_messages);
-    let (last, default) = (&last.desk, Policy::default());
+    let (last, default) = (&last.header, Policy::default());
     let [base, later] =
         [policies, &last.policies].map(|all| all.last().map_or(&default, |(_, it)| &**it));
     compare_policy(base, later, undone);
-    let name = match last.fate {
+    let name = match last.status {
         EventStatus::Cancelled => "cancellation",
         _ => "postponement",
     };
-    undone.list_and_pause(name, *status != last.fate);
+    undone.list_and_pause(name, *status != last.status);
     let is_stricter = last.room_options.is_high_demand && !room_options.is_high_demand;
     undone.list_and_pause("waiting room", is_stricter);
     undone.record_if_changed("waiting room", *room_options != last.room_options);
@@ -259,7 +259,7 @@ fn compare_after_sale(base: &AfterSaleState, last: &AfterSaleState, undone: &mut
 fn compare_policy(base: &Policy, last: &Policy, undone: &mut UndoneChanges) {
     let Policy {
         entry,
-        handover: transfer,
+        transfer,
         sellers,
         inventory,
         // These do not limit what is sold.
@@ -280,7 +280,7 @@ fn compare_policy(base: &Policy, last: &Policy, undone: &mut UndoneChanges) {
         bank_transfer: _,
         statement_descriptor: _,
     } = base;
-    let later = (&last.entry, &last.handover, &last.sellers, &last.inventory);
+    let later = (&last.entry, &last.transfer, &last.sellers, &last.inventory);
     undone.list_and_pause("policy", (entry, transfer, sellers, inventory) != later);
     undone.record_if_changed("policy", base != last);
 }
@@ -420,7 +420,7 @@ fn compare_blocked_seats(planes: &[SectionPlanes], last: &SaleState, undone: &mu
 }
 
 fn opens_by_itself(state: &SaleState) -> bool {
-    let schedule = state.office.as_ref().and_then(|it| it.desk.schedule);
+    let schedule = state.after_sale.as_ref().and_then(|it| it.header.schedule);
     state.phase == Phase::Announced
         && (state.room.is_some() || schedule.is_some_and(|it| it.sale_opens_at_ms.is_some()))
 }
@@ -443,8 +443,8 @@ pub fn stop_sales(event: u64, state: &mut SaleState, map: &mut Map) -> Option<St
     if let Some(opens_ms) = opens_ms.filter(|_| is_draft && state.room.is_none()) {
         *opens_ms = 0;
         extensions::remove_opening_time(&mut state.extensions);
-        if let Some(after_sale) = &mut state.office
-            && let Some(schedule) = &mut after_sale.desk.schedule
+        if let Some(after_sale) = &mut state.after_sale
+            && let Some(schedule) = &mut after_sale.header.schedule
         {
             schedule.sale_opens_at_ms = None;
         }

@@ -88,7 +88,7 @@ impl Fixture {
                 state: NodeState::Active,
             },
             map: Map::default(),
-            trail: RootAuditLog::default(),
+            audit_log: RootAuditLog::default(),
             states: Default::default(),
             index,
         };

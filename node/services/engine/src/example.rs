@@ -15,7 +15,7 @@ pub fn open_room() -> RoomView {
         is_closed: false,
         lobby_at_ms: 1,
         open_at_ms: 2,
-        pass_life_ms: 600_000,
+        pass_ttl_ms: 600_000,
         pass_tickets: 4,
         census: VisitorCounts::default(),
         free: 500,

@@ -24,7 +24,7 @@ fn learn(risk: &dyn RiskScorer, item: &FeedItem) {
 
 fn learn_facts(risk: &dyn RiskScorer, facts: impl IntoIterator<Item = Fact>) {
     for fact in facts {
-        let (partner, buyer, fate) = match fact {
+        let (partner, buyer, outcome) = match fact {
             Fact::HoldReleased { buyer, partner, .. }
             | Fact::HoldExpired { buyer, partner, .. } => (partner, buyer, HoldOutcome::Abandoned),
             Fact::OrderPlaced { buyer, partner, .. } => (partner, buyer, HoldOutcome::Kept),
@@ -43,7 +43,7 @@ fn learn_facts(risk: &dyn RiskScorer, facts: impl IntoIterator<Item = Fact>) {
             risk.learn(&HoldEnded {
                 partner,
                 buyer,
-                fate,
+                outcome,
             });
         }
     }
@@ -135,7 +135,7 @@ mod tests {
 
         fn learn(&self, ended: &HoldEnded) {
             assert_eq!(ended.partner, PARTNER);
-            self.0.lock().unwrap().push((ended.buyer.0, ended.fate));
+            self.0.lock().unwrap().push((ended.buyer.0, ended.outcome));
         }
     }
 

@@ -148,7 +148,8 @@ impl Offer {
             .flat_map(|list| (0..=u16::MAX).zip(&list.types));
         // The type must need no promo code or other membership, and must not have ended. An `until_ms` of 0 means no end.
         types.filter(|(_, kind)| {
-            kind.who.has(self.channel, &self.buyer) && !(1..=self.at_ms).contains(&kind.until_ms)
+            kind.audience.has(self.channel, &self.buyer)
+                && !(1..=self.at_ms).contains(&kind.until_ms)
         })
     }
 
@@ -157,7 +158,7 @@ impl Offer {
         // A member's own types come first.
         [false, true].into_iter().flat_map(move |is_public| {
             self.public_types().filter(move |(_, kind)| {
-                kind.from_ms <= self.at_ms && kind.who.members.is_empty() == is_public
+                kind.from_ms <= self.at_ms && kind.audience.members.is_empty() == is_public
             })
         })
     }
@@ -307,7 +308,7 @@ impl Offer {
         let basket = Basket {
             now_ms,
             channel: self.channel,
-            wishes: &options,
+            options: &options,
             spots: &[price_location(single.place)],
             fares: &[single.fare],
             add_ons: &self.add_ons,
@@ -358,7 +359,7 @@ impl Offer {
         price: &Price,
         total: i64,
     ) -> Option<pb::PriceTier> {
-        let tiers = price.off.iter().filter_map(|off| {
+        let tiers = price.discounts.iter().filter_map(|off| {
             let at = usize::from(off.rule);
             let rule = list.terms.rules().get(at)?;
             // A discount that outlasts the sale counts as having no end time, which is written as 0.

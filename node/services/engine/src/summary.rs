@@ -42,7 +42,7 @@ impl SaleSummary {
             |_| (offer.tickets, offer.later),
         );
         let (counts, room, policy) = (sale.counts(), sale.room(), sale.policy());
-        let cancelled = sale.after_sale_header().fate == EventStatus::Cancelled;
+        let cancelled = sale.after_sale_header().status == EventStatus::Cancelled;
         let reminder_times = sale.reminder_times();
         let is_before_opening = reminder_times.is_some_and(|(_, opens_ms)| now_ms < opens_ms);
         let transport_line = policy.inventory.line.as_ref();
@@ -161,7 +161,7 @@ fn list_prices(sale: &Sale, offer: &Offer, now_ms: u64) -> Option<(i64, i64)> {
     let offered = rows.flat_map(|(_, row)| list.types.iter().zip(row));
     let offered = offered.filter(|(kind, _)| {
         // `who` restricts who may buy the type. An `until_ms` of 0 means that it never expires.
-        kind.who == Default::default() && !(1..=now_ms).contains(&kind.until_ms)
+        kind.audience == Default::default() && !(1..=now_ms).contains(&kind.until_ms)
     });
     let prices = offered.filter_map(|(_, price)| *price);
     // On a transport line, the price is multiplied by the fare between the trip's stops.

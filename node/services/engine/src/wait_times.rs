@@ -257,7 +257,7 @@ fn outcome(
         }
         Some(QueueState::Admitted { ends_ms, .. }) => {
             // The admission is dated by log time, so the polling delay does not count.
-            let from_ms = ends_ms.saturating_sub(room.pass_life_ms.into());
+            let from_ms = ends_ms.saturating_sub(room.pass_ttl_ms.into());
             let since = Duration::from_millis(room.now_ms.saturating_sub(from_ms));
             Some(Outcome::Admitted(elapsed.saturating_sub(since)))
         }

@@ -130,7 +130,7 @@ impl Changes {
             let planned = planned.into_iter().flatten();
             let planned =
                 Vec::from_iter(planned.filter(|it| !matches!(it.item, Item::Holder { .. })));
-            if sale.after_sale_header().fate == EventStatus::Cancelled && !planned.is_empty() {
+            if sale.after_sale_header().status == EventStatus::Cancelled && !planned.is_empty() {
                 report.add_file_error(message!("import.cancelled", label(&performance)));
             }
             for (index, rejection) in sale.dry_run_import(planned.iter().map(|it| &it.item)) {

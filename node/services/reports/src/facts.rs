@@ -191,7 +191,11 @@ pub fn section_counts(sale: &Sale) -> Vec<[u32; 4]> {
 impl OrderFacts {
     pub fn of(sale: &Sale, number: u32) -> Option<OrderFacts> {
         let id = sale.nth_order(number)?;
-        let (order, priced, case) = (sale.order(id)?, sale.price_of_order(id), sale.case(id));
+        let (order, priced, record) = (
+            sale.order(id)?,
+            sale.price_of_order(id),
+            sale.after_sale_record(id),
+        );
         let is_multi_seat = !sale.inventory().passes.is_empty() || sale.inventory().line.is_some();
         let tickets = sale.tickets(id).unwrap_or_default().into_iter();
         let tickets = tickets.enumerate().map(|(at, ticket)| TicketFacts {
@@ -227,15 +231,15 @@ impl OrderFacts {
         let cancelled = priced
             .as_ref()
             .filter(|_| order.state == OrderState::Cancelled);
-        let withheld = case.map_or(0, |case| case.withheld());
+        let withheld = record.map_or(0, |record| record.withheld());
         Some(OrderFacts {
             number,
             tickets,
             issued,
             scans: scans.collect(),
-            is_lease: case.is_some_and(|case| case.lease.is_some()),
-            returned: case.map_or(cancelled.map_or(0, |priced| priced.price.total), |case| {
-                case.returned
+            is_lease: record.is_some_and(|record| record.lease.is_some()),
+            returned: record.map_or(cancelled.map_or(0, |priced| priced.price.total), |record| {
+                record.returned
             }),
             kept: sale.retained_amount(id) - withheld,
             withheld,
@@ -287,7 +291,7 @@ impl OrderFacts {
     pub fn type_of(&self, ticket: &TicketFacts) -> &str {
         let kind = || {
             // `by` is the price list under which the order was priced.
-            let types = &self.priced.as_ref()?.by.list.types;
+            let types = &self.priced.as_ref()?.price_list.list.types;
             types.get(usize::from(ticket.kind?))
         };
         kind().map_or("", |kind| &kind.id)

@@ -114,7 +114,7 @@ impl List {
             return rows.push(with_shared_cells(order_cells(event, facts), &amounts));
         }
         let mut discounts = vec![0; facts.tickets.len()];
-        for off in priced.iter().flat_map(|priced| &priced.price.off) {
+        for off in priced.iter().flat_map(|priced| &priced.price.discounts) {
             if let Some(discount) = discounts.get_mut(usize::from(off.ticket)) {
                 *discount += off.amount;
             }
@@ -147,20 +147,20 @@ impl List {
 }
 
 fn tax_ppm(priced: &PriceWithList, kind: u16) -> u32 {
-    let types = &priced.by.list.types;
+    let types = &priced.price_list.list.types;
     types.get(usize::from(kind)).map_or(0, |kind| kind.tax_ppm)
 }
 
 /// Returns an order's discount, its fees including their tax, and its total tax.
 fn order_amounts(priced: &PriceWithList) -> [i64; 3] {
-    let (price, list) = (&priced.price, &priced.by.list);
+    let (price, list) = (&priced.price, &priced.price_list.list);
     let mut tickets: i64 = price.tickets.iter().map(|paid| paid.price).sum();
     if !list.taxes.included {
         let taxed = |paid: &PricedTicket| (paid.price, tax_ppm(priced, paid.kind));
         tickets += list.tax(&Vec::from_iter(price.tickets.iter().map(taxed)));
     }
     [
-        price.off.iter().map(|off| off.amount).sum(),
+        price.discounts.iter().map(|off| off.amount).sum(),
         // The fees are whatever the total includes beyond the tickets.
         (price.total - tickets).max(0),
         price.tax,

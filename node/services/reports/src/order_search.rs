@@ -103,7 +103,9 @@ impl OrderSearch {
         let runs = order.seats.as_slice().iter();
         let seats: usize = runs.map(|run| usize::from(run.count)).sum();
         // Returned tickets keep their positions in the order, so they count towards the positions to search.
-        let returned = sale.case(order.id).map_or(0, |case| case.gone.len());
+        let returned = sale
+            .after_sale_record(order.id)
+            .map_or(0, |record| record.gone.len());
         let places = (0..=u16::MAX).take(seats + returned);
         let holders = places.filter_map(|place| {
             sale.holder(TicketNumber {

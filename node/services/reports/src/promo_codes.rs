@@ -96,9 +96,13 @@ impl CodeReport {
             return;
         };
         for entry in priced.price.codes.counted() {
-            let rule = entry.target.rule_in(&priced.by.list);
+            let rule = entry.target.rule_in(&priced.price_list.list);
             // The discounts that this code's rule gave.
-            let off = priced.price.off.iter().filter(|off| Some(off.rule) == rule);
+            let off = priced
+                .price
+                .discounts
+                .iter()
+                .filter(|off| Some(off.rule) == rule);
             let key = (entry.target.clone(), entry.code.clone());
             let usage = self.codes.entry(key).or_default();
             usage.orders.push(number + 1);

@@ -116,7 +116,7 @@ mod tests {
             let text = files.demo_policy(Duration::ZERO).replace(money::POLICY, "");
             let starts = onsale_plan::slots::starts(&map);
             let (policy, ..) = read(&text, &context, &starts, timestamp::parse).unwrap();
-            for rule in &policy.entry.ways {
+            for rule in &policy.entry.rules {
                 let has_closed = (1..now_ms).contains(&rule.until_ms);
                 assert!(
                     rule.from_ms <= now_ms && !has_closed,

@@ -186,7 +186,7 @@ impl Settings {
     pub fn apply_to(&self, rules: &mut SaleRules) {
         if let Some(ttl_ms) = self.hold_ttl_ms {
             rules.hold_ttl_ms = ttl_ms;
-            rules.hold_life_max_ms = rules.hold_life_max_ms.max(ttl_ms);
+            rules.hold_lifetime_max_ms = rules.hold_lifetime_max_ms.max(ttl_ms);
             // A TTL of 0 makes each channel use the event's.
             rules.channels.iter_mut().for_each(|it| it.hold_ttl_ms = 0);
         }

@@ -225,8 +225,8 @@ impl Sale {
         self.place_order(held, (id, new), &order.reference, changes);
         // The money is in another system's ledger. Record how it is divided, but post nothing.
         let shares = self.earned_shares(id);
-        self.change_case(id, |case| {
-            (case.imported, case.at_partner) = (Some(Box::new(shares)), Vec::new())
+        self.change_after_sale_record(id, |after_sale| {
+            (after_sale.imported, after_sale.at_partner) = (Some(Box::new(shares)), Vec::new())
         });
         let tickets = (0..=u16::MAX).zip(&order.tickets);
         for (place, ticket) in tickets.filter(|(_, ticket)| ticket.barcode != 0) {
@@ -272,7 +272,7 @@ impl Sale {
             if order.is_announced {
                 self.set_contact(id, envelope);
             } else {
-                self.change_case(id, |case| case.contact = Some(envelope));
+                self.change_after_sale_record(id, |after_sale| after_sale.contact = Some(envelope));
             }
         }
         Ok(())

@@ -22,7 +22,7 @@ use crate::ticket::{Ticket, TicketNumber};
 /// The most payments that may fund one order.
 const FUNDS_MAX: usize = 16;
 /// The most exchanges that one payment may fund.
-const HEIRS_MAX: usize = 1_000;
+const FUNDED_ORDERS_MAX: usize = 1_000;
 
 #[must_use]
 pub(in crate::command) struct CheckedDeal {
@@ -75,7 +75,7 @@ impl Sale {
         owner: Hold,
         at_ms: u64,
     ) -> Result<CheckedDeal, Rejection> {
-        if self.after_sale_header().fate == EventStatus::Cancelled {
+        if self.after_sale_header().status == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
         if !deal.has_hold() && self.seating.hold(owner.id).is_some() {
@@ -176,8 +176,8 @@ impl Sale {
         let funds = self.funds(old);
         check_len(funds.len(), FUNDS_MAX)?;
         // An order's `heirs` are the exchanges that its payment has funded.
-        for case in funding_orders(&funds).filter_map(|order| self.case(order)) {
-            check_len(case.heirs.len(), HEIRS_MAX)?;
+        for record in funding_orders(&funds).filter_map(|order| self.after_sale_record(order)) {
+            check_len(record.funded_orders.len(), FUNDED_ORDERS_MAX)?;
         }
         Ok(())
     }
@@ -271,7 +271,7 @@ impl Sale {
             price: asking.min(face.price),
             ..face
         };
-        let list = &priced.by.list;
+        let list = &priced.price_list.list;
         let price = list.price_without_fees(priced.price.version, self.now_ms, vec![paid]);
         Ok((price, asking.saturating_sub(paid.price)))
     }

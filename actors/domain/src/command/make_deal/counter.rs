@@ -22,7 +22,7 @@ impl Sale {
     ) -> Result<Removal, Rejection> {
         let record = self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
         let partner = record.partner;
-        if self.after_sale_header().fate == EventStatus::Cancelled {
+        if self.after_sale_header().status == EventStatus::Cancelled {
             return Err(Rejection::EventCancelled);
         }
         if is_overridden {
@@ -100,7 +100,7 @@ impl Sale {
     /// price.
     pub(super) fn keep_complimentary(&self, old: &Removal, new: &Price) -> Option<Price> {
         let priced = self.listed_price_of_order(old.order.id)?;
-        let old_list = &priced.by.list;
+        let old_list = &priced.price_list.list;
         let has_price = old.tickets.iter().any(|ticket| {
             let category = self.category_at(self.bought_place(ticket), priced.price.at_ms);
             let list_price = |kind| old_list.list_price(category, kind);
@@ -108,7 +108,7 @@ impl Sale {
             listed.is_some_and(|listed| listed > 0)
         });
         // A ticket that discounts (`off`) made free is not complimentary.
-        let is_free = priced.price.total == 0 && priced.price.off.is_empty();
+        let is_free = priced.price.total == 0 && priced.price.discounts.is_empty();
         let prices = self.price_list_of(new.version);
         let list = &prices.filter(|_| has_price && is_free)?.list;
         let tickets = new.tickets.iter().map(|it| PricedTicket::new(it.kind, 0));

@@ -149,7 +149,7 @@ impl Sale {
         let fresh = self.with_goodwill(old, &prior.price, fresh.price);
         // Choose between the options. `off` lists a price's discounts. An `origin` of 0 means that the old order has
         // none to share, and option 1 must then be strictly cheaper.
-        let discount = |price: &Price| sum(price.off.iter().map(|it| it.amount));
+        let discount = |price: &Price| sum(price.discounts.iter().map(|it| it.amount));
         let is_better = |carried: &Exchange| {
             if prior.price.origin == 0 {
                 return carried.cost() < fresh.cost();
@@ -201,7 +201,7 @@ impl Sale {
         let order = old.order.id;
         let priced = self.listed_price_of_order(order)?;
         let newer = self.price_list_of(new.price.version)?;
-        let list = &priced.by.list;
+        let list = &priced.price_list.list;
         let shared_budgets = self.orders.prices()?.shared_budgets(list);
         let mut price = list.carry_over_discounts(prior, new, &newer.list, &shared_budgets)?;
         list.inherit_marks(&prior.price, &mut price, channel);
@@ -254,7 +254,7 @@ impl Sale {
         // Example without fees: exchanging 100 for 60 at a 50% tier credits 60, and refunds 20 of the other 40.
         let credit = old.ticket_refund.min(payable.saturating_sub(credited_fees));
         let unused = old.ticket_refund.saturating_sub(credit);
-        let refund = self.refund_by_tiers(old, unused, &returns.ladder, at_ms);
+        let refund = self.refund_by_tiers(old, unused, &returns.refund_tiers, at_ms);
         if !returns.with_fees || refund.is_err() {
             old.fee_refund = credited_fees;
         }

@@ -22,12 +22,12 @@ impl Sale {
     /// discounts (`off`), `origin` identifies the purchase that earned them, so that later orders can share them.
     pub(crate) fn price_of_returned(&self, old: &Removal) -> Option<PriceWithSections> {
         let priced = self.listed_price_of_order(old.order.id)?;
-        let (list, channel) = (&priced.by.list, old.order.channel);
+        let (list, channel) = (&priced.price_list.list, old.order.channel);
         let leaving = self.leaving_sections(old);
         let mut price = list.price_subset(&priced.price, &leaving, channel);
         // A discounted order that has no origin yet gets its own number, counted from 1.
         price.origin = match priced.price.origin {
-            0 if !priced.price.off.is_empty() => {
+            0 if !priced.price.discounts.is_empty() => {
                 old.tickets.first()?.number.order.saturating_add(1)
             }
             origin => origin,
@@ -56,12 +56,15 @@ impl Sale {
             return Some(lineage.markdown);
         }
         // Such a resale is an order of one ticket without discounts, so compare its price with the list price.
-        let ([ticket], [paid], []) = (&*old.tickets, &*priced.price.tickets, &*priced.price.off)
-        else {
+        let ([ticket], [paid], []) = (
+            &*old.tickets,
+            &*priced.price.tickets,
+            &*priced.price.discounts,
+        ) else {
             return None;
         };
         let category = self.category_at(self.bought_place(ticket), priced.price.at_ms);
-        let listed = priced.by.list.list_price(category, paid.kind)?;
+        let listed = priced.price_list.list.list_price(category, paid.kind)?;
         let trip = self.seating.trip_of(&old.order.seats);
         let fare = self.seating.fare(ticket.place.section, trip);
         Some(apply_fare(listed, fare).saturating_sub(paid.price).max(0))
@@ -92,7 +95,7 @@ impl Sale {
         at_ms: u64,
     ) -> Option<Lineage> {
         let has_own_discounts =
-            price.is_some_and(|price| price.origin == 0 && !price.off.is_empty());
+            price.is_some_and(|price| price.origin == 0 && !price.discounts.is_empty());
         self.has(Feature::ExchangesKeepTerms).then(|| Lineage {
             first: Some(self.first_order(old.order.id)),
             notices_ms: self.notices_after(old, sections, price, at_ms),
@@ -185,8 +188,17 @@ impl Sale {
             paid.marks.waives_fees = true;
         }
         price.codes = prior.codes.resold();
-        (price.at_ms, price.open, price.origin, price.off) =
-            (prior.at_ms, prior.open, prior.origin, prior.off);
+        (
+            price.at_ms,
+            price.eligible_rules,
+            price.origin,
+            price.discounts,
+        ) = (
+            prior.at_ms,
+            prior.eligible_rules,
+            prior.origin,
+            prior.discounts,
+        );
         Some(lineage)
     }
 

@@ -81,7 +81,7 @@ impl Sale {
             price: match checked.price.map(Arc::new) {
                 Some(price) => self
                     .price_list_of(price.version)
-                    .map(|by| PriceWithList { price, by }),
+                    .map(|price_list| PriceWithList { price, price_list }),
                 None => self.price_of_hold(hold),
             },
         })
@@ -105,7 +105,7 @@ impl Sale {
         Ok(ResaleQuote {
             price,
             price_max: Some(max).filter(|max| *max < AMOUNT_MAX),
-            price_step: priced.by.list.terms.step().max(1),
+            price_step: priced.price_list.list.terms.step().max(1),
             total: resold.total.saturating_add(profit),
             refund: old.refund().min(resold.total),
             profit,

@@ -63,17 +63,17 @@ stored!(DisputeStage: 1 Open, 2 Won, 3 Lost);
 
 impl Charge {
     pub fn partial_refunds(&self) -> &[Refund] {
-        self.later.as_ref().map_or(&[], |history| &history.parts)
+        self.history.as_ref().map_or(&[], |history| &history.parts)
     }
 
     /// Returns the refunds that are done or owed.
     pub fn refunds(&self) -> impl Iterator<Item = Refund> {
         use ChargeDisposition::{Owed, Refunded};
         // A full refund is not stored in `parts`. The disposition implies it.
-        let whole = matches!(self.lot, Owed | Refunded).then_some(Refund {
-            number: self.failed,
+        let whole = matches!(self.disposition, Owed | Refunded).then_some(Refund {
+            number: self.next_refund_number,
             amount: self.money.amount,
-            is_done: self.lot == Refunded,
+            is_done: self.disposition == Refunded,
             numbered_ms: 0,
         });
         let whole = whole.filter(|_| !self.is_itemised());
@@ -88,7 +88,7 @@ impl Charge {
     }
 
     fn is_replaced(&self, refund: &Refund) -> bool {
-        let history = self.later.as_ref();
+        let history = self.history.as_ref();
         !refund.is_done && history.is_some_and(|it| refund.number < it.replaced)
     }
 
@@ -96,7 +96,7 @@ impl Charge {
     fn owe_instead(&mut self, amount: i64, at_ms: u64) {
         let undisputed = self.money.amount.saturating_sub(self.disputed());
         let left = undisputed.saturating_sub(self.settled());
-        self.later.get_or_insert_default().replaced = self.failed;
+        self.history.get_or_insert_default().replaced = self.next_refund_number;
         self.schedule_partial_refund(amount.min(left), at_ms);
     }
 
@@ -124,7 +124,7 @@ impl Charge {
     }
 
     pub fn dispute(&self) -> Option<Dispute> {
-        self.later.as_ref()?.dispute
+        self.history.as_ref()?.dispute
     }
 
     pub fn is_disputed(&self) -> bool {
@@ -138,15 +138,15 @@ impl Charge {
     }
 
     fn schedule_partial_refund(&mut self, amount: i64, at_ms: u64) {
-        let history = self.later.get_or_insert_default();
+        let history = self.history.get_or_insert_default();
         if amount > 0 {
             history.parts.push(Refund {
-                number: self.failed,
+                number: self.next_refund_number,
                 amount,
                 is_done: false,
                 numbered_ms: at_ms,
             });
-            self.failed = self.failed.saturating_add(1);
+            self.next_refund_number = self.next_refund_number.saturating_add(1);
         }
     }
 }
@@ -163,7 +163,7 @@ impl Payment {
     pub fn paying_charge(&self) -> Option<&Charge> {
         self.charges
             .iter()
-            .find(|charge| charge.lot == ChargeDisposition::Pays)
+            .find(|charge| charge.disposition == ChargeDisposition::Pays)
     }
 
     /// Returns the part of the paying charge that is neither refunded nor owed.
@@ -188,8 +188,8 @@ impl Payments {
     ) {
         self.update(order, |payment| {
             let mut charges = payment.charges.iter_mut();
-            let Some(charge) =
-                charges.find(|charge| charge.lot == ChargeDisposition::Pays && !charge.is_lost())
+            let Some(charge) = charges
+                .find(|charge| charge.disposition == ChargeDisposition::Pays && !charge.is_lost())
             else {
                 return;
             };
@@ -197,7 +197,7 @@ impl Payments {
             let amount = charge.offset(amount);
             if is_over && amount == charge.money.amount && charge.partial_refunds().is_empty() {
                 payment.stage = Stage::Over;
-                charge.lot = if planted(Bug::RefundForgotten) {
+                charge.disposition = if planted(Bug::RefundForgotten) {
                     ChargeDisposition::Refunded
                 } else {
                     ChargeDisposition::Owed
@@ -231,11 +231,11 @@ impl Payments {
                 update(charge);
                 // After a full refund was withdrawn, `parts` tracks the rest, so derive the disposition from that.
                 let is_full_refund = matches!(
-                    charge.lot,
+                    charge.disposition,
                     ChargeDisposition::Owed | ChargeDisposition::Refunded
                 );
                 if is_full_refund && !charge.outside_refunds().withdrawn.is_empty() {
-                    charge.lot = if charge.owed() > 0 {
+                    charge.disposition = if charge.owed() > 0 {
                         ChargeDisposition::Owed
                     } else {
                         ChargeDisposition::Refunded
@@ -284,13 +284,13 @@ impl Payments {
         // Find the partial or full refund with this number. Ignore stale numbers and repeated confirmations.
         let parts = charge.partial_refunds();
         let part = parts.iter().find(|part| part.number == number);
-        let was_done = match (charge.lot, part) {
+        let was_done = match (charge.disposition, part) {
             (_, Some(part)) if charge.is_replaced(part) && !is_done => return Ok(false),
             (_, Some(part)) => part.is_done,
             (ChargeDisposition::Owed | ChargeDisposition::Refunded, None)
-                if charge.failed == number && !charge.is_itemised() =>
+                if charge.next_refund_number == number && !charge.is_itemised() =>
             {
-                charge.lot == ChargeDisposition::Refunded
+                charge.disposition == ChargeDisposition::Refunded
             }
             _ => return Ok(false),
         };
@@ -299,21 +299,22 @@ impl Payments {
         }
         // Mark the refund as done, or owe it again under the next number.
         self.update_charge(order, index, |charge| {
-            let mut parts = charge.later.iter_mut().flat_map(|it| &mut it.parts);
+            let mut parts = charge.history.iter_mut().flat_map(|it| &mut it.parts);
             match parts.find(|part| part.number == number) {
                 Some(part) if is_done => part.is_done = true,
                 Some(part) => {
-                    (part.is_done, part.number, part.numbered_ms) = (false, charge.failed, at_ms);
+                    (part.is_done, part.number, part.numbered_ms) =
+                        (false, charge.next_refund_number, at_ms);
                 }
                 None => {
-                    charge.lot = if is_done {
+                    charge.disposition = if is_done {
                         ChargeDisposition::Refunded
                     } else {
                         ChargeDisposition::Owed
                     }
                 }
             }
-            charge.failed = charge.failed.saturating_add((!is_done).into());
+            charge.next_refund_number = charge.next_refund_number.saturating_add((!is_done).into());
             if is_done {
                 charge.take_stop(number);
             }
@@ -343,11 +344,11 @@ impl Payments {
             charge.set_dispute(dispute);
             if dispute.stage == DisputeStage::Lost {
                 // Replace the pending refunds with one for what the buyer is entitled to beyond the disputed amount.
-                charge.later.get_or_insert_default().parts = parts;
+                charge.history.get_or_insert_default().parts = parts;
                 // Skip the number that a full refund would have used, so that it is replaced too.
-                charge.failed = charge.failed.saturating_add(1);
+                charge.next_refund_number = charge.next_refund_number.saturating_add(1);
                 // Example: with 30 owed, tickets of 70 and a dispute over 80, the buyer is still owed 20.
-                let claim = if charge.lot == ChargeDisposition::Unmatched {
+                let claim = if charge.disposition == ChargeDisposition::Unmatched {
                     charge.money.amount
                 } else {
                     owed.saturating_add(funded)
@@ -367,17 +368,19 @@ impl Payments {
         let payment = self.get(order).ok_or(Rejection::UnknownPayment)?;
         let named = |charge: &Charge| charge.reference == *reference;
         let is_match =
-            |charge: &Charge| named(charge) && charge.lot == ChargeDisposition::Unmatched;
+            |charge: &Charge| named(charge) && charge.disposition == ChargeDisposition::Unmatched;
         match payment.charges.iter().position(is_match) {
             Some(index) => {
                 self.update_charge(order, index, |charge| {
-                    charge.lot = ChargeDisposition::Owed;
+                    charge.disposition = ChargeDisposition::Owed;
                     charge.offset_owed(true, at_ms);
                 });
                 Ok(())
             }
             None => match payment.charges.iter().find(|charge| named(charge)) {
-                Some(it) if it.lot == ChargeDisposition::Pays => Err(Rejection::PaysForAnOrder),
+                Some(it) if it.disposition == ChargeDisposition::Pays => {
+                    Err(Rejection::PaysForAnOrder)
+                }
                 Some(_) => Ok(()),
                 None => Err(Rejection::UnknownPayment),
             },

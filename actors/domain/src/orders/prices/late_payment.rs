@@ -18,7 +18,7 @@ impl Prices {
         self.count_stock(price.version, Some(buyer), &[], &mut stock);
         let list = &self.list(price.version)?.list;
         let rules = list.terms.rules();
-        let mut by_rule = price.off.chunk_by(|a, b| a.rule == b.rule);
+        let mut by_rule = price.discounts.chunk_by(|a, b| a.rule == b.rule);
         let is_available = by_rule.all(|off| {
             let rule = off.first().map_or(usize::MAX, |off| usize::from(off.rule));
             let Some((stock, rule)) = stock.get(rule).zip(rules.get(rule)) else {
@@ -31,7 +31,7 @@ impl Prices {
                 _ => true,
             };
             let has_budget = stock.budget.is_none_or(|budget| amount(off) <= budget);
-            in_tier && has_budget && !stock.is_had
+            in_tier && has_budget && !stock.is_at_buyer_limit
         });
         let codes = self.codes.enter_again(list, &price.codes)?;
         is_available.then(|| {

@@ -31,7 +31,7 @@ impl Prices {
         add_ons: &[PriceLocation],
     ) -> Option<Price> {
         let mut stock = Vec::new();
-        self.count_stock(price.version, Some(buyer), &price.off, &mut stock);
+        self.count_stock(price.version, Some(buyer), &price.discounts, &mut stock);
         self.restrict_to_granted(price, &mut stock);
         let list = &self.list(price.version)?.list;
         Some(list.price_remaining(price, remaining, channel, &stock, add_ons))
@@ -58,7 +58,13 @@ impl Prices {
         // The recount has released the returned tickets' discounts. Count them again for the rules that do not reopen.
         for (rule, limits) in (0_u8..).zip(&stored.list.limits) {
             let discounts = |price: &Price| -> Vec<AppliedDiscount> {
-                Vec::from_iter(price.off.iter().filter(|off| off.rule == rule).copied())
+                Vec::from_iter(
+                    price
+                        .discounts
+                        .iter()
+                        .filter(|off| off.rule == rule)
+                        .copied(),
+                )
             };
             let (old, new) = (discounts(&before), discounts(&rest));
             if !limits.reopens && !old.is_empty() {
@@ -97,11 +103,11 @@ impl Prices {
             origin: new_price.origin,
             ..Price::clone(&before)
         };
-        after.off.retain(|off| {
+        after.discounts.retain(|off| {
             let section = leaving.get(usize::from(off.ticket));
             let limits = stored.list.limits.get(usize::from(off.rule));
             let inherited = new_price
-                .off
+                .discounts
                 .binary_search_by_key(&off.rule, |off| off.rule);
             let ticket_stays = section.is_none_or(Option::is_none);
             ticket_stays || limits.is_none_or(|limits| limits.reopens) || inherited.is_err()

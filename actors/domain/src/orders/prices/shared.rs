@@ -43,9 +43,9 @@ impl SharedOffers {
 }
 
 fn discount(target: &Target, price: &Price, list: &List) -> i64 {
-    let rule = price.off.first().and_then(|_| target.rule_in(list));
+    let rule = price.discounts.first().and_then(|_| target.rule_in(list));
     sum(price
-        .off
+        .discounts
         .iter()
         .filter(|off| Some(off.rule) == rule)
         .map(|off| off.amount))

@@ -216,7 +216,7 @@ impl Prices {
             // `planted` is a deliberate bug for mutation tests, and is always false in production.
             budget: budget.filter(|_| !planted(Bug::BudgetOverspent)),
             // Whether the buyer has reached the per-buyer limit.
-            is_had: limits.uses_per_buyer.is_some_and(at_limit),
+            is_at_buyer_limit: limits.uses_per_buyer.is_some_and(at_limit),
         })
     }
 
@@ -240,7 +240,7 @@ impl Prices {
             return;
         };
         self.shared.note_use(price, &version.stored.list);
-        for discounts in price.off.chunk_by(|a, b| a.rule == b.rule) {
+        for discounts in price.discounts.chunk_by(|a, b| a.rule == b.rule) {
             let index = discounts
                 .first()
                 .and_then(|off| version.usage.get(usize::from(off.rule)));
@@ -266,11 +266,11 @@ impl Prices {
             let limits = limits.and_then(|limits| limits.get(usize::from(rule)));
             limits.is_none_or(|limits| limits.reopens)
         };
-        let off = price.off.iter().filter(|off| reopens(off.rule));
+        let off = price.discounts.iter().filter(|off| reopens(off.rule));
         Price {
             version: price.version,
             origin: price.origin,
-            off: off.copied().collect(),
+            discounts: off.copied().collect(),
             codes: self
                 .list(price.version)
                 .map(|stored| price.codes.released_on_cancel(&stored.list))

@@ -319,7 +319,10 @@ impl Sale {
         contact.total = priced.map(|it| {
             (
                 it.price.total,
-                (it.by.list.currency.clone(), it.by.list.decimals),
+                (
+                    it.price_list.list.currency.clone(),
+                    it.price_list.list.decimals,
+                ),
             )
         });
         Some(contact)

@@ -94,7 +94,7 @@ impl Sale {
             found: numbers.iter().filter_map(holder).collect(),
             state: (
                 self.event_starts_ms(),
-                self.after_sale_header().fate == EventStatus::Cancelled,
+                self.after_sale_header().status == EventStatus::Cancelled,
             ),
         }
     }
@@ -103,7 +103,7 @@ impl Sale {
     pub fn event_reminder_ms(&self) -> Option<u64> {
         self.options()
             .reminder_ms
-            .filter(|_| self.after_sale_header().fate != EventStatus::Cancelled)
+            .filter(|_| self.after_sale_header().status != EventStatus::Cancelled)
     }
 
     /// Returns the times at which tickets may start, and whose reminder is due.
@@ -181,7 +181,15 @@ impl Sale {
                 let type_at = |index: usize| {
                     let priced = priced.as_ref()?;
                     let kind = priced.price.tickets.get(index)?.kind;
-                    Some(priced.by.list.types.get(usize::from(kind))?.id.clone())
+                    Some(
+                        priced
+                            .price_list
+                            .list
+                            .types
+                            .get(usize::from(kind))?
+                            .id
+                            .clone(),
+                    )
                 };
                 let sections = places
                     .as_slice()
@@ -204,7 +212,7 @@ impl Sale {
 
     /// Returns the last tickets of an order in a cancelled event, unless the buyer returned, exchanged or resold them.
     fn lost_by_cancellation(&self, order: OrderId) -> Option<Vec<(TicketNumber, Held)>> {
-        if self.after_sale_header().fate != EventStatus::Cancelled || self.is_paid(order) {
+        if self.after_sale_header().status != EventStatus::Cancelled || self.is_paid(order) {
             return None;
         }
         let last = self.reversals(order).iter().rfind(|it| it.tickets > 0)?;
@@ -212,7 +220,10 @@ impl Sale {
         {
             return None;
         }
-        let (number, case) = (self.orders.get(order)?.sold.index(), self.case(order)?);
+        let (number, record) = (
+            self.orders.get(order)?.sold.index(),
+            self.after_sale_record(order)?,
+        );
         let (priced, moved) = (
             self.listed_price_of_order(order),
             self.moved_ticket_numbers(order),
@@ -220,11 +231,19 @@ impl Sale {
         let type_at = |index: usize| {
             let priced = priced.as_ref()?;
             let kind = priced.price.tickets.get(index)?.kind;
-            Some(priced.by.list.types.get(usize::from(kind))?.id.clone())
+            Some(
+                priced
+                    .price_list
+                    .list
+                    .types
+                    .get(usize::from(kind))?
+                    .id
+                    .clone(),
+            )
         };
         let numbers = (0..=u16::MAX)
             .map_while(|at| moved.map_or(Some(at), |all| all.get(usize::from(at)).copied()))
-            .filter(|place| !case.gone.contains(place))
+            .filter(|place| !record.gone.contains(place))
             .map(|place| TicketNumber {
                 order: number,
                 place,

@@ -49,7 +49,7 @@ impl Sale {
         };
         let seats = self.settle_part((order, &mut season), is_agreed, changes)?;
 
-        (season.round, season.stage) = (round, Stage::AtRest);
+        (season.round, season.stage) = (round, Stage::Settled);
         self.put_season(order, season);
         Ok(seats)
     }

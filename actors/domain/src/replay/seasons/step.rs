@@ -94,7 +94,7 @@ impl Sale {
                 Goal::Record(Service::FinishSeason { order, round })
             }
             // The other events have not yet acknowledged the dispute's latest status.
-            Stage::AtRest | Stage::Decided => {
+            Stage::Settled | Stage::Decided => {
                 let note = Service::NoteDispute {
                     order,
                     first: coordinator,

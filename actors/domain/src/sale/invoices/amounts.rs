@@ -52,9 +52,9 @@ impl Sale {
     pub(crate) fn itemise(&self, order: OrderId, funds: i64) -> Option<InvoiceAmounts> {
         let priced = self.listed_price_of_order(order)?;
         let channel = self.seating.sold(self.orders.get(order)?.sold)?.channel;
-        let (list, mut listed) = (&priced.by.list, (*priced.price).clone());
+        let (list, mut listed) = (&priced.price_list.list, (*priced.price).clone());
         // Forget which rules gave the discounts, so that those funded by the platform add no tax.
-        listed.off.clear();
+        listed.discounts.clear();
         let taxes = taxes_in(&self.net_shares(order, &listed, funds, &[])?.posted());
         let price = list.reduced_to(&listed, funds, channel);
 
@@ -67,8 +67,8 @@ impl Sale {
     /// Returns the amounts that a hold's order will have once it is paid.
     pub(crate) fn held_amounts(&self, hold: &Hold) -> Option<InvoiceAmounts> {
         let priced = self.price_of_hold(hold.id)?;
-        let (list, mut price) = (&priced.by.list, (*priced.price).clone());
-        price.off.clear();
+        let (list, mut price) = (&priced.price_list.list, (*priced.price).clone());
+        price.discounts.clear();
         let parties = Parties {
             policy: self.policy(),
             partner: hold.partner,

@@ -20,12 +20,12 @@ impl Sale {
         let (policy, timetable) = (self.policy(), &self.after_sale.timetable);
         let applies = |rule: &EntryRule| rule.is_for_type(ticket.kind) && filter(rule);
         // `ways` lists the entry rules. An event without any admits every ticket.
-        policy.entry.ways.is_empty()
+        policy.entry.rules.is_empty()
             || match ticket.section {
                 // Let `seating` reject an unknown section, with a more specific error.
                 Some(section) if usize::from(section) >= self.venue.sections.len() => true,
                 Some(section) => timetable.rules_in(policy, section).any(applies),
-                None => policy.entry.ways.iter().any(applies),
+                None => policy.entry.rules.iter().any(applies),
             }
     }
 
@@ -41,7 +41,7 @@ impl Sale {
     #[inline]
     pub fn entry_misses_event(&self, now_ms: u64) -> bool {
         let policy = self.policy();
-        if policy.entry.ways.is_empty()
+        if policy.entry.rules.is_empty()
             || !policy.inventory.slots.is_empty()
             || !self.has(Feature::MisdatedEntryStopsSales)
         {
@@ -61,7 +61,7 @@ impl Sale {
         let schedule = self.after_sale_header().schedule;
         let ends_ms = schedule.and_then(|it| it.explicit_end_ms());
         ends_ms.is_some_and(|ends_ms| {
-            let mut rules = policy.entry.ways.iter();
+            let mut rules = policy.entry.rules.iter();
             !rules.any(|rule| self.admits_between(rule, starts_ms, ends_ms))
         })
     }
@@ -87,7 +87,7 @@ impl Sale {
         let schedule = self.after_sale_header().schedule;
         let ends_ms = schedule.and_then(|it| it.explicit_end_ms());
         let ends_ms = ends_ms.unwrap_or(starts_ms.saturating_add(DEFAULT_DURATION_MS));
-        let rule_ends = entry.ways.iter().map(|rule| rule.until_ms);
+        let rule_ends = entry.rules.iter().map(|rule| rule.until_ms);
         let until_ms = rule_ends.fold(ends_ms, u64::max);
         // An `until_ms` of 0 means that the rule has no end. Admitting from time 0 means admitting at any time.
         let is_in_time = |rule: &EntryRule| match rule.until_ms {

@@ -112,7 +112,7 @@ impl Sale {
             return None;
         }
         let default_options = PurchaseOptions::default();
-        let options = params.wishes.unwrap_or(&default_options);
+        let options = params.options.unwrap_or(&default_options);
         let kinds = list.kinds(options, tickets).ok()?;
         let id = |kind: u16| Some(list.types.get(usize::from(kind))?.id.as_str());
         kinds.into_iter().map(id).collect()

@@ -16,7 +16,7 @@ impl Sale {
                 && !self.is_section_cancelled(ticket)
         };
         let inside: Vec<Ticket> = tickets.iter().filter(is_inside).copied().collect();
-        if inside.is_empty() || self.after_sale_header().fate == EventStatus::Cancelled {
+        if inside.is_empty() || self.after_sale_header().status == EventStatus::Cancelled {
             return SeatRuns::default();
         }
         self.places_of_tickets(&inside)

@@ -85,8 +85,8 @@ impl Sale {
         terms.full_refund_until_ms = deadline_ms.filter(|until_ms| now_ms < *until_ms);
         let with_fees = terms.refunds_fees;
         terms.set_amounts(|dated| {
-            let PriceWithList { price, by } = priced.as_ref()?;
-            Some(dated.tier.refund_of(&by.list, price, with_fees))
+            let PriceWithList { price, price_list } = priced.as_ref()?;
+            Some(dated.tier.refund_of(&price_list.list, price, with_fees))
         });
         Ok(terms)
     }
@@ -104,7 +104,7 @@ impl Sale {
         terms.transfer = self.transfer_under(self.accepted_policy(number));
         if let EventStatus::Postponed {
             answer_until_ms, ..
-        } = self.after_sale_header().fate
+        } = self.after_sale_header().status
         {
             terms.full_refund_until_ms = self
                 .has_full_refund(order, now_ms)
@@ -169,7 +169,7 @@ impl Sale {
         if self.is_high_demand() {
             TransferPolicy::None
         } else {
-            policy.handover
+            policy.transfer
         }
     }
 

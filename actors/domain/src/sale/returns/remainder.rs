@@ -34,7 +34,7 @@ impl Sale {
         remaining_sections: &[Option<u16>],
         repricing: Repricing,
     ) -> Option<Remainder> {
-        let (list, original) = (&priced.by.list, &*priced.price);
+        let (list, original) = (&priced.price_list.list, &*priced.price);
         let funds = Fund::total(&self.funds(order.id));
         let unchanged = list.price_subset(original, remaining_sections, order.channel);
         // The remaining tickets' proportional share of the funds, at unchanged prices. If an earlier return left
@@ -53,7 +53,7 @@ impl Sale {
                 funds: share,
             });
         }
-        let mut price = if original.off.is_empty() {
+        let mut price = if original.discounts.is_empty() {
             unchanged.clone()
         } else {
             self.reprice(order, original, remaining_sections)?
@@ -68,7 +68,7 @@ impl Sale {
         for (paid, old) in price.tickets.iter_mut().zip(&unchanged.tickets) {
             paid.marks = old.marks;
         }
-        if !original.off.is_empty() {
+        if !original.discounts.is_empty() {
             list.recompute_totals(&mut price, order.channel);
         }
         // Goodwill refunds have lowered the funds, so the remaining tickets need proportionally less.
@@ -139,7 +139,7 @@ impl Sale {
         // even if part of its price is retained.
         let shares = |price: Option<&Price>, funds, sections: &[u16]| {
             let price = price.map(|price| Price {
-                off: Vec::new(),
+                discounts: Vec::new(),
                 ..price.clone()
             });
             price

@@ -112,8 +112,8 @@ impl Sale {
 
     /// Marks an order's latest reversal as a resale.
     pub(crate) fn record_resale(&mut self, seller: OrderId, profit: i64) {
-        self.change_case(seller, |case| {
-            if let Some(last) = case.money.as_mut().and_then(|it| it.reversals.last_mut()) {
+        self.change_after_sale_record(seller, |record| {
+            if let Some(last) = record.money.as_mut().and_then(|it| it.reversals.last_mut()) {
                 last.resale_profit = Some(profit);
             }
         });
@@ -145,7 +145,7 @@ impl Sale {
     }
 
     pub(crate) fn recorded_money(&self, order: OrderId) -> Option<&OrderMoney> {
-        self.case(order)?.money.as_deref()
+        self.after_sale_record(order)?.money.as_deref()
     }
 
     pub(crate) fn money_of(&self, order: OrderId) -> OrderMoney {
@@ -155,8 +155,8 @@ impl Sale {
 
     /// Returns whether an order's postings may differ from the plain shares of its price.
     pub(crate) fn has_money_history(&self, order: OrderId) -> bool {
-        self.case(order).is_some_and(|case| {
-            case.money.is_some() || !case.gone.is_empty() || !self.is_paid(order)
+        self.after_sale_record(order).is_some_and(|record| {
+            record.money.is_some() || !record.gone.is_empty() || !self.is_paid(order)
         })
     }
 
@@ -166,7 +166,7 @@ impl Sale {
         } else {
             self.after_sale.unpaid.remove(&order);
         }
-        self.change_case(order, |case| case.money = Some(Box::new(money)));
+        self.change_after_sale_record(order, |record| record.money = Some(Box::new(money)));
     }
 
     /// Computes the money of an order that has no `OrderMoney` yet.
@@ -288,7 +288,7 @@ impl Sale {
             self.mark_order_changed(order);
         }
         self.changing = true;
-        self.change_case(order, |case| case.funds = funds);
+        self.change_after_sale_record(order, |after_sale| after_sale.funds = funds);
         money.posted = self.earned_shares(order);
         // If 100 were posted, the remaining tickets earn 50 and a fee of 5 is retained, 45 are debited. The debits are
         // *drafted*: collected, to be posted later as one ledger entry.
@@ -299,8 +299,8 @@ impl Sale {
         // A refunded premium comes out of the reseller's profit.
         if let Some(Premium { seller, .. }) = money.premium.filter(|_| repaid_premium > 0) {
             self.draft(Account::ResaleProfit, repaid_premium);
-            self.change_case(seller, |case| {
-                case.profit = case.profit.saturating_sub(repaid_premium)
+            self.change_after_sale_record(seller, |after_sale| {
+                after_sale.profit = after_sale.profit.saturating_sub(repaid_premium)
             });
             self.mark_order_changed(seller);
         }
@@ -319,10 +319,10 @@ impl Sale {
         {
             money.unpaid = money.unpaid.saturating_add(record.by_partner);
         }
-        self.change_case(order, |case| {
-            case.returned = case.returned.saturating_add(record.amount())
+        self.change_after_sale_record(order, |after_sale| {
+            after_sale.returned = after_sale.returned.saturating_add(record.amount())
         });
-        if record.tickets > 0 && self.after_sale_header().fate == EventStatus::Cancelled {
+        if record.tickets > 0 && self.after_sale_header().status == EventStatus::Cancelled {
             self.reclaim_exchange_fees(order);
         }
         let number = money.reversals.len() as u32;
@@ -344,15 +344,16 @@ impl Sale {
             FundSource::Partner if record.reason == ReversalReason::Unsold => {
                 // The box office never collected this money.
                 record.uncollected = record.uncollected.saturating_add(amount);
-                return self.change_case(order, |case| {
-                    if let Some((_, collected)) = case.at_partner.first_mut() {
+                return self.change_after_sale_record(order, |after_sale| {
+                    if let Some((_, collected)) = after_sale.at_partner.first_mut() {
                         *collected = collected.saturating_sub(amount);
                     }
                 });
             }
             FundSource::Partner => {
-                self.change_case(order, |case| {
-                    case.at_partner
+                self.change_after_sale_record(order, |after_sale| {
+                    after_sale
+                        .at_partner
                         .push((record.at_ms, amount.saturating_neg()))
                 });
                 &mut record.by_partner

@@ -18,7 +18,7 @@ impl Policy {
     pub(super) fn refund_tiers(&self) -> (&[RefundTier], bool) {
         match &self.returns {
             None => (&[RefundTier::UNTIL_END][..], true),
-            Some(returns) => (&returns.ladder[..], returns.with_fees),
+            Some(returns) => (&returns.refund_tiers[..], returns.with_fees),
         }
     }
 
@@ -94,7 +94,7 @@ impl Sale {
             partner,
             now_ms,
             Repricing::Recalculate,
-            |returns| (&returns.ladder, returns.with_fees),
+            |returns| (&returns.refund_tiers, returns.with_fees),
         )?;
         // If the organiser caused the return, add-ons that were bought later are refunded with their tickets.
         if !self.has_full_refund(order, now_ms) {
@@ -108,7 +108,7 @@ impl Sale {
             removal.premium = self.premium_within_price(order);
             if let Some(returns) = &self.return_policy(order).returns {
                 let by_tiers =
-                    |amount| self.refund_by_tiers(&removal, amount, &returns.ladder, now_ms);
+                    |amount| self.refund_by_tiers(&removal, amount, &returns.refund_tiers, now_ms);
                 let extra = by_tiers(removal.worth.saturating_add(removal.premium))?
                     .saturating_sub(by_tiers(removal.worth)?);
                 removal.premium = self.round_down_to_step(order, extra.min(removal.premium));
@@ -134,7 +134,9 @@ impl Sale {
 
     /// Returns when the buyer chose the event: the time of the hold, or that of the order that was exchanged for this one.
     pub(crate) fn chosen_at_ms(&self, order: OrderId) -> u64 {
-        let inherited = self.case(order).and_then(|case| case.chosen_at_ms);
+        let inherited = self
+            .after_sale_record(order)
+            .and_then(|record| record.chosen_at_ms);
         let held = || Some(self.orders.price_of(order)?.at_ms);
         let placed = self.orders.get(order).map_or(0, |it| it.placed_at_ms);
         inherited.or_else(held).unwrap_or(placed)
@@ -142,7 +144,7 @@ impl Sale {
 
     /// Returns whether a postponement or cancellation entitles an order to a full refund.
     pub fn has_full_refund(&self, order: OrderId, now_ms: u64) -> bool {
-        match self.after_sale_header().fate {
+        match self.after_sale_header().status {
             EventStatus::AsPlanned => false,
             EventStatus::Postponed {
                 answer_until_ms,
@@ -282,8 +284,10 @@ impl Sale {
     pub(crate) fn round_down_to_step(&self, order: OrderId, amount: i64) -> i64 {
         self.listed_price_of_order(order)
             .filter(|priced| {
-                !(self.has(Feature::OffStepAmounts) && priced.by.list.has_off_step_amount())
+                !(self.has(Feature::OffStepAmounts) && priced.price_list.list.has_off_step_amount())
             })
-            .map_or(amount, |priced| priced.by.list.round_down_to_step(amount))
+            .map_or(amount, |priced| {
+                priced.price_list.list.round_down_to_step(amount)
+            })
     }
 }

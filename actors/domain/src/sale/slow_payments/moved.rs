@@ -12,7 +12,7 @@ use crate::sale::Sale;
 impl Sale {
     /// Returns the deadline for a full refund if the event has moved since `since_ms`. It may have passed.
     pub fn refund_deadline_if_moved(&self, since_ms: u64) -> Option<u64> {
-        match self.after_sale_header().fate {
+        match self.after_sale_header().status {
             EventStatus::Postponed {
                 answer_until_ms,
                 at_ms,

@@ -76,14 +76,14 @@ impl Seating {
         if seats > max {
             return Err(Rejection::TooManySeats { asked: seats, max });
         }
-        let (default_ms, life_max_ms) = self.hold_times(channel);
+        let (default_ms, lifetime_max_ms) = self.hold_times(channel);
         let ttl_ms = if params.ttl_ms == 0 {
             default_ms
         } else {
             params.ttl_ms
         };
-        if ttl_ms > life_max_ms {
-            let latest_deadline_ms = now_ms.saturating_add(life_max_ms.into());
+        if ttl_ms > lifetime_max_ms {
+            let latest_deadline_ms = now_ms.saturating_add(lifetime_max_ms.into());
             return Err(Rejection::ExtensionTooLong { latest_deadline_ms });
         }
         self.check_places(params)?;
@@ -383,7 +383,7 @@ impl Seating {
 
 /// Returns the request's trip. If it names no stops, the trip is the single leg that all its sections belong to.
 fn trip_of(roles: &SectionRoles, params: &PlaceHold<'_>) -> Result<Option<Trip>, Rejection> {
-    if let Some(stops) = params.wishes.and_then(|options| options.trip.as_ref()) {
+    if let Some(stops) = params.options.and_then(|options| options.trip.as_ref()) {
         let trip = (roles.inventory.line.as_ref()).and_then(|line| line.trip(stops));
         return trip.map(Some).ok_or(Rejection::TripInvalid);
     }

@@ -47,9 +47,9 @@ pub(super) fn hash_payment(payment: &Payment, words: &mut WordHasher) {
             elsewhere: other_provider,
             reference,
             money,
-            lot: disposition,
-            failed,
-            later: history,
+            disposition,
+            next_refund_number,
+            history,
         } = charge;
         if let Some(history) = history {
             history.put(&mut words.buffer);
@@ -61,7 +61,7 @@ pub(super) fn hash_payment(payment: &Payment, words: &mut WordHasher) {
             words.add(u64::from(*byte))
         });
         hash_money(money, words);
-        words.add((*disposition as u64) << 16 | u64::from(*failed));
+        words.add((*disposition as u64) << 16 | u64::from(*next_refund_number));
     });
 }
 

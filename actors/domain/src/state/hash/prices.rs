@@ -39,9 +39,9 @@ pub(super) fn hash_price(price: &Price, words: &mut WordHasher) {
         version,
         origin,
         at_ms,
-        open,
+        eligible_rules,
         tickets,
-        off,
+        discounts,
         tax,
         total,
         codes,
@@ -50,7 +50,7 @@ pub(super) fn hash_price(price: &Price, words: &mut WordHasher) {
     for word in [
         u64::from(*origin) << 32 | u64::from(*version),
         *at_ms,
-        *open,
+        *eligible_rules,
         *tax as u64,
         *total as u64,
     ] {
@@ -60,7 +60,7 @@ pub(super) fn hash_price(price: &Price, words: &mut WordHasher) {
         words.add(u64::from(paid.packed_kind()));
         words.add(paid.price as u64);
     });
-    hash_all(off, words, |discount, words| {
+    hash_all(discounts, words, |discount, words| {
         let AppliedDiscount {
             rule,
             ticket,
@@ -101,7 +101,7 @@ fn hash_list(list: &List, words: &mut WordHasher) {
             most,
             from_ms,
             until_ms,
-            who,
+            audience,
         } = kind;
         hash_text(id, words);
         hash_all(names, words, |(language, name), words| {
@@ -111,7 +111,7 @@ fn hash_list(list: &List, words: &mut WordHasher) {
         words.add(u64::from(*tax_ppm) << 16 | u64::from(*most));
         words.add(*from_ms);
         words.add(*until_ms);
-        hash_audience(who, words);
+        hash_audience(audience, words);
     });
     hash_all(prices, words, |row, words| {
         hash_all(row, words, |price, words| hash_option(*price, words));
@@ -145,14 +145,14 @@ fn hash_list(list: &List, words: &mut WordHasher) {
     hash_all(limits, words, |limits, words| {
         let Limits {
             id,
-            who,
+            audience,
             budget,
             uses,
             uses_per_buyer,
             reopens,
         } = limits;
         hash_text(id, words);
-        hash_audience(who, words);
+        hash_audience(audience, words);
         hash_option(*budget, words);
         hash_option(uses.map(i64::from), words);
         hash_option(uses_per_buyer.map(i64::from), words);

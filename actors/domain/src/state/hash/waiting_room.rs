@@ -94,7 +94,7 @@ fn hash_plan(plan: &Plan, words: &mut WordHasher) {
         open_at_ms,
         seed,
         waits_for_beacon,
-        pass_life_ms,
+        pass_ttl_ms,
         pass_tickets,
         ceilings: limits,
         lanes,
@@ -103,10 +103,10 @@ fn hash_plan(plan: &Plan, words: &mut WordHasher) {
     words.add(*open_at_ms);
     hash_bytes(&seed.0, words);
     words.add(u64::from(*waits_for_beacon));
-    words.add(u64::from(*pass_life_ms) << 16 | u64::from(*pass_tickets));
+    words.add(u64::from(*pass_ttl_ms) << 16 | u64::from(*pass_tickets));
     let AdmissionLimits {
         per_minute,
-        at_the_desk: checking_out,
+        max_active: checking_out,
         hold_ms,
     } = limits;
     for ceiling in [per_minute, checking_out, &Some(*hold_ms)] {

@@ -118,8 +118,8 @@ impl ShowUpEstimator {
     }
 
     /// Drops cohorts whose passes expired after losing time to a pause, because their outcome cannot be known.
-    pub(super) fn drop_interrupted(&mut self, pass_life_ms: u32) {
-        let ended = self.now_second.saturating_sub(second(pass_life_ms.into()));
+    pub(super) fn drop_interrupted(&mut self, pass_ttl_ms: u32) {
+        let ended = self.now_second.saturating_sub(second(pass_ttl_ms.into()));
         self.cohorts
             .retain(|cohort| cohort.halted_s == 0 || cohort.second > ended);
     }

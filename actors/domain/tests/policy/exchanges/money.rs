@@ -102,7 +102,7 @@ fn a_premium_follows_its_ticket() {
     });
     assert_eq!(take_back(shop, order, 0), 14_000);
     // Both the refund and the lost dispute take the premium back from the seller.
-    let profits = [shop, disputed].map(|it| it.sale.case(seller).unwrap().profit);
+    let profits = [shop, disputed].map(|it| it.sale.after_sale_record(seller).unwrap().profit);
     assert_eq!(profits, [0, 0]);
 }
 
@@ -219,7 +219,7 @@ fn goodwill_of_the_whole_price_survives_a_return() {
     });
     assert_eq!(shop.refund(order, &[1]), Ok(0));
     let new = exchange_by_seats(shop, order, 0, 1).unwrap();
-    let case = shop.sale.case(new).unwrap();
-    assert_eq!(case.money.as_ref().unwrap().goodwill, 10_000);
+    let record = shop.sale.after_sale_record(new).unwrap();
+    assert_eq!(record.money.as_ref().unwrap().goodwill, 10_000);
     assert_eq!(spent(shop), 10_000);
 }

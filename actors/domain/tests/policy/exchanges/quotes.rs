@@ -130,7 +130,10 @@ fn resale_moves_the_quoted_amounts() {
         let charged = shop.sale.payment(bought).unwrap().money.amount;
         assert_eq!(charged, quoted.total);
         assert_eq!(shop.owed(order), quoted.refund);
-        assert_eq!(shop.sale.case(order).unwrap().profit, quoted.profit);
+        assert_eq!(
+            shop.sale.after_sale_record(order).unwrap().profit,
+            quoted.profit
+        );
     }
 }
 
@@ -182,8 +185,8 @@ fn offer_from_before_high_demand_can_be_withdrawn_but_not_bought() {
     // Turn on high-demand mode, which forbids transfers. The flag is set directly because its command needs a waiting
     // room.
     let mut state = shop.sale.export();
-    let desk = &mut state.office.as_mut().unwrap().desk;
-    desk.room_options.is_high_demand = true;
+    let header = &mut state.after_sale.as_mut().unwrap().header;
+    header.room_options.is_high_demand = true;
     shop.sale = onsale_domain::Sale::restore(state).unwrap();
 
     let forbidden = Err(Rejection::HandoverForbidden);

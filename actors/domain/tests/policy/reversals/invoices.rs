@@ -170,7 +170,13 @@ fn an_invoice_from_before_the_upgrade_keeps_its_total_and_gets_credit_notes() {
         shop.refund(order, &[2]).unwrap();
         invoice_to(shop, order, "Acme").unwrap();
         assert_eq!(totals(shop), [33_000, -8_560, 0]);
-        assert!(!shop.sale.case(order).unwrap().has_added_fields());
+        assert!(
+            !shop
+                .sale
+                .after_sale_record(order)
+                .unwrap()
+                .has_added_fields()
+        );
         if is_erased {
             erase_contacts(shop);
         }

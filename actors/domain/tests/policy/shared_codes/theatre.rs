@@ -57,7 +57,7 @@ pub fn place<'a>(
         seats: &[],
         sections: &[],
         token: None,
-        wishes: Some(options),
+        options: Some(options),
     }
 }
 

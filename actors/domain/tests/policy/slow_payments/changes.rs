@@ -66,7 +66,7 @@ fn new_date_reaches_a_buyer_on_the_providers_page() {
     let moved = shop
         .sale
         .outbox_of(0)
-        .filter(|(_, it)| it.what == OutboxTopic::EventMoved);
+        .filter(|(_, it)| it.topic == OutboxTopic::EventMoved);
     assert_eq!(moved.count(), 1);
 }
 

@@ -65,15 +65,12 @@ impl Parser<'_> {
                     .warn(span, onsale_units::message!("products.midnight"));
             }
         }
-        CheckInPolicy {
-            ways: rules,
-            offsets,
-        }
+        CheckInPolicy { rules, offsets }
     }
 
     /// Warns of a batch or reminder whose sale starts after the last entry rule has ended.
     pub(super) fn check_sale_starts(&mut self, fields: &mut Fields<'_, '_>, policy: &Policy) {
-        let ends = policy.entry.ways.iter().map(|rule| rule.until_ms);
+        let ends = policy.entry.rules.iter().map(|rule| rule.until_ms);
         // If the smallest `until_ms` is 0, some rule never ends, and no sale can start too late.
         let Some((1.., ends_ms)) = ends.clone().min().zip(ends.max()) else {
             return;

@@ -298,21 +298,21 @@ impl Parser<'_> {
             self.error(value.span(), message);
         }
         // Without rules, every ticket is admitted once. Spell that default out, so that the untimed sections keep it.
-        if entry.ways.is_empty() {
-            entry.ways.push(EntryRule {
+        if entry.rules.is_empty() {
+            entry.rules.push(EntryRule {
                 entries_max: 1,
                 ..EntryRule::default()
             });
         }
         // A rule for all sections would admit a slot's tickets at any time, so limit it to the other sections.
-        entry.ways.retain_mut(|rule| {
+        entry.rules.retain_mut(|rule| {
             if rule.sections.is_empty() {
                 rule.sections.clone_from(&untimed_sections);
             }
             !rule.sections.is_empty()
         });
         entry
-            .ways
+            .rules
             .extend(slots.iter().map(|(section, starts_ms)| EntryRule {
                 sections: vec![*section],
                 from_ms: starts_ms.saturating_sub(window.early_ms),

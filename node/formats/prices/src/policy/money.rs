@@ -34,7 +34,7 @@ impl Parser<'_> {
             .get("booking_fees_too")
             .and_then(|value| self.reader.flag(value));
         Some(ReturnPolicy {
-            ladder: tiers,
+            refund_tiers: tiers,
             with_fees: with_fees.unwrap_or(default.is_some()),
             never: self.names(fields.get("never"), &self.cx.types),
             exchange: self

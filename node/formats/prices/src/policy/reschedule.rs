@@ -90,7 +90,7 @@ pub fn reschedule(
         return moved;
     }
     moved.source = shift(&policy.source, parse_time, &shifted);
-    let rules = moved.entry.ways.iter_mut();
+    let rules = moved.entry.rules.iter_mut();
     let times = rules.flat_map(|rule| [&mut rule.from_ms, &mut rule.until_ms]);
     // 0 means that a rule has no such limit, so it is neither shifted nor produced.
     for at_ms in times.filter(|at_ms| **at_ms > 0) {
@@ -118,7 +118,7 @@ pub fn missed_rules(policy: &Policy, ends_ms: u64) -> usize {
         };
         starts_ms > 0 && (until_ms <= from_ms || misses_its_weekdays(&rest, &policy.entry.offsets))
     };
-    policy.entry.ways.iter().filter(is_missed).count()
+    policy.entry.rules.iter().filter(is_missed).count()
 }
 
 /// Returns the time zone that a policy or a price list names.

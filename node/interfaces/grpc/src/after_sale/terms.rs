@@ -69,7 +69,7 @@ pub(super) fn get(
         transfer: transfer.into(),
         full_refund_until_ms: terms.full_refund_until_ms,
         season_refund: terms.season_refund,
-        is_event_cancelled: sale.after_sale_header().fate == EventStatus::Cancelled,
+        is_event_cancelled: sale.after_sale_header().status == EventStatus::Cancelled,
         needs_document: sale.vault().terms().real_names,
     })
 }

@@ -34,7 +34,15 @@ impl Unlabelled {
         let ticket_type = |index: usize| {
             let priced = priced.as_ref()?;
             let kind = priced.price.tickets.get(index)?.kind;
-            Some(priced.by.list.types.get(usize::from(kind))?.id.as_str())
+            Some(
+                priced
+                    .price_list
+                    .list
+                    .types
+                    .get(usize::from(kind))?
+                    .id
+                    .as_str(),
+            )
         };
         let tickets = details.tickets.iter().enumerate().map(|(index, ticket)| {
             ticket_message(sale, ticket, ticket_type(index).unwrap_or_default())

@@ -157,7 +157,7 @@ impl Search<'_> {
         let proofs = Vec::from_iter(groups.iter().map(|id| self.prove_leadership(*id)));
         try_join_all(proofs).await?;
         let partner = self.reader.partner;
-        let print = onsale_domain::references::fingerprint(partner, self.reference);
+        let fingerprint = onsale_domain::references::fingerprint(partner, self.reference);
         let (mut page, mut events) = (FindOrdersResponse::default(), 0);
         for (&event_id, event) in map.sales.range(self.message.from_event_id..) {
             if event.state != SaleState::Opened || !groups.contains(&event.group) {
@@ -169,7 +169,7 @@ impl Search<'_> {
                 .filter(|it| it.group() == event.group)
                 .ok_or_else(no_leader)?;
             if !replica
-                .may_have_reference(print)
+                .may_have_reference(fingerprint)
                 .await
                 .map_err(reads::read_error)?
             {

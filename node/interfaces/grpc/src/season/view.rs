@@ -47,7 +47,7 @@ pub fn season(season: Season) -> pb::GetSeasonResponse {
         });
     pb::GetSeasonResponse {
         state: state.into(),
-        settled: stage == Stage::AtRest,
+        settled: stage == Stage::Settled,
         hold_id: output::id(hold.0),
         payment_reference: String::from_utf8_lossy(payment.as_bytes()).into_owned(),
         parts: parts.collect(),

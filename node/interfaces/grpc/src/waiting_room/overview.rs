@@ -62,7 +62,7 @@ pub fn with_view(room: pb::Room, view: &RoomView, rate: Option<AdmissionRate>) -
         closed: view.is_closed,
         lobby_at_ms: view.lobby_at_ms,
         opens_at_ms: view.open_at_ms,
-        pass_ttl_ms: view.pass_life_ms,
+        pass_ttl_ms: view.pass_ttl_ms,
         pass_tickets: view.pass_tickets.into(),
         wait_per_visitor_us: wait.map(|(mean, _)| mean),
         wait_per_visitor_p90_us: wait.map(|(_, slow)| slow),

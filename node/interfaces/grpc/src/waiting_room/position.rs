@@ -66,7 +66,7 @@ pub fn place(
             message.pass_ends_ms = ends_ms;
             message.tickets_left = tickets_left.into();
             message.tickets_max = room.pass_tickets.into();
-            message.pass_from_ms = ends_ms.saturating_sub(room.pass_life_ms.into());
+            message.pass_from_ms = ends_ms.saturating_sub(room.pass_ttl_ms.into());
             VisitorPhase::Admitted
         }
         QueueState::Served => VisitorPhase::Served,
@@ -100,7 +100,7 @@ pub fn is_paused(room: &RoomView) -> bool {
 /// Returns for how many waiting visitors the tickets will last, if they buy as those before them did.
 pub fn servable_visitors(room: &RoomView) -> Option<u64> {
     let census = room.census;
-    let finished = census.released.saturating_sub(census.at_the_desk);
+    let finished = census.released.saturating_sub(census.active);
     let taken = u64::from(room.sold) + u64::from(room.held);
     if finished < SAMPLE_MIN || taken == 0 {
         return None;
@@ -109,7 +109,7 @@ pub fn servable_visitors(room: &RoomView) -> Option<u64> {
     let left = u64::from(room.free) + u64::from(room.held) + u64::from(room.later);
     let visitors = (left + 1).saturating_mul(finished).div_ceil(taken);
     // Admitted visitors who are still checking out come first.
-    Some(visitors.saturating_sub(census.at_the_desk))
+    Some(visitors.saturating_sub(census.active))
 }
 
 /// Returns whether the position can no longer change.
@@ -137,7 +137,7 @@ mod tests {
                 joined: 1_000,
                 waiting: 800,
                 released: 200,
-                at_the_desk: 100,
+                active: 100,
                 ..VisitorCounts::default()
             },
             ..open_room()
@@ -182,7 +182,7 @@ mod tests {
         assert_eq!(queued(&sold_out, 1).phase(), VisitorPhase::SoldOut);
         let early = RoomView {
             census: VisitorCounts {
-                at_the_desk: 180,
+                active: 180,
                 ..room().census
             },
             ..room()

@@ -238,7 +238,7 @@ impl EncryptedForDoor {
     pub fn fingerprint(&self) -> (&[String], Vec<u128>) {
         (
             &self.question_ids,
-            self.envelopes.iter().map(|it| it.1.print).collect(),
+            self.envelopes.iter().map(|it| it.1.fingerprint).collect(),
         )
     }
 

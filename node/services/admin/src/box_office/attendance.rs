@@ -46,7 +46,7 @@ pub async fn report(admin: &Admin, event_id: u64) -> Answer<GateReport> {
     }
     // Collect the names of all entrances that the entry rules mention.
     let doors = admin.read(&replica, |sale, _| {
-        let rules = &sale.policy().entry.ways;
+        let rules = &sale.policy().entry.rules;
         BTreeSet::from_iter(rules.iter().flat_map(|rule| rule.doors.clone()))
     });
     let (doors, map) = (doors.await?, admin.seat_names(&replica).await?);

@@ -51,7 +51,7 @@ fn offline_rules(sale: &Sale, now_ms: u64) -> Vec<Way> {
             held + sold > 0 || slot.starts_ms.abs_diff(now_ms) < 14 * 86_400_000
         })
     };
-    let rules = sale.policy().entry.ways.iter();
+    let rules = sale.policy().entry.rules.iter();
     let rules = rules.filter(|it| !is_long || it.sections.len() != 1 || is_needed(it.sections[0]));
     rules.cloned().map(Way).collect()
 }
@@ -316,7 +316,7 @@ impl Admin {
         let (keys, made_at_ms) = (venue.codes.to_bundle(), self.now_ms());
         let head = self.read(replica, move |sale, _| Kit {
             made_at_ms,
-            is_cancelled: sale.after_sale_header().fate == EventStatus::Cancelled,
+            is_cancelled: sale.after_sale_header().status == EventStatus::Cancelled,
             real_names: sale.vault().terms().real_names,
             types: sale
                 .price_list()
@@ -374,7 +374,7 @@ impl Admin {
             }
         }
         if kit.tickets.iter().any(|listed| !listed.holder.is_empty()) {
-            self.audit_read(event_id, DisclosureKind::Kit).await?;
+            self.audit_read(event_id, DisclosureKind::Bundle).await?;
         }
         kit.made_at_ms = self.now_ms();
         Ok(OfflineBundle {
@@ -428,7 +428,7 @@ fn check_claim(
     map: &SeatMap,
     passage: &Passage,
 ) -> Verdict {
-    if sale.after_sale_header().fate == EventStatus::Cancelled {
+    if sale.after_sale_header().status == EventStatus::Cancelled {
         return Verdict::event_cancelled();
     }
     // Cards have their own periods, which `redeem_card` checks.

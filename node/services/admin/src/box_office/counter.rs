@@ -194,7 +194,7 @@ pub(crate) fn decode_cart(hold: &[u8]) -> Result<CounterCart, Problem> {
         lines: hold.lines.to_vec(),
         seats: hold.seats.to_vec(),
         sections: hold.sections.to_vec(),
-        options: hold.wishes.cloned().unwrap_or_default(),
+        options: hold.options.cloned().unwrap_or_default(),
         ..CounterCart::default()
     })
 }

@@ -138,7 +138,7 @@ impl DoorLists {
         let cursor = revisions.cursor(last_sent);
         drop(revisions);
         if orders.iter().any(DoorOrder::has_names) {
-            admin.audit_read(event_id, DisclosureKind::Kit).await?;
+            admin.audit_read(event_id, DisclosureKind::Bundle).await?;
         }
         let type_names = admin.read(&replica, |sale, _| {
             let prices = sale.price_list();
@@ -324,7 +324,8 @@ impl RawOrder {
     }
 
     fn digest(&self) -> u64 {
-        let fingerprint = |envelope: &Option<Arc<Envelope>>| envelope.as_ref().map(|it| it.print);
+        let fingerprint =
+            |envelope: &Option<Arc<Envelope>>| envelope.as_ref().map(|it| it.fingerprint);
         let tickets = self.tickets.iter();
         let tickets = tickets.map(|it| {
             let seat = (it.ticket.place.seat, &it.season_code);

@@ -56,7 +56,7 @@ impl Admin {
             currency: details.currency,
             tax_is_added: stored
                 .priced
-                .is_some_and(|priced| !priced.by.list.taxes.included),
+                .is_some_and(|priced| !priced.price_list.list.taxes.included),
             tickets: details.tickets,
         })
     }
@@ -107,7 +107,7 @@ fn row(sale: &Sale, order: OrderId, now_ms: u64) -> Option<Lease> {
         }
         .into(),
         until: timestamp::format(lease.until_ms as i64),
-        is_event_cancelled: sale.after_sale_header().fate == EventStatus::Cancelled,
+        is_event_cancelled: sale.after_sale_header().status == EventStatus::Cancelled,
         currency: sale
             .price_list()
             .map(|(_, prices)| prices.list.currency.clone()),

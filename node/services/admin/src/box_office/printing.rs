@@ -38,7 +38,7 @@ impl Admin {
             ticket_type: kind.id.clone(),
             names: kind.names.iter().cloned().collect(),
             // `who` holds the conditions on who may buy the type.
-            restricted: kind.who != Default::default(),
+            restricted: kind.audience != Default::default(),
         });
         Ok(Tariff {
             currency: list.currency.clone(),
@@ -101,7 +101,7 @@ impl Admin {
         let number = first.ticket.number.order + 1;
         let venue = self.venue(&self.leading_replica(event_id)?, key).await?;
         // A gift card's code is money, so the counter shows it only just after selling it.
-        let sold_at_ms = stored.case.till.first().map_or(0, |it| it.at_ms);
+        let sold_at_ms = stored.after_sale.till.first().map_or(0, |it| it.at_ms);
         let shows_gift_cards = self.now_ms() < sold_at_ms + GIFT_CARD_PRINTABLE_MS;
         let print = move || {
             let tickets = stored.tickets.iter().map(|item| {

@@ -129,7 +129,7 @@ impl OrderReceipt {
     fn new(sale: &Sale, order: OrderId, seats: &SeatMap) -> Option<OrderReceipt> {
         let number = sale.printed_number(order)?;
         let (amounts, pricing) = (sale.paid_amounts(order), sale.price_of_order(order));
-        let list = pricing.as_ref().map(|priced| &priced.by.list);
+        let list = pricing.as_ref().map(|priced| &priced.price_list.list);
         let lines = (amounts.lines.iter())
             .filter_map(|line| receipt_line(sale, list, seats, number - 1, line));
         let rates = amounts.by_rate().into_iter();

@@ -55,7 +55,11 @@ impl Admin {
             first: ticket.place.seat,
         };
         let kind = priced.and_then(|priced| {
-            let kind = priced.by.list.types.get(usize::from(ticket.kind?))?;
+            let kind = priced
+                .price_list
+                .list
+                .types
+                .get(usize::from(ticket.kind?))?;
             Some(kind.id.clone())
         });
         Ok(responses::TicketCheck {
@@ -132,7 +136,7 @@ fn verify(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<ValidTi
         // `print` is a fingerprint of the order's ID.
         let reissued = "the ticket was reissued, so this code is no longer valid";
         let order_lost = "the ticket's order no longer has this number: it was lost in a restore, or a test sale was reset";
-        let is_same_order = current.print == payload.ticket.print;
+        let is_same_order = current.fingerprint == payload.ticket.fingerprint;
         return Err(if is_same_order { reissued } else { order_lost }.to_owned());
     }
     if !payload.is_rotating && sale.is_rotating_only(ticket.order) {

@@ -117,7 +117,7 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Timeli
         let newest = &entries[entries.len().saturating_sub(ENTRIES_MAX)..];
         Vec::from_iter(newest.iter().flat_map(|&(index, entry)| {
             (channels.messages(sale, index).into_iter()).map(move |message| Step {
-                detail: topic(entry.what).into(),
+                detail: topic(entry.topic).into(),
                 message: Some(message),
                 ..Step::new(entry.at_ms, Kind::Message)
             })
@@ -189,7 +189,7 @@ fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Opti
     // A reversal takes tickets back, in a refund or an exchange. For an exchange, the order's after-sale record names
     // the new order: under `exchanges` if it is in this event, and under `rebooked` if it is in another.
     for (index, reversal) in (0_u32..).zip(sale.reversals(order)) {
-        let after_sale = sale.case(order)?;
+        let after_sale = sale.after_sale_record(order)?;
         let is_void = sale
             .till_entries(order)
             .any(|it| it.at_ms == reversal.at_ms && matches!(it.purpose, Purpose::Void));
@@ -297,7 +297,7 @@ fn add_outbox_steps(steps: &mut Vec<Step>, entries: &[(u32, OutboxEntry)]) {
     let by_staff = std::collections::BTreeSet::from_iter(by_staff.map(|step| step.at_ms));
     let mut has_contact = false;
     for (_, entry) in entries {
-        let (kind, place) = match entry.what {
+        let (kind, place) = match entry.topic {
             // The first contact is part of the sale. Only later ones are changes.
             OutboxTopic::Addressed { .. } if has_contact => (Kind::ContactChanged, None),
             OutboxTopic::Addressed { .. } => {

@@ -87,7 +87,7 @@ impl Admin {
                     Vec::from_iter(
                         offer
                             .types()
-                            .filter(|(_, it)| !it.who.members.is_empty())
+                            .filter(|(_, it)| !it.audience.members.is_empty())
                             .map(|(_, it)| it.id.clone()),
                     )
                 });
@@ -294,7 +294,7 @@ impl Admin {
 
 /// Returns false if the entry rules keep a gate for certain ticket types or sections.
 fn is_general_gate(sale: &onsale_domain::Sale, gate: &str) -> bool {
-    let rules = &sale.policy().entry.ways;
+    let rules = &sale.policy().entry.rules;
     rules.is_empty()
         || rules.iter().any(|it| {
             it.doors.is_empty()

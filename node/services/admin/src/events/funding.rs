@@ -206,7 +206,7 @@ fn indirect_increase(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<String> {
         let id = &ticket_type.id;
         let old_type = old.types().find(|(_, it)| it.id.eq_ignore_ascii_case(id));
         // These are the eligible buyers, the quantity limit and the sales period.
-        let conditions = |it: &TicketType| (it.who.clone(), it.most, it.from_ms, it.until_ms);
+        let conditions = |it: &TicketType| (it.audience.clone(), it.most, it.from_ms, it.until_ms);
         if new.is_limited_to_types()
             && old_type.is_some_and(|(_, other)| conditions(other) != conditions(ticket_type))
         {
@@ -229,8 +229,8 @@ fn indirect_increase(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<String> {
     }
     // Other rules that reduce the funded discount must stay as they are. Rules that need a promo code are exempt:
     // buyers can leave the code out, so the platform could never rely on them.
-    let mut relied_on =
-        RuleRef::all(old.list).filter(|other| other.reduces(old) && !other.limits.who.needs_code());
+    let mut relied_on = RuleRef::all(old.list)
+        .filter(|other| other.reduces(old) && !other.limits.audience.needs_code());
     let changed = relied_on.find(|other| {
         RuleRef::find(new.list, &other.limits.id).is_none_or(|now| {
             !now.equals(*other) || !now.reduces(new) || now.alternatives() != other.alternatives()

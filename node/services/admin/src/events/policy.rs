@@ -198,7 +198,7 @@ impl Admin {
     /// Reports the returned tickets and the progress of a cancellation.
     pub async fn returns(&self, event_id: u64) -> Answer<responses::Returns> {
         let report = self.query(event_id, |sale, _| {
-            let (status, answer_until) = match sale.after_sale_header().fate {
+            let (status, answer_until) = match sale.after_sale_header().status {
                 EventStatus::AsPlanned => ("as planned", None),
                 EventStatus::Postponed {
                     answer_until_ms, ..

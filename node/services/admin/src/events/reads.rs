@@ -352,7 +352,7 @@ pub(crate) fn freeze_reason(state: &FreezeState) -> String {
 fn rules(rules: &SaleRules) -> Rules {
     let SaleRules {
         hold_ttl_ms,
-        hold_life_max_ms,
+        hold_lifetime_max_ms,
         buyer_limit,
         hold_seats_max,
         shared_buyers,
@@ -361,7 +361,7 @@ fn rules(rules: &SaleRules) -> Rules {
     } = rules;
     Rules {
         hold_ttl_s: hold_ttl_ms / 1000,
-        hold_lifetime_max_s: hold_life_max_ms / 1000,
+        hold_lifetime_max_s: hold_lifetime_max_ms / 1000,
         buyer_limit: *buyer_limit,
         hold_seats_max: *hold_seats_max,
         shared_buyers: *shared_buyers,

@@ -157,7 +157,7 @@ impl Admin {
             seats: &[],
             sections: &[],
             token: None,
-            wishes: None,
+            options: None,
         });
         // Encode the hold here, so that it can be marked as having a verified pass.
         let mut record = Vec::new();

@@ -44,7 +44,7 @@ impl OldState {
         OldState {
             policy: Arc::clone(sale.policy()),
             has_policy: !sale.after_sale_header().policies.is_empty(),
-            status: sale.after_sale_header().fate,
+            status: sale.after_sale_header().status,
             has_buyers: sale.orders_placed() > 0 || sale.counts().holds > 0,
             is_over: sale.event_ends_ms().is_some_and(|at_ms| at_ms <= now_ms),
             moves: sale.after_sale_header().schedule.map_or(0, |it| it.moves),
@@ -154,7 +154,7 @@ impl Admin {
         let notifies =
             announcement.is_some() && sale.has_buyers && sale.status != EventStatus::Cancelled;
         // Warn of side effects on the address, the displayed start and the entry rules.
-        let entry_rules = &policy.entry.ways;
+        let entry_rules = &policy.entry.rules;
         let mut warnings = Vec::new();
         let has_new_venue = !change.is_correction
             && !old.venue.is_empty()

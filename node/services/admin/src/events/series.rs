@@ -126,7 +126,7 @@ impl Admin {
     ) -> Answer<(PerformanceOutcome, Vec<String>)> {
         let read = self.query(event_id, |sale, _| {
             let policy = Arc::clone(sale.policy());
-            (sale.after_sale_header().fate, sale.price_list(), policy)
+            (sale.after_sale_header().status, sale.price_list(), policy)
         });
         let (status, old_prices, old_policy) = read.await?;
         let old_policy = onsale_api::stored_policy::convert(&old_policy);

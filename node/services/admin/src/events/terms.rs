@@ -111,7 +111,7 @@ impl Admin {
         let read = self.read(&replica, |sale, _| {
             let targets = Vec::from_iter(sale.added_codes().0.keys().cloned());
             let policy = Arc::clone(sale.policy());
-            let status = sale.after_sale_header().fate;
+            let status = sale.after_sale_header().status;
             (sale.price_list(), policy, targets, status)
         });
         let (prices, policy, code_targets, status) = read.await?;

@@ -64,7 +64,7 @@ impl Admin {
             open_at_ms: room.open_at_ms,
             seed: self.seed(event_id, key).await?,
             waits_for_beacon: room.waits_for_beacon,
-            pass_life_ms: room.pass_life_ms,
+            pass_ttl_ms: room.pass_ttl_ms,
             pass_tickets: room.pass_tickets,
             ceilings: room.ceilings,
             lanes: room.lanes,
@@ -118,7 +118,7 @@ impl Admin {
             is_closed: settings.closed,
             ceilings: AdmissionLimits {
                 per_minute: settings.per_minute,
-                at_the_desk: settings.max_active,
+                max_active: settings.max_active,
                 hold_ms: settings.hold_ms,
             },
             weights: &settings.weights,
@@ -282,7 +282,7 @@ fn view(
     let (counts, rates) = (room.census, handle.admission_rates());
     let per_s = |thousandths: u64| thousandths as f64 / 1000.0;
     // The admitted visitors whose pass has expired or has been used.
-    let ended = counts.released.saturating_sub(counts.at_the_desk);
+    let ended = counts.released.saturating_sub(counts.active);
     let used = ended.saturating_sub(counts.expired);
     let sold_per_s = per_s(rates.sold_per_1000_s());
     responses::Queue {
@@ -302,7 +302,7 @@ fn view(
         joined: counts.joined,
         waiting: counts.waiting,
         released: counts.released,
-        at_the_desk: counts.at_the_desk,
+        at_the_desk: counts.active,
         served: counts.served,
         no_shows: counts.expired,
         left: counts.left,
@@ -318,10 +318,10 @@ fn view(
         sold: room.sold.into(),
         sell_out_in_s: (sold_per_s > 0.0)
             .then(|| ((f64::from(room.free) + f64::from(room.held)) / sold_per_s) as u64),
-        pass_life_s: room.pass_life_ms / 1000,
+        pass_life_s: room.pass_ttl_ms / 1000,
         pass_tickets: room.pass_tickets,
         per_minute: plan.ceilings.per_minute,
-        at_the_desk_max: plan.ceilings.at_the_desk,
+        at_the_desk_max: plan.ceilings.max_active,
         hold_ms: plan.ceilings.hold_ms,
         high_demand: options.is_high_demand,
         message: options.message.into_iter().collect(),

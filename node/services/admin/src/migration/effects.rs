@@ -89,7 +89,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
               door `no-entry`. Replace that rule with the right one.",
              |sale, _| is_selling(sale) && !sale.tickets_without_entry().is_empty()),
             ("A ticket can no longer be sold once its time slot or entry rule has ended.",
-             |sale, _| is_selling(sale) && sale.policy().entry.ways.iter().any(|rule| rule.until_ms > 0)),
+             |sale, _| is_selling(sale) && sale.policy().entry.rules.iter().any(|rule| rule.until_ms > 0)),
             ("Resale needs an open sale.", |sale, _| resells(sale)),
         ],
         MisdatedEntryStopsSales => vec![
@@ -138,7 +138,7 @@ fn is_in_use(sale: &Sale) -> bool {
 
 fn resells(sale: &Sale) -> bool {
     matches!(
-        sale.policy().handover,
+        sale.policy().transfer,
         TransferPolicy::FaceValue | TransferPolicy::Free
     )
 }

@@ -47,7 +47,7 @@ fn missing_rules(sale: &Sale, entry: &SaleEntry) -> Vec<EntryRule> {
     let policy = sale.policy();
     let existing = policy
         .entry
-        .ways
+        .rules
         .len()
         .saturating_sub(policy.inventory.slots.len());
     let room = ROWS_MAX.saturating_sub(existing);
@@ -122,7 +122,7 @@ impl Admin {
         let source = add_to_source(&policy.source, &rules, &sections);
         policy.source =
             source.ok_or_else(|| internal("cannot add an entry rule to the policy's file"))?;
-        policy.entry.ways.extend(rules);
+        policy.entry.rules.extend(rules);
         // Each attempt reads the policy afresh, and so has its own key. As in a UUIDv7, the top 48 bits are the time.
         let hash = xxh3_64(policy.source.as_bytes());
         let key = IdempotencyKey(u128::from(now_ms) << 80 | u128::from(hash));

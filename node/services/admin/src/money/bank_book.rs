@@ -317,7 +317,7 @@ impl<'a> Book<'a> {
             Some((
                 id,
                 Arc::new(Envelope {
-                    print: 0,
+                    fingerprint: 0,
                     tags: Tags::default(),
                     ..envelope
                 }),

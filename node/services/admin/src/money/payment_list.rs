@@ -59,7 +59,7 @@ pub fn row(payment: &Payment) -> responses::Payment {
 }
 
 fn charge(payment: &Payment, charge: &Charge) -> responses::Charge {
-    let state = match charge.lot {
+    let state = match charge.disposition {
         _ if charge.stopped_refunds().next().is_some() => "refund stopped",
         ChargeDisposition::Pays if charge.owed() > 0 => "part due back",
         ChargeDisposition::Owed if charge.owed() > 0 => "refund due",
@@ -107,7 +107,7 @@ fn charge(payment: &Payment, charge: &Charge) -> responses::Charge {
         state: state.to_owned(),
         // The stored counter also advances for partial and withdrawn refunds, which are not failures.
         failed_refunds: charge
-            .failed
+            .next_refund_number
             .saturating_sub((charge.partial_refunds().len() + outside.withdrawn.len()) as u16),
         provider: payment.provider_of(charge).as_str().to_owned(),
         refund_due: charge.owed(),

@@ -78,7 +78,10 @@ impl Admin {
 
 fn outcome(payment: &Payment) -> Outcome {
     let kept = |disposition| {
-        let mut charges = payment.charges.iter().filter(|it| it.lot == disposition);
+        let mut charges = payment
+            .charges
+            .iter()
+            .filter(|it| it.disposition == disposition);
         charges.any(|it| it.refunded().saturating_add(it.owed()) < it.money.amount)
     };
     match payment.stage {

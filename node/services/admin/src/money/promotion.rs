@@ -163,7 +163,7 @@ fn purchase(sale: &Sale, number: u32) -> Option<(PartnerId, u64)> {
     let id = sale.nth_order(number)?;
     let is_derived = sale.exchanged_from(id).is_some()
         || sale
-            .case(id)
+            .after_sale_record(id)
             .is_some_and(|it| it.chosen_at_ms.is_some() || it.imported.is_some());
     sale.order(id)
         .filter(|_| !is_derived)

@@ -258,7 +258,7 @@ impl Dispatcher {
         // Advancing the destination's position to the end of the outbox skips the pending emails.
         let attempts = Attempts {
             destination,
-            trials: resets,
+            resets,
             from: from.next,
             next,
             ..Attempts::default()

@@ -199,7 +199,7 @@ impl InvoiceDraft {
                 fees.push(json!({ "name": name, "amount": line.amount }));
             }
         }
-        let receipts = self.stored.case.receipts.iter();
+        let receipts = self.stored.after_sale.receipts.iter();
         let receipts = receipts.map(|(name, text)| json!({ "destination": name, "text": text }));
         json!({
             "order_id": id_text(order.id.0),
@@ -290,7 +290,10 @@ impl InvoiceDraft {
     }
 
     fn price_list(&self) -> Option<&List> {
-        self.stored.priced.as_ref().map(|priced| &priced.by.list)
+        self.stored
+            .priced
+            .as_ref()
+            .map(|priced| &priced.price_list.list)
     }
 
     fn type_id(&self, kind: Option<u16>) -> Option<&str> {

@@ -10,7 +10,7 @@ use onsale_domain::stored::Stored as _;
 pub fn fingerprint(entry: OutboxEntry, order: Option<OrderId>) -> u32 {
     let mut bytes = Vec::from(entry.at_ms.to_le_bytes());
     bytes.extend(order.map_or(entry.subject.into(), |id| id.0).to_le_bytes());
-    entry.what.put(&mut bytes);
+    entry.topic.put(&mut bytes);
     hash_key(bytes) as u32 >> 1
 }
 
@@ -26,7 +26,7 @@ mod tests {
             let entry = OutboxEntry {
                 at_ms,
                 subject: 0,
-                what: topic,
+                topic,
                 delivered,
                 has_stable_id: true,
             };

@@ -60,7 +60,7 @@ impl Draft {
         only_partner: Option<PartnerId>,
     ) -> Option<Draft> {
         let entry = sale.outbox_entry(number)?;
-        let topic = entry.what;
+        let topic = entry.topic;
         // `entry.subject` is the index of the record concerned, which is an order except for these topics.
         let has_order = !matches!(topic, OutboxTopic::Posting | OutboxTopic::Reminder)
             && !topic.is_for_visitor();
@@ -135,7 +135,7 @@ impl Draft {
                 if let Some(reversal) = &reversal
                     && reversals::is_imposed_without_money(reversal)
                     && !sale.is_section_refund(order?, reversal)
-                    && (sale.after_sale_header().fate == EventStatus::Cancelled
+                    && (sale.after_sale_header().status == EventStatus::Cancelled
                         || sale.season(order?).is_some())
                 {
                     return None;
@@ -186,7 +186,7 @@ impl Draft {
         let entry = OutboxEntry {
             at_ms: sale.order(order)?.placed_at_ms,
             subject: sale.tickets(order).ok()?.first()?.number.order,
-            what: OutboxTopic::Addressed {
+            topic: OutboxTopic::Addressed {
                 paper: false,
                 invoice: false,
             },
@@ -257,7 +257,7 @@ impl Draft {
         let Subject::Notice(_, contact, partner, _) = &self.subject else {
             return None;
         };
-        let order = match self.entry.what {
+        let order = match self.entry.topic {
             OutboxTopic::Addressed { .. } | OutboxTopic::Reversed { .. } => self.order?,
             OutboxTopic::SlowPayment { order, .. } => OrderId(u128::from_be_bytes(order)),
             _ => return None,
@@ -303,7 +303,7 @@ impl Draft {
             }
         };
         data["event_id"] = context.event_id.into();
-        if let OutboxTopic::Returned { amount, credit } = self.entry.what
+        if let OutboxTopic::Returned { amount, credit } = self.entry.topic
             && destination.carries != PayloadKind::Invoices
         {
             (data["amount"], data["credit"]) = (amount.into(), credit.into());
@@ -343,7 +343,7 @@ impl Draft {
         {
             return kind;
         }
-        match (&self.subject, self.entry.what) {
+        match (&self.subject, self.entry.topic) {
             (Subject::Paper(_), _) => "paper.requested",
             (Subject::Invoice(invoice), _) => invoice.kind(),
             (_, OutboxTopic::Invoiced { .. }) => "invoice.requested",
@@ -377,7 +377,7 @@ fn is_sent_by_first_event(sale: &Sale, order: OrderId, entry: OutboxEntry) -> bo
         !season.is_coordinator() && season.standing != onsale_domain::season::SeasonStatus::Unsold
     });
     is_later_part
-        && match entry.what {
+        && match entry.topic {
             OutboxTopic::HolderNamed { .. } => true,
             OutboxTopic::Addressed { .. } => {
                 let placed_at_ms = sale.order(order).map(|it| it.placed_at_ms);
@@ -393,7 +393,7 @@ fn recipient(
     entry: OutboxEntry,
     order: Option<OrderId>,
 ) -> Option<(PartnerId, &Arc<Envelope>)> {
-    let contact = match entry.what {
+    let contact = match entry.topic {
         OutboxTopic::Reminder => sale.reminder(entry.subject)?,
         topic if topic.is_for_guest() => sale.guest(entry)?,
         _ => return Some((sale.order(order?)?.partner, sale.contact(order?)?)),
@@ -402,7 +402,7 @@ fn recipient(
 }
 
 fn link_target(sale: &Sale, entry: OutboxEntry, order: Option<OrderId>) -> LinkTarget {
-    let (order, gift) = match entry.what {
+    let (order, gift) = match entry.topic {
         OutboxTopic::SlowPayment { order, .. } => (Some(OrderId(u128::from_be_bytes(order))), None),
         // The link to a place on the waiting list names its ID.
         OutboxTopic::AvailableAgain { .. } | OutboxTopic::WaitlistJoined => {
@@ -421,8 +421,8 @@ fn link_target(sale: &Sale, entry: OutboxEntry, order: Option<OrderId>) -> LinkT
     LinkTarget {
         order_id: order.map(|order| order.0.to_be_bytes()),
         email_changes: order
-            .and_then(|order| sale.case(order))
-            .map_or(0, |case| case.email_changes),
+            .and_then(|order| sale.after_sale_record(order))
+            .map_or(0, |record| record.email_changes),
         gift_place: gift.map(|place| u32::from(place) + 1),
         ..LinkTarget::default()
     }

@@ -208,9 +208,9 @@ impl Admin {
                 .slow_payment_of(entry)
                 .filter(|_| sale.guest(entry).is_some());
             let order = order
-                .filter(|_| !entry.what.is_for_guest())
+                .filter(|_| !entry.topic.is_for_guest())
                 .or(awaited.map(|it| it.order))?;
-            sale.contact_entry(order).map(|_| (order, entry.what))
+            sale.contact_entry(order).map(|_| (order, entry.topic))
         });
         if let Some((order, topic)) = read.await? {
             // An address that did not get the first email has no codes or links, and the resent one changes its order.
@@ -260,11 +260,11 @@ impl Admin {
         let read = self.read(&replica, move |sale, _| {
             // Sequence numbers start at 1, and outbox indices at 0.
             let entry = sale.outbox_entry(message.sequence - 1)?;
-            if entry.what.is_for_guest() {
+            if entry.topic.is_for_guest() {
                 return sale.guest(entry).cloned();
             }
             sale.vault()
-                .get(sale.case(message.order?)?.contact?)
+                .get(sale.after_sale_record(message.order?)?.contact?)
                 .cloned()
         });
         let Some((contact, master)) = read.await?.zip(self.event_master_key(&replica).await?)

@@ -212,7 +212,8 @@ impl Admin {
                 return Some("the order's hold has different seats".to_owned());
             }
             let priced = sale.price_of_hold(lost.hold);
-            let new = priced.map(|priced| (priced.price.total, priced.by.list.currency.clone()));
+            let new =
+                priced.map(|priced| (priced.price.total, priced.price_list.list.currency.clone()));
             // There is no mismatch if the original price is unknown, or equals the current one.
             let (total, currency) = lost.price.filter(|old| Some(old) != new.as_ref())?;
             let new = new.map_or("nothing".into(), |(total, code)| format!("{total} {code}"));
@@ -265,7 +266,7 @@ impl Admin {
             seats: &seats,
             sections: &[],
             token,
-            wishes: lost.wishes.as_ref(),
+            options: lost.options.as_ref(),
         };
         let fault = onsale_domain::rejection::PassFault::AnotherPassUsed;
         let own_pass_reason = Problem::rejected(Rejection::PassInvalid { fault }).reason;

@@ -123,7 +123,7 @@ impl Admin {
 
         let mut general: [Steps; 5] = Default::default();
         let mut by_account = Vec::from_iter(providers.iter().map(|_| <[Steps; 2]>::default()));
-        let [event, storefront, office, email, backup] = &mut general;
+        let [event, storefront, console, email, backup] = &mut general;
         event.set("event", self.event_verdict(entry, checklist, opens_ms));
         event.set("payment_methods", self.methods_verdict(entry, checklist));
         event.set("nodes", self.nodes_verdict());
@@ -138,7 +138,7 @@ impl Admin {
         backup.plan(&["backup"]);
         let mut parts = vec![
             shop::rehearse(self, event_id, checklist, storefront).boxed(),
-            console::rehearse(self, office).boxed(),
+            console::rehearse(self, console).boxed(),
             async { email.set("email", self.email_verdict(entry, checklist, request).await) }
                 .boxed(),
             async { backup.set("backup", self.backup_verdict().await) }.boxed(),

@@ -44,7 +44,7 @@ impl PartnerSums {
 
     /// Reads up to `count` more orders and postings. Returns whether that was all.
     pub fn step(&mut self, sale: &Sale, count: u32) -> bool {
-        let epoch = sale.feed_end().trials;
+        let epoch = sale.feed_end().epoch;
         if self.extent.is_none_or(|it| it.epoch != epoch) {
             *self = PartnerSums::new(self.period_ms.clone());
             self.sellers.clone_from(&sale.policy().sellers);

@@ -92,7 +92,7 @@ fn add_on_admits_only_at_its_own_door() {
         let rules = build(&[add_on, json!({ "name": "Day", "capacity": 1 })])
             .unwrap()
             .entry
-            .ways;
+            .rules;
         let admits = |section: u16, gate: &str| {
             rules
                 .iter()

@@ -126,7 +126,7 @@ pub struct LostOperation {
     pub seats: Vec<SeatRun>,
     pub reissues: Vec<u16>,
     /// The ticket types, promo codes, membership and trip of the original purchase.
-    pub wishes: Option<PurchaseOptions>,
+    pub options: Option<PurchaseOptions>,
     /// The total and currency that the order must have. `None` accepts any price.
     pub price: Option<(i64, String)>,
     pub provider: Option<ShortString>,
@@ -189,7 +189,7 @@ impl Reinstate {
             payment: payment.ok_or_else(|| invalid("payment_reference: is too long"))?,
             seats: seats.collect(),
             reissues: self.reissues.clone(),
-            wishes: self.purchase_options()?,
+            options: self.purchase_options()?,
             price: price.map(|price| (price.total, price.currency.clone())),
             provider: provider
                 .map(|name| short_string("price.provider", name))

@@ -46,7 +46,7 @@ impl Default for Rules {
         let rules = SaleRules::default();
         Rules {
             hold_ttl_s: rules.hold_ttl_ms / 1000,
-            hold_lifetime_max_s: rules.hold_life_max_ms / 1000,
+            hold_lifetime_max_s: rules.hold_lifetime_max_ms / 1000,
             buyer_limit: rules.buyer_limit,
             hold_seats_max: rules.hold_seats_max,
             shared_buyers: rules.shared_buyers,
@@ -69,7 +69,7 @@ impl Rules {
             return Err(Problem::bad_request(reason));
         }
         let hold_ttl_ms = milliseconds("rules.hold_ttl_s", self.hold_ttl_s)?;
-        let hold_life_max_ms = milliseconds("rules.hold_lifetime_max_s", max_s)?;
+        let hold_lifetime_max_ms = milliseconds("rules.hold_lifetime_max_s", max_s)?;
         check_ttl("rules.hold_ttl_s", self.hold_ttl_s, max_s)?;
         let mut channels = Vec::with_capacity(self.channels.len());
         for channel in self.channels {
@@ -83,7 +83,7 @@ impl Rules {
         }
         Ok(SaleRules {
             hold_ttl_ms,
-            hold_life_max_ms,
+            hold_lifetime_max_ms,
             buyer_limit: self.buyer_limit,
             hold_seats_max: self.hold_seats_max,
             shared_buyers: self.shared_buyers,

@@ -110,11 +110,11 @@ impl EnableQueue {
             lobby_at_ms,
             open_at_ms,
             waits_for_beacon: self.beacon,
-            pass_life_ms: milliseconds("pass_ttl_s", self.pass_ttl_s)?,
+            pass_ttl_ms: milliseconds("pass_ttl_s", self.pass_ttl_s)?,
             pass_tickets: self.pass_tickets,
             ceilings: AdmissionLimits {
                 per_minute: self.per_minute,
-                at_the_desk: self.max_active,
+                max_active: self.max_active,
                 hold_ms: self.hold_ms,
             },
             lanes: lanes.into_iter().map(lane).collect(),
@@ -128,7 +128,7 @@ impl NewRoom {
         let is_for_all = |lane: &LaneRules| lane.channel.is_none() && lane.class.is_none();
         Some(if self.pass_tickets == 0 {
             "pass_tickets: must be at least 1".into()
-        } else if self.pass_life_ms == 0 {
+        } else if self.pass_ttl_ms == 0 {
             "pass_ttl_s: must be at least 1".into()
         } else if self.lanes.len() > LANES_MAX {
             format!("lanes: there can be at most {LANES_MAX}")

@@ -176,7 +176,7 @@ impl UnpricedExample {
         let (tiers, with_fees) = match &self.policy.returns {
             None => (&[RefundTier::UNTIL_END][..], true),
             Some(returns) if returns.never.iter().any(is_in_order) => (&[][..], false),
-            Some(returns) => (&returns.ladder[..], returns.with_fees),
+            Some(returns) => (&returns.refund_tiers[..], returns.with_fees),
         };
         let refunds = tiers.iter().map(|tier| ExampleRefund {
             until: (*tier != RefundTier::UNTIL_END)
@@ -217,8 +217,8 @@ fn scans(policy: &CheckInPolicy, ticket: TicketClass<'_>, starts_ms: u64) -> Vec
         let result = match policy.evaluate(ticket, history, &scan(at_ms, false)) {
             Ok(()) => "admitted",
             // The simulated scan names no door, so report the required doors instead of a refusal.
-            Err(EntryViolation::Door { way }) => {
-                door = policy.ways[way].doors.join(", ");
+            Err(EntryViolation::Door { rule }) => {
+                door = policy.rules[rule].doors.join(", ");
                 "admitted"
             }
             Err(EntryViolation::Early { .. }) => "early",
@@ -227,7 +227,7 @@ fn scans(policy: &CheckInPolicy, ticket: TicketClass<'_>, starts_ms: u64) -> Vec
             Err(EntryViolation::Inside) => "inside",
             Err(EntryViolation::Pause { .. }) => "pause",
             Err(EntryViolation::Weekday { .. }) => "weekday",
-            Err(EntryViolation::NoWay) => "no_rule",
+            Err(EntryViolation::NoRule) => "no_rule",
         };
         ExampleScan {
             visit,

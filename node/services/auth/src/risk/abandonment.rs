@@ -45,7 +45,7 @@ impl Abandonment {
         let key = (ended.partner, ended.buyer.0);
         let mut table = self.holds.lock().unwrap_or_else(PoisonError::into_inner);
         let holds = table.touch(key, Holds::default);
-        let count = match ended.fate {
+        let count = match ended.outcome {
             HoldOutcome::Kept => &mut holds.ordered,
             HoldOutcome::Abandoned => &mut holds.abandoned,
         };

@@ -32,11 +32,11 @@ fn with_device(visitor: u128, device: u128, now: Instant) -> JoinAttempt {
     }
 }
 
-fn ended(partner: u32, buyer: u128, fate: HoldOutcome) -> HoldEnded {
+fn ended(partner: u32, buyer: u128, outcome: HoldOutcome) -> HoldEnded {
     HoldEnded {
         partner: PartnerId(partner),
         buyer: BuyerId(buyer),
-        fate,
+        outcome,
     }
 }
 

@@ -33,9 +33,9 @@ pub fn merged_state(versions: &Versions<'_>, plan: &mut Plan) -> SaleState {
     let records: BTreeMap<&OrderId, &Record> = current.chain(&plan.records).collect();
     put_orders(&mut state, versions, plan);
     put_tables(&mut state, &records, plan);
-    if let Some(recorded) = &versions.recorded.state.office {
+    if let Some(recorded) = &versions.recorded.state.after_sale {
         let orders = state.orders.len() as u32;
-        let after_sale = state.office.get_or_insert_default();
+        let after_sale = state.after_sale.get_or_insert_default();
         put_tickets(after_sale, &records);
         put_policies(after_sale, recorded, versions, plan, orders);
         put_ledger(after_sale, recorded, versions, plan);
@@ -148,7 +148,7 @@ fn put_orders(state: &mut SaleState, versions: &Versions<'_>, plan: &Plan) {
         }
         state.orders[*number as usize] = order.clone();
         if (*number as usize) < versions.current.state.orders.len() {
-            state.feed.later.push(*number);
+            state.feed.changes.push(*number);
         }
     }
 }
@@ -172,7 +172,7 @@ fn put_tables(state: &mut SaleState, records: &BTreeMap<&OrderId, &Record>, plan
         }
     }
     reissued.sort_unstable_by_key(|it| it.ticket);
-    state.gate.reissued = Arc::new(reissued);
+    state.ticket_codes.reissued = Arc::new(reissued);
 
     (state.holds, state.prices.of_holds) = Default::default();
     let holds = all().flat_map(|(_, it)| &it.hold);
@@ -197,21 +197,27 @@ fn put_tables(state: &mut SaleState, records: &BTreeMap<&OrderId, &Record>, plan
 
 /// Rebuilds the after-sale records of orders and tickets. A ticket's key combines its order's number and its position.
 fn put_tickets(merged: &mut AfterSaleState, records: &BTreeMap<&OrderId, &Record>) {
-    (merged.cases, merged.stubs) = Default::default();
+    (merged.records, merged.ticket_records) = Default::default();
     for (id, record) in records {
-        merged
-            .cases
-            .extend(record.case.clone().map(|case| (id.0, case)));
+        merged.records.extend(
+            record
+                .after_sale
+                .clone()
+                .map(|after_sale| (id.0, after_sale)),
+        );
         if let Some(number) = record.number() {
             for (&place, ticket) in &record.tickets {
                 let key = u128::from(number) << 16 | u128::from(place);
-                merged.stubs.push((key, ticket.clone()));
+                merged.ticket_records.push((key, ticket.clone()));
             }
         }
     }
-    merged.stubs.sort_unstable_by_key(|(key, _)| *key);
-    let entered = merged.stubs.iter().filter(|(_, it)| it.has_entered());
-    merged.desk.tally.entered = entered.count() as u32;
+    merged.ticket_records.sort_unstable_by_key(|(key, _)| *key);
+    let entered = merged
+        .ticket_records
+        .iter()
+        .filter(|(_, it)| it.has_entered());
+    merged.header.tally.entered = entered.count() as u32;
 }
 
 /// Gives each order the policy that it was placed under. The current one stays in force.
@@ -224,7 +230,7 @@ fn put_policies(
 ) {
     let default = Arc::<Policy>::default();
     let policy_at = |side: &AfterSaleState, number: u32| {
-        let mut policies = side.desk.policies.iter();
+        let mut policies = side.header.policies.iter();
         let entry = policies.rfind(|(from, _)| *from <= number);
         Arc::clone(entry.map_or(&default, |(_, policy)| policy))
     };
@@ -251,7 +257,7 @@ fn put_policies(
         }
         last = policy;
     }
-    merged.desk.policies = policies;
+    merged.header.policies = policies;
 }
 
 /// Appends the missing postings, and the notifications that the backed-up cluster had not sent yet.
@@ -275,7 +281,7 @@ fn put_ledger(
         merged.transfers.clone_from(&recorded.transfers);
     }
     let mut numbers = BTreeMap::new();
-    let closed_ms = merged.desk.closed_ms.last().copied().unwrap_or(0);
+    let closed_ms = merged.header.closed_ms.last().copied().unwrap_or(0);
     for (number, mut posting) in missing.into_iter().cloned() {
         // The ledger's time never goes back, and a closed period never changes.
         let last_ms = merged.postings.last().map_or(0, |last| last.at_ms);
@@ -295,12 +301,12 @@ fn put_unsent_notifications(
     numbers: &BTreeMap<usize, u32>,
 ) {
     // `positions` has each notification destination's progress through the outbox.
-    if merged.desk.positions.is_empty() {
+    if merged.header.positions.is_empty() {
         return;
     }
-    let base = versions.base.state.office.as_ref();
-    let base_len = base.map_or(0, |it| it.news.len());
-    let positions = &recorded.desk.positions;
+    let base = versions.base.state.after_sale.as_ref();
+    let base_len = base.map_or(0, |it| it.outbox.len());
+    let positions = &recorded.header.positions;
     // `news` is the outbox, with sequence numbers from 1. An entry is unsent if the slowest destination has not reached
     // it, or any destination has it as failed or retrying.
     let sent = positions.iter().map(|it| it.next as usize).min();
@@ -310,13 +316,13 @@ fn put_unsent_notifications(
         .flat_map(|it| it.retrying.iter().chain(&it.failed))
         .map(|message| message.sequence as usize)
         .collect();
-    let later = recorded.news.iter().zip(1_usize..).skip(base_len);
+    let later = recorded.outbox.iter().zip(1_usize..).skip(base_len);
     let unsent = later.filter(|(_, sequence)| *sequence > sent || undelivered.contains(sequence));
     // An entry's `subject` is the number of a posting or an order, which may have changed. Entries about anything else
     // are dropped.
-    merged.news.extend(unsent.filter_map(|(entry, _)| {
+    merged.outbox.extend(unsent.filter_map(|(entry, _)| {
         let old_number = entry.subject as usize;
-        let subject = match entry.what {
+        let subject = match entry.topic {
             OutboxTopic::Reminder | OutboxTopic::EventMoved | OutboxTopic::EventCancelled => {
                 return None;
             }
@@ -343,15 +349,16 @@ fn put_lists(
     let new: BTreeSet<OrderId> = changed()
         .filter(|id| versions.get(*id)[2].order.is_none())
         .collect();
-    let leases = recorded.desk.leases.iter().filter(|id| new.contains(id));
-    merged.desk.leases.extend(leases);
+    let leases = recorded.header.leases.iter().filter(|id| new.contains(id));
+    merged.header.leases.extend(leases);
     let unusual = recorded.unusual.iter().filter(|it| new.contains(&it.order));
     merged.unusual.extend(unusual);
-    let group_deadlines = recorded.gatherings.iter();
+    let group_deadlines = recorded.group_deadlines.iter();
     let group_deadlines = group_deadlines.filter(|(_, id)| new.contains(id));
-    merged.gatherings.extend(group_deadlines);
+    merged.group_deadlines.extend(group_deadlines);
     // The first `gathered` deadlines of group purchases are already processed, so only the rest are sorted.
-    merged.gatherings[merged.desk.gathered as usize..].sort_by_key(|(until_ms, _)| *until_ms);
+    merged.group_deadlines[merged.header.processed_group_deadlines as usize..]
+        .sort_by_key(|(until_ms, _)| *until_ms);
 
     // Take the recorded version of a buying group with a reinstated order, unless the current one has more members.
     let mut groups: BTreeMap<_, _> = merged.groups.drain(..).collect();
@@ -366,15 +373,15 @@ fn put_lists(
     merged.groups.extend(groups);
 
     // Restart the sweep that refunds a cancelled event's orders, so that it covers the reinstated ones.
-    if merged.desk.fate == EventStatus::Cancelled {
-        merged.desk.swept = 0;
+    if merged.header.status == EventStatus::Cancelled {
+        merged.header.swept = 0;
     }
     // These sums cannot be split by order, so they are merged only if everything is reinstated.
     if plan.is_complete {
-        let base = versions.base.state.office.as_ref();
+        let base = versions.base.state.after_sale.as_ref();
         let base = base.map_or(&[][..], |it| &it.forfeits);
         merged.forfeits = merge_value([base, &recorded.forfeits, &merged.forfeits]).to_vec();
-        let (tally, later) = (&mut merged.desk.tally, recorded.desk.tally);
+        let (tally, later) = (&mut merged.header.tally, recorded.header.tally);
         tally.returned = tally.returned.max(later.returned);
         tally.exchanged = tally.exchanged.max(later.exchanged);
         tally.resold = tally.resold.max(later.resold);

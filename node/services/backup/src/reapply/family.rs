@@ -33,7 +33,7 @@ pub fn all(versions: &Versions<'_>) -> Vec<Vec<OrderId>> {
     // Gift cards use the same account, but each order has its own entries.
     let mut after_sale = [&versions.recorded, &versions.current]
         .into_iter()
-        .flat_map(|it| &it.state.office);
+        .flat_map(|it| &it.state.after_sale);
     let has_vouchers = after_sale.any(|it| !it.vouchers.is_empty());
     for (side, is_recorded) in [(&versions.recorded, true), (&versions.current, false)] {
         for (&id, record) in &side.records {
@@ -91,21 +91,26 @@ fn links(record: &Record, base: &Record, has_vouchers: bool) -> Vec<Link> {
     links.extend(record.order.iter().map(|(_, order)| Link::Hold(order.hold)));
     // The after-sale record (`case`) names the orders that its tickets went to or came from, the sellers in a resale,
     // the payments that fund it, and its group purchase (`gathering`).
-    for case in record.case.iter().chain(&base.case) {
-        links.extend(case.exchanges.iter().map(|(_, new)| Link::Order(*new)));
-        links.extend(case.heirs.iter().copied().map(Link::Order));
-        let original = case.lineage.as_ref().and_then(|it| it.first);
+    for after_sale in record.after_sale.iter().chain(&base.after_sale) {
+        links.extend(
+            after_sale
+                .exchanges
+                .iter()
+                .map(|(_, new)| Link::Order(*new)),
+        );
+        links.extend(after_sale.funded_orders.iter().copied().map(Link::Order));
+        let original = after_sale.lineage.as_ref().and_then(|it| it.first);
         links.extend(original.map(Link::Order));
-        links.extend(case.chosen_at_ms.map(Link::Exchange));
-        let money = case.money.iter();
+        links.extend(after_sale.chosen_at_ms.map(Link::Exchange));
+        let money = after_sale.money.iter();
         let sellers = money.clone().filter_map(|it| Some(it.premium?.seller));
         links.extend(sellers.map(Link::Order));
-        for fund in money.flat_map(|it| &it.kept).chain(&case.funds) {
+        for fund in money.flat_map(|it| &it.kept).chain(&after_sale.funds) {
             if let FundSource::Payment { order } = fund.source {
                 links.push(Link::Order(order));
             }
         }
-        if let (Some(purchase), Some((_, order))) = (&case.gathering, &record.order)
+        if let (Some(purchase), Some((_, order))) = (&after_sale.group_membership, &record.order)
             && !purchase.group.is_empty()
         {
             links.push(Link::Group(order.partner, purchase.group.clone()));

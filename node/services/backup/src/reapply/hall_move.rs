@@ -41,15 +41,15 @@ pub fn adopt_announcement(merged: &mut SaleState, [base, recorded, current]: [&S
     }
     let moves = |state: &SaleState| {
         state
-            .office
+            .after_sale
             .as_ref()
-            .and_then(|it| it.desk.schedule)
+            .and_then(|it| it.header.schedule)
             .map_or(0, |it| it.moves)
     };
     let Some((own, later)) = merged
-        .office
+        .after_sale
         .as_mut()
-        .zip(recorded.office.as_ref())
+        .zip(recorded.after_sale.as_ref())
         .filter(|_| moves(base) == moves(current))
     else {
         return;
@@ -58,38 +58,38 @@ pub fn adopt_announcement(merged: &mut SaleState, [base, recorded, current]: [&S
         .extensions
         .directory_entry
         .clone_from(&recorded.extensions.directory_entry);
-    own.desk.schedule = later.desk.schedule;
+    own.header.schedule = later.header.schedule;
     if let EventStatus::Postponed {
         starts_at_ms,
         answer_until_ms,
         orders,
         at_ms,
-    } = later.desk.fate
-        && own.desk.fate != EventStatus::Cancelled
+    } = later.header.status
+        && own.header.status != EventStatus::Cancelled
     {
         let orders = orders.min(merged.orders.len() as u32);
-        own.desk.fate = EventStatus::Postponed {
+        own.header.status = EventStatus::Postponed {
             starts_at_ms,
             answer_until_ms,
             orders,
             at_ms,
         };
-        own.desk.swept = notified_orders(later).min(orders);
+        own.header.swept = notified_orders(later).min(orders);
     }
 }
 
 /// Returns the number of the first order whose notice of the move had not been sent.
 fn notified_orders(state: &AfterSaleState) -> u32 {
-    let sent = state.desk.positions.iter().flat_map(|position| {
+    let sent = state.header.positions.iter().flat_map(|position| {
         let retries = position
             .retrying
             .iter()
             .map(|it| it.sequence.saturating_sub(1));
         retries.chain([position.next])
     });
-    let unsent = state.news.iter().skip(sent.min().unwrap_or(0) as usize);
-    let notices = unsent.filter(|it| it.what == OutboxTopic::EventMoved);
+    let unsent = state.outbox.iter().skip(sent.min().unwrap_or(0) as usize);
+    let notices = unsent.filter(|it| it.topic == OutboxTopic::EventMoved);
     notices
         .map(|it| it.subject)
-        .fold(state.desk.swept, u32::min)
+        .fold(state.header.swept, u32::min)
 }

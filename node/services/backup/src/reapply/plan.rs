@@ -276,7 +276,7 @@ fn merge_record(sides: [&Record; 3], uses_recorded_payment: bool, is_backup_ahea
         let order = recorded.order.clone();
         merged.order = order.map(|(number, order)| (current.number().unwrap_or(number), order));
         merged.price.clone_from(&recorded.price);
-        merged.case = recorded.case.clone().or(merged.case);
+        merged.after_sale = recorded.after_sale.clone().or(merged.after_sale);
     } else if !current.is_ahead_of(recorded) {
         // A plan revision can give an order other places without selling or returning anything.
         let [before, later, now] = sides.map(|it| Some(&it.order.as_ref()?.1.seats));
@@ -289,14 +289,18 @@ fn merge_record(sides: [&Record; 3], uses_recorded_payment: bool, is_backup_ahea
         }
         // `merge_value` takes the recorded value, unless the current one has changed since the restore.
         merged
-            .case
-            .clone_from(merge_value(sides.map(|it| &it.case)));
+            .after_sale
+            .clone_from(merge_value(sides.map(|it| &it.after_sale)));
     }
-    if let Some(case) = &mut merged.case {
-        case.contact = merge_value(sides.map(|it| it.case.as_ref()?.contact));
+    if let Some(record) = &mut merged.after_sale {
+        record.contact = merge_value(sides.map(|it| it.after_sale.as_ref()?.contact));
         // Issued invoices remain valid, regardless of which side's payments are used.
-        let invoices = sides.map(|it| it.case.as_ref().map_or(&[][..], |case| &case.invoices));
-        case.invoices = merge_value(invoices).to_vec();
+        let invoices = sides.map(|it| {
+            it.after_sale
+                .as_ref()
+                .map_or(&[][..], |record| &record.invoices)
+        });
+        record.invoices = merge_value(invoices).to_vec();
     }
     // Each ticket keeps its highest reissue count, so that no replaced code becomes valid again.
     for (place, generation) in &recorded.generations {

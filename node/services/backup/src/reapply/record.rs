@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use onsale_domain::after_sale::{Case, RebookDecision, TicketRecord};
+use onsale_domain::after_sale::{AfterSaleRecord, RebookDecision, TicketRecord};
 use onsale_domain::hold::Hold;
 use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use onsale_domain::ledger::{Account, Custodian, Posting};
@@ -40,7 +40,7 @@ pub struct Record {
     /// The hold that waits for the payment, or that the season ticket has pinned.
     pub hold: Option<PricedHold>,
     /// The order's after-sale data.
-    pub case: Option<Case>,
+    pub after_sale: Option<AfterSaleRecord>,
     /// The tickets' records and reissue counts, by position in the order.
     pub tickets: BTreeMap<u16, TicketRecord>,
     pub generations: BTreeMap<u16, u16>,
@@ -66,7 +66,7 @@ pub struct Versions<'a> {
 impl<'a> Versions<'a> {
     pub fn new(base: &'a SaleState, recorded: &'a SaleState, current: &'a SaleState) -> Self {
         let custodians_of =
-            |state: &'a SaleState| state.office.iter().flat_map(|it| &it.custodians);
+            |state: &'a SaleState| state.after_sale.iter().flat_map(|it| &it.custodians);
         let mut custodians: Vec<Custodian> = custodians_of(current).copied().collect();
         let custodian_numbers =
             custodians_of(recorded).map(|it| index_or_push(&mut custodians, it));
@@ -108,8 +108,8 @@ impl<'a> Versions<'a> {
 
     /// Returns whether the recorded tickets were signed with a secret that the event does not have.
     pub fn has_lost_secret(&self) -> bool {
-        let recorded = self.recorded.state.gate.secret;
-        recorded.is_some() && recorded != self.current.state.gate.secret.map(fingerprint)
+        let recorded = self.recorded.state.ticket_codes.secret;
+        recorded.is_some() && recorded != self.current.state.ticket_codes.secret.map(fingerprint)
     }
 
     /// Returns an order's base, recorded and current record.
@@ -192,19 +192,19 @@ pub fn records_by_order(state: &SaleState, recorded: &SaleState) -> Records {
             record.hold = holds.get(&season.terms.hold).cloned();
         }
     }
-    for reissued in state.gate.reissued.iter() {
+    for reissued in state.ticket_codes.reissued.iter() {
         let id = state.orders[reissued.ticket.order as usize].id;
         let generations = &mut records.entry(id).or_default().generations;
         generations.insert(reissued.ticket.place, reissued.generation);
     }
-    let Some(after_sale) = &state.office else {
+    let Some(after_sale) = &state.after_sale else {
         return records;
     };
-    for (id, case) in &after_sale.cases {
-        records.entry(OrderId(*id)).or_default().case = Some(case.clone());
+    for (id, after_sale_record) in &after_sale.records {
+        records.entry(OrderId(*id)).or_default().after_sale = Some(after_sale_record.clone());
     }
     // A ticket's key is its order's number, followed by 16 bits for its position in the order.
-    for (key, ticket) in &after_sale.stubs {
+    for (key, ticket) in &after_sale.ticket_records {
         if let Some(order) = state.orders.get((key >> 16) as usize) {
             let record = records.entry(order.id).or_default();
             record.tickets.insert(*key as u16, ticket.clone());
@@ -255,12 +255,16 @@ impl Record {
 
     /// Returns whether the ticket at this position no longer belongs to the order.
     pub fn has_lost_ticket(&self, place: u16) -> bool {
-        self.is_cancelled() || self.case.iter().any(|case| case.gone.contains(&place))
+        self.is_cancelled()
+            || self
+                .after_sale
+                .iter()
+                .any(|record| record.gone.contains(&place))
     }
 
     /// Returns whether it has a cancellation or a removed ticket (`gone`) that the other record lacks.
     pub fn has_lost_more_than(&self, other: &Record) -> bool {
-        let mut returned = self.case.iter().flat_map(|case| &case.gone);
+        let mut returned = self.after_sale.iter().flat_map(|record| &record.gone);
         (self.is_cancelled() && !other.is_cancelled())
             || returned.any(|place| !other.has_lost_ticket(*place))
     }
@@ -272,7 +276,7 @@ impl Record {
     }
 
     fn rebooked(&self) -> impl Iterator<Item = RebookDecision> {
-        let decisions = self.case.iter().flat_map(|case| &case.rebooked);
+        let decisions = self.after_sale.iter().flat_map(|record| &record.rebooked);
         decisions.copied().filter(|it| it.reversal.is_some())
     }
 
@@ -317,7 +321,7 @@ impl Record {
             && reported.charges.iter().all(|charge| {
                 let mut charges = payment.charges.iter();
                 let is_known = charges.any(|it| it.reference == charge.reference);
-                charge.lot == ChargeDisposition::Unmatched && (is_known || payment.is_open)
+                charge.disposition == ChargeDisposition::Unmatched && (is_known || payment.is_open)
             })
     }
 
@@ -334,7 +338,7 @@ impl Record {
         // A cancelled order still lists its seats, but no longer occupies them.
         let sold = self.order.iter().filter(|_| !self.is_cancelled());
         let sold = sold.flat_map(|(_, order)| order.seats.as_slice());
-        let sold = sold.chain(self.case.iter().flat_map(Case::occupied));
+        let sold = sold.chain(self.after_sale.iter().flat_map(AfterSaleRecord::occupied));
         sold.chain(self.hold.iter().flat_map(|(hold, _)| hold.seats.as_slice()))
     }
 
@@ -349,11 +353,11 @@ impl Record {
 
     /// Returns the record's references to envelopes, the encrypted personal data in the vault.
     pub fn envelopes_mut(&mut self) -> impl Iterator<Item = &mut u32> {
-        let contact = self.case.iter_mut().flat_map(|case| {
-            let customers = case.invoices.iter_mut().map(|it| &mut it.customer);
-            let reversals = case.money.iter_mut().flat_map(|it| &mut it.reversals);
+        let contact = self.after_sale.iter_mut().flat_map(|record| {
+            let customers = record.invoices.iter_mut().map(|it| &mut it.customer);
+            let reversals = record.money.iter_mut().flat_map(|it| &mut it.reversals);
             let notes = reversals.filter_map(|it| it.note.as_mut());
-            customers.chain(&mut case.contact).chain(notes)
+            customers.chain(&mut record.contact).chain(notes)
         });
         let tickets = self.tickets.values_mut();
         contact.chain(tickets.flat_map(|it| it.holder.iter_mut().chain(&mut it.recipient)))

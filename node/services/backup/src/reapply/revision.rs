@@ -83,11 +83,12 @@ pub fn adopt(merged: &mut SaleState, sides: [&SaleState; 3]) -> anyhow::Result<(
     if merged.prices.lists.last() != list {
         merged.prices.lists.extend(list.cloned());
     }
-    let policy = merge_value(sides.map(|it| Some(&it.office.as_ref()?.desk.policies.last()?.1)));
+    let policy =
+        merge_value(sides.map(|it| Some(&it.after_sale.as_ref()?.header.policies.last()?.1)));
     let next = merged.orders.len() as u32;
-    if let Some((policy, after_sale)) = policy.zip(merged.office.as_mut()) {
-        after_sale.desk.policies.retain(|(from, _)| *from < next);
-        after_sale.desk.policies.push((next, Arc::clone(policy)));
+    if let Some((policy, after_sale)) = policy.zip(merged.after_sale.as_mut()) {
+        after_sale.header.policies.retain(|(from, _)| *from < next);
+        after_sale.header.policies.push((next, Arc::clone(policy)));
     }
     Ok(())
 }

@@ -87,8 +87,8 @@ pub fn rebuild_planes(state: &mut SaleState) {
         }
     }
     // After-sale records (`cases`) can occupy further places, which count as sold.
-    let cases = state.office.iter().flat_map(|it| &it.cases);
-    for run in cases.flat_map(|(_, case)| case.occupied()) {
+    let records = state.after_sale.iter().flat_map(|it| &it.records);
+    for run in records.flat_map(|(_, record)| record.occupied()) {
         occupy(&mut planes, run, true);
     }
     for purpose in &mut state.purposes {

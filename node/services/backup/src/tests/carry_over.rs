@@ -197,7 +197,7 @@ pub fn purchase(at_ms: u64, id: u128) -> [(u64, Body); 2] {
     let (hold, order) = (HoldId(id), OrderId(id));
     let request = PlaceHold {
         token: None,
-        wishes: None,
+        options: None,
         hold,
         buyer: BuyerId(id),
         ttl_ms: 0,

@@ -45,7 +45,7 @@ fn day_of_sales() -> Fixture {
                 quantity: 1,
             }],
             token: None,
-            wishes: None,
+            options: None,
             ttl_ms: 0,
             seats: &[],
             sections: &[],

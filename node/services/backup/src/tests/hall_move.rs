@@ -60,7 +60,7 @@ fn reinstated_move_keeps_ticket_numbers_venue_and_refund_offer() {
         seats: &[],
         sections: &[],
         token: None,
-        wishes: None,
+        options: None,
     };
     run(&mut sale, 1, Command::OpenSale);
     run(&mut sale, 2, Command::PlaceHold(place));

@@ -28,7 +28,7 @@ fn with_contacts(rest: Vec<(u64, Body)>) -> Fixture {
         let envelope = Envelope {
             key: vec![1],
             sealed: vec![1],
-            print: number,
+            fingerprint: number,
             ..Default::default()
         };
         let describe = Service::DescribeOrder {

@@ -298,7 +298,7 @@ fn removal() -> Change {
 
 fn prices(amount: i64, codes: &[&str]) -> Command<'static> {
     let mut list = List::plain(&[amount]);
-    list.types[0].who.codes = codes.iter().map(|code| code.to_string()).collect();
+    list.types[0].audience.codes = codes.iter().map(|code| code.to_string()).collect();
     Command::SetPrices(Arc::new(onsale_domain::PriceList {
         list,
         source: String::new(),
@@ -505,7 +505,7 @@ async fn event_does_not_return_to_test_mode() {
     let mut case = Scenario::new().await;
     case.edit(BEFORE, |sale| {
         let mut state = sale.export();
-        (state.rules.test_mode, state.gate.secret) = (true, Some([1; 32]));
+        (state.rules.test_mode, state.ticket_codes.secret) = (true, Some([1; 32]));
         *sale = Sale::restore(state).unwrap();
     });
     case.change_map(AT_POINT_ONLY, mode(true));

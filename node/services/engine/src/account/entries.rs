@@ -30,11 +30,7 @@ pub(super) fn entry(
         format!("{:032x}", xxh3_128_with_seed(&bytes, position.event_id))
     };
     // A change that has no time of its own is announced again after a rewind, which may have undone a later one.
-    let place_in_feed = [
-        position.history,
-        cursor.trials.into(),
-        cursor.changed.into(),
-    ];
+    let place_in_feed = [position.history, cursor.epoch.into(), cursor.changed.into()];
     let (order, update) = match update {
         Update::Order(order, update) => (sale.order(order)?, update),
         Update::DateChange(schedule) => {

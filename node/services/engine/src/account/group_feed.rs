@@ -142,10 +142,10 @@ fn read_event(
     (count, mut bytes): (usize, usize),
 ) -> AccountPart {
     let mut cursor = OrderCursor {
-        trials: span.end.trials,
+        epoch: span.end.epoch,
         ..span.start
     };
-    if position.epoch == cursor.trials {
+    if position.epoch == cursor.epoch {
         cursor.placed = cursor.placed.max(position.placed);
         cursor.changed = cursor.changed.max(position.changed);
     }
@@ -164,7 +164,7 @@ fn read_event(
         cursor = next;
     }
     let OrderCursor {
-        trials: epoch,
+        epoch,
         placed,
         changed,
     } = cursor;

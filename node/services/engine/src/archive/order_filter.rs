@@ -251,7 +251,7 @@ impl OrderQuery {
         whole.extend(
             tickets
                 .iter()
-                .map(|it| Kind::Order.hash(it.print.to_le_bytes())),
+                .map(|it| Kind::Order.hash(it.fingerprint.to_le_bytes())),
         );
         // A season code has its order's ID after one letter.
         let season = text

@@ -156,7 +156,7 @@ fn add_sold(mut sold: Sold, sale: &Sale, orders: Range<u32>) -> Sold {
         for ticket in sale.tickets(order).unwrap_or_default() {
             let kind = priced
                 .as_ref()
-                .and_then(|it| it.by.list.types.get(usize::from(ticket.kind?)));
+                .and_then(|it| it.price_list.list.types.get(usize::from(ticket.kind?)));
             let id = kind.map(|it| it.id.clone()).unwrap_or_default();
             let (_, contacts) =
                 sold.entry((ticket.place.section, id))

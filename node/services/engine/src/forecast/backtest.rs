@@ -152,14 +152,14 @@ fn with_waiting_room(seed: u64) -> Replay {
     };
     replay(&mut rng, move |now_s, hall, rng| {
         queue.extend(arrivals.remove(&now_s).unwrap_or_default());
-        load.at_the_desk -= expiries.remove(&now_s).unwrap_or(0);
+        load.active -= expiries.remove(&now_s).unwrap_or(0);
         used.clear();
         let mut served = 0;
         while served < throughput as u64
             && let Some(since_ms) = queue.pop_front()
         {
             served += 1;
-            load.at_the_desk -= 1;
+            load.active -= 1;
             let seats = hall.place_hold(now_s, rng);
             if seats > 0 {
                 load.uses += 1;
@@ -187,7 +187,7 @@ fn with_waiting_room(seed: u64) -> Replay {
         }
         load.released = released;
         load.waiting -= admitted;
-        load.at_the_desk += admitted;
+        load.active += admitted;
     })
 }
 

@@ -227,7 +227,7 @@ mod tests {
             oversold_seats: 0,
             orphan_seats: 0,
             channel_seats: Vec::new(),
-            office: Default::default(),
+            after_sale: Default::default(),
             payments: Default::default(),
             room: None,
         }

@@ -142,7 +142,7 @@ mod tests {
         let mut records = Vec::new();
         for kind in kinds {
             let header = Header {
-                says_from: 0,
+                body_level: 0,
                 kind: *kind,
                 partner: PartnerId(1),
                 channel: ChannelId(1),

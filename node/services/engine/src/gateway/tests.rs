@@ -388,7 +388,7 @@ async fn calls_are_counted_by_command_when_answered_out_of_order() {
     let mut records = Vec::new();
     for (kind, key) in kinds.into_iter().zip(1_u128..) {
         let header = record::Header {
-            says_from: 0,
+            body_level: 0,
             kind,
             partner: PartnerId(1),
             channel: ChannelId(9),

@@ -38,7 +38,7 @@ impl ToRecord for PlaceHoldRequest {
         let has_options = lists.read_options(self, violations);
         Command::PlaceHold(PlaceHold {
             token: None,
-            wishes: has_options.then_some(&lists.options),
+            options: has_options.then_some(&lists.options),
             hold,
             buyer,
             ttl_ms: self.ttl_s.saturating_mul(1000),
@@ -89,7 +89,7 @@ impl ToRecord for ChangeHoldRequest {
             lines: &lists.lines,
             seats: &lists.seats,
             sections: &lists.sections,
-            wishes: Some(&lists.options),
+            options: Some(&lists.options),
             by_post: self.by_post,
         })
     }

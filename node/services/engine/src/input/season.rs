@@ -85,7 +85,7 @@ impl ToRecord for SeasonHold {
                 cart: Box::new(CounterCart {
                     lines: hold.lines.to_vec(),
                     seats: hold.seats.to_vec(),
-                    options: hold.wishes.cloned().unwrap_or_default(),
+                    options: hold.options.cloned().unwrap_or_default(),
                     ..CounterCart::default()
                 }),
             }),

@@ -119,7 +119,7 @@ fn a_hold_becomes_its_record() {
         decoded.command,
         Command::PlaceHold(PlaceHold {
             token: None,
-            wishes: None,
+            options: None,
             hold: HoldId(key),
             buyer: BuyerId(u128::from_be_bytes(buyer)),
             ttl_ms: 60_000,

@@ -222,7 +222,7 @@ impl Composer {
     }
 
     fn heading(&self, order: &OrderFacts, draft: &Draft, language: String) -> Heading {
-        let list = order.price.as_ref().map(|it| &it.by.list);
+        let list = order.price.as_ref().map(|it| &it.price_list.list);
         let has_zero_rate = !order.is_for_gift_cards
             && draft
                 .amounts
@@ -253,7 +253,7 @@ impl Composer {
     }
 
     fn label(&self, order: &OrderFacts, item: InvoiceItem, language: &str) -> Option<String> {
-        let list = order.price.as_ref().map(|it| &it.by.list);
+        let list = order.price.as_ref().map(|it| &it.price_list.list);
         match item {
             InvoiceItem::Ticket {
                 kind,
@@ -307,7 +307,7 @@ impl Composer {
             ..Person::default()
         };
         let envelope = Envelope {
-            print: 0,
+            fingerprint: 0,
             tags: Tags::default(),
             ..master.encrypt_person(self.organiser.0, PartnerId(0), &billed)?
         };

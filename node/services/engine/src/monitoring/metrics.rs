@@ -62,7 +62,7 @@ pub struct Totals {
     pub silent: u64,
     pub oversold: u64,
     /// The after-sale totals.
-    pub office: after_sale::AfterSaleTotals,
+    pub after_sale: after_sale::AfterSaleTotals,
     pub queued: u64,
     pub queued_most: u64,
     /// The largest backlog of log entries of any sale in each group.
@@ -107,7 +107,7 @@ impl PreviousPoll {
 
 impl Totals {
     pub fn add(&mut self, stats: &SaleStats, before: Option<&PreviousPoll>, pace: AdmissionRates) {
-        self.office.add(&stats.office);
+        self.after_sale.add(&stats.after_sale);
         self.oversold += stats.oversold_seats;
         for (channel, seats) in &stats.channel_seats {
             *self.channel_seats.entry(*channel).or_default() += u64::from(*seats);
@@ -244,7 +244,7 @@ impl LeaderMetrics {
             handles.rooms.update(&totals.rooms);
         }
         self.channels.update(&totals.channel_seats);
-        self.after_sale.update(&totals.office);
+        self.after_sale.update(&totals.after_sale);
         self.rounds.inc();
     }
 

@@ -108,7 +108,7 @@ impl RoomStatus {
 }
 
 fn should_admit(room: &RoomView, control: Controller) -> bool {
-    let unused_passes = room.census.at_the_desk;
+    let unused_passes = room.census.active;
     let claimable_seats = unused_passes * u64::from(room.pass_tickets);
     // A running controller rightly targets zero while admitted visitors could take all remaining seats. Any other
     // reason for admitting nobody counts as a stall.
@@ -145,7 +145,7 @@ mod tests {
             census: VisitorCounts {
                 waiting,
                 released: 10,
-                at_the_desk: admitted,
+                active: admitted,
                 ..VisitorCounts::default()
             },
             free,

@@ -93,8 +93,8 @@ mod tests {
         for retired in [&first, &second] {
             let mut old = retired.encrypt_person(5, PartnerId(1), &ada).unwrap();
             assert_eq!(
-                (old.master, old.print, &old.tags),
-                (new.master, new.print, &new.tags)
+                (old.master, old.fingerprint, &old.tags),
+                (new.master, new.fingerprint, &new.tags)
             );
             old.key = third.rewrap(5, &old).unwrap();
             for envelope in [&old, &new] {

@@ -164,7 +164,7 @@ impl MasterKeys {
                 master: self.id(),
                 key: self.wrap_key(event_id, key.to_vec())?,
                 sealed: encrypt(&cipher(&key)?, FIXED_NONCE, event_id, plain)?,
-                print: fingerprint,
+                fingerprint,
                 tags: self.tags(event_id, partner, person),
             })
         };
@@ -373,7 +373,10 @@ mod tests {
         let [first, second] = [(); 2].map(|()| master.encrypt_person(5, shop, &ada).unwrap());
         assert!(master.decrypt_person(5, &first) == Ok(ada.clone()));
         assert!(first.key != second.key && first.sealed != second.sealed);
-        assert_eq!((first.print, &first.tags), (second.print, &second.tags));
+        assert_eq!(
+            (first.fingerprint, &first.tags),
+            (second.fingerprint, &second.tags)
+        );
         assert_eq!(first.tags.name, master.tag(5, Field::Name, " ada  BYRON"));
 
         let other_shop = master.encrypt_person(5, PartnerId(2), &ada).unwrap();

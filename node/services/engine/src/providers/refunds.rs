@@ -171,17 +171,17 @@ impl Provider {
         let Some(recorded) = recorded else {
             return;
         };
-        let was_refunded_whole = recorded.lot == ChargeDisposition::Refunded
+        let was_refunded_whole = recorded.disposition == ChargeDisposition::Refunded
             && recorded.partial_refunds().is_empty()
             && recorded.outside_refunds().withdrawn.is_empty();
         let mut later = charge
             .refunds
             .iter()
-            .filter(|it| it.number > recorded.failed);
+            .filter(|it| it.number > recorded.next_refund_number);
         let has_later_failure = later.any(|it| it.state == RefundState::Failed);
         if was_refunded_whole && has_later_failure && !is_fully_refunded(charge) {
             charge.refunds.push(Refund {
-                number: recorded.failed,
+                number: recorded.next_refund_number,
                 state: RefundState::Failed,
                 amount: charge.amount,
             });

@@ -69,7 +69,7 @@ async fn seat_goes_to_either_a_buyer_or_the_whole_import() {
             }],
             sections: &[],
             token: None,
-            wishes: None,
+            options: None,
         };
         let _ = state.apply(2, Command::PlaceHold(hold));
         false

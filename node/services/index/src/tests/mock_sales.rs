@@ -114,7 +114,7 @@ impl ModelSale {
             Action::Hold { buyer, partner } => {
                 let place = PlaceHold {
                     token: None,
-                    wishes: None,
+                    options: None,
                     // The shift leaves gaps between hold IDs, so that `Confirm` can use the ID plus 1 for the order.
                     hold: HoldId(self.last_key << 8),
                     buyer: BuyerId(buyer.into()),

@@ -42,7 +42,7 @@ impl Tally for Funnel {
         let mut stages = Vec::new();
         if let Some(room) = &event.census {
             // `released` counts all admitted visitors, and `at_the_desk` those whose pass is still unused.
-            let unused = room.at_the_desk + room.expired;
+            let unused = room.active + room.expired;
             stages.push(("joined", room.joined));
             stages.push(("admitted", room.released));
             stages.push(("held", room.released.saturating_sub(unused)));

@@ -37,7 +37,7 @@ use crate::replay::source::{self, Source};
 
 const LOBBY_AT_MS: u64 = 1_800_000_000_000;
 const OPEN_AT_MS: u64 = LOBBY_AT_MS + 60_000;
-const PASS_LIFE_MS: u32 = 300_000;
+const PASS_TTL_MS: u32 = 300_000;
 const PASS_TICKETS: u16 = 4;
 pub const EVENT: u64 = 7;
 const GROUP: u32 = 1;
@@ -190,7 +190,7 @@ impl Fixture {
                 open_at_ms: OPEN_AT_MS,
                 seed: Seed([params.seed as u8; 32]),
                 waits_for_beacon: false,
-                pass_life_ms: PASS_LIFE_MS,
+                pass_ttl_ms: PASS_TTL_MS,
                 pass_tickets: PASS_TICKETS,
                 ceilings,
                 lanes: vec![LaneRules {
@@ -278,7 +278,7 @@ impl Fixture {
                 seats,
                 sections: &[],
                 token: None,
-                wishes: None,
+                options: None,
             });
             if self.as_fan(number, command) {
                 self.used_passes.extend(self.admitted_ms.get(&number));
@@ -358,14 +358,14 @@ impl Fixture {
                 waiting: counts.waiting,
                 released: counts.released,
                 // The number of admitted visitors with an unused pass.
-                at_the_desk: counts.at_the_desk,
+                active: counts.active,
                 used: &std::mem::take(&mut self.used_passes),
                 uses: self.holds_placed,
                 tickets: self.tickets_held,
                 free: if has_seats { free.into() } else { 0 },
                 busy: 50,
                 hold_p99_ms: 20,
-                pass_life_ms: PASS_LIFE_MS,
+                pass_ttl_ms: PASS_TTL_MS,
                 pass_tickets: PASS_TICKETS,
                 let_in_lately: room.recently_admitted(self.now_ms),
             });

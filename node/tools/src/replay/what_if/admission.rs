@@ -181,14 +181,14 @@ impl Simulation<'_> {
             at_ms: self.now_ms,
             waiting: census.waiting,
             released: census.released,
-            at_the_desk: census.at_the_desk,
+            active: census.active,
             used: &admitter.used,
             uses: admitter.uses,
             tickets: admitter.tickets,
             free: if room.can_admit(free) { free.into() } else { 0 },
             busy: BUSY,
             hold_p99_ms: HOLD_P99_MS,
-            pass_life_ms: plan.pass_life_ms,
+            pass_ttl_ms: plan.pass_ttl_ms,
             pass_tickets: plan.pass_tickets,
             let_in_lately: room.recently_admitted(self.now_ms),
         });
@@ -212,7 +212,7 @@ impl Simulation<'_> {
         // If this hold accounts for all the tickets spent from the pass, it is the first use.
         if u32::from(tickets_left) + tickets == u32::from(plan.pass_tickets) {
             self.admitter.uses += 1;
-            let admitted_ms = ends_ms - u64::from(plan.pass_life_ms);
+            let admitted_ms = ends_ms - u64::from(plan.pass_ttl_ms);
             self.admitter.used.push(admitted_ms);
         }
     }

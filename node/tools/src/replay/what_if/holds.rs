@@ -185,7 +185,7 @@ impl Simulation<'_> {
         }
         let was_granted = purchase.grant.is_some() && number + 1 == purchase.tries.len();
         // If the real request succeeded, drop its price limit, which was the shop's quote for the original seats.
-        let options = recorded.wishes.map(|options| PurchaseOptions {
+        let options = recorded.options.map(|options| PurchaseOptions {
             total_max: options.total_max.filter(|_| !was_granted),
             ..options.clone()
         });
@@ -194,12 +194,12 @@ impl Simulation<'_> {
             buyer: person.buyer,
             // If the scenario sets a hold time, a TTL of 0 selects it.
             ttl_ms: self.settings.hold_ttl_ms.map_or(recorded.ttl_ms, |_| 0),
-            wishes: options.as_ref(),
+            options: options.as_ref(),
             ..recorded
         };
         let (buyer, is_assumed) = (state.person, state.is_copied);
         // Keep the original limit for a fallback to another category, unless the scenario changes the prices.
-        let agreed = recorded.wishes.filter(|_| self.settings.prices.is_none());
+        let agreed = recorded.options.filter(|_| self.settings.prices.is_none());
         let (outcome, is_substitute) = self.hold(&request, place, was_granted, agreed);
         let (sale, tally, channel) = (&self.sale, &mut self.tally, request.channel);
         tally.on_request(sale, buyer, channel, is_assumed, place.hold, &outcome);
@@ -264,12 +264,9 @@ impl Simulation<'_> {
                 continue;
             };
             let is_substitute = !matches!(fallback, Fallback::SameCategory);
-            let options = agreed.filter(|_| is_substitute).or(place.wishes);
+            let options = agreed.filter(|_| is_substitute).or(place.options);
             let outcome = self.apply(Request {
-                command: Command::PlaceHold(other.apply_to(PlaceHold {
-                    wishes: options,
-                    ..place
-                })),
+                command: Command::PlaceHold(other.apply_to(PlaceHold { options, ..place })),
                 ..*request
             });
             if matches!(outcome, Outcome::Done(_)) {

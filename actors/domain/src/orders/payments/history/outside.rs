@@ -76,12 +76,12 @@ impl OutsideRefunds {
 impl Charge {
     pub fn outside_refunds(&self) -> &OutsideRefunds {
         // `later` is the charge's history of refunds and disputes.
-        let outside = self.later.as_ref().and_then(|it| it.outside.as_deref());
+        let outside = self.history.as_ref().and_then(|it| it.outside.as_deref());
         outside.unwrap_or(&NONE)
     }
 
     pub(crate) fn outside_refunds_mut(&mut self) -> &mut OutsideRefunds {
-        let history = self.later.get_or_insert_default();
+        let history = self.history.get_or_insert_default();
         history.outside.get_or_insert_default()
     }
 
@@ -123,7 +123,7 @@ impl Charge {
     /// reversals.
     pub(super) fn set_dispute(&mut self, dispute: Dispute) {
         let counted = self.counted_by_dispute();
-        self.later.get_or_insert_default().dispute = Some(dispute);
+        self.history.get_or_insert_default().dispute = Some(dispute);
         if self.outside_refunds().refunds.is_empty() {
             return;
         }
@@ -141,7 +141,10 @@ impl Charge {
 
     /// Prepares for a new dispute that is still open, which the refunds reported so far therefore did not settle.
     pub(crate) fn separate_earlier_refunds(&mut self) {
-        let outside = self.later.as_mut().and_then(|it| it.outside.as_deref_mut());
+        let outside = self
+            .history
+            .as_mut()
+            .and_then(|it| it.outside.as_deref_mut());
         for (_, refund) in outside.into_iter().flat_map(|it| &mut it.refunds) {
             if refund.kind == OutsideKind::Unspecified {
                 refund.kind = OutsideKind::Refund;
@@ -178,7 +181,7 @@ impl Charge {
 
     /// Returns the unrefunded amount of a charge whose disposition (`lot`) is unmatched, unless a dispute took it.
     pub fn unmatched(&self) -> i64 {
-        if self.lot != ChargeDisposition::Unmatched || self.is_lost() {
+        if self.disposition != ChargeDisposition::Unmatched || self.is_lost() {
             return 0;
         }
         self.money.amount.saturating_sub(self.advance())
@@ -198,7 +201,7 @@ impl Charge {
     /// Stops asking for a refund. Its number is never used again, so the amount under a number never changes.
     pub(super) fn withdraw(&mut self, refund: Refund) {
         // Despite its name, `failed` is the next refund number.
-        self.failed = self.failed.max(refund.number.saturating_add(1));
+        self.next_refund_number = self.next_refund_number.max(refund.number.saturating_add(1));
         self.take_stop(refund.number);
         self.remove_part(refund.number);
         self.outside_refunds_mut().withdrawn.push(refund);
@@ -206,7 +209,7 @@ impl Charge {
 
     /// Removes a partial refund, so that stale webhooks about it are ignored.
     pub(crate) fn remove_part(&mut self, number: u16) {
-        let history = self.later.get_or_insert_default();
+        let history = self.history.get_or_insert_default();
         history.parts.retain(|it| it.number != number);
     }
 
@@ -268,8 +271,8 @@ impl Charge {
             self.add_stopped_refund(advance.saturating_neg().min(left), reason, at_ms);
         }
         // An unmatched charge that was fully refunded outside needs no review. The loop below settles it.
-        if self.lot == ChargeDisposition::Unmatched && advance >= self.money.amount {
-            self.lot = ChargeDisposition::Owed;
+        if self.disposition == ChargeDisposition::Unmatched && advance >= self.money.amount {
+            self.disposition = ChargeDisposition::Owed;
         }
         let refundable =
             sum([self.money.amount, self.refunded_manually()]).saturating_sub(self.refunded());

@@ -28,7 +28,7 @@ stored!(RefundStop: number reason request_id at_ms is_temporary has_timed_out);
 impl Charge {
     fn stop_of(&self, refund: &Refund) -> Option<&RefundStop> {
         // `later` is the charge's history of refunds and disputes.
-        let mut stops = self.later.as_ref()?.stops.iter();
+        let mut stops = self.history.as_ref()?.stops.iter();
         stops.find(|it| it.number == refund.number && !refund.is_done)
     }
 
@@ -48,7 +48,7 @@ impl Charge {
     }
 
     pub(super) fn take_stop(&mut self, number: u16) -> Option<RefundStop> {
-        let stops = &mut self.later.as_mut()?.stops;
+        let stops = &mut self.history.as_mut()?.stops;
         let at = stops.iter().position(|it| it.number == number)?;
         Some(stops.remove(at))
     }
@@ -68,14 +68,14 @@ impl Charge {
             stop.is_temporary &= !stop.has_timed_out;
             stop.at_ms = earlier.at_ms;
         }
-        self.later.get_or_insert_default().stops.push(stop);
+        self.history.get_or_insert_default().stops.push(stop);
     }
 
     /// Counts the failure of refund `number`. The caller has already rescheduled that refund under a new number, which
     /// is now the charge's highest.
     pub(crate) fn count_failure(&mut self, number: u16, at_ms: u64) {
         let stop = self.take_stop(number);
-        let history = self.later.get_or_insert_default();
+        let history = self.history.get_or_insert_default();
         history.failures = history.failures.saturating_add(1);
         let is_temporary = history.failures < FAILURES_MAX;
         // Move the reason to the refund's new number. A failure without a reason is recorded only if it stops the
@@ -98,7 +98,7 @@ impl Charge {
 
     pub(super) fn add_stopped_refund(&mut self, amount: i64, reason: &str, at_ms: u64) {
         // Despite its name, `failed` is the number that the next refund gets.
-        let number = self.failed;
+        let number = self.next_refund_number;
         self.schedule_partial_refund(amount, at_ms);
         self.stop(RefundStop {
             number,
@@ -117,7 +117,7 @@ impl Charge {
         at_ms: u64,
     ) {
         self.withdraw(refund);
-        let number = self.failed;
+        let number = self.next_refund_number;
         self.schedule_partial_refund(amount, at_ms);
         if let Some(stop) = stop {
             self.stop(RefundStop { number, ..stop });
@@ -140,7 +140,7 @@ impl Charge {
     pub(crate) fn pay_manually(&mut self, paid: OutsideRefund, at_ms: u64) {
         // Money that pays for no order first becomes an owed refund, from which the payment can be deducted.
         if self.unmatched() > 0 {
-            self.lot = ChargeDisposition::Owed;
+            self.disposition = ChargeDisposition::Owed;
             self.offset_owed(true, at_ms);
         }
         let mut left = paid.amount;

@@ -118,7 +118,7 @@ fn difference_is_refunded_whichever_step_fails() {
             for mail in [1, 2] {
                 let mut contact = envelope().unwrap();
                 let changed = Arc::make_mut(&mut contact);
-                (changed.tags.mail, changed.print) = (mail, mail);
+                (changed.tags.mail, changed.fingerprint) = (mail, mail);
                 dates.shops[OLD].run(Service::DescribeOrder {
                     order: it.trade_in.order,
                     contact: Some(contact),

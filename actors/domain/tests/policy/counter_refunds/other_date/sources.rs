@@ -170,7 +170,8 @@ fn chargeback_replaces_an_unpaid_refund_however_far_it_has_travelled() {
 
             // The payment's own order shows the refund of what was not disputed, less its exchange fee of 2.00.
             let orders = [(OLD, paid), (NEW, NEW_ORDER), (2, LAST_ORDER)];
-            let refunded = orders.map(|(at, it)| dates.shops[at].sale.case(it).unwrap().returned);
+            let refunded =
+                orders.map(|(at, it)| dates.shops[at].sale.after_sale_record(it).unwrap().returned);
             assert_eq!(
                 (refunded, dates.shops[OLD].owed(paid)),
                 ([rest, 0, 1_400], rest),
@@ -205,8 +206,8 @@ fn chargeback_replaces_an_unpaid_refund_of_the_whole_charge() {
             dates.run(OLD, dispute_of(paid, DisputeStage::Lost, lost));
             dates.settle();
             let refunded = [OLD, NEW, 2].map(|at| {
-                let case = dates.shops[at].sale.case(orders[at]);
-                case.map_or(0, |it| it.returned)
+                let record = dates.shops[at].sale.after_sale_record(orders[at]);
+                record.map_or(0, |it| it.returned)
             });
             assert_eq!(
                 (refunded, dates.shops[OLD].owed(paid), dates.money()),

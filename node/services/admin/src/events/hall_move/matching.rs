@@ -52,7 +52,7 @@ impl Matching {
             .chain(inventory.slots.iter().map(|it| &it.section));
         // A cancelled area is left behind with its hall, unless the new one has it too or it stands for a day.
         let stays_cancelled = |index: &u16| {
-            let mut rules = policy.entry.ways.iter();
+            let mut rules = policy.entry.rules.iter();
             hall.sections.iter().any(|it| it.name == old(index).name)
                 || inventory.slots.is_empty()
                     && rules.any(|it| it.from_ms > 0 && it.sections == [*index])
@@ -150,7 +150,7 @@ impl Matching {
         let discounts = prices.into_iter().flat_map(|it| it.list.terms.rules());
         let lists = discounts
             .map(|it| &it.sections)
-            .chain(before.entry.ways.iter().map(|it| &it.sections))
+            .chain(before.entry.rules.iter().map(|it| &it.sections))
             .chain(before.suppliers.iter().map(|it| &it.sections))
             .chain(before.inventory.batches.iter().map(|it| &it.sections))
             .chain(before.inventory.additions.iter().map(|it| &it.with));
@@ -160,7 +160,7 @@ impl Matching {
             .iter()
             .copied()
             .filter(|it| named.contains(it) && !self.successors.contains_key(it));
-        let rules = &after.entry.ways;
+        let rules = &after.entry.rules;
         let mut shut = (self.first_section as u16..map.sections.len() as u16).filter(|section| {
             let admits = rules
                 .iter()

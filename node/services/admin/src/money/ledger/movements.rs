@@ -76,7 +76,11 @@ impl Collector {
         };
         // After an exchange, the money pays for the tickets of the new orders. The order's `case`, its record of
         // refunds and exchanges, lists them as `heirs`.
-        let successors = sale.case(id).into_iter().flat_map(|it| &it.heirs).copied();
+        let successors = sale
+            .after_sale_record(id)
+            .into_iter()
+            .flat_map(|it| &it.funded_orders)
+            .copied();
         let is_funded =
             |order: &OrderId| sale.funds(*order).iter().any(|fund| fund.source == source);
         let funded: Vec<OrderId> = successors.chain([id]).filter(is_funded).collect();
@@ -117,7 +121,8 @@ impl Collector {
 /// Returns whether money that pays for no ticket was kept on purpose, as when tickets are voided or exchanged.
 fn is_retained(sale: &Sale, order: OrderId) -> bool {
     let mut charges = sale.payment(order).into_iter().flat_map(|it| &it.charges);
-    sale.case(order).is_some() && charges.all(|charge| charge.lot != ChargeDisposition::Unmatched)
+    sale.after_sale_record(order).is_some()
+        && charges.all(|charge| charge.disposition != ChargeDisposition::Unmatched)
 }
 
 /// Counts the events in which a payment still pays for a part of a season ticket. Each has at least one ticket.
@@ -256,7 +261,7 @@ fn describe_slow_payment(payment: &Payment, movements: &mut Vec<Movement>) {
 }
 
 fn partner_movements(sale: &Sale, order: OrderId) -> Option<Vec<Movement>> {
-    let currency = &sale.price_of_order(order)?.by.list.currency;
+    let currency = &sale.price_of_order(order)?.price_list.list.currency;
     let cash_flows = sale.partner_cash_flows(order).into_iter();
     let movements = cash_flows.map(|(at_ms, amount)| Movement {
         kind: if amount < 0 {

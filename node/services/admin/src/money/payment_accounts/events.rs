@@ -153,9 +153,9 @@ fn usage_by_account(sale: &Sale) -> BTreeMap<String, AccountUsage> {
             let usage = usage
                 .entry(payment.provider_of(charge).as_str().to_owned())
                 .or_default();
-            if charge.owed() > 0 || charge.lot == ChargeDisposition::Unmatched {
+            if charge.owed() > 0 || charge.disposition == ChargeDisposition::Unmatched {
                 usage.unfinished_payments += 1;
-            } else if charge.lot == ChargeDisposition::Pays
+            } else if charge.disposition == ChargeDisposition::Pays
                 && charge.refunded() < charge.money.amount
             {
                 usage.paid_orders += 1;

@@ -303,7 +303,7 @@ impl<'a> Session<'a> {
         let attempts = Attempts {
             channel: channel.map_or(0, |(_, bit, _)| *bit),
             destination,
-            trials: resets,
+            resets,
             ..progress
         };
         Some(Service::RecordAttempts { attempts })
@@ -361,7 +361,7 @@ impl Scan {
             let draft = Draft::read(sale, number, payload_kind, partner)?;
             let entry = sale.outbox_entry(number)?;
             // Find the message's order, because the messages of one order must not overtake each other.
-            let order = match entry.what {
+            let order = match entry.topic {
                 OutboxTopic::Posting => sale.ledger().posting(entry.subject).map(|it| it.order),
                 topic if topic.is_for_guest() && !topic.is_for_visitor() => {
                     sale.nth_order(entry.subject)
@@ -374,7 +374,7 @@ impl Scan {
 
         // A buyer's new contact gets its own confirmation, which replaces an undelivered one.
         let is_confirmation = |sequence: u32| {
-            let topic = sale.outbox_entry(sequence - 1).map(|entry| entry.what);
+            let topic = sale.outbox_entry(sequence - 1).map(|entry| entry.topic);
             matches!(payload_kind, PayloadKind::Email | PayloadKind::Sms)
                 && matches!(topic, Some(OutboxTopic::Addressed { .. }))
         };

@@ -233,7 +233,7 @@ impl Facts {
     /// Returns `None` if the entry needs no message, or if its message would no longer be true.
     pub fn read(sale: &Sale, entry: OutboxEntry, reversal: Option<Reversal>) -> Option<Facts> {
         let order = || sale.order(sale.nth_order(entry.subject)?);
-        let status = sale.after_sale_header().fate;
+        let status = sale.after_sale_header().status;
         // A slow payment is a bank transfer or direct debit. Until it arrives, the buyer has a hold but no order.
         let slow = sale.slow_payment_of(entry);
         let hold = match slow.map(|payment| sale.look_up_hold(payment.hold)) {
@@ -243,7 +243,7 @@ impl Facts {
             _ => None,
         };
         let reservation = entry
-            .what
+            .topic
             .is_for_visitor()
             .then(|| sale.waitlist_reservation(entry.subject))
             .flatten();
@@ -253,7 +253,7 @@ impl Facts {
             place,
         };
         // `place` is the position of the one ticket that the message concerns, or `None` for all.
-        let (occasion, place) = match entry.what {
+        let (occasion, place) = match entry.topic {
             OutboxTopic::Addressed { .. } => (purchase_occasion(sale, &order()?), None),
             OutboxTopic::Reissued => (Occasion::Reissued, None),
             OutboxTopic::CodeChanged { place, cause } => {
@@ -334,8 +334,8 @@ impl Facts {
             facts.has_slots = !sale.inventory().slots.is_empty() && !facts.own_starts_ms.is_empty();
         }
         // Slow payments, reminders and messages to waiting visitors have no order.
-        let is_unpaid = matches!(entry.what, OutboxTopic::SlowPayment { .. });
-        if !is_unpaid && entry.what != OutboxTopic::Reminder && !entry.what.is_for_visitor() {
+        let is_unpaid = matches!(entry.topic, OutboxTopic::SlowPayment { .. });
+        if !is_unpaid && entry.topic != OutboxTopic::Reminder && !entry.topic.is_for_visitor() {
             facts.add_order(sale, entry, &order()?, place)?;
         }
         match facts.occasion {
@@ -391,7 +391,7 @@ impl Facts {
         order: &Order,
         place: Option<u16>,
     ) -> Option<()> {
-        let is_buyer = !entry.what.is_for_guest();
+        let is_buyer = !entry.topic.is_for_guest();
         let mut tickets = tickets_of(sale, order.id);
         let bill = is_buyer.then(|| bill(sale, order, &tickets)).flatten();
         tickets.retain(|item| place.is_none_or(|place| place == item.ticket.number.place));
@@ -418,7 +418,7 @@ impl Facts {
         let mut gifts = tickets.iter().filter_map(|it| sale.gift(it.ticket.number));
         if let EventStatus::Postponed {
             answer_until_ms, ..
-        } = sale.after_sale_header().fate
+        } = sale.after_sale_header().status
             && sale.has_full_refund(order.id, entry.at_ms)
             && gifts.any(|gift| !gift.is_pending)
         {
@@ -441,9 +441,11 @@ impl Facts {
             number: entry.subject,
             bill,
             is_season: sale.season(order.id).is_some(),
-            is_refunded: sale.case(order.id).is_some_and(|case| case.returned > 0),
+            is_refunded: sale
+                .after_sale_record(order.id)
+                .is_some_and(|after_sale| after_sale.returned > 0),
             has_hidden_tickets: tickets.len() < all_count,
-            refund_until_ms: match sale.after_sale_header().fate {
+            refund_until_ms: match sale.after_sale_header().status {
                 EventStatus::Postponed {
                     answer_until_ms, ..
                 } if sale.has_full_refund(order.id, entry.at_ms) => Some(answer_until_ms),
@@ -483,7 +485,10 @@ fn arrival_ms(sale: &Sale, ticket: &Ticket) -> Option<u64> {
 fn purchase_occasion(sale: &Sale, order: &Order) -> Occasion {
     // An order's `case` is its record of refunds and exchanges. Only exchanges and resales set `chosen_at_ms` in it. An
     // exchange inherits that time from the old order, so it precedes the new order.
-    match sale.case(order.id).and_then(|case| case.chosen_at_ms) {
+    match sale
+        .after_sale_record(order.id)
+        .and_then(|record| record.chosen_at_ms)
+    {
         Some(at_ms) if at_ms < order.placed_at_ms => Occasion::Issued(IssueReason::Exchange),
         Some(_) => Occasion::Issued(IssueReason::Resale),
         None if sale.season(order.id).is_some() => Occasion::Issued(IssueReason::Season),
@@ -497,9 +502,11 @@ fn purchase_occasion(sale: &Sale, order: &Order) -> Occasion {
 
 /// Returns the value of the old tickets if the order was paid for in an exchange from another event.
 fn rebooking_credit(sale: &Sale, order: OrderId) -> Option<i64> {
-    let case = sale.case(order).filter(|it| it.chosen_at_ms.is_none())?;
+    let record = sale
+        .after_sale_record(order)
+        .filter(|it| it.chosen_at_ms.is_none())?;
     // Such an order's first till entry is the credit, with the method `Other`, unless there was no credit.
-    let first = case.till.first()?;
+    let first = record.till.first()?;
     let credit = if first.tender.method == Method::Other && sale.purchase(order).is_none() {
         first.amount
     } else {
@@ -520,8 +527,8 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
         let terms = cache
             .entry((ticket.place.section, ticket.kind, ends_ms, period))
             .or_insert_with(|| {
-                let kind =
-                    priced.and_then(|priced| priced.by.list.types.get(usize::from(ticket.kind?)));
+                let kind = priced
+                    .and_then(|priced| priced.price_list.list.types.get(usize::from(ticket.kind?)));
                 let mut names = kind.map(|kind| kind.names.clone()).unwrap_or_default();
                 names.extend(kind.map(|kind| (String::new(), kind.id.clone())));
                 let product = sale.product_of_ticket(&ticket);
@@ -592,8 +599,8 @@ fn bill(sale: &Sale, order: &Order, tickets: &[TicketFacts]) -> Option<Bill> {
     let charged = match sale.payment(order.id) {
         Some(payment) => Some(payment.money.amount),
         // The partner's first cash flow is what it collected. A negative one is a refund, so nothing was charged.
-        None => sale.case(order.id).and_then(|case| {
-            let (_, amount) = *case.at_partner.first()?;
+        None => sale.after_sale_record(order.id).and_then(|record| {
+            let (_, amount) = *record.at_partner.first()?;
             Some(amount.max(0))
         }),
     };
@@ -607,7 +614,7 @@ fn bill(sale: &Sale, order: &Order, tickets: &[TicketFacts]) -> Option<Bill> {
         fees: Vec::from_iter(price.fees.into_iter().map(|fee| (fee.name, fee.amount))),
         premium,
         tax: price.tax,
-        is_tax_added: !priced.by.list.taxes.included,
+        is_tax_added: !priced.price_list.list.taxes.included,
         total: price.total + premium,
         by_voucher: vouchers.map(|fund| fund.amount).sum(),
     })

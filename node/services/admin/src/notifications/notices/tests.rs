@@ -532,7 +532,7 @@ fn closed_sale_sends_no_reminder() {
     let reminder = OutboxEntry {
         at_ms: NOW_MS,
         subject: 0,
-        what: OutboxTopic::Reminder,
+        topic: OutboxTopic::Reminder,
         delivered: 0,
         has_stable_id: false,
     };
@@ -576,7 +576,7 @@ fn held_pass_is_not_dated_by_its_second_day() {
             includes: vec![0, 1],
         });
     for (sections, from_ms) in [(vec![0, 2], 0), (vec![1, 2], START_MS)] {
-        policy.entry.ways.push(onsale_domain::check_in::EntryRule {
+        policy.entry.rules.push(onsale_domain::check_in::EntryRule {
             sections,
             from_ms,
             ..Default::default()

@@ -323,7 +323,7 @@ impl SeatState {
 
 /// Returns the seats of an order, without standing places. A trip has its seats in each of its legs.
 fn seats(sale: &Sale, lost: &LostOperation) -> BTreeSet<SeatRef> {
-    let trip = lost.wishes.as_ref().and_then(|it| sale.trip(it).ok()?);
+    let trip = lost.options.as_ref().and_then(|it| sale.trip(it).ok()?);
     // On a transport line, each coach has one section for each leg between two stops.
     let legs = |section: u16| {
         let (trip, line) = trip.zip(sale.inventory().line.as_ref())?;

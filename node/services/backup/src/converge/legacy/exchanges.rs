@@ -48,7 +48,11 @@ impl Exchanges {
             _ => None,
         }));
         for order in (0..sale.orders_placed()).filter_map(|number| sale.nth_order(number)) {
-            for decision in sale.case(order).into_iter().flat_map(|case| &case.rebooked) {
+            for decision in sale
+                .after_sale_record(order)
+                .into_iter()
+                .flat_map(|record| &record.rebooked)
+            {
                 if let Some(index) = decision.reversal
                     && let Some(reversal) = sale.reversals(order).get(index as usize)
                     && !in_transactions.contains(&(decision.event, decision.order))

@@ -114,8 +114,9 @@ impl Ticket<'_> {
 
     fn is_imported(&self) -> bool {
         let events = self.events().into_iter();
-        let mut cases = events.filter_map(|event| self.sales[&event].case(self.order));
-        cases.any(|case| case.imported.is_some())
+        let mut records =
+            events.filter_map(|event| self.sales[&event].after_sale_record(self.order));
+        records.any(|record| record.imported.is_some())
     }
 
     /// Returns whether the first event is about to begin a transaction, or an import's transaction creates the parts.

@@ -28,7 +28,7 @@ impl AfterSaleTotals {
             unusual,
             overdue_leases,
             set_aside,
-            post_behind_ms,
+            outbox_lag_ms,
         } = *counts;
         let tickets = [tally.entered, tally.returned, tally.exchanged, tally.resold];
         // Suspicious orders, offline box offices whose final report is overdue, and notifications that failed
@@ -39,7 +39,7 @@ impl AfterSaleTotals {
             *sum += u64::from(count);
         }
         self.imbalance = self.imbalance.saturating_add(imbalance);
-        self.outbox_lag_ms = self.outbox_lag_ms.max(post_behind_ms);
+        self.outbox_lag_ms = self.outbox_lag_ms.max(outbox_lag_ms);
     }
 }
 

@@ -13,7 +13,7 @@ fn stats(waiting: u64, released: u64, admitted: u64, free: u32) -> SaleStats {
         joined: waiting + released,
         waiting,
         released,
-        at_the_desk: admitted,
+        active: admitted,
         ..VisitorCounts::default()
     };
     SaleStats {
@@ -30,7 +30,7 @@ fn stats(waiting: u64, released: u64, admitted: u64, free: u32) -> SaleStats {
         oversold_seats: 0,
         orphan_seats: 1,
         channel_seats: vec![(ChannelId(1), 3), (ChannelId(2), 2)],
-        office: Default::default(),
+        after_sale: Default::default(),
         payments: Default::default(),
         room: Some(RoomView {
             census,

@@ -54,7 +54,7 @@ impl RoomTotals {
         };
         self.rooms[state] += 1;
         self.visitors[0] += visitors.waiting;
-        self.visitors[1] += visitors.at_the_desk;
+        self.visitors[1] += visitors.active;
         self.capacity += rates.capacity;
         // `None` compares as less than any `Some`.
         self.wait_ms = self.wait_ms.max(rates.wait_ms);

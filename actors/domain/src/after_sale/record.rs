@@ -15,13 +15,13 @@ use crate::purchase::ShareId;
 use crate::till::TillEntry;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Case {
+pub struct AfterSaleRecord {
     /// The sorted places of the tickets that were returned in partial returns. The other tickets keep their places.
     pub gone: Vec<u16>,
     /// The money that pays for the remaining tickets. Refunds go to its sources, starting with the last.
     pub funds: Vec<Fund>,
     /// Orders that this order's payment has paid for through exchanges.
-    pub heirs: Vec<OrderId>,
+    pub funded_orders: Vec<OrderId>,
     /// The amount refunded to the buyer, including pending refunds.
     pub returned: i64,
     /// The resale profit. It cannot be sent as a refund, so the operator pays it out.
@@ -37,7 +37,7 @@ pub struct Case {
     pub receipts: Vec<(String, String)>,
     pub lease: Option<Lease>,
     /// The order's state in group buying.
-    pub gathering: Option<Box<GroupMembership>>,
+    pub group_membership: Option<Box<GroupMembership>>,
     pub money: Option<Box<OrderMoney>>,
     pub lineage: Option<Box<Lineage>>,
     /// Invoices and credit notes, oldest first.
@@ -101,14 +101,15 @@ pub enum LeaseStage {
     Forced,
 }
 
-stored!(Case: gone funds heirs returned profit at_partner chosen_at_ms referral contact receipts lease gathering;
+stored!(AfterSaleRecord: gone funds funded_orders returned profit at_partner chosen_at_ms referral
+    contact receipts lease group_membership;
     added 1: money lineage invoices exchanges email_changes imported till taken_elsewhere rebooked);
 stored!(Fund: source amount);
 stored!(FundSource: 1 Partner, 2 Payment { order }, 3 Voucher { key }, 4 Share { id });
 stored!(Lease: until_ms stage sold lost);
 stored!(LeaseStage: 1 Open, 2 Reported, 3 Forced);
 
-impl Case {
+impl AfterSaleRecord {
     /// Returns the order's total funds. For a cancelled order, returns the funds just before cancellation, if recorded.
     pub(crate) fn paid(&self, is_cancelled: bool) -> Option<i64> {
         if is_cancelled {
