@@ -15,7 +15,7 @@ onsale_cluster::deliberate_bugs! {
     /// A panic is only logged, and the sale continues with half-updated state.
     PanicPassesBy => "a sale goes on after its logic panicked",
     /// A snapshot stores a frozen sale's last good state as if the sale were live.
-    FrostNotInSnapshot => "snapshots forget that a sale is frozen",
+    FreezeNotInSnapshot => "snapshots forget that a sale is frozen",
     /// An unfrozen sale resumes from its last checkpoint without replaying the journal.
     JournalForgotten => "a released sale forgets its journal",
     /// A request to a payment provider counts as done even if it got no response.

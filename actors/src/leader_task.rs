@@ -106,7 +106,7 @@ impl LeaderTasks {
             }
             let result = task.spawn(sale.clone(), context, supervisor.clone()).await;
             if let Err(error) = result {
-                tracing::error!(sale = sale.id().0, duty = ?task, %error, "cannot start a leader task");
+                tracing::error!(sale = sale.id().0, ?task, %error, "cannot start a leader task");
                 leader_tasks.mark_stopped(task);
             }
         }

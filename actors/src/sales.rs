@@ -405,7 +405,7 @@ impl Sales {
         // Deletions and audit principals were introduced at the same log level.
         let principal =
             onsale_cluster::author::audit_record(onsale_cluster::author::LEVEL).unwrap_or_default();
-        let delete = log::part::Body::DeleteSale(log::DeleteSale { byline: principal });
+        let delete = log::part::Body::DeleteSale(log::DeleteSale { principal });
         let entry = self.entry(sale.id(), 0, delete);
         propose(sale.shared.group.as_ref(), entry).await
     }

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use onsale_cluster::components::{Halt, WorkerSpawner};
-use onsale_cluster::disk::folder::DirectoryDisk;
+use onsale_cluster::disk::directory::DirectoryDisk;
 use onsale_cluster::log::{Config, GroupLog, Log, LogMetrics};
 use onsale_cluster::types::{CommittedLeaderId, Entry, EntryPayload, LogId, Payload, Types};
 use openraft::impls::TokioRuntime;

@@ -96,7 +96,7 @@ deliberate_bugs! {
     /// The first founder does not wait until all founders have confirmed that they are new.
     FoundedAlone => "a founder founds alone",
     /// A node starts on another node's data directory.
-    OthersFolderTaken => "the data directory of another node is accepted",
+    ForeignDataDirAccepted => "the data directory of another node is accepted",
     /// A node starts although its snapshot directory is missing.
-    HalfFolderTaken => "an incomplete data directory is accepted",
+    PartialDataDirAccepted => "an incomplete data directory is accepted",
 }

@@ -145,14 +145,14 @@ impl Inspection {
                 // A directory with an empty log has made no promises, so it may be reused. `planted` enables a
                 // deliberate bug in mutation tests.
                 let is_foreign = stored.id.node != node;
-                if is_used && is_foreign && !planted(Bug::OthersFolderTaken) {
+                if is_used && is_foreign && !planted(Bug::ForeignDataDirAccepted) {
                     return Err(DataDirError::OtherNode {
                         found: stored.id.node,
                         configured: node,
                     });
                 }
                 let is_incomplete = self.snapshot_incarnation != Some(stored.id.incarnation);
-                if is_used && is_incomplete && !planted(Bug::HalfFolderTaken) {
+                if is_used && is_incomplete && !planted(Bug::PartialDataDirAccepted) {
                     let (gone, left) = ("snapshot directory", "log");
                     return Err(DataDirError::Half { gone, left, node });
                 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 
 pub mod direct;
-pub mod folder;
+pub mod directory;
 pub mod memory;
 
 /// One open file. All positions are bytes from the file's start.

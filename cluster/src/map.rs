@@ -85,13 +85,13 @@ pub struct Map {
     /// Only nodes that have a site or a zone, or are marked absent, have a description.
     pub descriptions: BTreeMap<NodeId, NodeDescription>,
     /// The state of forced takeovers by a standby site.
-    pub seizure: Fencing,
+    pub fencing: Fencing,
     pub groups: BTreeMap<GroupId, Placement>,
     pub sales: BTreeMap<u64, SaleEntry>,
     /// The organisers' actors, by ID.
     pub organisers: BTreeMap<u64, SaleEntry>,
     /// The group assignments of sales that have started a move between groups.
-    pub stays: BTreeMap<u64, Assignment>,
+    pub assignments: BTreeMap<u64, Assignment>,
     pub partners: BTreeMap<u32, Partner>,
     pub keys: BTreeMap<String, ApiKey>,
     /// The keys that sign waiting-room passes, oldest first.
@@ -99,12 +99,12 @@ pub struct Map {
     /// The keys whose tokens are accepted, by event and partner.
     pub trusts: BTreeMap<(u64, u32), TrustedKey>,
     /// Payments that match no sale.
-    pub strays: BTreeMap<UnmatchedId, UnmatchedPayment>,
+    pub unmatched_payments: BTreeMap<UnmatchedId, UnmatchedPayment>,
     pub invitations: BTreeMap<String, Invitation>,
     /// Manual overrides, by circuit breaker. The empty name is the override that sheds partners' calls.
-    pub brakes: BTreeMap<String, PutBrake>,
+    pub overrides: BTreeMap<String, PutBrake>,
     /// Feature flags, by name.
-    pub releases: BTreeMap<String, PutRelease>,
+    pub feature_flags: BTreeMap<String, PutRelease>,
     /// The catalogue's entries, by sale.
     pub listings: BTreeMap<u64, Listing>,
     /// The performances of all series, by sale.

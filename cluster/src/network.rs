@@ -88,7 +88,7 @@ impl<R> Network<R> {
     fn client(&self, target: NodeId, peer: &Peer, kind: Kind) -> Client<R> {
         let id = Identity {
             node: target,
-            incarnation: peer.life,
+            incarnation: peer.incarnation,
         };
         Client {
             group: self.group,

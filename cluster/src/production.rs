@@ -16,7 +16,7 @@ use tokio_stream::wrappers::TcpListenerStream;
 use crate::components::{
     Components, Halt, InboundConnection, Incoming, Io, Net, RaftScope, WallClock, WorkerSpawner,
 };
-use crate::disk::folder::DirectoryDisk;
+use crate::disk::directory::DirectoryDisk;
 
 /// Creates the production components, which store their data in `log` and `snapshots` under `data_dir`.
 pub fn production(data_dir: &Path) -> io::Result<Components> {

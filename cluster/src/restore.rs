@@ -161,7 +161,7 @@ pub async fn write_data_dir(
         // Every group starts from a snapshot at `index` whose only member is this node.
         let peer = Peer {
             address: node.peer_address.clone(),
-            life: dir.map_err(io::Error::other)?.id.incarnation,
+            incarnation: dir.map_err(io::Error::other)?.id.incarnation,
         };
         let members = Membership::new(vec![BTreeSet::from([id])], BTreeMap::from([(id, peer)]));
         let last = LogId::new(CommittedLeaderId::new(1), index);
@@ -173,8 +173,8 @@ pub async fn write_data_dir(
         map.nodes = BTreeMap::from([(id, node)]);
         map.descriptions.clear();
         // `seizure` lists the expelled nodes. The fence makes this node refuse their calls.
-        Fence::open(&snapshots).await?.extend(&map.seizure).await?;
-        if !map.seizure.expelled.is_empty() {
+        Fence::open(&snapshots).await?.extend(&map.fencing).await?;
+        if !map.fencing.expelled.is_empty() {
             snapshots
                 .write_metadata(UNCHECKED_FILE, "yes\n".into())
                 .await?;

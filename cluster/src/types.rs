@@ -25,12 +25,12 @@ pub struct Peer {
     /// `host:port` of the peer listener.
     pub address: String,
     /// The incarnation ID of the member's data directory, or 0 if an older version wrote the membership.
-    pub life: u64,
+    pub incarnation: u64,
 }
 
 impl fmt::Display for Peer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{:x}", self.address, self.life)
+        write!(f, "{}/{:x}", self.address, self.incarnation)
     }
 }
 

@@ -85,7 +85,7 @@ pub fn encode_membership(id: Option<&LogId>, membership: &Membership) -> pb::Mem
     let members = membership.nodes().map(|(id, peer)| pb::Member {
         node_id: *id,
         peer_address: peer.address.clone(),
-        life: peer.life,
+        incarnation: peer.incarnation,
     });
     pb::Membership {
         log_id: id.map(encode_log_id),
@@ -106,7 +106,7 @@ pub fn decode_membership(from: pb::Membership) -> Result<StoredMembership, Malfo
         .map(|member| {
             let peer = Peer {
                 address: member.peer_address,
-                life: member.life,
+                incarnation: member.incarnation,
             };
             (member.node_id, peer)
         })

@@ -21,10 +21,10 @@ pub struct Record {
     /// The number of the rejection, or 0 if the command succeeded.
     pub rejection: u16,
     /// The audit actor: the person and their call, copied from the log entry. It is opaque to the sale.
-    pub byline: Arc<Vec<u8>>,
+    pub principal: Arc<Vec<u8>>,
 }
 
-stored!(Record: at_ms kind rejection byline);
+stored!(Record: at_ms kind rejection principal);
 
 /// A cheap copy of a sale's audit records and ledger.
 #[derive(Clone, Debug)]

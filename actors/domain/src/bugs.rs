@@ -103,9 +103,9 @@ bugs! {
         /// Each replica picks its own shuffle seed when the lobby closes.
         SeedOfReplica => "each replica draws the lobby's seed",
         /// A visitor who leaves or is removed is missing from the published evidence.
-        RemovalUntold => "a removal is not in the evidence",
+        RemovalUnrecorded => "a removal is not in the evidence",
         /// Later visitors are admitted before a party, and no reason is recorded.
-        PassedOverUntold => "a party is passed over without a word",
+        PassedOverUnrecorded => "a party is passed over without a word",
         /// A restored replica admits visitors while the others are paused.
         PauseNotInSnapshot => "snapshots forget that a room is paused",
         /// A party has to wait although exactly enough tickets are left.

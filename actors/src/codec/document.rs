@@ -24,7 +24,7 @@ pub fn to_proto(request: &Request<'_>) -> Result<log::Document, Malformed> {
         channel: u32::from(channel.0),
         key: key.0.to_be_bytes().to_vec().into(),
         bytes: body.into(),
-        byline: Default::default(),
+        principal: Default::default(),
     })
 }
 
@@ -39,7 +39,7 @@ pub fn from_proto<'a>(
         key,
         bytes,
         // The sale reads this audit principal when it applies the request.
-        byline: _,
+        principal: _,
     } = document;
     let key: [u8; 16] = key.as_ref().try_into().map_err(|_| Malformed)?;
     let header = Header {

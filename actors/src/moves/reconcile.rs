@@ -38,7 +38,7 @@ pub(super) async fn run(mover: Weak<Mover>) {
             let group = machine.group();
             // Check the sales that have been moved according to either the map (`stays`) or the group.
             let assignments = map
-                .stays
+                .assignments
                 .iter()
                 .filter(|(_, assignment)| is_full_scan || assignment.moving.is_some());
             let mut sales: BTreeSet<SaleId> = assignments.map(|(id, _)| SaleId(*id)).collect();
@@ -66,7 +66,7 @@ impl MoveGuard {
         tracing::debug!(
             sale = self.sale.0,
             group = self.group,
-            errand = ?step,
+            ?step,
             "reconciling an event move"
         );
         match step {

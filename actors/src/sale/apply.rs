@@ -283,7 +283,9 @@ impl Owner {
         };
         let (changes, faults) = (&mut self.changes, &self.context.faults);
         let applied = match document::from_proto(document, &mut self.scratch) {
-            Ok(request) => apply_request(sale, at_ms, &request, &document.byline, changes, faults),
+            Ok(request) => {
+                apply_request(sale, at_ms, &request, &document.principal, changes, faults)
+            }
             // The document was validated before it was proposed.
             Err(_) => Applied::Decided(Outcome::Rejected(Rejection::Bug)),
         };
@@ -527,7 +529,7 @@ pub(crate) fn apply_part(
             })
         }
         Some(log::part::Body::Document(it)) => {
-            apply(document::from_proto(it, &mut scratch), &it.byline)
+            apply(document::from_proto(it, &mut scratch), &it.principal)
         }
         _ => Err("a part has no commands".into()),
     }

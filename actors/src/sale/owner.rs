@@ -397,7 +397,7 @@ impl Owner {
                 StateImage::Live(image)
             }
             // `planted(..)` switches on a deliberate bug for mutation tests.
-            State::Frozen(frozen) if planted(Bug::FrostNotInSnapshot) => {
+            State::Frozen(frozen) if planted(Bug::FreezeNotInSnapshot) => {
                 StateImage::Live(Arc::clone(&frozen.checkpoint))
             }
             State::Frozen(frozen) => StateImage::Frozen((**frozen).clone()),

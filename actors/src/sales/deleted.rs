@@ -35,18 +35,14 @@ impl DeletedSales {
     pub fn write(&self) -> Vec<log::RetiredSale> {
         let sales = self.iter().map(|(sale, audit_log)| log::RetiredSale {
             sale_id: sale.0,
-            trails: audit_log.to_bytes().into(),
+            audit_log: audit_log.to_bytes().into(),
         });
         sales.collect()
     }
 
     pub fn read(stored: &[log::RetiredSale]) -> Option<DeletedSales> {
         let mut deleted = DeletedSales::default();
-        for log::RetiredSale {
-            sale_id,
-            trails: audit_log,
-        } in stored
-        {
+        for log::RetiredSale { sale_id, audit_log } in stored {
             deleted.add(SaleId(*sale_id), AuditLog::from_bytes(audit_log)?);
         }
         Some(deleted)

@@ -237,7 +237,7 @@ impl GroupSales {
                 self.sales.report_creation(proposer, proposal, created);
                 return Ok(());
             }
-            Some(log::part::Body::DeleteSale(log::DeleteSale { byline: principal })) => {
+            Some(log::part::Body::DeleteSale(log::DeleteSale { principal })) => {
                 return self
                     .delete(registry, index, at_ms, sale, principal.to_vec())
                     .await;

@@ -44,7 +44,7 @@ async fn records(node: &TestNode) -> Vec<(u8, bool, String)> {
         .flat_map(|(_, log)| (0..).map_while(|at| log.record(at)));
     let text = |principal: &[u8]| String::from_utf8_lossy(principal).into_owned();
     records
-        .map(|it| (it.kind, it.rejection == 0, text(&it.byline)))
+        .map(|it| (it.kind, it.rejection == 0, text(&it.principal)))
         .collect()
 }
 
@@ -80,7 +80,7 @@ async fn a_command_and_its_record_are_one_entry_and_a_retry_adds_none() {
         command: Command::ResumeSale,
     };
     let mut document = document::to_proto(&request).expect("encodes");
-    document.byline = "dan".into();
+    document.principal = "dan".into();
     let (collector, mut collected) = AnswerStream::new();
     sale.import(document, collector as Arc<_>, Instant::now() + TIMEOUT);
     collected.next().await;

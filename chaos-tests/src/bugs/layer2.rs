@@ -89,10 +89,10 @@ impl Bug {
                 Domain::PlacesRepeated => {
                     Conditions::Tuned(&[Kind::KillNode, Kind::KillLeader], tune::waiting_rooms)
                 }
-                Domain::PassedOverUntold | Domain::PassedOverNeedlessly => {
+                Domain::PassedOverUnrecorded | Domain::PassedOverNeedlessly => {
                     Conditions::Tuned(&[Kind::KillLeader], tune::scarce_tickets)
                 }
-                Domain::PauseNotInSnapshot | Domain::TokenUnspent | Domain::RemovalUntold => {
+                Domain::PauseNotInSnapshot | Domain::TokenUnspent | Domain::RemovalUnrecorded => {
                     Conditions::Tuned(&[Kind::KillLeader], tune::rooms_with_operator)
                 }
                 _ if Domain::OF_MONEY.contains(&bug) => {
@@ -122,8 +122,8 @@ impl Bug {
                 NameUnchecked | FoundedAlone => {
                     Conditions::Tuned(&[Kind::EmptyDisk], tune::founded_together)
                 }
-                OthersFolderTaken => Conditions::Faults(&[Kind::CopiedDataDir]),
-                HalfFolderTaken => Conditions::Faults(&[Kind::PartialDataDir]),
+                ForeignDataDirAccepted => Conditions::Faults(&[Kind::CopiedDataDir]),
+                PartialDataDirAccepted => Conditions::Faults(&[Kind::PartialDataDir]),
                 StopForgotten => Conditions::Faults(&[Kind::ReplicaDiffers, Kind::KillNode]),
             },
             Bug::Actors(bug) => match bug {
@@ -143,7 +143,7 @@ impl Bug {
                     Conditions::Faults(&[Kind::PoisonPill])
                 }
                 Actors::AskedIsDone => Conditions::Tuned(&[Kind::KillLeader], tune::paying),
-                Actors::FrostNotInSnapshot => {
+                Actors::FreezeNotInSnapshot => {
                     Conditions::Faults(&[Kind::PoisonPill, Kind::KillNode])
                 }
             },

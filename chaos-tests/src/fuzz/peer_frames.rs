@@ -108,7 +108,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
             .map(|node_id| pb::Member {
                 node_id,
                 peer_address: format!("node-{node_id}:7300"),
-                life: node_id << 60,
+                incarnation: node_id << 60,
             })
             .collect(),
     };
@@ -206,7 +206,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
     };
     let meet = pb::MeetRequest {
         node_id: 1,
-        life: 2 << 60,
+        incarnation: 2 << 60,
         run: 3 << 60,
         expelled: None,
     };

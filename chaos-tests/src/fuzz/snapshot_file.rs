@@ -75,7 +75,7 @@ fn build_file(state: &[u8], state_len: u64) -> Vec<u8> {
             members: vec![onsale_proto::cluster::v1::Member {
                 node_id: 1,
                 peer_address: "a:1".to_owned(),
-                life: 7,
+                incarnation: 7,
             }],
         }),
         ..Default::default()

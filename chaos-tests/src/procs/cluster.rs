@@ -96,7 +96,7 @@ impl Cluster {
     pub fn start(plan: Plan, facilities: &Facilities) -> Result<Cluster, BoxError> {
         let cleanup = CleanupList::open()?;
         let dir = plan.work_dir.join(cleanup.name());
-        cleanup.record(Leftover::Folder(dir.clone()))?;
+        cleanup.record(Leftover::Directory(dir.clone()))?;
         std::fs::create_dir_all(&dir)?;
         let (mut network, mut guard) = (None, None);
         if facilities.has_namespaces() {

@@ -135,7 +135,7 @@ fn probe_filter(network: &Network) -> Result<(), BoxError> {
 
 fn probe_mounts(cleanup: &Arc<CleanupList>, work_dir: &Path) -> Result<(), BoxError> {
     shell::run("mkfs.ext4", &["-V"])?;
-    cleanup.record(Leftover::Folder(work_dir.to_owned()))?;
+    cleanup.record(Leftover::Directory(work_dir.to_owned()))?;
     std::fs::create_dir_all(work_dir)?;
     let disk = Disk::create(cleanup, &work_dir.join("disk"), 16)?;
     disk.cut_power()?;

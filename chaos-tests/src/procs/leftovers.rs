@@ -31,7 +31,7 @@ pub enum Leftover {
     Mount(PathBuf),
     Cgroup(PathBuf),
     Namespace(String),
-    Folder(PathBuf),
+    Directory(PathBuf),
 }
 
 /// The first line of a cleanup list: the PID and start time of the process that writes it.
@@ -192,7 +192,7 @@ fn try_remove(leftover: &Leftover) -> bool {
             }
             !path.exists()
         }
-        Leftover::Folder(dir) => match fs::remove_dir_all(dir) {
+        Leftover::Directory(dir) => match fs::remove_dir_all(dir) {
             Ok(()) => true,
             Err(error) => error.kind() == io::ErrorKind::NotFound,
         },

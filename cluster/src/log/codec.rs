@@ -100,7 +100,7 @@ fn encode_membership(membership: &Membership<NodeId, Peer>) -> Vec<u8> {
         node_id: *node_id,
         peer_address: peer.address.clone(),
         // The incarnation ID of the node's data directory.
-        life: peer.life,
+        incarnation: peer.incarnation,
     });
     wire::Membership {
         log_id: None,
@@ -129,7 +129,7 @@ fn decode_membership(body: &[u8]) -> Option<Membership<NodeId, Peer>> {
         .map(|member| {
             let peer = Peer {
                 address: member.peer_address,
-                life: member.life,
+                incarnation: member.incarnation,
             };
             (member.node_id, peer)
         })

@@ -310,7 +310,7 @@ fn add_unmarked(ranges: &mut Vec<Unmarked>, number: u64, from: u64, to: u64) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::disk::folder::DirectoryDisk;
+    use crate::disk::directory::DirectoryDisk;
 
     #[tokio::test]
     async fn reserved_space_is_skipped_and_data_never_is() {

@@ -158,7 +158,12 @@ impl Map {
             group,
             ..Assignment::default()
         };
-        Some(self.stays.get(&sale_id).cloned().unwrap_or_else(initial))
+        Some(
+            self.assignments
+                .get(&sale_id)
+                .cloned()
+                .unwrap_or_else(initial),
+        )
     }
 
     /// Returns the fully created sales, with the progress of their moves.
@@ -210,7 +215,7 @@ impl Map {
         let sale = self.actor_mut(change.sale_id);
         let sale = sale.filter(|sale| sale.state != SaleState::Reserved);
         sale.ok_or(MapRejection::BadSaleState)?.group = next.group;
-        self.stays.insert(change.sale_id, next);
+        self.assignments.insert(change.sale_id, next);
         Ok(())
     }
 }

@@ -31,7 +31,7 @@ pub struct RootAuditLog {
 // The secret must not appear in logs.
 impl fmt::Debug for RootAuditLog {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Trail of {} records", self.len)
+        write!(f, "audit log of {} records", self.len)
     }
 }
 
@@ -78,10 +78,10 @@ impl RootAuditLog {
         }
         match change.change {
             Some(Change::ExtendTrail(extend)) => {
-                for head in extend.seals {
+                for head in extend.tree_heads {
                     self.push(AuditRecord {
                         at_ms,
-                        seal: Some(head),
+                        tree_head: Some(head),
                         ..AuditRecord::default()
                     });
                 }
@@ -96,8 +96,8 @@ impl RootAuditLog {
 
     fn push(&mut self, mut record: AuditRecord) {
         // A slice would keep the whole entry or snapshot in memory.
-        record.byline = Bytes::copy_from_slice(&record.byline);
-        if let Some(head) = &mut record.seal {
+        record.principal = Bytes::copy_from_slice(&record.principal);
+        if let Some(head) = &mut record.tree_head {
             head.root = Bytes::copy_from_slice(&head.root);
         }
         self.digest = xxh3_64_with_seed(&record.encode_to_vec(), self.digest);
@@ -144,7 +144,7 @@ impl RootAuditLog {
 pub(crate) fn draft(change: &Change, level: Level) -> Option<AuditRecord> {
     // A sale ID of 0 means none. `ExtendTrail` appends tree heads, which are records themselves.
     let (subject, sale_id) = match change {
-        Change::ExtendTrail(extend) if !extend.seals.is_empty() => return None,
+        Change::ExtendTrail(extend) if !extend.tree_heads.is_empty() => return None,
         Change::PutNode(put) => (format!("node {}", put.node_id), 0),
         Change::DescribeNode(node) if node.is_absent => {
             (format!("node {} is absent", node.node_id), 0)
@@ -201,7 +201,7 @@ pub(crate) fn draft(change: &Change, level: Level) -> Option<AuditRecord> {
         _ => (String::new(), 0),
     };
     Some(AuditRecord {
-        byline: author::audit_record(level)?,
+        principal: author::audit_record(level)?,
         change: match change {
             Change::ExtendTrail(_) => String::new(),
             // `name` would format the whole file.

@@ -15,12 +15,12 @@ impl Map {
     /// Rejects a change based on an outdated revision, so that an operator's change and a node's automatic rollback
     /// cannot silently overwrite each other.
     pub(super) fn put_flag(&mut self, put: &PutRelease) -> Result<(), MapRejection> {
-        let stored = self.releases.get(&put.name);
+        let stored = self.feature_flags.get(&put.name);
         if stored.map_or(0, |stored| stored.revision) != put.revision {
             return Err(MapRejection::EpochMoved);
         }
         if put.is_removed {
-            self.releases.remove(&put.name);
+            self.feature_flags.remove(&put.name);
             return Ok(());
         }
         // The map's version serves as the revision, so that a recreated flag never repeats one.
@@ -32,8 +32,8 @@ impl Map {
         put: &PutRelease,
         revision: u64,
     ) -> Result<(), MapRejection> {
-        let has_room =
-            self.releases.len() < FEATURE_FLAGS_MAX || self.releases.contains_key(&put.name);
+        let has_room = self.feature_flags.len() < FEATURE_FLAGS_MAX
+            || self.feature_flags.contains_key(&put.name);
         if !has_room || put.seed.len() != 16 || put.buckets > BUCKETS {
             return Err(MapRejection::BadValue);
         }
@@ -43,7 +43,7 @@ impl Map {
             seed: Bytes::copy_from_slice(&put.seed),
             ..put.clone()
         };
-        self.releases.insert(put.name.clone(), flag);
+        self.feature_flags.insert(put.name.clone(), flag);
         Ok(())
     }
 }
@@ -93,7 +93,7 @@ mod tests {
         assert_eq!(map.apply(&put(1, true)), Ok(()));
         assert_eq!(map.apply(&put(0, false)), Ok(()));
         assert_eq!(map.apply(&put(1, false)), Err(MapRejection::EpochMoved));
-        assert_eq!(map.releases["hold-time"].revision, 3);
+        assert_eq!(map.feature_flags["hold-time"].revision, 3);
         assert_eq!(Map::decode(map.encode()).unwrap(), map);
     }
 }

@@ -15,7 +15,7 @@ impl Map {
         self.insert_override(put)?;
         // Drop the overrides that have ended and were set more than `RETAIN_MS` ago. The change supplies the time, so
         // that all replicas agree.
-        self.brakes.retain(|_, entry| {
+        self.overrides.retain(|_, entry| {
             let retained_until_ms = entry.set_at_ms.saturating_add(RETAIN_MS);
             entry.until_ms.max(retained_until_ms) >= put.set_at_ms
         });
@@ -23,11 +23,12 @@ impl Map {
     }
 
     pub(super) fn insert_override(&mut self, put: &PutBrake) -> Result<(), MapRejection> {
-        let has_room = self.brakes.len() < OVERRIDES_MAX || self.brakes.contains_key(&put.breaker);
+        let has_room =
+            self.overrides.len() < OVERRIDES_MAX || self.overrides.contains_key(&put.breaker);
         if !has_room || put.breaker.len() > NAME_MAX {
             return Err(MapRejection::BadValue);
         }
-        self.brakes.insert(put.breaker.clone(), put.clone());
+        self.overrides.insert(put.breaker.clone(), put.clone());
         Ok(())
     }
 }
@@ -67,7 +68,7 @@ mod tests {
             };
             map.apply(&Change::PutBrake(put)).unwrap();
         }
-        assert!(map.brakes.keys().eq(["", "lifted recently", "new"]));
+        assert!(map.overrides.keys().eq(["", "lifted recently", "new"]));
         assert_eq!(Map::decode(map.encode()).unwrap(), map);
     }
 }

@@ -68,7 +68,7 @@ impl Map {
             // key to sign waiting-room passes.
             nodes: _,
             descriptions: _,
-            seizure: _,
+            fencing: _,
             groups: _,
             pass_keys: _,
             restore_id: _,
@@ -82,7 +82,7 @@ impl Map {
             partners,
             sellers,
             trusts,
-            strays,
+            unmatched_payments,
             tills,
             owner_emails,
             webhooks,
@@ -101,12 +101,12 @@ impl Map {
             sales,
             listings,
             keys,
-            releases,
+            feature_flags,
             // Undone.
-            stays,
+            assignments,
             halls,
             profiles,
-            brakes,
+            overrides,
             invitations,
         } = self;
 
@@ -148,9 +148,10 @@ impl Map {
         owner_emails.clone_from(&later.owner_emails);
         report.rewind_webhooks(webhooks, keys, later);
         // `strays` are charges that match no order.
-        let changed_charges = changed(&*strays, &later.strays).map(|id| &id.charge);
+        let changed_charges =
+            changed(&*unmatched_payments, &later.unmatched_payments).map(|id| &id.charge);
         report.note_kept("unmatched charge", changed_charges);
-        strays.clone_from(&later.strays);
+        unmatched_payments.clone_from(&later.unmatched_payments);
         if *keyring != later.keyring {
             keyring.clone_from(&later.keyring);
             let note = "kept: master key rotations and revoked links";
@@ -193,12 +194,12 @@ impl Map {
             }
         }
         report.rewind_keys(keys, later, has_user_roles);
-        report.rewind_flags(releases, later);
+        report.rewind_flags(feature_flags, later);
         report.rewind_uploads(uploads, later, &used_uploads);
 
         // `stays` assigns sales to Raft groups, and `traces` lists the groups that must still erase an old copy of a
         // sale. A new data directory has no such copy.
-        stays.values_mut().for_each(|it| it.traces.clear());
+        assignments.values_mut().for_each(|it| it.traces.clear());
         let [old, last] =
             [&*halls, &later.halls].map(|halls| halls.of(None).map(|hall| (&hall.id, hall)));
         for id in changed(old, last) {
@@ -210,7 +211,7 @@ impl Map {
             report.notes.extend(note);
         }
         report.note_undone("profile of organiser", changed(&*profiles, &later.profiles));
-        let changed_overrides = changed(&*brakes, &later.brakes);
+        let changed_overrides = changed(&*overrides, &later.overrides);
         report.note_undone("load shedding or circuit breaker", changed_overrides);
         rehearsals.clear();
         // An invitation works only once, and may have been used since.
@@ -435,7 +436,7 @@ impl RewindReport {
     fn rewind_flags(&mut self, flags: &mut BTreeMap<String, pb::PutRelease>, later: &Map) {
         let before = flags.clone();
         flags.retain(|name, flag| {
-            let Some(last) = later.releases.get(name) else {
+            let Some(last) = later.feature_flags.get(name) else {
                 return false;
             };
             let pb::PutRelease {
@@ -462,8 +463,8 @@ impl RewindReport {
             *revision = last.revision;
             true
         });
-        for name in changed(&before, &later.releases) {
-            if flags.get(name) == later.releases.get(name) {
+        for name in changed(&before, &later.feature_flags) {
+            if flags.get(name) == later.feature_flags.get(name) {
                 self.note_kept("feature flag", [name]);
             } else {
                 self.note_undone("feature flag", [name]);

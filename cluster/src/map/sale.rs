@@ -231,7 +231,7 @@ impl Map {
         }
         self.sales.remove(&remove.sale_id);
         self.organisers.remove(&remove.sale_id);
-        self.stays.remove(&remove.sale_id);
+        self.assignments.remove(&remove.sale_id);
         self.listings.remove(&remove.sale_id);
         self.rehearsals.remove(&remove.sale_id);
         self.payment_bindings.remove(&remove.sale_id);

@@ -40,7 +40,7 @@ pub struct ExpelledDir {
     pub node: NodeId,
     /// The directory's random incarnation ID. If the Raft memberships had none, it is 0 and matches every directory of
     /// the node.
-    pub life: u64,
+    pub incarnation: u64,
     pub peer_address: String,
 }
 
@@ -62,7 +62,7 @@ impl ExpelledDir {
     pub(crate) fn to_proto(&self) -> pb::ExpelledFolder {
         pb::ExpelledFolder {
             node_id: self.node,
-            life: self.life,
+            incarnation: self.incarnation,
             peer_address: self.peer_address.clone(),
         }
     }
@@ -79,7 +79,7 @@ impl Fencing {
     pub(crate) fn from_proto(put: &pb::Seizure) -> Fencing {
         let expelled = put.expelled.iter().map(|dir| ExpelledDir {
             node: dir.node_id,
-            life: dir.life,
+            incarnation: dir.incarnation,
             peer_address: dir.peer_address.clone(),
         });
         Fencing {
@@ -113,7 +113,7 @@ impl Fencing {
 
     pub(crate) fn is_expelled(&self, node: NodeId, incarnation: u64) -> bool {
         let mut expelled = self.expelled.iter();
-        expelled.any(|dir| dir.node == node && [0, incarnation].contains(&dir.life))
+        expelled.any(|dir| dir.node == node && [0, incarnation].contains(&dir.incarnation))
     }
 
     /// Returns whether a node ID can never be reused, because a new directory would look like the expelled one.
@@ -224,11 +224,11 @@ impl Map {
         // Work on a copy, so that a rejection changes nothing.
         let mut next = self.clone();
         // `seizure` is present only in a forced takeover, and lists the directories to expel.
-        if let Some(fencing) = &switch.seizure {
+        if let Some(fencing) = &switch.fencing {
             if fencing.term == 0 {
                 return Err(MapRejection::BadValue);
             }
-            next.seizure.merge(&Fencing::from_proto(fencing));
+            next.fencing.merge(&Fencing::from_proto(fencing));
             next.nodes.retain(|node, _| active.contains(node));
             next.descriptions.retain(|node, _| active.contains(node));
         }

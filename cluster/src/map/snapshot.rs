@@ -38,18 +38,18 @@ impl Map {
         let Map {
             nodes,
             descriptions,
-            seizure: fencing,
+            fencing,
             groups,
             sales,
-            stays,
+            assignments,
             partners,
             keys,
             pass_keys,
             trusts,
-            strays,
+            unmatched_payments,
             invitations,
-            brakes,
-            releases,
+            overrides,
+            feature_flags,
             listings,
             version,
             raised_to,
@@ -78,7 +78,7 @@ impl Map {
             descriptions: (descriptions.iter())
                 .map(|(node, description)| description.to_proto(*node))
                 .collect(),
-            seizure: (fencing.term > 0).then(|| fencing.to_proto()),
+            fencing: (fencing.term > 0).then(|| fencing.to_proto()),
             groups: groups
                 .iter()
                 .map(|(group, placement)| pb::PlacedGroup {
@@ -95,7 +95,7 @@ impl Map {
                     state: sale.state.to_proto() as i32,
                 })
                 .collect(),
-            stays: stays
+            assignments: assignments
                 .iter()
                 .map(|(sale_id, assignment)| pb::MoveSale {
                     sale_id: *sale_id,
@@ -114,7 +114,10 @@ impl Map {
             keyring: keyring.clone(),
             backup: backup.clone(),
             log_level: level::to_proto(*raised_to),
-            strays: strays.iter().map(|(id, it)| it.to_proto(id)).collect(),
+            unmatched_payments: unmatched_payments
+                .iter()
+                .map(|(id, it)| it.to_proto(id))
+                .collect(),
             invitations: invitations
                 .iter()
                 .map(|(id, invitation)| invitation.to_proto(id))
@@ -132,8 +135,8 @@ impl Map {
                 })
                 .collect(),
             mail_servers: mail_servers.values().cloned().collect(),
-            brakes: brakes.values().cloned().collect(),
-            releases: releases.values().cloned().collect(),
+            overrides: overrides.values().cloned().collect(),
+            feature_flags: feature_flags.values().cloned().collect(),
             upload_settings: self.uploads.settings,
             upload_pins: self.uploads.pins.values().cloned().collect(),
             uploads,
@@ -165,20 +168,20 @@ impl Map {
         let pb::MapSnapshot {
             nodes,
             descriptions,
-            seizure: fencing,
+            fencing,
             groups,
             sales,
-            stays,
+            assignments,
             partners,
             keys,
             version,
             pass_keys,
             trusts,
             log_level,
-            strays,
+            unmatched_payments,
             invitations,
-            brakes,
-            releases,
+            overrides,
+            feature_flags,
             listings,
             uploads,
             upload_settings,
@@ -218,7 +221,7 @@ impl Map {
             backup,
             version,
             raised_to,
-            seizure: (fencing.filter(|fencing| fencing.term > 0).as_ref())
+            fencing: (fencing.filter(|fencing| fencing.term > 0).as_ref())
                 .map(Fencing::from_proto)
                 .unwrap_or_default(),
             series: series.into_iter().map(|put| (put.sale_id, put)).collect(),
@@ -242,7 +245,7 @@ impl Map {
         }
         // Load unmatched payments before the sales. They are refused for a known sale, but a sale with the same ID may
         // have been restored or created after the payment was stored.
-        for put in &strays {
+        for put in &unmatched_payments {
             map.put_unmatched_payment(put).map_err(invalid)?;
         }
         for placed in &sales {
@@ -253,7 +256,7 @@ impl Map {
             let sale = SaleEntry::from_proto(sale, state);
             map.insert_actor(sale);
         }
-        for change in &stays {
+        for change in &assignments {
             map.put_assignment(change).map_err(invalid)?;
         }
         for put in &partners {
@@ -274,10 +277,10 @@ impl Map {
         for put in &invitations {
             map.put_invitation(put).map_err(invalid)?;
         }
-        for put in &brakes {
+        for put in &overrides {
             map.insert_override(put).map_err(invalid)?;
         }
-        for put in &releases {
+        for put in &feature_flags {
             map.insert_flag(put, put.revision).map_err(invalid)?;
         }
         for put in &listings {

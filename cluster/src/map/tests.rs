@@ -338,14 +338,18 @@ fn unmatched_payment_is_listed_until_it_is_refunded() {
         assert_eq!(map.apply(&Change::PutStray(payment(404, "ch_1"))), Ok(()));
     }
     assert_eq!(map.apply(&Change::PutStray(payment(404, "ch_2"))), Ok(()));
-    assert_eq!(map.strays.len(), 2);
+    assert_eq!(map.unmatched_payments.len(), 2);
     assert_eq!(Map::decode(map.encode()).expect("decoded"), map);
     let refunded = pb::PutStray {
         is_refunded: true,
         ..payment(404, "ch_1")
     };
     assert_eq!(map.apply(&Change::PutStray(refunded)), Ok(()));
-    let left: Vec<&str> = map.strays.keys().map(|id| id.charge.as_str()).collect();
+    let left: Vec<&str> = map
+        .unmatched_payments
+        .keys()
+        .map(|id| id.charge.as_str())
+        .collect();
     assert_eq!(left, ["ch_2"]);
     let nameless = map.apply(&Change::PutStray(payment(404, "")));
     assert_eq!(nameless, Err(MapRejection::BadValue));

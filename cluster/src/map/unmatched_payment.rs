@@ -83,10 +83,12 @@ impl Map {
             charge: charge.clone(),
         };
         if *is_refunded {
-            self.strays.remove(&id);
+            self.unmatched_payments.remove(&id);
             return Ok(());
         }
-        if self.strays.len() >= UNMATCHED_PAYMENTS_MAX && !self.strays.contains_key(&id) {
+        if self.unmatched_payments.len() >= UNMATCHED_PAYMENTS_MAX
+            && !self.unmatched_payments.contains_key(&id)
+        {
             return Err(MapRejection::TooManyStrays);
         }
         let payment = UnmatchedPayment {
@@ -94,7 +96,7 @@ impl Map {
             amount: *amount,
             failed_refunds: *failed_refunds,
         };
-        self.strays.insert(id, payment);
+        self.unmatched_payments.insert(id, payment);
         Ok(())
     }
 }

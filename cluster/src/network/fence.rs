@@ -51,7 +51,7 @@ impl Fence {
 
     /// Returns the fencing of a takeover that has started on this node, but is not yet in `map`.
     pub(crate) fn pending_fencing(&self, map: &Map) -> Option<Arc<Fencing>> {
-        Some(self.fencing()).filter(|fencing| fencing.term > map.seizure.term)
+        Some(self.fencing()).filter(|fencing| fencing.term > map.fencing.term)
     }
 
     /// Durably adds more expelled directories.
@@ -69,7 +69,7 @@ impl Fence {
 
 fn encode(fencing: &Fencing) -> String {
     let lines = fencing.expelled.iter().map(|dir| {
-        let (node, incarnation) = (dir.node, dir.life);
+        let (node, incarnation) = (dir.node, dir.incarnation);
         format!("{} {}\n", Identity { node, incarnation }, dir.peer_address)
     });
     format!("{}\n{}", fencing.term, lines.collect::<String>())
@@ -83,7 +83,7 @@ fn parse(text: &str) -> Option<Fencing> {
         let Identity { node, incarnation } = Identity::parse(id)?;
         Some(ExpelledDir {
             node,
-            life: incarnation,
+            incarnation,
             peer_address: address.into(),
         })
     });

@@ -209,7 +209,7 @@ impl Peers {
             let mut client = PeerServiceClient::with_interceptor(channel, introduction);
             let request = pb::MeetRequest {
                 node_id: own_dir.id.node,
-                life: own_dir.id.incarnation,
+                incarnation: own_dir.id.incarnation,
                 run: own_dir.run_id,
                 expelled,
             };

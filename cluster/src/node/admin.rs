@@ -109,7 +109,7 @@ impl Cluster {
             return Ok(());
         }
         // `seizure` lists the nodes that forced takeovers have expelled.
-        if self.map().seizure.bans_id(node.node_id) {
+        if self.map().fencing.bans_id(node.node_id) {
             let reason = format!(
                 "a takeover has expelled node {}: give the new node another id",
                 node.node_id

@@ -50,7 +50,7 @@ impl Node {
             sleep(self.gossip_period() * CALL_PERIODS).await;
             let map = self.shared_map.map();
             // A node that joined after the takeover knows of it from the map alone.
-            if let Err(error) = self.fence.extend(&map.seizure).await {
+            if let Err(error) = self.fence.extend(&map.fencing).await {
                 tracing::warn!(%error, "cannot save the list of expelled data directories");
             }
             if self.leads_root() || self.fence.pending_fencing(&map).is_some() {
@@ -70,7 +70,7 @@ impl Node {
 
     /// Halts the process if `dir` is its own data directory.
     pub(crate) async fn on_expulsion(&self, dir: &ExpelledFolder) {
-        if dir.node_id == self.config.node_id && self.dir.matches(dir.life) {
+        if dir.node_id == self.config.node_id && self.dir.matches(dir.incarnation) {
             self.halt_as_expelled().await;
         }
     }
@@ -86,7 +86,7 @@ impl Node {
     pub(super) async fn save_expulsion(&self) {
         let this = ExpelledDir {
             node: self.config.node_id,
-            life: self.dir.id.incarnation,
+            incarnation: self.dir.id.incarnation,
             peer_address: self.config.listen_address.clone(),
         };
         let fencing = Fencing {

@@ -31,7 +31,7 @@ pub enum Exclusion {
          the node cannot participate. If its volume is not mounted, stop the node, mount \
          the volume and restart. If the data is lost, run `onsale ctl nodes replace {node}`"
     )]
-    EmptyFolder { node: NodeId },
+    EmptyDataDir { node: NodeId },
     #[error(
         "another cluster knows node {node} by a different data directory. This one was \
          empty, so the node created a cluster of its own. If its volume is not mounted, \
@@ -57,7 +57,7 @@ impl Node {
         if !is_member(root.as_ref()) {
             let has_lost_dir = self.has_lost_dir.load(Ordering::Acquire);
             return (misaddressed.is_some() || has_lost_dir)
-                .then_some(Exclusion::EmptyFolder { node });
+                .then_some(Exclusion::EmptyDataDir { node });
         }
         if self.is_removed.load(Ordering::Acquire) {
             return Some(Exclusion::Removed { node });
@@ -78,7 +78,7 @@ impl Node {
     pub(crate) fn handshake_response(&self, request: &pb::MeetRequest) -> pb::MeetResponse {
         let caller = Identity {
             node: request.node_id,
-            incarnation: request.life,
+            incarnation: request.incarnation,
         };
         // Another process that has called with the same identity.
         let other = self.callers.other(caller, request.run);
@@ -92,13 +92,13 @@ impl Node {
         let fencing = self.fence.fencing();
         pb::MeetResponse {
             node_id: self.dir.id.node,
-            life: self.dir.id.incarnation,
+            incarnation: self.dir.id.incarnation,
             is_member: root.as_ref().is_some_and(|root| is_member(root.as_ref())),
             members_at: root
                 .as_ref()
                 .and_then(|root| root.membership_log_id())
                 .map(|at| wire::encode_log_id(&at)),
-            known_life: root.and_then(|root| root.committed_incarnation(request.node_id)),
+            known_incarnation: root.and_then(|root| root.committed_incarnation(request.node_id)),
             founders: founders_hash(&self.config.founders),
             version: VERSION.into(),
             peer_address,
@@ -110,7 +110,7 @@ impl Node {
             }),
             is_expelled: self.fence.is_expelled(caller),
             was_expelled: fencing.expelled.iter().any(|it| it.node == caller.node),
-            acknowledged: self.acknowledged_by(request.node_id, request.life),
+            acknowledged: self.acknowledged_by(request.node_id, request.incarnation),
         }
     }
 
@@ -181,7 +181,7 @@ impl Node {
                     Some(reason) => {
                         missing.push(format!("node {id} at {peer_address}, which {reason}"))
                     }
-                    None => drop(incarnations.insert(*id, peer.life)),
+                    None => drop(incarnations.insert(*id, peer.incarnation)),
                 },
                 Err(_) => missing.push(format!("node {id} at {peer_address}")),
             }
@@ -211,7 +211,7 @@ impl Node {
         if peer.is_member {
             // If the cluster lists this node, its data directory was lost. If it was expelled instead, it may rejoin
             // through this peer.
-            let knows_this_node = peer.known_life.is_some();
+            let knows_this_node = peer.known_incarnation.is_some();
             self.has_lost_dir.store(knows_this_node, Ordering::Release);
             if peer.was_expelled && !knows_this_node {
                 self.inviter.store(id, Ordering::Release);
@@ -236,7 +236,7 @@ impl Node {
         let members = self.config.founders.iter().map(|founder| {
             let peer = Peer {
                 address: founder.peer_address.clone(),
-                life: incarnations.get(&founder.id).copied().unwrap_or(0),
+                incarnation: incarnations.get(&founder.id).copied().unwrap_or(0),
             };
             (founder.id, peer)
         });
@@ -263,7 +263,7 @@ impl Node {
         // `known_life` is this node's incarnation ID in the peer's committed membership, or `None` if it is not listed.
         let omits_this_node = |peer: &pb::MeetResponse| {
             let peer_at = peer.members_at.map(wire::decode_log_id);
-            peer.known_life.is_none() && peer_at.is_some() && peer_at >= own_at
+            peer.known_incarnation.is_none() && peer_at.is_some() && peer_at >= own_at
         };
         let responses = self.handshake_with_members().await;
         let is_removed = responses.iter().any(omits_this_node);
@@ -278,7 +278,7 @@ impl Node {
             // A lagging peer may know an older data directory, which is harmless.
             let is_newer = peer.members_at.map(wire::decode_log_id) > own_at;
             let knows_another = peer
-                .known_life
+                .known_incarnation
                 .is_some_and(|incarnation| !self.dir.matches(incarnation));
             if knows_another && is_newer {
                 let reason = format!(

@@ -97,7 +97,7 @@ impl Cluster {
     /// node knows the term before it leads a group or applies an entry of the new history; the map has it only once the
     /// takeover has finished.
     pub fn takeover_term(&self) -> Term {
-        self.inner.fence.fencing().term.max(self.map().seizure.term)
+        self.inner.fence.fencing().term.max(self.map().fencing.term)
     }
 
     /// Returns the index at which the last restore began the logs, and the takeover term. One of them changes whenever
@@ -122,8 +122,8 @@ impl Cluster {
         if ids.iter().any(|(_, incarnation)| *incarnation == 0) {
             let responses = inner.components.enter(inner.handshake_with_members()).await;
             // `life` is the peer's incarnation ID. `known_life` is set if the peer knows this node as a member.
-            let members = responses.iter().filter(|it| it.known_life.is_some());
-            ids.extend(members.map(|it| (it.node_id, it.life)));
+            let members = responses.iter().filter(|it| it.known_incarnation.is_some());
+            ids.extend(members.map(|it| (it.node_id, it.incarnation)));
         }
         ids.retain(|(_, incarnation)| *incarnation != 0);
         ids

@@ -167,11 +167,13 @@ impl Node {
                 "the address {address} belongs to node {}",
                 peer.node_id
             )),
-            Ok(peer) if peer.is_member && !peer.known_life.is_some_and(is_own) => Err(format!(
-                "node {node} at {address} belongs to another cluster: empty its data \
+            Ok(peer) if peer.is_member && !peer.known_incarnation.is_some_and(is_own) => {
+                Err(format!(
+                    "node {node} at {address} belongs to another cluster: empty its data \
                      directory first"
-            )),
-            Ok(peer) => Ok(peer.life),
+                ))
+            }
+            Ok(peer) => Ok(peer.incarnation),
             Err(reason) => Err(format!(
                 "node {node} does not answer at {address}: {reason}"
             )),
@@ -193,7 +195,7 @@ impl Node {
                 let incarnation = self.incarnation_to_add(group, node, &address).await?;
                 let peer = Peer {
                     address,
-                    life: incarnation,
+                    incarnation,
                 };
                 let added = replica.add_learner(node, peer).await;
                 added.map_err(|failure| failure.to_string())

@@ -114,7 +114,7 @@ impl Node {
     /// Resets the progress recorded for an earlier replica of a group, before a new one starts. Also persists the last
     /// forced takeover, because after a restart the replica may lead while the local map is still outdated.
     async fn prepare_replica(&self, group: GroupId) -> std::io::Result<()> {
-        self.fence.extend(&self.shared_map.map().seizure).await?;
+        self.fence.extend(&self.shared_map.map().fencing).await?;
         self.completeness.reset(group, &self.snapshots).await?;
         self.erasures.reset(group).await
     }
@@ -211,7 +211,7 @@ impl Node {
         let peer = |id: &NodeId| {
             let peer = Peer {
                 address: map.nodes.get(id)?.peer_address.clone(),
-                life: root.committed_incarnation(*id)?,
+                incarnation: root.committed_incarnation(*id)?,
             };
             Some((*id, peer))
         };

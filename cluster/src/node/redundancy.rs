@@ -99,7 +99,7 @@ impl Node {
 /// Returns whether the cluster is one node by design, and not what a restore or a recovery has left of several.
 fn is_single_node(map: &Map) -> bool {
     // A restore or a recovery records the former nodes as expelled. If those are all one node, there never were more.
-    let mut expelled = map.seizure.expelled.iter();
+    let mut expelled = map.fencing.expelled.iter();
     let first = expelled.next().map(|dir| dir.node);
     let non_standbys = map.nodes.len() - map.standbys().count();
     non_standbys <= 1 && expelled.all(|dir| Some(dir.node) == first)

@@ -121,7 +121,7 @@ impl Node {
                 peer.node_id
             ));
         }
-        if root.committed_incarnation(node) == Some(peer.life) {
+        if root.committed_incarnation(node) == Some(peer.incarnation) {
             return Err(format!(
                 "nothing to replace: node {node} still has the data directory that the \
                  cluster knows. If only its address has changed, use `onsale ctl nodes \
@@ -145,9 +145,9 @@ impl Node {
         }
         self.prepare_map(&map, entry, &peer, at.is_some()).await?;
         // The membership loop (`members.rs`) picks up this request and swaps the member.
-        self.replacing().insert(node, peer.life);
+        self.replacing().insert(node, peer.incarnation);
         let until_listed = async {
-            while root.committed_incarnation(node) != Some(peer.life) {
+            while root.committed_incarnation(node) != Some(peer.incarnation) {
                 sleep(self.config.heartbeat() / 4).await;
             }
         };

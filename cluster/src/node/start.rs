@@ -41,7 +41,7 @@ pub enum StartFailure {
     #[error("invalid configuration: {0}")]
     Config(&'static str),
     #[error(transparent)]
-    Folder(#[from] DataDirError),
+    DataDir(#[from] DataDirError),
     #[error("cannot open the log: {0}")]
     Log(#[from] crate::log::OpenError),
     #[error("cannot open the snapshots: {0}")]

@@ -173,7 +173,7 @@ impl Node {
         }
 
         // Fence the lost nodes off, in a term above any that they can have reached.
-        let highest = survey::highest_term(&reports).max(map.seizure.term);
+        let highest = survey::highest_term(&reports).max(map.fencing.term);
         fencing.term = next_term(highest, rank, nodes.len());
         let fence = |_| Some(Step::Fence(fencing.to_proto()));
         let reports = self.run_on_all(&nodes, fence).await.map_err(interrupted)?;
@@ -211,7 +211,7 @@ impl Node {
         let mut targets = fencing.clone();
         for unfinished in initial_reports.values().flat_map(|it| &it.unfinished) {
             let unfinished = Fencing::from_proto(unfinished);
-            (targets.expelled).retain(|dir| !unfinished.is_expelled(dir.node, dir.life));
+            (targets.expelled).retain(|dir| !unfinished.is_expelled(dir.node, dir.incarnation));
         }
         let probe = |_| Some(Step::Probe(targets.to_proto()));
         let reports = self.run_on_all(nodes, probe).await?;
@@ -283,7 +283,7 @@ impl Node {
         Change::SwitchSite(SwitchSite {
             groups: groups.collect(),
             node_ids: nodes,
-            seizure: fencing.map(Fencing::to_proto),
+            fencing: fencing.map(Fencing::to_proto),
         })
     }
 

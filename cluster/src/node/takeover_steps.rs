@@ -77,7 +77,7 @@ impl Node {
                 node_id,
                 peer_address: (map.nodes.get(&node_id))
                     .map_or(peer.address, |node| node.peer_address.clone()),
-                life: peer.life,
+                incarnation: peer.incarnation,
             });
         let unfinished = self.fence.pending_fencing(&map);
         Ok(pb::TakeOverResponse {
@@ -124,7 +124,7 @@ impl Node {
                 let result = self.peers.handshake(&dir.peer_address, &self.dir).await;
                 result
                     .ok()
-                    .filter(|it| targets.is_expelled(it.node_id, it.life))
+                    .filter(|it| targets.is_expelled(it.node_id, it.incarnation))
             }));
             answering.extend(calls.await.into_iter().flatten().map(|it| it.node_id));
             if !answering.is_empty() {
@@ -136,7 +136,7 @@ impl Node {
 
     async fn apply_fence(&self, fencing: &Fencing) -> Result<(), String> {
         let _guard = self.takeover_step_lock.lock().await;
-        if fencing.term <= self.shared_map.map().seizure.term {
+        if fencing.term <= self.shared_map.map().fencing.term {
             return Err("a later takeover has already finished".into());
         }
         let result = self.fence.extend(fencing).await;
@@ -155,8 +155,14 @@ impl Node {
             return Err("another takeover is in progress".into());
         }
         let peers = force.members.into_iter().map(|member| {
-            let (address, life) = (member.peer_address, member.life);
-            (member.node_id, Peer { address, life })
+            let (address, incarnation) = (member.peer_address, member.incarnation);
+            (
+                member.node_id,
+                Peer {
+                    address,
+                    incarnation,
+                },
+            )
         });
         let peers: BTreeMap<NodeId, Peer> = peers.collect();
         let forced =

@@ -91,7 +91,7 @@ impl<R: AsyncRuntime> Failover<R> {
         let position = followers.iter().position(|id| *id == view.id)?;
         let id = Identity {
             node: leader,
-            incarnation: peer.life,
+            incarnation: peer.incarnation,
         };
         let link = self.peers.link(id, &peer.address);
         let liveness = self.peers.liveness(leader);

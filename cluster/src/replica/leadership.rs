@@ -90,7 +90,7 @@ impl<R: AsyncRuntime> Watcher<R> {
             let metrics = self.raft.metrics();
             let metrics = metrics.borrow_watched();
             let members = metrics.membership_config.membership();
-            let member_incarnation = members.get_node(&self.node).map(|peer| peer.life);
+            let member_incarnation = members.get_node(&self.node).map(|peer| peer.incarnation);
             (metrics.last_log_index.unwrap_or(0), member_incarnation)
         };
         if let Some(may_campaign) = self.candidacy.update(last_log, member_incarnation).await {

@@ -248,14 +248,14 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let members = metrics.membership_config.membership();
-        members.get_node(&node).map(|peer| peer.life)
+        members.get_node(&node).map(|peer| peer.incarnation)
     }
 
     fn committed_incarnation(&self, node: NodeId) -> Option<u64> {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let members = metrics.committed_membership_config.membership();
-        members.get_node(&node).map(|peer| peer.life)
+        members.get_node(&node).map(|peer| peer.incarnation)
     }
 
     fn members(&self) -> BTreeMap<NodeId, Peer> {

@@ -21,7 +21,13 @@ fn meta(term: u64, index: u64) -> SnapshotMeta {
     let log_id = LogId::new(CommittedLeaderId::new(term), index);
     let peers = [1, 2, 3].map(|id| {
         let address = format!("node-{id}");
-        (id, Peer { address, life: 7 })
+        (
+            id,
+            Peer {
+                address,
+                incarnation: 7,
+            },
+        )
     });
     let voters = vec![[1, 2, 3].into_iter().collect()];
     let peers: std::collections::BTreeMap<_, _> = peers.into();

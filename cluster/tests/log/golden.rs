@@ -26,7 +26,7 @@ async fn write(disk: &MemoryDisk) {
     one.save_vote(&vote).await.unwrap();
     let peer = |address: &str| Peer {
         address: address.to_owned(),
-        life: 0,
+        incarnation: 0,
     };
     let peers = BTreeMap::from([(7, peer("a:1")), (8, peer("b:2"))]);
     let membership = Membership::new(vec![[7].into(), [7, 8].into()], peers).unwrap();

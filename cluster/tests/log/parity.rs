@@ -4,7 +4,7 @@ use std::io;
 use std::sync::Arc;
 
 use onsale_cluster::disk::Disk;
-use onsale_cluster::disk::folder::DirectoryDisk;
+use onsale_cluster::disk::directory::DirectoryDisk;
 use onsale_cluster::disk::memory::MemoryDisk;
 use openraft::storage::RaftLogStorage;
 

@@ -23,7 +23,16 @@ async fn all_state_survives_a_restart() {
     append(&mut one, entries(4, 1, 5)).await.unwrap();
     append(&mut two, entries(9, 0, 3)).await.unwrap();
     let address = "here:1".to_owned();
-    let peers = [(1, Peer { address, life: 5 }), (2, Peer::default())];
+    let peers = [
+        (
+            1,
+            Peer {
+                address,
+                incarnation: 5,
+            },
+        ),
+        (2, Peer::default()),
+    ];
     let voters = vec![[1].into(), [1, 2].into()];
     let membership = Membership::new(voters, std::collections::BTreeMap::from(peers)).unwrap();
     let change = Entry {

@@ -65,7 +65,7 @@ fn wiped_node_cannot_elect_a_leader_that_lacks_a_commit() {
     assert_no_leader(&test, &others);
     test.wait_until("the wiped node reports its exclusion", |test| {
         let cluster = &test.node(wiped).cluster;
-        cluster.exclusion() == Some(Exclusion::EmptyFolder { node: wiped }) && !cluster.ready()
+        cluster.exclusion() == Some(Exclusion::EmptyDataDir { node: wiped }) && !cluster.ready()
     });
 
     test.start_on(leader, log, snapshots);
@@ -93,7 +93,7 @@ fn wiped_founder_does_not_bootstrap_again() {
     test.until_all_have(GROUP, &[1]);
     test.lose_disks(1);
     test.wait_until("it reports its exclusion", |test| {
-        test.node(1).cluster.exclusion() == Some(Exclusion::EmptyFolder { node: 1 })
+        test.node(1).cluster.exclusion() == Some(Exclusion::EmptyDataDir { node: 1 })
     });
     assert!(!has_membership(&test, 1));
 

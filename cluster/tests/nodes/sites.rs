@@ -180,7 +180,7 @@ fn missing_sale_blocks_a_forced_takeover_until_its_loss_is_accepted() {
 
     test.wait_until("the groups are taken over", |_| force(&[7, 8]).is_ok());
     // The node knows the takeover's term before the map records it (as `seizure`).
-    assert!(east.takeover_term() > east.map().seizure.term);
+    assert!(east.takeover_term() > east.map().fencing.term);
 }
 
 #[test]

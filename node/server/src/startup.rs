@@ -356,7 +356,7 @@ fn start_tls(
         return Ok(None);
     }
     let files = TlsSettings {
-        folder: directory.clone(),
+        directory: directory.clone(),
         server: (!certificate.as_os_str().is_empty()).then(|| (certificate.clone(), key.clone())),
         node: config.node.id,
         takes_plain: *allow_plaintext,

@@ -87,7 +87,7 @@ impl TestSale {
     fn run(&self, node: usize, args: &str, input: &str) -> Output {
         let args = args.replace("EVENT", &self.event.to_string());
         let mut child = as_operator(&self.local, node, &args)
-            .current_dir(self.local.folder())
+            .current_dir(self.local.directory())
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())

@@ -27,7 +27,7 @@ fn commands(page: &Value) -> Vec<&str> {
 
 /// Runs `onsale` in the cluster's directory, and returns its output or its error.
 fn onsale(cluster: &LocalCluster, node: usize, args: &str) -> Result<String, String> {
-    stdout_of(as_operator(cluster, node, args).current_dir(cluster.folder()))
+    stdout_of(as_operator(cluster, node, args).current_dir(cluster.directory()))
 }
 
 /// Calls a node, and retries with the same idempotency key until it succeeds.
@@ -282,7 +282,7 @@ fn checkpoint_verifies_after_failover_and_restart_from_snapshots() {
     // The export matches the earlier checkpoint, and a tampered amount is detected.
     let file = String::from_utf8(cluster.api().audit_export().unwrap()).unwrap();
     let verify = |file: &str| {
-        std::fs::write(cluster.folder().join("all"), file).unwrap();
+        std::fs::write(cluster.directory().join("all"), file).unwrap();
         let args = format!("verify-audit all --checkpoint kept --key {key}");
         onsale(&cluster, 0, &args)
     };

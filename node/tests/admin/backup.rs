@@ -188,11 +188,11 @@ struct SpareNode {
 
 impl SpareNode {
     fn replacing(lost: &LocalCluster) -> SpareNode {
-        let mut config = Config::read(&lost.folder().join("node-1.toml")).unwrap();
+        let mut config = Config::read(&lost.directory().join("node-1.toml")).unwrap();
         // Next to the old data directories, so that it uses the same master key file.
-        config.node.data_dir = lost.folder().join("heir");
-        config.backup.to = path_str(&lost.folder().join("heir-backup")).into();
-        let file = lost.folder().join("heir.toml");
+        config.node.data_dir = lost.directory().join("heir");
+        config.backup.to = path_str(&lost.directory().join("heir-backup")).into();
+        let file = lost.directory().join("heir.toml");
         std::fs::write(&file, toml::to_string(&config).unwrap()).unwrap();
         SpareNode { file, config }
     }

@@ -224,7 +224,8 @@ fn order_list_reads_only_the_buyers_own_finished_events() {
     // An event stays current for a day after its last order.
     node.local.kill(0);
     let (_directory, program) = with_clock(ONSALE.as_ref(), (now_ms() + AHEAD_MS) / 1_000);
-    let _later = LocalCluster::resume(program, &[node.local.folder().join("node-1.toml")]).unwrap();
+    let _later =
+        LocalCluster::resume(program, &[node.local.directory().join("node-1.toml")]).unwrap();
     if node.get("/v1/nodes/1/clock")["state"] == "provisional" {
         let time = json!({ "time": rfc3339(now_ms() + AHEAD_MS) });
         node.post("/v1/nodes/1/clock/confirm", &time.to_string());

@@ -77,7 +77,7 @@ fn shop_that_cannot_start_exports_metrics_and_sends_proxies_elsewhere() {
     until_health(&local, 0, 200, "ok");
     // With the wrong master key, the node restarts but its shop cannot.
     local.kill(0);
-    let other_key = local.folder().join("other.key");
+    let other_key = local.directory().join("other.key");
     std::fs::write(&other_key, "0123456789abcdef".repeat(4)).unwrap();
     local
         .reconfigure(0, |config| config.privacy.master_key = other_key)

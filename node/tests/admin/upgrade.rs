@@ -34,7 +34,7 @@ fn past_dated_and_misdated_events_are_reported_and_keep_selling() {
             ("plan.toml", plan),
             ("policy.toml", policy),
         ] {
-            std::fs::write(cluster.local().folder().join(file), text).unwrap();
+            std::fs::write(cluster.local().directory().join(file), text).unwrap();
         }
         ctl(&cluster, "events apply event.toml --yes");
         ctl(
@@ -74,7 +74,7 @@ fn past_dated_and_misdated_events_are_reported_and_keep_selling() {
         let source = caller.read(key, &format!("{path}/policy"))["source"].take();
         let source = source.as_str().unwrap();
         assert_eq!(source.matches("no-entry").count(), 1, "{source}");
-        std::fs::write(cluster.local().folder().join("policy.toml"), source).unwrap();
+        std::fs::write(cluster.local().directory().join("policy.toml"), source).unwrap();
         ctl(&cluster, &format!("policy set {name} policy.toml"));
     }
 
@@ -132,7 +132,7 @@ fn season_file_links_its_events_right_after_the_migration() {
         ("season.toml", season),
         ("plan.toml", "[[section]]\nname = 'Floor'\nplaces = 8"),
     ] {
-        std::fs::write(cluster.local().folder().join(name), text).unwrap();
+        std::fs::write(cluster.local().directory().join(name), text).unwrap();
     }
     let report = ctl(&cluster, "events apply season.toml --yes");
     let caller = HttpClient::new(&cluster.local().nodes()[0].http_address);
@@ -145,6 +145,6 @@ fn season_file_links_its_events_right_after_the_migration() {
 
 fn ctl(cluster: &Fixture, args: &str) -> Value {
     let mut command = as_operator(cluster.local(), 0, &format!("ctl --json {args}"));
-    let output = stdout_of(command.current_dir(cluster.local().folder())).expect(args);
+    let output = stdout_of(command.current_dir(cluster.local().directory())).expect(args);
     serde_json::from_str(&output).unwrap()
 }

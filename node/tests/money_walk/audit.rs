@@ -199,7 +199,7 @@ impl Walk<'_> {
     pub fn reconcile(&self) {
         self.await_provider(0);
         let (local, [first, second]) = (&self.site.local, self.events);
-        let file = local.folder().join("statement.csv");
+        let file = local.directory().join("statement.csv");
         std::fs::write(&file, self.site.provider.statement_file().unwrap()).unwrap();
         let arguments = format!("ctl money reconcile {first},{second}");
         output_of(as_operator(local, 0, &arguments).arg(file)).unwrap();

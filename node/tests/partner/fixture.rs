@@ -191,7 +191,7 @@ impl Router for FakeRouter {
     }
 
     /// Returns which node leads the sale.
-    fn keeper(&self, _: SaleId) -> LeaderLocation {
+    fn leader_location(&self, _: SaleId) -> LeaderLocation {
         if self.group.is_leader.load(Ordering::SeqCst) {
             LeaderLocation::Here
         } else {

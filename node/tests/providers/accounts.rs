@@ -115,7 +115,7 @@ fn accounts_of_every_kind_sell_after_a_restart_and_keep_their_secrets() {
         "PRIVATE KEY-----\\r",
     ] {
         assert!(!output.contains(secret));
-        assert_absent(site.local.folder(), secret);
+        assert_absent(site.local.directory(), secret);
     }
 }
 

@@ -18,7 +18,7 @@ const WRITES_MAX: usize = 12;
 /// get their expected responses after a restart. Each attempt starts from the same data. The node stays down, with its
 /// data as the crash left it, because a restart completes the work.
 pub fn interrupt(player: &mut Player, step: &Step) {
-    let data = player.local.folder().join("node-1");
+    let data = player.local.directory().join("node-1");
     let [saved, crashed] = [(); 2].map(|()| tempfile::tempdir().unwrap());
     player.local.kill(0);
     replace(saved.path(), &data);

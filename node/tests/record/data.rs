@@ -291,7 +291,7 @@ fn wait_for_archive(local: &LocalCluster) {
     let deadline = Instant::now() + Duration::from_secs(180);
     for node in local.nodes() {
         // `resting` is the directory of archived events.
-        let files = local.folder().join(format!("node-{}/resting", node.id));
+        let files = local.directory().join(format!("node-{}/resting", node.id));
         while !files.read_dir().is_ok_and(|files| files.count() > 0) {
             assert!(Instant::now() < deadline, "no event is archived");
             std::thread::sleep(Duration::from_millis(100));

@@ -132,7 +132,10 @@ fn assert_goes_back(release: Release, name: &str) {
     let mut fixture = Fixture::start(release, name);
     for index in 0..fixture.local().nodes().len() {
         fixture.player.local.kill(index);
-        let directory = fixture.local().folder().join(format!("node-{}", index + 1));
+        let directory = fixture
+            .local()
+            .directory()
+            .join(format!("node-{}", index + 1));
         let manual = include_str!("../../../docs/operator/migration.md");
         let (_, script) = manual.split_once("# node.data_dir").unwrap();
         let (script, _) = script.split_once("```").unwrap();
@@ -313,7 +316,7 @@ impl Drop for Nodes {
 }
 
 fn data_dir(fixture: &Fixture) -> PathBuf {
-    fixture.local().folder().join("node-1")
+    fixture.local().directory().join("node-1")
 }
 
 fn read_upgrade(fixture: &Fixture, index: usize) -> Value {

@@ -9,15 +9,16 @@ use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
+use onsale_audit::waiting_room::hex;
 use onsale_cluster::components::WallClock as _;
 use onsale_mocks::smtp::Smtp;
 use onsale_server::config::Config;
-use onsale_server::evidence::hex;
 use onsale_tools::load::connect::MachineClock;
 use onsale_tools::load::{Call, Line};
 use onsale_tools::local::LocalCluster;
 use onsale_tools::local::api::time_in;
 use onsale_tools::local::provider::{RunningProvider, pay_on_page};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::browser::Browser;
@@ -54,23 +55,6 @@ pub struct Player {
 }
 
 impl Player {
-    /// Starts a new node to play on.
-    pub fn start(release: Release, program: &Path) -> Player {
-        let directory = tempfile::tempdir().unwrap();
-        let services = Services::start(onsale_mocks::listen());
-        let mut base = Config::default();
-        services.configure(&mut base, &directory.path().join("backup"));
-        // Otherwise the second node could not be drained.
-        base.cluster.replicas = 1;
-        base.node.site = "west".into();
-        // Send emails at normal priority, because parallel tests leave no idle CPU time.
-        base.node.background_niceness = 0;
-        base.sale.move_pause_max_ms = 20_000;
-        base.sale.move_keep_s = 1;
-        let local = start_program(program, 1, base);
-        Player::new(release, program, local, services, directory)
-    }
-
     /// Plays on nodes that were configured with these services.
     pub fn new(
         release: Release,
@@ -235,7 +219,7 @@ impl Player {
     }
 
     fn browse(&mut self, step: &Step) -> Outcome {
-        let config = Config::read(&self.local.folder().join("node-1.toml")).unwrap();
+        let config = Config::read(&self.local.directory().join("node-1.toml")).unwrap();
         let path = self.fill_placeholders(&step.shop);
         let form = self.fill_value(&step.form);
         // On the storefront, `step.by` names a browser that keeps its cookies between steps.
@@ -297,7 +281,7 @@ impl Player {
             "one_time_code" => {
                 let secret = self.vars["second_factor"].as_str().unwrap();
                 let key = data_encoding::BASE32.decode(secret.as_bytes()).unwrap();
-                tickets::rotating::password(&key, MachineClock.now_ms() / 30_000, 6).into()
+                onsale_tickets::rotating::password(&key, MachineClock.now_ms() / 30_000, 6).into()
             }
             "now_ms" => MachineClock.now_ms().into(),
             name => {

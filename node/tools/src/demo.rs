@@ -168,7 +168,7 @@ fn print_report(args: &Args, report: &Report) -> anyhow::Result<()> {
 async fn keep_running(cluster: &DemoCluster) -> anyhow::Result<()> {
     eprintln!(
         "\n  The cluster keeps running until you press Ctrl-C. Its data directory is {}",
-        cluster.local.folder().display()
+        cluster.local.directory().display()
     );
     for node in cluster.local.nodes() {
         eprintln!(

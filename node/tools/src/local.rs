@@ -263,7 +263,7 @@ impl LocalCluster {
         &self.operator_key
     }
 
-    pub fn folder(&self) -> &Path {
+    pub fn directory(&self) -> &Path {
         &self.dir
     }
 

@@ -41,7 +41,7 @@ impl Sale {
                 Outcome::Done(_) => 0,
                 Outcome::Rejected(rejection) => rejection.about().number,
             },
-            byline: Arc::new(principal.to_vec()),
+            principal: Arc::new(principal.to_vec()),
         });
         self.digest = mix(self.digest, xxh3_64(principal));
         outcome
@@ -65,7 +65,7 @@ impl Sale {
                 at_ms: at_ms.max(self.now_ms),
                 kind: DELETION,
                 rejection: 0,
-                byline: Arc::new(principal),
+                principal: Arc::new(principal),
             });
         }
         log

@@ -271,7 +271,7 @@ impl Lane {
                 }
                 // Stop when the budget is spent, to bound the command's run time. The next call resumes at the cursor.
                 *skips = skips.checked_sub(1)?;
-                if !planted(Bug::PassedOverUntold) {
+                if !planted(Bug::PassedOverUnrecorded) {
                     visitors.set_skipped_with(number, tickets_left as u8);
                 }
                 self.skipped.entry(party).or_default().push_back(place);

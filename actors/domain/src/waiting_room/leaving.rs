@@ -112,7 +112,7 @@ impl WaitingRoom {
             }
         };
         self.visitors.set_phase(number, phase);
-        if !planted(Bug::RemovalUntold) {
+        if !planted(Bug::RemovalUnrecorded) {
             self.removals.push(Removal {
                 number,
                 at_ms: now_ms,

@@ -59,7 +59,7 @@ fn forget_the_sale(fixture: &MoveFixture) {
     let mut map = Map::clone(&fixture.map());
     map.sales.clear();
     // `stays` records the sale's moves.
-    map.stays.clear();
+    map.assignments.clear();
     *fixture.maps.lock().unwrap() = vec![Arc::new(map)];
 }
 

@@ -77,7 +77,7 @@ impl Nemesis {
             .map(|handle| handle.cluster.map())
             .max_by_key(|map| map.version);
         self.moves.in_progress = newest.and_then(|map| {
-            let mut assignments = map.stays.iter();
+            let mut assignments = map.assignments.iter();
             let (sale, assignment) = assignments.find(|(_, it)| it.moving.is_some())?;
             Some(format!(
                 "the move of sale {sale} does not end: {assignment:?}"

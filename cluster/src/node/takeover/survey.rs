@@ -196,7 +196,7 @@ pub(super) fn partition_members(
         let others = members.iter().filter(|it| !nodes.contains(&it.node_id));
         let expelled = others.map(|member| ExpelledDir {
             node: member.node_id,
-            life: member.life,
+            incarnation: member.incarnation,
             peer_address: member.peer_address.clone(),
         });
         fencing.merge(&Fencing {
@@ -207,7 +207,7 @@ pub(super) fn partition_members(
             fencing.merge(&Fencing::from_proto(unfinished));
         }
     }
-    let is_expelled = |voter: &&pb::Member| fencing.is_expelled(voter.node_id, voter.life);
+    let is_expelled = |voter: &&pb::Member| fencing.is_expelled(voter.node_id, voter.incarnation);
     match voters.iter().find(is_expelled) {
         Some(voter) => Err(format!(
             "an earlier attempt has expelled node {}: stop it, and exclude it with \

@@ -34,7 +34,7 @@ pub const SERVER_KEY: &str = "server.key";
 /// A node's TLS settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TlsSettings {
-    pub folder: PathBuf,
+    pub directory: PathBuf,
     /// The paths of a server certificate and key from a public CA. They replace those in the directory.
     pub server: Option<(PathBuf, PathBuf)>,
     pub node: u64,
@@ -79,7 +79,7 @@ const HTTP_1: &[u8] = b"http/1.1";
 impl Files {
     pub(crate) fn read(settings: &TlsSettings) -> Result<Files, LoadError> {
         let mut files = BTreeMap::new();
-        let dir = &settings.folder;
+        let dir = &settings.directory;
         let (server, server_key) = match &settings.server {
             Some((certificate, key)) => (certificate.clone(), key.clone()),
             None => (dir.join(SERVER_CERTIFICATE), dir.join(SERVER_KEY)),

@@ -22,7 +22,7 @@ fn now_s() -> u64 {
 
 fn settings(dir: &Path, node: u64) -> TlsSettings {
     TlsSettings {
-        folder: dir.to_owned(),
+        directory: dir.to_owned(),
         server: None,
         node,
         takes_plain: false,

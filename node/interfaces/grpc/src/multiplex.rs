@@ -232,8 +232,10 @@ impl Calls {
         }
         // The hint must not reveal that another organiser's event exists.
         let partners = &self.node.partners;
-        result.is_leader = matches!(partners.router.keeper(call.event), LeaderLocation::Here)
-            && partners.check_visible(&self.caller, call.event).is_ok();
+        result.is_leader = matches!(
+            partners.router.leader_location(call.event),
+            LeaderLocation::Here
+        ) && partners.check_visible(&self.caller, call.event).is_ok();
         self.bytes = self.bytes + result.encoded_len() - call.request_bytes;
         self.unsent.push_back(result);
     }

@@ -19,7 +19,7 @@ enum Command {
     Init {
         /// The output directory. Keep it private, and do not store it on the nodes.
         #[arg(default_value = "certs", value_name = "DIR")]
-        folder: PathBuf,
+        dir: PathBuf,
         /// The number of nodes. Their IDs start at 1.
         #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u64).range(0..=100))]
         nodes: u64,
@@ -37,7 +37,7 @@ enum Command {
         id: u64,
         /// The CA directory that `certs init` created.
         #[arg(default_value = "certs", value_name = "DIR")]
-        folder: PathBuf,
+        dir: PathBuf,
         /// A host name or IP address that clients use. Can be repeated. Defaults to the node's previous names.
         #[arg(long = "host", value_name = "NAME")]
         hosts: Vec<String>,
@@ -48,7 +48,7 @@ enum Command {
         key_id: String,
         /// The CA directory that `certs init` created.
         #[arg(default_value = "certs", value_name = "DIR")]
-        folder: PathBuf,
+        dir: PathBuf,
     },
     /// Download a new node's certificates from its cluster, using an invitation.
     Accept {
@@ -59,14 +59,14 @@ enum Command {
         from: String,
         /// Where to write the certificates. Use this path as the node's tls.directory.
         #[arg(default_value = "certs", value_name = "DIR")]
-        folder: PathBuf,
+        dir: PathBuf,
     },
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     match args.verb {
         Command::Init {
-            folder: dir,
+            dir,
             nodes,
             cluster,
             hosts,
@@ -85,26 +85,19 @@ pub fn run(args: Args) -> anyhow::Result<()> {
                 ca_cert.display()
             );
         }
-        Command::Node {
-            id,
-            folder: dir,
-            hosts,
-        } => {
+        Command::Node { id, dir, hosts } => {
             let path = Authorities::read(&dir)?.issue_node(id, &hosts, now_s())?;
             let path = path.display().to_string();
             println!("node {id}: tls.directory = {path:?}");
         }
-        Command::Caller {
-            key_id,
-            folder: dir,
-        } => {
+        Command::Caller { key_id, dir } => {
             let path = Authorities::read(&dir)?.issue_caller(&key_id, now_s())?;
             println!("key {key_id}: {}", path.display());
         }
         Command::Accept {
             invitation,
             from,
-            folder: dir,
+            dir,
         } => {
             let files = onsale_api::invitation::accept(&invitation, &from, &dir)?;
             println!(

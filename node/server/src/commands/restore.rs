@@ -45,7 +45,7 @@ pub struct Args {
     /// The data directory, which must be empty or absent without --in-place. It is for the node in --config, or by
     /// default for the original cluster's first node.
     #[arg(value_name = "DIR")]
-    pub folder: PathBuf,
+    pub data_dir: PathBuf,
 }
 
 fn parse_restore_point(text: &str) -> Result<u64, &'static str> {
@@ -90,11 +90,11 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         _ => Some(block_on(restore_in_detail(
             &backup,
             &options,
-            &args.folder,
+            &args.data_dir,
         ))?),
     };
     if let Some((recovery, path)) = recovery.as_ref().zip(key_file) {
-        recovery.install_master_key(&path, &args.folder).with_context(|| {
+        recovery.install_master_key(&path, &args.data_dir).with_context(|| {
             format!(
                 "the data was restored, but {} cannot be written. Put the recovery file's master_keys into it, one \
                  on each line",
@@ -125,7 +125,7 @@ fn check_recovery(
     if !args.accept_data_loss && !args.no_fence {
         recovery.ensure_latest(&data.map)?;
     }
-    let path = MasterKeyFile::locate(&config.cloned().unwrap_or_default().privacy, &args.folder);
+    let path = MasterKeyFile::locate(&config.cloned().unwrap_or_default().privacy, &args.data_dir);
     let existing = MasterKeyFile::read_keys(&path).and_then(|keys| try_keys(&keys, &data));
     if existing.is_ok() || try_keys(&recovery.master_keys, &data).is_err() {
         return Ok(None);
@@ -148,7 +148,7 @@ fn restore_in_place(
 ) -> anyhow::Result<Option<Outcome>> {
     let resolve = |path: &Path| path.canonicalize().or_else(|_| std::path::absolute(path));
     ensure!(
-        resolve(&args.folder)? == resolve(&config.node.data_dir)?,
+        resolve(&args.data_dir)? == resolve(&config.node.data_dir)?,
         "--in-place replaces the node's own data. Pass its node.data_dir, {}",
         config.node.data_dir.display()
     );
@@ -203,7 +203,7 @@ fn restore_in_place(
     // Move the old data aside. Only the first node gets restored data in its place.
     let first = in_place::first_node(backup)?;
     let (set_aside, outcome) = if first.id == config.node.id {
-        let outcome = block_on(in_place::restore(backup, options, &args.folder, store))?;
+        let outcome = block_on(in_place::restore(backup, options, &args.data_dir, store))?;
         (outcome.set_aside.clone(), Some(outcome))
     } else {
         let knows_first = config.cluster.founders.iter().any(|it| it.id == first.id);
@@ -214,7 +214,7 @@ fn restore_in_place(
             first.id,
             first.http_address
         );
-        let set_aside = in_place::vacate(&args.folder)?;
+        let set_aside = in_place::vacate(&args.data_dir)?;
         print(format_args!(
             "node {} gets the restored data, and this node will join it. Start the nodes once this command \
              has run on all of them",

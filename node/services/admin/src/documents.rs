@@ -26,7 +26,7 @@ impl Admin {
     ) -> Answer<Executed> {
         let handle = self.leading_replica(event_id)?;
         let mut document = document::to_proto(request).map_err(|_| too_long())?;
-        document.byline = self.principal().unwrap_or_default();
+        document.principal = self.principal().unwrap_or_default();
         let (bytes, max) = (document.encoded_len(), self.parts.cluster.entry_bytes_max());
         if bytes + ENTRY_OVERHEAD > max {
             let reason = "the request exceeds the maximum size of a log entry. Select fewer seats at \

@@ -42,7 +42,7 @@ pub enum Summary {
     /// A change, with the `event_id` of its record.
     Change(Byline),
     Money,
-    Seal,
+    TreeHead,
 }
 
 impl AuditLog {
@@ -83,7 +83,7 @@ impl AuditLog {
         let records = log.iter().enumerate();
         records
             .filter(|(_, it)| it.change == "remove_sale" && it.rejection == 0)
-            .map(|(index, it)| (decode_caller(&it.byline, it.sale_id).event_id, index))
+            .map(|(index, it)| (decode_caller(&it.principal, it.sale_id).event_id, index))
             .collect()
     }
 
@@ -96,7 +96,7 @@ impl AuditLog {
         log.iter()
             .filter(|it| it.change == "describe_sale" && it.rejection == 0)
             .filter(|it| {
-                !["", organiser].contains(&decode_caller(&it.byline, 0).organiser.as_str())
+                !["", organiser].contains(&decode_caller(&it.principal, 0).organiser.as_str())
             })
             .map(|it| (it.sale_id, it.at_ms))
             .collect()
@@ -118,11 +118,13 @@ impl AuditLog {
     pub fn summary(&self, index: usize) -> Option<Summary> {
         Some(match &self.records {
             Records::Cluster(log) => match log.get(index)? {
-                AuditRecord { seal: Some(_), .. } => Summary::Seal,
-                record => Summary::Change(decode_caller(&record.byline, record.sale_id)),
+                AuditRecord {
+                    tree_head: Some(_), ..
+                } => Summary::TreeHead,
+                record => Summary::Change(decode_caller(&record.principal, record.sale_id)),
             },
             Records::Changes(event_id, log) => {
-                Summary::Change(decode_caller(&log.record(index)?.byline, *event_id))
+                Summary::Change(decode_caller(&log.record(index)?.principal, *event_id))
             }
             Records::Money(..) => Summary::Money,
         })
@@ -154,12 +156,12 @@ pub fn event_of(name: &str) -> Option<u64> {
 /// The parsed name of an event's audit log. Times are log times.
 pub enum Name {
     /// The log of changes. `life` is the time of the first change, which identifies this incarnation of the event.
-    Changes { life: u64 },
+    Changes { created_ms: u64 },
     /// The ledger of one test run of an event in test mode. `life` is that of the event's changes, or 0 if the ledger
     /// began before the first change.
-    Trial {
+    TestRun {
         number: u64,
-        life: u64,
+        created_ms: u64,
         began_ms: u64,
     },
 }
@@ -169,11 +171,11 @@ pub fn read_name(name: &str) -> Option<(u64, Name)> {
     let parts: Vec<&str> = name.split('/').collect();
     let parsed = match parts[..] {
         ["event", _, "changes", created_ms] => Name::Changes {
-            life: created_ms.parse().ok()?,
+            created_ms: created_ms.parse().ok()?,
         },
-        ["event", _, run, created_ms, began_ms] => Name::Trial {
+        ["event", _, run, created_ms, began_ms] => Name::TestRun {
             number: run.strip_prefix("trial-")?.parse().ok()?,
-            life: created_ms.parse().ok()?,
+            created_ms: created_ms.parse().ok()?,
             began_ms: began_ms.parse().ok()?,
         },
         _ => return None,
@@ -239,9 +241,9 @@ fn change_line(caller: Byline, command: &str, subject: &str, outcome: &str) -> L
 }
 
 fn cluster_line(record: &AuditRecord) -> Line {
-    if let Some(head) = &record.seal {
+    if let Some(head) = &record.tree_head {
         let head = TreeHead {
-            trail: head.trail.clone(),
+            trail: head.log_name.clone(),
             group: head.group_id,
             size: head.size,
             root: STANDARD.encode(&head.root),
@@ -257,7 +259,7 @@ fn cluster_line(record: &AuditRecord) -> Line {
             .as_str_name()
             .trim_start_matches("MAP_REJECTION_"),
     };
-    let caller = decode_caller(&record.byline, record.sale_id);
+    let caller = decode_caller(&record.principal, record.sale_id);
     change_line(caller, &record.change, &record.subject, outcome)
 }
 
@@ -276,7 +278,7 @@ fn command_line(event_id: u64, record: &Record) -> Line {
             kind => kind.map_or("", |kind| kind.about().name),
         },
     };
-    let caller = decode_caller(&record.byline, event_id);
+    let caller = decode_caller(&record.principal, event_id);
     let subject = subject_of(record.kind, &caller).unwrap_or_default();
     change_line(caller, command, &subject, outcome)
 }

@@ -3,7 +3,7 @@
 //! There is no index. A binary search finds the end of the time range, and a backward scan applies the other filters
 //! until the page is full or `max_scan` is reached.
 //!
-//! A `Byline` is the caller and request stored with a change. A `Seal` is a Merkle tree head, which searches omit.
+//! A `Byline` is the caller and request stored with a change. A `TreeHead` is a Merkle tree head, which searches omit.
 
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
@@ -217,7 +217,7 @@ impl Search {
                 Summary::Change(change) => {
                     removals.get(log).and_then(|it| it.get(&change.event_id)) >= Some(&index)
                 }
-                Summary::Money | Summary::Seal => false,
+                Summary::Money | Summary::TreeHead => false,
             };
             let summary = logs[log].summary(index);
             if summary.is_some_and(|it| self.wants(&it) && !is_of_deleted_event(&it))
@@ -326,7 +326,7 @@ impl Search {
                     && may_read(self.role, caller)
             }
             Summary::Money => true,
-            Summary::Seal => false,
+            Summary::TreeHead => false,
         }
     }
 }

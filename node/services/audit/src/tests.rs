@@ -53,7 +53,7 @@ fn record(at_ms: u64, actor: &str) -> Record {
         at_ms,
         kind: CommandKind::PauseSale as u8,
         rejection: 0,
-        byline: Arc::new(encoded_caller(actor)),
+        principal: Arc::new(encoded_caller(actor)),
     }
 }
 
@@ -117,8 +117,9 @@ impl History {
     }
 
     fn checkpoint(&mut self, signer: &Signer) -> SignedCheckpoint {
-        let seals = MerkleTrees::default().new_tree_heads(1, &self.event_logs(), &self.cluster);
-        self.change_map(None, Some(Change::ExtendTrail(ExtendTrail { seals })));
+        let tree_heads =
+            MerkleTrees::default().new_tree_heads(1, &self.event_logs(), &self.cluster);
+        self.change_map(None, Some(Change::ExtendTrail(ExtendTrail { tree_heads })));
         let size = self.cluster.len() as u64;
         let root = MerkleTrees::default().root(&AuditLog::of_cluster(self.cluster.clone()));
         SignedCheckpoint {
@@ -158,7 +159,7 @@ fn signer() -> Signer {
 fn fixture(first_actor: &str) -> (History, SavedCheckpoint) {
     let mut history = History::default();
     let key_created = AuditRecord {
-        byline: encoded_caller("root").into(),
+        principal: encoded_caller("root").into(),
         change: "put_key".into(),
         subject: "key anna".into(),
         ..AuditRecord::default()
@@ -235,26 +236,26 @@ fn leaf_bytes_never_change() {
 #[test]
 fn leaf_bytes_of_tree_heads_calls_and_deletions_never_change() {
     let mut history = History::default();
-    let seals = vec![Seal {
-        trail: MONEY.into(),
+    let tree_heads = vec![Seal {
+        log_name: MONEY.into(),
         group_id: 1,
         size: 2,
         root: vec![0; 32].into(),
     }];
-    history.change_map(None, Some(Change::ExtendTrail(ExtendTrail { seals })));
+    history.change_map(None, Some(Change::ExtendTrail(ExtendTrail { tree_heads })));
     let call = Byline {
         actor: "anna".into(),
         is_outcome_unknown: true,
         ..Byline::default()
     };
     let call = AuditRecord {
-        byline: call.encode_to_vec().into(),
+        principal: call.encode_to_vec().into(),
         ..AuditRecord::default()
     };
     history.change_map(Some(call), None);
     history.records.push(Record {
         kind: DELETION,
-        byline: Arc::default(),
+        principal: Arc::default(),
         ..record(START_MS + 1, "")
     });
     let logs = history.logs();
@@ -614,7 +615,7 @@ fn record_of_a_former_route_is_unchanged_and_matches_the_current_one() {
         ..Byline::decode(&*encoded_caller("anna")).unwrap()
     };
     let stored = Record {
-        byline: Arc::new(caller.encode_to_vec()),
+        principal: Arc::new(caller.encode_to_vec()),
         ..record(START_MS, "anna")
     };
     let logs = Vec::from_iter(AuditLog::of_event(7, &Arc::new(SaleLog::new(vec![stored]))));

@@ -44,8 +44,11 @@ impl MerkleTrees {
         let mut signed_sizes: BTreeMap<&str, u64> = logs.iter().map(|it| (&*it.name, 0)).collect();
         self.cache
             .retain(|name, _| signed_sizes.contains_key(&**name));
-        for head in cluster.iter().filter_map(|record| record.seal.as_ref()) {
-            if let Some(size) = signed_sizes.get_mut(&*head.trail) {
+        for head in cluster
+            .iter()
+            .filter_map(|record| record.tree_head.as_ref())
+        {
+            if let Some(size) = signed_sizes.get_mut(&*head.log_name) {
                 // A head from another group means that the log has moved, and needs a new head that names this group.
                 *size = if head.group_id == group_id {
                     head.size.max(*size)
@@ -56,7 +59,7 @@ impl MerkleTrees {
         }
         let has_grown = |log: &&AuditLog| log.size() as u64 > signed_sizes[&*log.name];
         let heads = logs.iter().filter(has_grown).map(|log| Seal {
-            trail: log.name.clone(),
+            log_name: log.name.clone(),
             group_id,
             size: log.size() as u64,
             root: self.root(log).to_vec().into(),

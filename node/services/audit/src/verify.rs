@@ -87,14 +87,14 @@ pub fn verify(
         let line = file.number - 1;
         let heads = pending.remove(&name);
         let heads = heads.ok_or_else(|| VerifyError::Unsealed {
-            trail: name.clone(),
+            log: name.clone(),
             line,
         })?;
         records += file.verify_log(&name, &heads, |line| {
             if let Some(change) = line.change
                 && let Some("reopen_sale" | "leave_test_mode") = change.command.as_deref()
                 && change.outcome == DONE
-                && let Some((event_id, Name::Changes { life: created_ms })) = read_name(&name)
+                && let Some((event_id, Name::Changes { created_ms })) = read_name(&name)
             {
                 let at_ms = timestamp::parse(&line.at).unwrap_or(0).max(0) as u64;
                 reopenings
@@ -132,9 +132,9 @@ pub fn verify(
 fn is_reset_test_ledger(name: &str, reopenings: &Reopenings) -> bool {
     let Some((
         event_id,
-        Name::Trial {
+        Name::TestRun {
             number,
-            life: created_ms,
+            created_ms,
             began_ms,
         },
     )) = read_name(name)
@@ -269,7 +269,7 @@ impl<R: BufRead> Reader<R> {
             let (line, number) = (self.number, tree.len() + 1);
             if number > size {
                 return Err(VerifyError::Added {
-                    trail: log_name(),
+                    log: log_name(),
                     number,
                     line,
                 });
@@ -282,14 +282,14 @@ impl<R: BufRead> Reader<R> {
                 (claimed == STANDARD.encode(leaf).as_bytes()).then_some((leaf, record))
             };
             let (leaf, record) = parse().ok_or_else(|| VerifyError::Changed {
-                trail: log_name(),
+                log: log_name(),
                 number,
                 line,
             })?;
             if record.trail != name || record.number != number {
                 let found = format!("record {} of {}", record.number, record.trail);
                 return Err(VerifyError::Misplaced {
-                    trail: log_name(),
+                    log: log_name(),
                     number,
                     line,
                     found,
@@ -301,7 +301,7 @@ impl<R: BufRead> Reader<R> {
                 if let Some(head) = heads.iter().find(|head| head.root != root) {
                     let (first, last, source) = (verified + 1, number, head.source.clone());
                     return Err(VerifyError::Rewritten {
-                        trail: log_name(),
+                        log: log_name(),
                         first,
                         last,
                         said_by: source,
@@ -313,7 +313,7 @@ impl<R: BufRead> Reader<R> {
         }
         if tree.len() < size {
             return Err(VerifyError::Cut {
-                trail: log_name(),
+                log: log_name(),
                 number: tree.len() + 1,
                 size,
             });

@@ -500,7 +500,7 @@ fn reconcile(
     for (event, entry) in &mut cut.map.sales {
         if !homes.contains_key(event) {
             entry.state = map::SaleState::Reserved;
-            cut.map.stays.remove(event);
+            cut.map.assignments.remove(event);
             notes.push(format!(
                 "event {event} was being created or deleted. Repeat that command"
             ));
@@ -548,8 +548,8 @@ fn apply_after_hole(cut: &mut RestoreState) {
     // The map calls a flag a release. `buckets` is its share of buyers, and `returned` the reason for its rollback.
     for put in &facts.flags {
         if put.is_removed {
-            map.releases.remove(&put.name);
-        } else if let Some(flag) = map.releases.get_mut(&put.name) {
+            map.feature_flags.remove(&put.name);
+        } else if let Some(flag) = map.feature_flags.get_mut(&put.name) {
             flag.buckets = flag.buckets.min(put.buckets);
             if !put.returned.is_empty() {
                 flag.returned.clone_from(&put.returned);

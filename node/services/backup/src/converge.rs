@@ -183,7 +183,7 @@ pub fn settle_map(restore: &mut RestoreState) {
     for (group, state) in &restore.groups {
         for event in state.sales.iter().map(|sale| sale.sale_id) {
             let moved = moves_of(state, event);
-            let recorded = restore.map.stays.get(&event);
+            let recorded = restore.map.assignments.get(&event);
             let in_map = recorded.map_or(0, |assignment| assignment.moves);
             let moves = in_map.max(moved.came_by).max(moved.fenced_by);
             let Some(entry) = restore.map.actor_mut(event).filter(|_| moves > 0) else {
@@ -199,7 +199,7 @@ pub fn settle_map(restore: &mut RestoreState) {
                 moves,
                 ..Assignment::default()
             };
-            restore.map.stays.insert(event, assignment);
+            restore.map.assignments.insert(event, assignment);
         }
     }
 }

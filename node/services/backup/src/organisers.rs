@@ -70,7 +70,7 @@ pub fn reconcile(restore: &mut RestoreState, homes: &BTreeMap<u64, GroupId>) -> 
             entry.state = SaleState::Opened;
         } else {
             entry.state = SaleState::Reserved;
-            map.stays.remove(id);
+            map.assignments.remove(id);
         }
     }
     Ok(())

@@ -464,10 +464,10 @@ fn set_back_audit_log(
     rewritten: &[String],
     now_ms: u64,
 ) -> anyhow::Result<()> {
-    let is_stale = |head: &log::Seal| rewritten.iter().any(|it| head.trail.starts_with(it));
+    let is_stale = |head: &log::Seal| rewritten.iter().any(|it| head.log_name.starts_with(it));
     let records = audit
         .iter()
-        .filter(|it| !it.seal.as_ref().is_some_and(is_stale));
+        .filter(|it| !it.tree_head.as_ref().is_some_and(is_stale));
     let records = records.map(|it| log::AuditRecord {
         at_ms: it.at_ms.min(now_ms),
         ..it.clone()

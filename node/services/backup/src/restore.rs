@@ -44,7 +44,7 @@ impl Default for Options {
 
 /// A restored data directory.
 pub struct Restored {
-    pub folder: PathBuf,
+    pub data_dir: PathBuf,
     pub node: NodeEntry,
     pub at_ms: u64,
     /// The report on the later changes that were carried over.
@@ -128,7 +128,7 @@ pub(crate) async fn restore_into(
         later_orders::keep_events_live(&mut state, &mut notes)?;
     }
     if options.fences {
-        state.takeover_term = state.later_map.seizure.with_expelled(&[]).term;
+        state.takeover_term = state.later_map.fencing.with_expelled(&[]).term;
     }
     let mut report = prepare(&mut state)?;
     if options.at_ms.is_none() {
@@ -149,10 +149,10 @@ pub(crate) async fn restore_into(
     });
     // The map's `seizure` field lists the old data directories that the restored node fences off.
     let mut fenced = Vec::new();
-    state.map.seizure = Fencing::default();
+    state.map.fencing = Fencing::default();
     if options.fences {
         fenced = predecessors(&backup, &state.later_map, &mut notes)?;
-        state.map.seizure = state.later_map.seizure.with_expelled(&fenced);
+        state.map.fencing = state.later_map.fencing.with_expelled(&fenced);
     } else {
         // A copy for testing must not write to the real partners and owners.
         state.map.webhooks.clear();
@@ -199,7 +199,7 @@ pub(crate) async fn restore_into(
     let context = || format!("cannot create {}", dir.display());
     let set_aside = write.await.with_context(context)?;
     let restored = Restored {
-        folder: dir,
+        data_dir: dir,
         node,
         at_ms,
         mended: report,
@@ -283,7 +283,7 @@ fn predecessors(
         for &(_, incarnation) in incarnations.range((node.id, 0)..=(node.id, u64::MAX)) {
             dirs.push(ExpelledDir {
                 node: node.id,
-                life: incarnation,
+                incarnation,
                 peer_address: node.peer_address.clone(),
             });
         }
@@ -357,7 +357,7 @@ impl Restored {
         f: &mut fmt::Formatter<'_>,
         rejoining: Option<&[u64]>,
     ) -> fmt::Result {
-        let (report, node, dir) = (&self.mended, &self.node, self.folder.display());
+        let (report, node, dir) = (&self.mended, &self.node, self.data_dir.display());
         match rejoining {
             Some([]) => writeln!(f, "next: start the node")?,
             Some(others) => writeln!(

@@ -191,7 +191,7 @@ impl Shared {
         let takeover = Takeover {
             term,
             // The map records a forced takeover (`seizure`) only when it has finished.
-            is_unfinished: self.cluster.map().seizure.term < term,
+            is_unfinished: self.cluster.map().fencing.term < term,
         };
         let claim = Claim::acquire(&self.store, &dirs, takeover)?;
         *cached = Some((claim.clone(), Instant::now()));

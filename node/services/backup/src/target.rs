@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use onsale_api::gap::Gap;
-use onsale_cluster::disk::folder::DirectoryDisk;
+use onsale_cluster::disk::directory::DirectoryDisk;
 use onsale_cluster::map::Map;
 use onsale_cluster::restore::{Contents, write_data_dir};
 use onsale_cluster::types::NodeId;

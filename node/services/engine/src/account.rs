@@ -137,7 +137,7 @@ fn select_active(
     }
     // Two leaders may disagree on the group of an event that has moved, so each reports it.
     ids.retain(|id| {
-        map.stays.contains_key(id)
+        map.assignments.contains_key(id)
             || map
                 .sales
                 .get(id)

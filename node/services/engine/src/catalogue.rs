@@ -205,7 +205,7 @@ async fn read_summary(
     deadline: Instant,
 ) -> Option<SaleSummary> {
     // `keeper` locates the sale's leader, and `There` means another node.
-    match (router.replica(sale), router.keeper(sale)) {
+    match (router.replica(sale), router.leader_location(sale)) {
         (Some(replica), _) if router.has_caught_up(&replica) => {
             let channel = reader.map(|reader| reader.channel);
             let read = replica.read_or_cached(

@@ -49,7 +49,7 @@ async fn read_once(
     event: SaleId,
     query: OrganiserQuery,
 ) -> Result<Bytes, FailureReason> {
-    if let LeaderLocation::There(channel) = router.keeper(event) {
+    if let LeaderLocation::There(channel) = router.leader_location(event) {
         let request = CallActorRequest {
             actor_id: event.0,
             call: Some(Call::Query(query)),

@@ -75,7 +75,10 @@ impl Watch {
             let (map, flags) = (self.cluster.map(), self.gateway.feature_flags());
             flags.sync(&map);
             // `returned` is the reason for a rollback, or empty.
-            let rolled_back = map.releases.values().filter(|it| !it.returned.is_empty());
+            let rolled_back = map
+                .feature_flags
+                .values()
+                .filter(|it| !it.returned.is_empty());
             for (state, count) in [("on", flags.all().len()), ("returned", rolled_back.count())] {
                 self.states.with_label_values(&[state]).set(count as i64);
             }

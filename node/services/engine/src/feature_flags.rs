@@ -123,7 +123,7 @@ impl FeatureFlags {
     /// Loads the flags from the map. A changed flag starts with fresh statistics.
     pub(crate) fn sync(&self, map: &Map) {
         let before = self.all();
-        let all = map.releases.values().filter_map(|put| {
+        let all = map.feature_flags.values().filter_map(|put| {
             let unchanged = before.iter().find(|flag| flag.put == *put).cloned();
             unchanged.or_else(|| FeatureFlag::new(put).map(Arc::new))
         });

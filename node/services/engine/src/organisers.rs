@@ -124,7 +124,7 @@ impl Organisers {
         let Ok(mut document) = document::to_proto(&request) else {
             return failed(FailureReason::BadRequest);
         };
-        document.byline = principal.unwrap_or_default();
+        document.principal = principal.unwrap_or_default();
         self.submit_document(id, document).boxed().await
     }
 

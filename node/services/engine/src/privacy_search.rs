@@ -593,7 +593,7 @@ pub fn scrub_indexes(
         );
     }
     // `stays` has the events' group assignments, and `traces` the log positions of the copies in their former groups.
-    for (event_id, assigned) in &map.stays {
+    for (event_id, assigned) in &map.assignments {
         if findings.events.get(event_id) != Some(&true) {
             continue;
         } else if assigned.moving.is_some() {

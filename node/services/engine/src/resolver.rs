@@ -57,7 +57,7 @@ pub async fn run(sales: Weak<Sales>, cluster: Cluster, client: impl SaleClient, 
     loop {
         sleep(POLL_INTERVAL).await;
         let map = cluster.map();
-        let term = map.seizure.term;
+        let term = map.fencing.term;
         if std::mem::replace(&mut last_term, term) != term {
             sweep.visit_all();
         }
@@ -91,7 +91,7 @@ fn version(actor: &SaleHandle, term: Term) -> Version {
 /// Returns the `last` reading if the actor is unchanged, or does not answer.
 async fn visit(actor: &SaleHandle, last: Reading, map: &Map, client: &impl SaleClient) -> Reading {
     // The map has the term once the takeover has finished, and lists every surviving actor by then.
-    let term = map.seizure.term;
+    let term = map.fencing.term;
     let (id, version) = (actor.id(), version(actor, term));
     if last.idle_at == Some(version) {
         return last;

@@ -62,7 +62,7 @@ pub trait Router: Send + Sync + 'static {
     /// Returns whether a local replica has caught up with its group. Until then, its state is stale.
     fn has_caught_up(&self, replica: &SaleHandle) -> bool;
     /// Returns the location of the sale's leader.
-    fn keeper(&self, sale: SaleId) -> LeaderLocation;
+    fn leader_location(&self, sale: SaleId) -> LeaderLocation;
     /// Returns whether the node has recovered and caught up.
     fn is_ready(&self) -> bool;
     /// Returns the cluster's log format version. Commands that need a later one cannot be used yet.

@@ -108,7 +108,7 @@ impl SaleAccess {
             return false;
         }
         // Until a forced takeover has finished, the map may lack events that survive in their groups.
-        if self.cluster.takeover_term() > self.cluster.map().seizure.term {
+        if self.cluster.takeover_term() > self.cluster.map().fencing.term {
             return false;
         }
         // A sale's state never moves backwards, so setting the initial state is a harmless probe.

@@ -31,7 +31,7 @@ fn late_invoice_minus_credit_notes_equals_amount_paid() {
     let sale = TestSale::open(toml::from_str(&config.concat()).unwrap(), policy);
     let prices = "currency = 'EUR'\ntax = 25\ntype = [{ id = 'adult' }, { id = 'student' }]\n\
                   prices.Any = { adult = 50, student = 20 }";
-    std::fs::write(sale.local.folder().join("prices.toml"), prices).unwrap();
+    std::fs::write(sale.local.directory().join("prices.toml"), prices).unwrap();
     let output = until("the prices are set", || {
         Some(sale.run(0, "ctl prices set EVENT prices.toml", "")).filter(|it| it.status.success())
     });

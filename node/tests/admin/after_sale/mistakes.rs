@@ -10,10 +10,10 @@ fn mistakes_are_reported_with_their_line_and_cause() {
     let start = r#"{"starts_at": "2090-06-01T18:00:00Z"}"#;
     node.call_ok("PATCH", &format!("/v1/events/{event}"), start);
     let run = |args: &str, file: &str| {
-        std::fs::write(node.local.folder().join("file"), file).unwrap();
+        std::fs::write(node.local.directory().join("file"), file).unwrap();
         let output = as_operator(&node.local, 0, "ctl")
             .args(args.replace("EVENT", &event).split(' '))
-            .current_dir(node.local.folder())
+            .current_dir(node.local.directory())
             .output()
             .unwrap();
         let stderr = String::from_utf8(output.stderr).unwrap();

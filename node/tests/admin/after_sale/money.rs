@@ -100,7 +100,7 @@ fn reconciled_total(sale: &TestSale) -> i64 {
             .filter(|it| it["orders_to_go"] == 0 && it["refunds_under_way"] == 0)
     });
     let statement = sale.provider.statement_file().unwrap();
-    std::fs::write(sale.local.folder().join("statement.csv"), statement).unwrap();
+    std::fs::write(sale.local.directory().join("statement.csv"), statement).unwrap();
     let summary = sale.ctl("money reconcile EVENT statement.csv");
     assert_eq!(summary["matched"], summary["rows"], "{summary}");
     let rows = sale.provider.statement().unwrap();
@@ -125,7 +125,7 @@ fn voided_and_goodwill_orders_reconcile_and_report_their_reason() {
         (sale.ctl("returns show EVENT")["refunds_under_way"] == 0).then_some(())
     });
     let statement = sale.provider.statement_file().unwrap();
-    std::fs::write(sale.local.folder().join("statement.csv"), statement).unwrap();
+    std::fs::write(sale.local.directory().join("statement.csv"), statement).unwrap();
     // Two charges and one refund. The voided order's money is retained (`kept`).
     assert_eq!(sale.ctl("money reconcile all statement.csv")["matched"], 3);
     assert_eq!(

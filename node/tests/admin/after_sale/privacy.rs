@@ -59,7 +59,7 @@ fn open(change: fn(&mut Config)) -> TestSale {
 
 impl TestSale {
     fn data_dir(&self, node: usize) -> PathBuf {
-        self.local.folder().join(format!("node-{}", node + 1))
+        self.local.directory().join(format!("node-{}", node + 1))
     }
 
     /// Returns a partner client once all nodes know its key and its event.
@@ -285,7 +285,7 @@ fn check_gates(sale: &TestSale, code: &str) {
 }
 
 fn check_wrong_master_key(sale: &mut TestSale, order: &bytes::Bytes, number: &str) {
-    let file = sale.local.folder().join("other.key");
+    let file = sale.local.directory().join("other.key");
     sale.local.kill(2);
     let set_key = |config: &mut Config| config.privacy.master_key.clone_from(&file);
     sale.local.reconfigure(2, set_key).unwrap();

@@ -26,7 +26,7 @@ fn get_event(node: &TestNode, event_id: u64) -> pb::Event {
 
 fn ctl(node: &TestNode, args: &str) -> String {
     let mut command = as_operator(&node.local, 0, &format!("ctl {args}"));
-    output_of(command.current_dir(node.local.folder())).unwrap_or_else(|text| text)
+    output_of(command.current_dir(node.local.directory())).unwrap_or_else(|text| text)
 }
 
 #[test]
@@ -128,7 +128,7 @@ fn move_is_announced_once(node: &TestNode) {
 fn file_sets_and_moves_an_event(node: &TestNode) {
     let [old, new] = [20, 30].map(day);
     let write =
-        |name: &str, text: &str| std::fs::write(node.local.folder().join(name), text).unwrap();
+        |name: &str, text: &str| std::fs::write(node.local.directory().join(name), text).unwrap();
     write("plan.json", HALL);
     write("prices.toml", PRICES);
     // Applies an event file that starts on `day`, with a policy whose entry ends on the day `entry`.

@@ -43,7 +43,7 @@ fn cluster_is_restored_from_a_bucket() {
     let event = open_event(&old);
     sell(&old, event, 0);
     until_backed_up(&config);
-    let file = old.folder().join("node-1.toml");
+    let file = old.directory().join("node-1.toml");
     assert_ok(
         onsale(&["backup-drill", "--config", path_str(&file)]),
         "1 orders restored",
@@ -62,7 +62,7 @@ fn cluster_is_restored_from_a_bucket() {
 
     // The restored node gets its backup through the API.
     let set = |location: &str, secret: &str| {
-        let file = old.folder().join("secret");
+        let file = old.directory().join("secret");
         std::fs::write(&file, secret).unwrap();
         let mut args = vec!["backup", "set", location, "--access-key-id", "the-test"];
         args.extend(["--endpoint", &config.backup.endpoint]);
@@ -78,7 +78,7 @@ fn cluster_is_restored_from_a_bucket() {
     until("the new location has a restore point", || {
         onsale(&["backup-drill", "--config", path_str(&spare.file)]).ok()
     });
-    let recovery = old.folder().join("recovery.json");
+    let recovery = old.directory().join("recovery.json");
     ctl(&new, &["backup", "recovery-file", path_str(&recovery)]).unwrap();
     for (flag, file) in [("--recovery-file", &recovery), ("--config", &spare.file)] {
         assert_ok(

@@ -21,7 +21,7 @@ fn order_id(number: u32) -> String {
 pub fn reinstate(local: &LocalCluster, lines: &[Value]) -> Result<String, String> {
     let channel = json!({ "partner_id": 0, "partner": "the house", "channel": 0, "lines": lines });
     let gap = json!({ "restored_to": "", "complete_until": "", "channels": [channel] });
-    let file = local.folder().join("gap.json");
+    let file = local.directory().join("gap.json");
     std::fs::write(&file, gap.to_string()).unwrap();
     ctl(local, &["orders", "reinstate", path_str(&file)])
 }

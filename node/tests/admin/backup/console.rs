@@ -24,7 +24,7 @@ fn lost_server_is_restored_from_the_recovery_file_alone() {
     let event = open_event(&old);
     confirm(&old, event, hold(&old, event, 0), "ada@buyer.example");
     assert_err(
-        set(&old, path_str(&old.folder().join("node-1/a"))),
+        set(&old, path_str(&old.directory().join("node-1/a"))),
         "inside the data directory",
     );
     set(&old, &path("first")).unwrap();
@@ -34,7 +34,7 @@ fn lost_server_is_restored_from_the_recovery_file_alone() {
     // A new location and a new master key each need a new recovery file.
     set(&old, &path("second")).unwrap();
     download(&old, "old-key.json");
-    std::fs::write(old.folder().join("master.key"), "5a".repeat(32)).unwrap();
+    std::fs::write(old.directory().join("master.key"), "5a".repeat(32)).unwrap();
     ctl(&old, &["master-key", "rotate"]).unwrap();
     download(&old, "current.json");
     old.kill(0);
@@ -42,7 +42,7 @@ fn lost_server_is_restored_from_the_recovery_file_alone() {
     old.wait_ready(0, Duration::from_secs(60)).unwrap();
     let order = sell(&old, event, 1);
     until_shipped(&old);
-    let old_file = old.folder().join("node-1.toml");
+    let old_file = old.directory().join("node-1.toml");
     assert_ok(
         onsale(&["backup-drill", "--config", path_str(&old_file)]),
         "2 orders restored",

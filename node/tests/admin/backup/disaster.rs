@@ -80,7 +80,7 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
         old.kill(node);
     }
     for node in ["node-2", "node-3"] {
-        std::fs::remove_dir_all(old.folder().join(node)).unwrap();
+        std::fs::remove_dir_all(old.directory().join(node)).unwrap();
     }
     let receipt = erased["erasure"]["receipt"].as_str();
     let receipt = receipt.or(erased["receipt"].as_str()).unwrap();

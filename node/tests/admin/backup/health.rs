@@ -47,7 +47,7 @@ fn lost_chunk_and_lost_claim_are_repaired() {
 fn leader_without_a_backup_shows_in_the_lag_of_other_nodes() {
     let store = tempfile::tempdir().unwrap();
     let (mut local, _) = start(store.path(), 3);
-    let file = local.folder().join("node-3.toml");
+    let file = local.directory().join("node-3.toml");
     let mut config = Config::read(&file).unwrap();
     config.backup.to.clear();
     local.kill(2);
@@ -67,7 +67,10 @@ fn older_copy_of_a_node_never_writes_into_its_backup() {
     let (mut local, config) = start(store.path(), 1);
     let event = open_event(&local);
     // Copy the node's data, back up one order, and then roll the node back to the copy.
-    let (data, copy) = (local.folder().join("node-1"), local.folder().join("copy"));
+    let (data, copy) = (
+        local.directory().join("node-1"),
+        local.directory().join("copy"),
+    );
     local.kill(0);
     for part in ["log", "snapshots"] {
         std::fs::create_dir_all(copy.join(part)).unwrap();

@@ -41,7 +41,7 @@ fn latest_state_is_restored_without_manual_steps() {
     assert_eq!(sold(&new, event), 1);
     assert_ok(ctl(&new, &["nodes", "list"]), "Redundancy is reduced");
     for node in [1, 2] {
-        std::fs::remove_dir_all(old.folder().join(format!("node-{}", node + 1))).unwrap();
+        std::fs::remove_dir_all(old.directory().join(format!("node-{}", node + 1))).unwrap();
         old.restart(node).unwrap();
         old.wait_ready(node, Duration::from_secs(60)).unwrap();
         new.api().promote(node as u64 + 1).unwrap();
@@ -61,7 +61,7 @@ fn restore_in_place_needs_one_command_on_each_node() {
     let at = format_time(restore_point());
     sell(&local, event, 0);
     until_backed_up(&config);
-    let dirs = [1, 2, 3].map(|id| local.folder().join(format!("node-{id}")));
+    let dirs = [1, 2, 3].map(|id| local.directory().join(format!("node-{id}")));
     let restore = |dir: &Path, flags: &[&str]| {
         let file = dir.with_extension("toml");
         let command = ["restore", "--in-place", "--config", path_str(&file)];

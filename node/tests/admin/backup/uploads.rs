@@ -55,7 +55,7 @@ fn encrypted_backup_repairs_pictures_and_restores_a_deleted_one() {
     let mut config = backup_config(&backup);
     (config.backup.key_file, config.backup.every_ms) = (key, 50);
     let mut local = crate::support::nodes::start(1, config.clone());
-    let node_file = local.folder().join("node-1.toml");
+    let node_file = local.directory().join("node-1.toml");
     let check = |command| onsale(&[command, "--config", path_str(&node_file)]);
     ctl(&local, &["profile", "set", "--logo", path_str(&logo)]).unwrap();
     let id = onsale_cluster::uploads::id_of("", &picture);

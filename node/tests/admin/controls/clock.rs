@@ -12,12 +12,12 @@ const OLD_CLOCK: &str = "1577836800000 0 50a3d8baacff2406\n";
 fn server_sells_in_provisional_time_and_holds_survive_the_confirmation() {
     let mut first = crate::support::nodes::start(1, Config::default());
     first.kill(0);
-    std::fs::write(first.folder().join("node-1/snapshots/clock"), OLD_CLOCK).unwrap();
+    std::fs::write(first.directory().join("node-1/snapshots/clock"), OLD_CLOCK).unwrap();
     // A synchronised kernel clock would confirm the time at once, so give the process a different time.
     let now_s = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs();
     let (_directory, program) =
         crate::released::unfinished::with_clock(ONSALE.as_ref(), now_s + 30);
-    let local = LocalCluster::resume(program, &[first.folder().join("node-1.toml")]).unwrap();
+    let local = LocalCluster::resume(program, &[first.directory().join("node-1.toml")]).unwrap();
     let shop = Shop::connect(local, 0);
     assert_eq!(shop.get(0, "/readyz")["clock"], "provisional");
     assert!(shop.ctl("clock").unwrap().contains("provisional"));

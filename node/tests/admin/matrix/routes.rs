@@ -418,7 +418,7 @@ impl Route {
     /// Returns a request body that the route accepts. `path` is the result of `filled_path`.
     fn body(&self, node: &TestNode, path: &str) -> String {
         if path.starts_with("/v1/backup") && self.method != "GET" {
-            let destination = json!({ "location": node.local.folder().join("backup") });
+            let destination = json!({ "location": node.local.directory().join("backup") });
             let put = ApiCall::new(&node.local, "PUT", "/v1/backup").body(&destination.to_string());
             assert_eq!(put.send_to(&node.local.nodes()[0].http_address).status, 200);
             return match path {
@@ -501,7 +501,7 @@ impl Route {
             (_, "/v1/master-key/rotate") => {
                 // This creates the first key if there is none.
                 node.post("/v1/master-key/revoke-links", "");
-                let file = node.local.folder().join("master.key");
+                let file = node.local.directory().join("master.key");
                 let keys = std::fs::read_to_string(&file).unwrap();
                 // Append a new 64-digit key. The file's length makes it differ from the earlier ones.
                 std::fs::write(file, format!("{keys}{:064}\n", keys.len())).unwrap();

@@ -178,7 +178,7 @@ pub fn reconcile(
     let (api, statement) = (local.api(), provider.statement_file()?);
     let movements = api.read(event, "ledger/movements")?;
     let reconcile = |name: &str, statement: &str| {
-        let file = local.folder().join(name);
+        let file = local.directory().join(name);
         std::fs::write(&file, statement)?;
         let orders = serde_json::Deserializer::from_slice(&movements)
             .into_iter()

@@ -273,7 +273,7 @@ impl Scenario {
             .chain(payments.iter().map(|payments| payments.retry_stats()))
             .collect();
         let (api, checkpoint) = (self.api.clone(), kills.checkpoint.clone());
-        let dir = self.cluster.local.folder().to_owned();
+        let dir = self.cluster.local.directory().to_owned();
         let log_verdict =
             api::run_blocking(move || audit_log::verify(&api, &dir, checkpoint.as_ref())).await?;
         let report = Report {
@@ -528,7 +528,7 @@ fn offer(layout: &Layout) -> Offer {
 /// Starts Prometheus for the nodes, if it is installed.
 fn start_prometheus(local: &LocalCluster) -> anyhow::Result<Option<Observer>> {
     let nodes = Vec::from_iter(local.nodes().iter().map(|node| node.http_address.clone()));
-    let observer = Observer::start(&local.folder().join("prometheus"), &nodes)?;
+    let observer = Observer::start(&local.directory().join("prometheus"), &nodes)?;
     match &observer {
         None => eprintln!("    Prometheus is not installed, so --observe has no effect"),
         Some(server) if server.has_default_port() => eprintln!(

@@ -66,7 +66,7 @@ impl Provider {
         fault_rate: f64,
     ) -> anyhow::Result<RunningProvider> {
         let nodes = local.nodes().iter().map(|node| node.http_address.clone());
-        self.start_for(executable, nodes, local.folder(), fault_rate)
+        self.start_for(executable, nodes, local.directory(), fault_rate)
     }
 
     /// Works like `start`, for nodes at these HTTP addresses. It logs into `directory`.

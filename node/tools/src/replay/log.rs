@@ -74,7 +74,7 @@ impl Line {
     pub fn principal(&self) -> &[u8] {
         match &self.body {
             Body::Record(bytes) => record::principal(bytes),
-            Body::Document(doc) => &doc.byline,
+            Body::Document(doc) => &doc.principal,
             Body::Level(_) => &[],
         }
     }

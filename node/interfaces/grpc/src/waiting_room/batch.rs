@@ -50,7 +50,7 @@ pub async fn join(
     if accepted.is_empty() {
         return Ok(results);
     }
-    let is_leader = || matches!(partners.router.keeper(sale), LeaderLocation::Here);
+    let is_leader = || matches!(partners.router.leader_location(sale), LeaderLocation::Here);
     let was_leader = is_leader();
     let answers = unary::submit_all(
         &partners.gateway,

@@ -130,7 +130,7 @@ impl Rooms {
             .unzip();
         if !unknown.is_empty()
             && let Port::Partners(partners) = &self.port
-            && let LeaderLocation::There(channel) = partners.router.keeper(sale)
+            && let LeaderLocation::There(channel) = partners.router.leader_location(sale)
         {
             let deadline = deadline.min(Instant::now() + LEADER_WAIT);
             let resolved =

@@ -235,7 +235,7 @@ fn add_audit_steps(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number
         records.filter(|it| it.rejection == 0 && it.kind != CommandKind::NoteReading as u8)
     {
         // The principal has the staff member (`actor`), the request's path (`object`) and its idempotency key (`call`).
-        let principal = Byline::decode(record.byline.as_slice()).unwrap_or_default();
+        let principal = Byline::decode(record.principal.as_slice()).unwrap_or_default();
         let path_param = |name: &str| {
             let segments = principal.object.split('/');
             segments.skip_while(|segment| *segment != name).nth(1)

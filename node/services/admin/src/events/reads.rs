@@ -126,7 +126,11 @@ impl Admin {
 
     pub fn view(&self, sale: &SaleEntry) -> responses::EventEntry {
         // `stays` holds each event's group assignment, including any move in progress.
-        let moving = self.map().stays.get(&sale.sale_id).and_then(|it| it.moving);
+        let moving = self
+            .map()
+            .assignments
+            .get(&sale.sale_id)
+            .and_then(|it| it.moving);
         let (zone, details) = (self.zone_of(sale), &sale.details);
         let zone = zone.unwrap_or_default();
         let local = |at_ms: i64| (at_ms != 0).then(|| zone.local(at_ms).to_string());

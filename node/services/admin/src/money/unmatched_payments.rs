@@ -57,7 +57,7 @@ impl Admin {
         let matches = |id: &&UnmatchedId| event_id.is_none_or(|event_id| id.sale_id == event_id);
         let mut orders: BTreeMap<(u64, u128), Vec<(&UnmatchedId, &UnmatchedPayment)>> =
             BTreeMap::new();
-        for (id, entry) in map.strays.iter().filter(|(id, _)| matches(id)) {
+        for (id, entry) in map.unmatched_payments.iter().filter(|(id, _)| matches(id)) {
             let charges = orders.entry((id.sale_id, id.order)).or_default();
             charges.push((id, entry));
         }
@@ -86,12 +86,18 @@ impl Admin {
             (id.sale_id, id.order) == (event_id, order)
                 && id.charge.as_bytes() == reference.as_bytes()
         };
-        let Some((id, entry)) = map.strays.iter().find(|(id, _)| matches(id)) else {
-            return Err(if map.strays.keys().any(|id| id.sale_id == event_id) {
-                Problem::rejected(Rejection::UnknownPayment).into()
-            } else {
-                Problem::unknown_event(event_id).into()
-            });
+        let Some((id, entry)) = map.unmatched_payments.iter().find(|(id, _)| matches(id)) else {
+            return Err(
+                if map
+                    .unmatched_payments
+                    .keys()
+                    .any(|id| id.sale_id == event_id)
+                {
+                    Problem::rejected(Rejection::UnknownPayment).into()
+                } else {
+                    Problem::unknown_event(event_id).into()
+                },
+            );
         };
         let terms = PaymentLookup {
             money: Money::new(&entry.currency, entry.amount),
@@ -144,7 +150,7 @@ impl Admin {
         amount: Option<i64>,
     ) -> Answer<responses::Applied> {
         let map = self.map();
-        let candidates = Vec::from_iter(map.strays.iter().filter(|(id, entry)| {
+        let candidates = Vec::from_iter(map.unmatched_payments.iter().filter(|(id, entry)| {
             (id.sale_id, id.order) == (event_id, order)
                 && charge.is_none_or(|charge| id.charge == charge.trim())
                 && amount.is_none_or(|amount| amount == entry.amount)

@@ -373,6 +373,6 @@ fn led_replica(admin: &Admin, actor: u64) -> Option<SaleHandle> {
     let cluster = &admin.parts.cluster;
     admin.router().assigned_actor(SaleId(actor)).filter(|it| {
         cluster.leader(it.group()) == Some(cluster.node_id())
-            && cluster.takeover_term() == admin.map().seizure.term
+            && cluster.takeover_term() == admin.map().fencing.term
     })
 }

@@ -212,7 +212,7 @@ impl Admin {
             });
             for heads in heads.await?.chunks(HEADS_MAX) {
                 let heads = heads.to_vec();
-                self.change_map(Change::ExtendTrail(ExtendTrail { seals: heads }))
+                self.change_map(Change::ExtendTrail(ExtendTrail { tree_heads: heads }))
                     .await?;
             }
         }
@@ -290,7 +290,7 @@ impl Admin {
         // A sale that is paused for a move is in neither group. If an event of this group is missing for that reason,
         // fail with an error that the caller retries.
         let map = cluster.map();
-        let assignments = map.stays.iter();
+        let assignments = map.assignments.iter();
         let mut expected = assignments.filter(|(id, it)| it.group == group && wanted(**id));
         let is_missing = |id: u64| sales.iter().all(|(sale, _)| sale.0 != id);
         if expected.any(|(id, it)| it.moving.is_some() && is_missing(*id)) {
@@ -305,7 +305,7 @@ impl Admin {
     /// Fails if an event has changed groups since `before`. Groups are queried one by one, so both may have missed it.
     fn check_no_event_moved(&self, before: &Map) -> Result<(), Problem> {
         let now = self.map();
-        let mut assignments = now.stays.iter();
+        let mut assignments = now.assignments.iter();
         // `came_by` identifies the move that brought the event to its group.
         let moved = assignments.find(|(id, current)| {
             let previous = before.assignment(**id);

@@ -23,7 +23,7 @@ const CATCH_UP_MAX: Duration = Duration::from_secs(2);
 impl Admin {
     pub fn list_feature_flags(&self) -> ReleaseList {
         let (map, active) = (self.map(), self.parts.gateway.feature_flags().all());
-        let releases = map.releases.values().map(|put| {
+        let releases = map.feature_flags.values().map(|put| {
             let local = active.iter().find(|flag| flag.put == *put);
             // The latest measurements of calls with the flag off and on.
             let window = local.and_then(|flag| flag.last_window());
@@ -78,9 +78,9 @@ fn build_change(map: &Map, request: &SetRelease) -> Result<PutRelease, Problem> 
     let mut seed = [0; 16];
     let result = SystemRandom::new().fill(&mut seed);
     result.map_err(|_| internal("the system's random number generator failed"))?;
-    let existing = map.releases.get(&request.name);
+    let existing = map.feature_flags.get(&request.name);
     let put = request.apply_to(existing, seed)?;
-    if existing.is_none() && map.releases.len() >= FEATURE_FLAGS_MAX {
+    if existing.is_none() && map.feature_flags.len() >= FEATURE_FLAGS_MAX {
         let reason = format!(
             "the limit of {FEATURE_FLAGS_MAX} feature flags has been reached. Remove one first"
         );

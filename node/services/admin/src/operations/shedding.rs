@@ -38,7 +38,7 @@ impl Admin {
         let breakers = all.map(|(name, (_, breaker))| {
             // Apply the map now, so that the response to a change already shows it.
             let map = self.map();
-            breaker.apply_override(map.brakes.get(&name), self.confirmed_ms());
+            breaker.apply_override(map.overrides.get(&name), self.confirmed_ms());
             let state = breaker.current_state();
             let manual = self
                 .active_override(&name)
@@ -73,7 +73,7 @@ impl Admin {
     /// Returns the unexpired override of a breaker, or that of load shedding if the name is empty.
     fn active_override(&self, breaker: &str) -> Option<PutBrake> {
         let map = self.map();
-        let manual = map.brakes.get(breaker).cloned();
+        let manual = map.overrides.get(breaker).cloned();
         manual.filter(|manual| self.confirmed_ms() < manual.until_ms)
     }
 

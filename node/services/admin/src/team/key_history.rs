@@ -28,7 +28,7 @@ impl KeyHistory {
         for record in audit_log.iter().filter(|record| record.rejection == 0) {
             match (record.change.as_str(), record.subject.strip_prefix("key ")) {
                 ("put_key", Some(key_id)) => {
-                    let principal = Byline::decode(record.byline.clone()).unwrap_or_default();
+                    let principal = Byline::decode(record.principal.clone()).unwrap_or_default();
                     let creator = history.find_or_add(&principal.actor);
                     history.add(key_id, Some((creator, record.at_ms)));
                 }

@@ -388,7 +388,7 @@ fn added_with<'a>(
         .iter()
         .filter(move |record| record.change == change && record.rejection == 0);
     records.filter_map(move |record| {
-        let principal = log::Byline::decode(record.byline.clone()).ok()?;
+        let principal = log::Byline::decode(record.principal.clone()).ok()?;
         (principal.call[..] == key.0.to_be_bytes())
             .then_some((principal.actor, record.subject.as_str()))
     })

@@ -1,4 +1,4 @@
-//! The ways in which an audit export can fail verification. `trail` is the name of an audit log. Names from the file
+//! The ways in which an audit export can fail verification. `log` is the name of an audit log. Names from the file
 //! are quoted and escaped, because a forger may have chosen them.
 
 use crate::export::FIRST_LINE;
@@ -28,48 +28,36 @@ pub enum VerifyError {
         size: u64,
         kept_size: u64,
     },
-    #[error("record {number} of {trail:?} was changed: line {line} does not match its hash")]
-    Changed {
-        trail: String,
-        number: u64,
-        line: u64,
-    },
+    #[error("record {number} of {log:?} was changed: line {line} does not match its hash")]
+    Changed { log: String, number: u64, line: u64 },
     #[error(
-        "record {number} of {trail:?} was removed or moved: line {line} has {found:?} in its place"
+        "record {number} of {log:?} was removed or moved: line {line} has {found:?} in its place"
     )]
     Misplaced {
-        trail: String,
+        log: String,
         number: u64,
         line: u64,
         found: String,
     },
-    #[error("record {number} of {trail:?} was added: no signature covers line {line}")]
-    Added {
-        trail: String,
-        number: u64,
-        line: u64,
-    },
+    #[error("record {number} of {log:?} was added: no signature covers line {line}")]
+    Added { log: String, number: u64, line: u64 },
     #[error(
-        "record {number} of {trail:?} is missing: the log is truncated ({size} records were \
+        "record {number} of {log:?} is missing: the log is truncated ({size} records were \
          signed)"
     )]
-    Cut {
-        trail: String,
-        number: u64,
-        size: u64,
-    },
+    Cut { log: String, number: u64, size: u64 },
     #[error(
-        "records {first} to {last} of {trail:?} do not match {said_by}: at least one was \
+        "records {first} to {last} of {log:?} do not match {said_by}: at least one was \
          rewritten"
     )]
     Rewritten {
-        trail: String,
+        log: String,
         first: u64,
         last: u64,
         said_by: String,
     },
     #[error("the audit log {0:?} was signed but is missing")]
     Dropped(String),
-    #[error("line {line} starts the audit log {trail:?}, which has no tree head or appears twice")]
-    Unsealed { trail: String, line: u64 },
+    #[error("line {line} starts the audit log {log:?}, which has no tree head or appears twice")]
+    Unsealed { log: String, line: u64 },
 }

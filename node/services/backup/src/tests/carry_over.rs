@@ -306,7 +306,7 @@ async fn feature_flag_keeps_later_reductions_but_not_increases() {
         .map(|name| (START_MS, Change::PutRelease(put(name, 500))))
         .collect();
     let unchanged = Fixture::backup_with_sales(changes.clone(), Vec::new());
-    let initial = unchanged.backup().map().unwrap().releases;
+    let initial = unchanged.backup().map().unwrap().feature_flags;
     for put in later.into_iter().chain([put("new", 500)]) {
         let revision = initial.get(&put.name).map_or(0, |flag| flag.revision);
         let change = Change::PutRelease(log::PutRelease { revision, ..put });
@@ -318,9 +318,9 @@ async fn feature_flag_keeps_later_reductions_but_not_increases() {
     fixture.log(ROOT_GROUP, 100, [map_entry((LATER_MS, after_hole))]);
 
     let mut state = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
-    assert_eq!(state.map.releases, initial);
+    assert_eq!(state.map.feature_flags, initial);
     let notes = prepare(&mut state).unwrap().notes;
-    let flags = state.map.releases.values();
+    let flags = state.map.feature_flags.values();
     assert_eq!(
         Vec::from_iter(flags.map(|it| (it.name.as_str(), it.buckets, it.returned.as_str()))),
         [

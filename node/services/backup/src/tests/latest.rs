@@ -38,7 +38,7 @@ async fn newest_copy_of_a_moved_event_wins_regardless_of_the_map() {
     // The map's assignments (`stays`) still show the event being copied from group 1 to group 2.
     state
         .map
-        .stays
+        .assignments
         .insert(EVENT, assignment(1, 0, Some(Move { from, to, stage })));
 
     converge::settle_sales(&fixture.backup(), COMPLETE_MS, &mut state.later_groups).unwrap();

@@ -122,7 +122,7 @@ async fn poll_once(
     }
     // Payments for unknown events (`strays`) are in the cluster map, so only the root group's leader counts them.
     if source.cluster.leader(ROOT_GROUP) == Some(source.cluster.node_id()) {
-        totals.add_unmatched(source.cluster.map().strays.len());
+        totals.add_unmatched(source.cluster.map().unmatched_payments.len());
     }
     let led_count = led_sales.len() - archived + archived / ARCHIVED_PER_SALE;
     // Drop the forecasts of sales that this node no longer leads.

@@ -31,7 +31,7 @@ pub(super) async fn fetch(
     let attempts = async {
         loop {
             // `keeper` locates the event's leader. `None` means retry: only a wrong master key is a final error.
-            let page = match router.keeper(SaleId(request.event_id)) {
+            let page = match router.leader_location(SaleId(request.event_id)) {
                 LeaderLocation::Here => fetch_local(router, request.clone()).await,
                 LeaderLocation::There(channel) => match VaultServiceClient::new(channel)
                     .find_envelopes(request.clone())

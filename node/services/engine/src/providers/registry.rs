@@ -247,7 +247,11 @@ impl Providers {
             (Some(account), Some(organiser)) => account.organiser == organiser,
             // The event is unknown, so the payment would join the cluster's unmatched payments (`strays`).
             (Some(_), None) => {
-                map.strays.keys().filter(|id| id.provider == name).count() < UNMATCHED_MAX
+                map.unmatched_payments
+                    .keys()
+                    .filter(|id| id.provider == name)
+                    .count()
+                    < UNMATCHED_MAX
             }
             // A configured account qualifies if it is shared, the event is unknown, or the event's organiser owns it.
             (None, _) => self.visible_configured(&map).any(|(other, owner)| {

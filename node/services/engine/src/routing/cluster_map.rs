@@ -191,7 +191,7 @@ impl Router for ClusterRouter {
     }
 
     /// Locates the sale's leader.
-    fn keeper(&self, sale: SaleId) -> LeaderLocation {
+    fn leader_location(&self, sale: SaleId) -> LeaderLocation {
         match self.leader(sale).filter(|_| !sale.is_organiser()) {
             Some(Leader::Here) => LeaderLocation::Here,
             Some(Leader::There(node)) => match Directory::peer(self, node) {

@@ -79,10 +79,13 @@ impl Watch {
     fn apply_overrides(&self) -> u8 {
         let (map, now_ms) = (self.cluster.map(), self.wall.confirmed_ms());
         for (name, (_, breaker)) in self.breakers.all() {
-            breaker.apply_override(map.brakes.get(&name), now_ms);
+            breaker.apply_override(map.overrides.get(&name), now_ms);
         }
         // Overrides are keyed by circuit breaker. The empty name holds the override for load shedding.
-        let manual = map.brakes.get("").filter(|manual| now_ms < manual.until_ms);
+        let manual = map
+            .overrides
+            .get("")
+            .filter(|manual| now_ms < manual.until_ms);
         let last = manual.and_then(|manual| Class::from_depth(manual.classes));
         last.map_or(0, Class::depth)
     }

@@ -13,7 +13,7 @@ fn erasure_covers_snapshots_restarts_and_an_offline_follower() {
     let plan = venue::plan("Hall", 1, 50);
     let second = new_event("Tosca", "Hall", 600, &plan);
     let second = sale.local.api().open_event(&second).unwrap().event_id;
-    let (events, dir) = ([sale.event, second], sale.local.folder().to_owned());
+    let (events, dir) = ([sale.event, second], sale.local.directory().to_owned());
     let key = sale.local.api().create_partner("Other shop").unwrap().key;
     let other_shop = sale.client(&key, sale.event);
     sale.sell(&other_shop, sale.event, &BOB);
@@ -92,7 +92,7 @@ fn erasure_covers_snapshots_restarts_and_an_offline_follower() {
 fn erasures_share_a_scrub_that_survives_restarts_and_replicates() {
     // After the first scrub, the long pause delays the next one until a node restarts.
     let mut sale = open(|config| config.privacy.scrub_pause_s = 3_600);
-    let dir = sale.local.folder().to_owned();
+    let dir = sale.local.directory().to_owned();
     sale.sell(&sale.shop, sale.event, &ADA);
     sale.until_scrubbed(&sale.ctl("privacy erase --email nobody@example.org")["erasure"]);
     let ada = Footprint::collect(&dir, &[sale.event], ADA.name);
@@ -122,7 +122,7 @@ fn erasures_share_a_scrub_that_survives_restarts_and_replicates() {
 #[test]
 fn expired_data_is_also_erased_from_a_former_replica() {
     let mut sale = open(|config| (config.cluster.replicas, config.cluster.sale_groups) = (1, 1));
-    let (api, dir) = (sale.local.api(), &sale.local.folder().to_owned());
+    let (api, dir) = (sale.local.api(), &sale.local.directory().to_owned());
     sale.sell(&sale.shop, sale.event, &ADA);
     let ada = Footprint::collect(dir, &[sale.event], ADA.name);
     let first = until("there is a leader", || api.event(sale.event).ok()?.leader);
@@ -175,7 +175,7 @@ fn expired_data_is_also_erased_from_a_former_replica() {
 fn erasure_covers_the_former_group_of_a_moved_event() {
     let sale =
         open(|config| (config.sale.move_keep_s, config.sale.move_pause_max_ms) = (0, 20_000));
-    let (api, dir) = (sale.local.api(), sale.local.folder().to_owned());
+    let (api, dir) = (sale.local.api(), sale.local.directory().to_owned());
     sale.sell(&sale.shop, sale.event, &ADA);
     let ada = Footprint::collect(&dir, &[sale.event], ADA.name);
     api.checkpoint().unwrap();
@@ -202,7 +202,7 @@ fn erasure_covers_the_former_group_of_a_moved_event() {
 #[test]
 fn archived_event_supports_reads_and_erasure() {
     let sale = open(|config| config.sale.archive_after_s = 1);
-    let dir = sale.local.folder().to_owned();
+    let dir = sale.local.directory().to_owned();
     let order = sale.sell(&sale.shop, sale.event, &ADA);
     let ada = Footprint::collect(&dir, &[sale.event], ADA.name);
     sale.ctl("events close EVENT");

@@ -9,7 +9,7 @@ fn rotation_requires_every_node_and_makes_the_old_key_unnecessary() {
     let mut sale = open(|_| {});
     sale.sell(&sale.shop, sale.event, &ADA);
     // Give the last node a key file of its own.
-    let [shared, own] = ["master.key", "own.key"].map(|name| sale.local.folder().join(name));
+    let [shared, own] = ["master.key", "own.key"].map(|name| sale.local.directory().join(name));
     let (old, new) = (fs::read_to_string(&shared).unwrap(), "ab".repeat(32));
     fs::write(&own, &old).unwrap();
     sale.local.kill(2);

@@ -68,7 +68,7 @@ fn no_second_master_key_is_generated_while_an_event_is_unreadable() {
     let order = sale.sell(&first, sale.event, &ADA);
     // Without a majority, the last node cannot check whether the event has data under the lost key.
     (0..2).for_each(|node| sale.local.kill(node));
-    let file = sale.local.folder().join("master.key");
+    let file = sale.local.directory().join("master.key");
     std::fs::remove_file(&file).unwrap();
     let refused = sale.set_holder(&last, holder_request(&last, sale.event, &order, &ADA));
     assert!(refused.unwrap_err().ends_with("NO_MASTER_KEY") && !file.exists());

@@ -131,8 +131,10 @@ pub(super) async fn usage(
         .await?;
     let usages = || results.iter().filter_map(|it| it.usage.get(&account.name));
     // `strays` holds the unmatched payments for events that no longer exist.
-    let strays = map.strays.keys();
-    let unmatched = strays.filter(|id| id.provider == account.name).count() as u64;
+    let unmatched_payments = map.unmatched_payments.keys();
+    let unmatched = unmatched_payments
+        .filter(|id| id.provider == account.name)
+        .count() as u64;
     Ok(AccountRemoval {
         is_deleted: false,
         unfinished_payments: unmatched + usages().map(|it| it.unfinished_payments).sum::<u64>(),

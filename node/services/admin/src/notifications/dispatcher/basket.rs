@@ -95,7 +95,7 @@ impl Sections {
         if router.is_ready() && router.event(event).is_none() {
             return Ok(RenderSectionResponse::default());
         }
-        match router.keeper(event) {
+        match router.leader_location(event) {
             LeaderLocation::Here => self.render(request).await,
             LeaderLocation::There(channel) => {
                 let mut client =

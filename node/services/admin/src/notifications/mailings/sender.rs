@@ -67,7 +67,7 @@ pub async fn run(admin: Arc<Admin>) {
 
 /// Also returns the organiser's time.
 async fn due_mailings(admin: &Admin, actor: u64) -> Option<(Vec<Arc<Mailing>>, u64)> {
-    let (replica, term) = (led_replica(admin, actor)?, admin.map().seizure.term);
+    let (replica, term) = (led_replica(admin, actor)?, admin.map().fencing.term);
     let read = replica.read_now(move |sale, now_ms| {
         // After a takeover, the resolver is about to pause them.
         let organiser = sale

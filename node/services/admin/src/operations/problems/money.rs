@@ -58,8 +58,8 @@ impl MoneyProblems {
             }
         }
         let results = futures::future::join_all(reads).await;
-        let strays = admin.unmatched_payments(None).payments.into_iter();
-        let mut unmatched = Vec::from_iter(strays.filter_map(|it| it.event_id));
+        let unmatched_payments = admin.unmatched_payments(None).payments.into_iter();
+        let mut unmatched = Vec::from_iter(unmatched_payments.filter_map(|it| it.event_id));
         let mut stopped_refunds = Vec::new();
         for (id, (stop, has_unmatched)) in results.into_iter().flatten() {
             stopped_refunds.extend(stop.map(|cause| format!("#{id} {cause}")));
